@@ -6,7 +6,7 @@ import type { Config } from '../config/config.ts';
 import { readDocument } from '../config/document.ts';
 import type { Host } from '../inventory/host.ts';
 import { groupsOf, matchHosts } from '../inventory/pattern.ts';
-import { hostsOf, resolveHosts } from '../inventory/resolve-hosts.ts';
+import { hostsBeside, hostsOf } from '../inventory/resolve-hosts.ts';
 import { Failure } from '../output/failure.ts';
 import type { Playbook } from '../playbook/book/playbook.ts';
 import type { PlayHost } from '../playbook/book/run/host.ts';
@@ -39,12 +39,9 @@ export async function whomFor(playbook: Playbook, given: ClusterOptions): Promis
   const config = isWanted ? await withSecrets(await readTopology(options)) : null;
   const file = options.inventory ?? config?.inventory ?? null;
   const inventory = file === null ? null : await readInventory(file, options, [dirname(playbook.file)]);
-  const own = config === null ? [] : resolveHosts(config, inventory);
-  const others = (inventory === null ? [] : hostsOf(inventory)).filter(
-    ({ name }) => !own.some((host) => host.name === name),
-  );
+  const known = config === null ? hostsOf(inventory) : hostsBeside(config, inventory);
   const connectionTo = connectionsOf(config);
-  const hosts = [...own, ...others].map((host) => ({ ...partOf(host), connection: connectionTo(host) }));
+  const hosts = known.map((host) => ({ ...partOf(host), connection: connectionTo(host) }));
   const isHere = hosts.some(({ name }) => name === LOCALHOST) || !playbook.texts.some((text) => SPOKEN.test(text));
   return {
     config,

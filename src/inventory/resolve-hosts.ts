@@ -28,8 +28,20 @@ export function resolveHosts(config: Config, inventory: Inventory | null): Host[
 }
 
 /** The hosts of an inventory by themselves, as playbooks use them. */
-export function hostsOf(inventory: Inventory): Host[] {
-  return inventory.hosts.map((host) => merged(host.name, [], [inventorySettings(host)], host));
+export function hostsOf(inventory: Inventory | null): Host[] {
+  return (inventory?.hosts ?? []).map((host) => merged(host.name, [], [inventorySettings(host)], host));
+}
+
+/**
+ * The hosts of a topology, then the other hosts of its inventory. Who is among `directors` and `realservers` is said by the topology
+ * alone: an inventory's groups of these names may hold spares, or the hosts of another cluster.
+ */
+export function hostsBeside(config: Config, inventory: Inventory | null): Host[] {
+  const own = resolveHosts(config, inventory);
+  const others = hostsOf(inventory).filter(({ name }) => !own.some((host) => host.name === name));
+  const isIn = (group: string, host: Host): boolean =>
+    (group !== 'directors' && group !== 'realservers') || config[group].some(({ name }) => name === host.name);
+  return [...own, ...others].map((host) => ({ ...host, groups: host.groups.filter((group) => isIn(group, host)) }));
 }
 
 type Settings = Partial<Omit<Host, 'name' | 'vars' | 'groups'>>;

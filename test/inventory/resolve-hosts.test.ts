@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { loadTopology } from '../../src/config/load.ts';
 import type { Host } from '../../src/inventory/host.ts';
 import { loadInventory } from '../../src/inventory/inventory.ts';
-import { hostsOf, resolveHosts } from '../../src/inventory/resolve-hosts.ts';
+import { hostsBeside, hostsOf, resolveHosts } from '../../src/inventory/resolve-hosts.ts';
 
 const HEAD = `
 cluster: a
@@ -12,13 +12,22 @@ realservers: { web1: { rip: 10.0.0.3 } }
 groups: { blue: [web1] }
 `;
 
-function hosts(inventoryText: string | null): Map<string, Host> {
+function hosts(inventoryText: string | null, resolve = resolveHosts): Map<string, Host> {
   const topology = loadTopology(HEAD, '/t/topology.yaml');
   if ('problems' in topology) throw new Error('the topology is wrong');
   const inventory = inventoryText === null ? null : loadInventory(inventoryText, 'i');
   if (inventory !== null && 'problems' in inventory) throw new Error(inventory.problems[0]?.message);
-  return new Map(resolveHosts(topology.config, inventory?.inventory ?? null).map((host) => [host.name, host]));
+  return new Map(resolve(topology.config, inventory?.inventory ?? null).map((host) => [host.name, host]));
 }
+
+describe('hostsBeside', () => {
+  it('has the other hosts of an inventory, and takes none for a director or realserver that the topology does not', () => {
+    const found = hosts('[realservers]\nweb1\nweb9\n[directors]\nweb1\nlb9\n[spare]\nweb9\n', hostsBeside);
+    const members = (group: string) =>
+      [...found.values()].filter(({ groups }) => groups.includes(group)).map(({ name }) => name);
+    expect(['directors', 'realservers', 'spare'].map(members)).toEqual([['lb1', 'lb2'], ['web1'], ['web9']]);
+  });
+});
 
 describe('resolveHosts', () => {
   it('without an inventory: the name is the address, and the topology says the rest', () => {

@@ -9,7 +9,8 @@ import { ask, holders, lvsctl, sh, topology } from './cluster.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './running.ts';
 
-const lab = labForTests();
+/** Fresh: web3 must be as it comes. */
+const lab = labForTests({ fresh: true });
 const FOLDER = resolve(import.meta.dirname, '../../playbooks');
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
@@ -17,14 +18,16 @@ const URL = `http://${VIP}/`;
 const UPDATE = JSON.stringify({ update: 'touch /run/reboot-required' });
 
 let folder = '';
-/** The cluster of dr.yaml, and the same with a third realserver. */
-const two = topology('dr');
+/** The cluster of dr.yaml, and the same with a third realserver; ended connections are forgotten soon, not waited for. */
+let two = '';
 let three = '';
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'lvsctl-playbooks-'));
   three = join(folder, 'three.yaml');
-  const text = await readFile(two, 'utf8');
+  two = join(folder, 'two.yaml');
+  const text = `${await readFile(topology('dr'), 'utf8')}\nipvs: { timeouts: { tcp_fin: 5s } }\n`;
+  await writeFile(two, text);
   await writeFile(three, text.replace('\nvrrp:', '  web3: { rip: 10.77.1.23 }\n\nvrrp:'));
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
