@@ -34,13 +34,18 @@ export async function powerOff(namespace: Namespace, machine: Machine): Promise<
   throw new LabError(`the processes of ${machine} do not end`);
 }
 
+/** The processes of a machine's kernel. Finding them takes tens of milliseconds: who needs an exact moment asks beforehand. */
+export async function kernelOf(namespace: Namespace, machine: Machine): Promise<number[]> {
+  return (await processesOfMachine(namespace, machine)).filter(({ traced }) => !traced).map(({ pid }) => pid);
+}
+
 /** Stops or continues the whole machine. Traced processes are its programs: they wait for the kernel, which is stopped. */
 export async function signalMachine(
   namespace: Namespace,
   machine: Machine,
   name: 'SIGSTOP' | 'SIGCONT',
 ): Promise<void> {
-  for (const { pid, traced } of await processesOfMachine(namespace, machine)) if (!traced) signal(pid, name);
+  for (const pid of await kernelOf(namespace, machine)) signal(pid, name);
 }
 
 export async function isPoweredOn(namespace: Namespace, machine: Machine): Promise<boolean> {
@@ -70,8 +75,7 @@ export async function waitUntilBooted(place: Place, namespace: Namespace, machin
       throw await bootFailure(place, machine, 'ended while it was booting');
     await sleep(100);
   }
-  const kernel = (await processesOfMachine(namespace, machine)).filter(({ traced }) => !traced);
-  await deepenReceiveQueues(kernel.map(({ pid }) => pid));
+  await deepenReceiveQueues(await kernelOf(namespace, machine));
 }
 
 /** A kernel that reboots executes itself anew, and has no command line to know it by for a moment: it is looked at again. */

@@ -65,16 +65,21 @@ export function insideClient({ pid }: Namespace): string[] {
   return ['nsenter', `--target=${pid}`, '--user', '--net', '--preserve-credentials', '--'];
 }
 
-/** Runs a command as one of the lab's own, among its mounts and processes too, and gives its standard output. */
+/** What stands before a command to run it as one of the lab's own: among its mounts and processes, too. */
+export function insideLab({ pid }: Namespace): string[] {
+  const processes = `--pid=/proc/${pid}/ns/pid_for_children`;
+  return ['nsenter', `--target=${pid}`, '--user', '--net', '--mount', processes, '--preserve-credentials', '--'];
+}
+
+/** Runs a command as one of the lab's own, and gives its standard output. */
 export async function runInLab(
-  { pid }: Namespace,
+  namespace: Namespace,
   command: readonly string[],
   options: { readonly input?: string; readonly cwd?: string; readonly env?: Readonly<Record<string, string>> } = {},
 ): Promise<string> {
-  const processes = `--pid=/proc/${pid}/ns/pid_for_children`;
-  const entering = [`--target=${pid}`, '--user', '--net', '--mount', processes, '--preserve-credentials', '--'];
+  const [file = '', ...entering] = insideLab(namespace);
   const env = { ...options.env, PATH: SEARCH_PATH };
-  const { stdout } = await execa('nsenter', [...entering, ...command], { input: '', ...options, env });
+  const { stdout } = await execa(file, [...entering, ...command], { input: '', ...options, env });
   return stdout;
 }
 

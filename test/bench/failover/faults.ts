@@ -2,6 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cut, heal, powerOff, stall } from '../../../vm-lab/faults.ts';
 import { nowMs } from '../../../vm-lab/load/now.ts';
+import { kernelOf } from '../../../vm-lab/machine.ts';
+import { signal } from '../../../vm-lab/namespace.ts';
+import { afterAdvertisement } from './advertisement.ts';
 import { awayMs } from './cluster.ts';
 import { otherThan } from './directors.ts';
 import type { HolderWatch } from './holders.ts';
@@ -31,8 +34,8 @@ export const FAULTS_DONE: Readonly<Record<FaultName, (scene: Scene) => Promise<n
     await sleep(LOOK_ON_MS);
     return begunMs;
   },
-  crash: (scene) => unplanned(scene, () => powerOff(scene.stage.lab, scene.master)),
-  stall: (scene) => unplanned(scene, () => stall(scene.stage.lab, scene.master, awayMs(scene.stage.setting))),
+  crash: (scene) => halted(scene, () => powerOff(scene.stage.lab, scene.master)),
+  stall: (scene) => halted(scene, () => stall(scene.stage.lab, scene.master, awayMs(scene.stage.setting))),
   cut: (scene) =>
     unplanned(scene, async () => {
       const { lab, setting } = scene.stage;
@@ -57,7 +60,17 @@ function handOver({ stage, peer, master }: Scene, andWaits: boolean): Promise<vo
   return peer.handOver(stage, master, otherThan(master), andWaits);
 }
 
+/** The machine stands still at the very moment; what is done to it then may take its time. */
+async function halted(scene: Scene, does: () => Promise<void>): Promise<number> {
+  const kernel = await kernelOf(scene.stage.lab.namespace, scene.master);
+  return unplanned(scene, () => {
+    for (const pid of kernel) signal(pid, 'SIGSTOP');
+    return does();
+  });
+}
+
 async function unplanned(scene: Scene, does: () => Promise<void>): Promise<number> {
+  await afterAdvertisement(scene.stage.lab, scene.master);
   const begunMs = nowMs();
   await does();
   await over(scene);

@@ -13,7 +13,7 @@ export type FaultName = (typeof FAULTS)[number];
 /** What each fault is, for the reader of the table. */
 export const FAULT_TEXTS: Readonly<Record<FaultName, string>> = {
   none: 'nothing happens: the noise of this machine',
-  crash: 'the MASTER loses its power',
+  crash: 'the MASTER loses its power right after an advertisement: the worst moment',
   stall: 'the MASTER stands still for master_down + 2 s, then goes on',
   cut: 'the MASTER is cut off from clients, realservers and peer for master_down + 2 s',
   'clean-stop': 'systemctl stop of lvs-agent or keepalived on the MASTER',

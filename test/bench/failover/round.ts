@@ -1,5 +1,6 @@
 /** One round: settled, loaded, broken, measured, mended. */
 import { heal, powerOn } from '../../../vm-lab/faults.ts';
+import { runInLab } from '../../../vm-lab/namespace.ts';
 import { VIP } from './cluster.ts';
 import { otherThan, settled } from './directors.ts';
 import { FAULTS_DONE } from './faults.ts';
@@ -78,4 +79,10 @@ async function mend(stage: Stage, peer: Peer): Promise<void> {
     await powerOn(stage.lab, director);
     await peer.restore(stage, director);
   }
+  // A split brain that ended unannounced leaves neighbours with the loser's MAC: that belongs to this round, not to the next.
+  await runInLab(stage.lab.namespace, [
+    'sh',
+    '-c',
+    'ip neighbour flush all; ip -all netns exec ip neighbour flush all',
+  ]);
 }

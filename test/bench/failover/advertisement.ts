@@ -1,0 +1,38 @@
+/**
+ * The moment of a fault. A BACKUP counts master_down from the last advertisement, so the gap after a fault at a random moment
+ * varies by a whole interval: more than two peers ever differ. Right after an advertisement it is the longest, for both alike.
+ */
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { execa } from 'execa';
+import { SEARCH_PATH } from '../../../vm-lab/host-packages.ts';
+import type { Lab } from '../../../vm-lab/lab.ts';
+import { insideLab } from '../../../vm-lab/namespace.ts';
+import { portOf } from '../../../vm-lab/network.ts';
+import type { Director } from './plan.ts';
+
+/** The other instances of a sync group have spoken by then, too. */
+const AFTER_MS = 10;
+const HEARD_WITHIN_S = 10;
+
+/** packet(7). Not tcpdump: it insists on changing its groups, which the lab's user namespace does not allow. */
+const LISTEN = `my ($AF_PACKET, $SOCK_RAW, $ETH_P_ALL, $ETH_P_IP, $VRRP) = (17, 3, 3, 0x0800, 112);
+alarm ${HEARD_WITHIN_S};
+open(my $index, '<', "/sys/class/net/$ARGV[0]/ifindex") or die $!;
+socket(my $socket, $AF_PACKET, $SOCK_RAW, 0) or die $!;
+bind($socket, pack('S n i x12', $AF_PACKET, $ETH_P_ALL, scalar <$index>)) or die $!;
+while (sysread($socket, my $frame, 24)) {
+  my ($type, $protocol) = unpack('x12 n x9 C', $frame);
+  exit !syswrite(STDOUT, 'heard') if $type == $ETH_P_IP && $protocol == $VRRP;
+}
+die $!`;
+
+/** Resolves shortly after the MASTER's next advertisement on the front network. @throws execa's error when it sends none. */
+export async function afterAdvertisement({ namespace }: Lab, master: Director): Promise<void> {
+  const [file = '', ...entering] = insideLab(namespace);
+  const command = ['ip', 'netns', 'exec', 'fabric', 'perl', '-e', LISTEN, portOf(master, 'front')];
+  const listening = execa(file, [...entering, ...command], { env: { PATH: SEARCH_PATH } });
+  // Its word, not its end: closing a packet socket takes the kernel tens of milliseconds.
+  await Promise.race([once(listening.stdout, 'data'), listening]);
+  await sleep(AFTER_MS);
+}
