@@ -5,6 +5,11 @@ export interface Count {
   readonly failed: number;
 }
 
+export function sumOf(counts: readonly Count[]): Count {
+  const sum = (name: keyof Count) => counts.reduce((total, count) => total + count[name], 0);
+  return { passed: sum('passed'), failed: sum('failed') };
+}
+
 /** The part of the report that is read here. */
 export interface Report {
   readonly numPassedTests: number;

@@ -7,46 +7,50 @@ import { basename } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /**
- * Machines as they come first, then the cluster of dr.yaml, then all topologies, then the other profile. One case of every kind is in
- * `npm test`; the others take an hour and more on two processors, since each applies other topologies, sends the agent again or
- * reboots machines: only `npm run test:soak` has them.
+ * Each row begins on machines as they come and needs nothing of another row: `npm run test:soak` gives every row a lab of its own,
+ * several at a time. The longest rows stand first.
  */
-const LAB_FILES: Readonly<Record<string, 'always' | 'soak'>> = {
-  machines: 'always',
-  faults: 'always',
-  lifetime: 'soak',
-  'kernel-ipvs': 'always',
-  trust: 'soak',
-  'apply-faults': 'soak',
-  agent: 'always',
-  reconcile: 'always',
-  drain: 'always',
-  doctor: 'soak',
-  top: 'soak',
-  schedulers: 'always',
-  maintain: 'soak',
-  policy: 'soak',
-  failover: 'always',
-  'via-vip': 'soak',
-  sync: 'soak',
-  handover: 'soak',
-  playbooks: 'soak',
-  pinned: 'soak',
-  'virtual-mac': 'soak',
-  upgrade: 'soak',
-  tunnels: 'soak',
-  'connection-table': 'soak',
-  topologies: 'soak',
-  ipv6: 'soak',
-  sctp: 'soak',
-  migrate: 'soak',
-  hostile: 'always',
-  'hostile-apply': 'soak',
-};
+const ROWS: readonly (readonly string[])[] = [
+  ['maintain'],
+  ['trust'],
+  ['machines', 'faults', 'lifetime', 'kernel-ipvs', 'agent', 'reconcile', 'drain', 'schedulers', 'failover'],
+  ['playbooks'],
+  ['topologies'],
+  ['apply-faults', 'doctor', 'top', 'policy'],
+  ['pinned', 'virtual-mac', 'upgrade'],
+  ['handover'],
+  ['via-vip'],
+  ['tunnels', 'connection-table'],
+  ['ipv6'],
+  ['migrate'],
+  ['hostile', 'hostile-apply'],
+  ['sync'],
+  ['sctp'],
+];
 
-const LAB_ORDER = Object.keys(LAB_FILES);
+/** One case of every kind, for `npm test`. The others apply further topologies, send the agent again or reboot machines. */
+const ALWAYS = [
+  'machines',
+  'faults',
+  'kernel-ipvs',
+  'agent',
+  'reconcile',
+  'drain',
+  'schedulers',
+  'failover',
+  'hostile',
+];
 
-export const SOAK_ONLY: readonly string[] = LAB_ORDER.filter((name) => LAB_FILES[name] === 'soak');
+const LAB_ORDER = ROWS.flat();
+
+export const SOAK_ONLY: readonly string[] = LAB_ORDER.filter((name) => !ALWAYS.includes(name));
+
+/** The rows of these test files, by their names without `.test.ts`; a file that stands in none is a row by itself. */
+export function rowsOf(names: readonly string[]): string[][] {
+  const known = ROWS.map((row) => row.filter((name) => names.includes(name)));
+  const others = names.filter((name) => !LAB_ORDER.includes(name)).map((name) => [name]);
+  return [...known, ...others].filter((row) => row.length > 0);
+}
 
 export class LabOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
