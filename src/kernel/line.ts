@@ -5,7 +5,7 @@
 
 import { errnoName } from './kernel-error.ts';
 import { EAGAIN } from './linux-abi.ts';
-import { EPOLLHUP, EPOLLIN, EPOLLOUT, EPOLLRDHUP } from './poller.ts';
+import { EPOLLERR, EPOLLHUP, EPOLLIN, EPOLLOUT, EPOLLRDHUP } from './poller.ts';
 import type { Rawio } from './rawio.ts';
 
 /** What a probe needs of a connection; Node's sockets have it, too. */
@@ -50,7 +50,7 @@ export class RawLine implements Line {
   /** Of the poller, which says each change once. */
   ready(events: number): void {
     if ((events & EPOLLOUT) !== 0 && this.#unsent !== undefined) this.#flush();
-    if ((events & ~EPOLLOUT) !== 0) this.#read((events & (EPOLLRDHUP | EPOLLHUP)) !== 0);
+    if ((events & ~EPOLLOUT) !== 0) this.#read(events);
   }
 
   /** Nothing is heard after it, and the descriptor is gone. */
@@ -68,11 +68,13 @@ export class RawLine implements Line {
     else this.#unsent = sent < this.#unsent.length ? this.#unsent.subarray(sent) : undefined;
   }
 
-  /** @param isLast - whether the end stands behind what is there: it needs no question of its own */
-  #read(isLast: boolean): void {
+  /** An end that stands behind what is there needs no question of its own; a reset does. */
+  #read(events: number): void {
+    const isLast = (events & (EPOLLRDHUP | EPOLLHUP)) !== 0;
+    const hasFailed = (events & EPOLLERR) !== 0;
     let length = RECEIVE_BYTES;
     // Less than there was room for: that was all (epoll(7), on edge-triggered events).
-    while (length === RECEIVE_BYTES && !this.#isClosed) {
+    while ((length === RECEIVE_BYTES || (hasFailed && length > 0)) && !this.#isClosed) {
       length = this.#rawio.recvmsg(this.#fd, received, null, null, 0);
       if (length > 0) this.#listeners.data?.(Buffer.from(received.subarray(0, length)));
     }
