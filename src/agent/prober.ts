@@ -1,4 +1,5 @@
 /** Runs the probes of a configuration, each at its pace, and keeps their standings. One timer for all of them. */
+import { COMPANY, goesAlong } from '../health/company.ts';
 import { NO_PROBES, type ProbePlan, type ProbeSpec } from '../health/probe-plan.ts';
 import { Schedule } from '../health/schedule.ts';
 import {
@@ -12,6 +13,7 @@ import {
 } from '../health/verdict.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { InPathProbe } from '../probes/in-path.ts';
+import { momentOf } from '../probes/moment.ts';
 
 /**
  * Probes under way at once: more would run into the limit of file descriptors. Those for which silence is the answer wait for seconds
@@ -45,13 +47,17 @@ interface Running {
   readonly spec: ProbeSpec;
   readonly probe: InPathProbe;
   standing: Standing;
+  /** Ends the try that is under way. */
+  aborter: AbortController | null;
 }
 
 export class Prober {
   readonly #options: ProberOptions;
   readonly #schedule = new Schedule();
   readonly #probes = new Map<string, Running>();
-  readonly #stop = new Map<string, AbortController>();
+  /** Dear to make, so used again: a probe that has ended listens to its signal no more. */
+  readonly #spare: AbortController[] = [];
+  readonly #moment = momentOf(() => this.#options.clock.now());
   readonly #lanes = {
     prompt: { running: 0, waiting: new Set<string>() },
     silent: { running: 0, waiting: new Set<string>() },
@@ -75,7 +81,7 @@ export class Prober {
       if (this.#probes.has(key)) continue;
       const { verdict, weight, forMs } = initial(spec);
       const standing = { ...firstStanding(verdict, spec.timing, nowMs, random()), weight, sinceMs: nowMs - forMs };
-      this.#probes.set(key, { spec, probe: probeOf(spec), standing });
+      this.#probes.set(key, { spec, probe: probeOf(spec), standing, aborter: null });
       this.#schedule.set(key, standing.nextMs);
     }
     this.#arm();
@@ -111,10 +117,10 @@ export class Prober {
   }
 
   #forget(key: string): void {
+    this.#probes.get(key)?.aborter?.abort();
     this.#probes.delete(key);
     this.#schedule.delete(key);
     for (const { waiting } of Object.values(this.#lanes)) waiting.delete(key);
-    this.#stop.get(key)?.abort();
   }
 
   #arm(): void {
@@ -128,15 +134,34 @@ export class Prober {
   #runDue(): void {
     this.#armedMs = null;
     const nowMs = this.#options.clock.now();
-    // A timer may come up to 1 ms early; what is due within that is due.
-    for (let key = this.#schedule.take(nowMs + 1); key !== undefined; key = this.#schedule.take(nowMs + 1)) {
-      const running = this.#probes.get(key);
-      if (running === undefined) continue;
+    for (const running of this.#takeDue(nowMs)) {
       const lane = laneOf(running.spec);
-      if (this.#lanes[lane].running >= PLACES[lane]) this.#lanes[lane].waiting.add(key);
-      else void this.#run(key, running, lane);
+      if (this.#lanes[lane].running >= PLACES[lane]) this.#lanes[lane].waiting.add(running.spec.key);
+      else void this.#run(running, lane, nowMs);
     }
     this.#arm();
+  }
+
+  /** Those that are due, and those that go along with them. */
+  #takeDue(nowMs: number): Running[] {
+    // A timer may come up to 1 ms early; what is due within that is due.
+    const due = this.#take(nowMs + 1, Number.POSITIVE_INFINITY);
+    for (const near of this.#take(nowMs + COMPANY.aheadMs, COMPANY.size - due.length)) {
+      if (goesAlong(near.spec, near.standing, nowMs)) due.push(near);
+      else this.#schedule.set(near.spec.key, near.standing.nextMs);
+    }
+    return due;
+  }
+
+  #take(untilMs: number, most: number): Running[] {
+    const taken: Running[] = [];
+    while (taken.length < most) {
+      const key = this.#schedule.take(untilMs);
+      if (key === undefined) break;
+      const running = this.#probes.get(key);
+      if (running !== undefined) taken.push(running);
+    }
+    return taken;
   }
 
   /** Whoever has waited longest. */
@@ -146,18 +171,19 @@ export class Prober {
     if (key === undefined) return;
     waiting.delete(key);
     const running = this.#probes.get(key);
-    if (running !== undefined) void this.#run(key, running, lane);
+    if (running !== undefined) void this.#run(running, lane, this.#moment());
   }
 
-  async #run(key: string, running: Running, lane: Lane): Promise<void> {
+  async #run(running: Running, lane: Lane, startedMs: number): Promise<void> {
+    const { key } = running.spec;
     this.#lanes[lane].running += 1;
-    const aborter = new AbortController();
-    this.#stop.set(key, aborter);
-    const startedMs = this.#options.clock.now();
+    const aborter = this.#spare.pop() ?? new AbortController();
+    running.aborter = aborter;
     const result = await running.probe(aborter.signal);
+    running.aborter = null;
+    if (!aborter.signal.aborted) this.#spare.push(aborter);
     this.#lanes[lane].running -= 1;
     // A new probe of the same key may have begun if this one was forgotten meanwhile.
-    if (this.#stop.get(key) === aborter) this.#stop.delete(key);
     if (this.#probes.get(key) === running) this.#finish(key, running, result, startedMs);
     this.#runWaiting(lane);
     this.#arm();
@@ -173,7 +199,7 @@ export class Prober {
     const { verdict: before, weight } = running.standing;
     const { spec } = running;
     const damps = running.standing.falls > 1 && this.#options.damps(spec);
-    running.standing = afterProbe(running.standing, spec.timing, result, startedMs, this.#options.clock.now(), damps);
+    running.standing = afterProbe(running.standing, spec.timing, result, startedMs, this.#moment(), damps);
     this.#schedule.set(key, running.standing.nextMs);
     if (running.standing.verdict !== before) this.#options.onVerdict(spec, running.standing, before);
     else if (running.standing.weight !== weight) this.#options.onWeight(spec, running.standing);

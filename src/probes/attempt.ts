@@ -1,6 +1,9 @@
 /** One try of one probe: a deadline for the whole of it, and one end. */
 import type { ProbeSpec } from '../health/probe-plan.ts';
 import type { ProbeResult } from '../health/verdict.ts';
+import { momentOf } from './moment.ts';
+
+const moment = momentOf(() => performance.now());
 
 export interface Attempt {
   /** How far it has come, for the sentence of a timeout: `while connecting`. */
@@ -20,7 +23,7 @@ export function attempt(
   silence: 'fails' | 'passes' = 'fails',
 ): Promise<ProbeResult> {
   return new Promise((resolve) => {
-    const started = performance.now();
+    const started = moment();
     const current: Attempt = { stage: '', settle };
     const expire = (): void => settle(silence === 'passes' ? undefined : expiry(spec, current.stage));
     // Timers come before what has arrived: after a stall of this process an answer in time must not be blamed for it.
@@ -34,7 +37,7 @@ export function attempt(
       clearTimeout(timer);
       signal.removeEventListener('abort', abort);
       close?.();
-      const latencyMs = performance.now() - started;
+      const latencyMs = moment() - started;
       if (error === undefined) resolve({ ok: true, latencyMs });
       else resolve({ ok: false, latencyMs, error, ...(isUnsent ? { isUnsent } : {}) });
     }

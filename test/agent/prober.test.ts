@@ -15,13 +15,13 @@ class CountingClock extends FakeClock {
 }
 
 /** Probes that end when they are told to; their checks' interval is a second. */
-function probing(count: number, check = '{ tcp: 80 }') {
+function probing(count: number, check = '{ tcp: 80 }', random = () => 0.5) {
   const clock = new CountingClock();
   const open: ((result: ProbeResult) => void)[] = [];
   let started = 0;
   const prober = new Prober({
     clock,
-    random: () => 0.5,
+    random,
     probeOf: () => () => {
       started += 1;
       return new Promise((resolve) => open.push(resolve));
@@ -46,7 +46,37 @@ function probing(count: number, check = '{ tcp: 80 }') {
   };
 }
 
+/** Spreads so many probes evenly over their first second. */
+function evenly(count: number): () => number {
+  let drawn = 0;
+  return () => drawn++ / count;
+}
+
 describe('the prober', () => {
+  it('wakes once for probes that are due nearly together, and keeps their pace', async () => {
+    const { clock, started, pass } = probing(500, '{ tcp: 80 }', evenly(500));
+    let wakes = 0;
+    for (; clock.nextAtMs()! < 5_000; wakes++) {
+      clock.advance(clock.nextAtMs()! - clock.now());
+      await pass();
+    }
+    expect(wakes).toBeLessThanOrEqual(110);
+    expect(started()).toBeGreaterThanOrEqual(2_500);
+    expect(started()).toBeLessThanOrEqual(2_532);
+  });
+
+  it.each([
+    ['no more than a few', 2_000, '{ tcp: 80 }', 32],
+    ['by no more than a twentieth of their interval', 100, '{ tcp: 80, interval: 200ms, warmup: 1s }', 2],
+    ['none that start a program', 100, '{ script: [/bin/true] }', 1],
+  ])('brings probes forward: %s', (_title, count, check, together) => {
+    const { clock, started } = probing(count, check, evenly(count));
+    clock.advance(0);
+    expect(started()).toBe(together);
+    clock.advance(999);
+    expect(started()).toBe(Math.min(count, 1_000));
+  });
+
   it('runs each probe at its pace, by one timer for those that are due together', async () => {
     const { clock, started, pass } = probing(100);
     clock.advance(500);
