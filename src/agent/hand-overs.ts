@@ -18,14 +18,14 @@ import {
 import { newStanding, type RelayNow, type RelayStanding, reasonToEnd, standingNow } from '../balancer/relay-end.ts';
 import type { Config } from '../config/config.ts';
 import type { ClosedConnections } from '../kernel/closed-connections.ts';
-import type { Sysctls } from '../kernel/sysctls.ts';
 import type { AgentState } from '../status/state.ts';
 import type { FromVrrp, InstanceReport, ToVrrp } from '../vrrp/link.ts';
 import { familyOf, parseAddress } from '../wire/address.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
+import { forgetting } from './forgetting.ts';
 import type { Journal } from './journal.ts';
 import { readJson, writeJson } from './json-file.ts';
-import { LentSysctls } from './lent-sysctls.ts';
+import type { LentSysctls } from './lent-sysctls.ts';
 import { relayOrdersShape } from './relay-shape.ts';
 import { accept } from './shape.ts';
 import { syncDevice } from './surroundings.ts';
@@ -33,9 +33,9 @@ import { syncDevice } from './surroundings.ts';
 export interface HandOversOptions {
   readonly journal: Journal;
   readonly wall: () => number;
-  readonly sysctls: Sysctls;
+  readonly lent: LentSysctls;
   readonly closed: ClosedConnections;
-  /** Of relays.json and sysctls.json; gone after a reboot, as what they speak of. */
+  /** Of relays.json; gone after a reboot, as what it speaks of. */
   readonly folder: string;
   readonly config: () => Config | null;
   /** This director's name. */
@@ -53,29 +53,23 @@ export interface HandOversOptions {
 
 /** Neither opens connections in the middle nor tells of them: see relay.ts, and sync_threshold in ip_vs_sync.c. */
 const WHILE_RELAYING = { 'net.ipv4.vs.sloppy_tcp': '1', 'net.ipv4.vs.sync_persist_mode': '1' };
-/** Entries of a destination that is deleted go with it (ip_vs_expire_nodest_conn_flush, Linux 5.9); else they would drop packets. */
-const WHILE_ENDING = { 'net.ipv4.vs.expire_nodest_conn': '1' };
 /** Every packet of a connection tells the others of it; only relayed ones come here. */
 const WHILE_LAME = { 'net.ipv4.vs.sync_threshold': '0 1' };
 
 export class HandOvers {
   readonly #options: HandOversOptions;
   readonly #path: string;
-  readonly #lent: LentSysctls;
   #relays: readonly RelayStanding[];
   /** Instances that another director is MASTER of. */
   #standsBy: readonly string[] = [];
   /** Packets that are to be relayed get their marks: without them the kernel would take such packets for new connections. */
   #isMarked: boolean;
-  /** How much is deleted just now whose connections shall go with it. */
-  #endings = 0;
   /** Instances that were lame ducks at the last comparison. */
   #lame: ReadonlySet<string> = new Set();
 
   constructor(options: HandOversOptions) {
     this.#options = options;
     this.#path = `${options.folder}/relays.json`;
-    this.#lent = new LentSysctls(options.sysctls, options.journal, `${options.folder}/sysctls.json`);
     this.#relays = readOrders(this.#path, options.journal).map(newStanding);
     this.#isMarked = this.#relays.length > 0;
   }
@@ -91,10 +85,6 @@ export class HandOvers {
     const config = this.#options.config();
     const names = new Set([...this.#standsBy, ...this.#orders.map(({ instance }) => instance)]);
     return config === null ? [] : relayMarkings(config, names);
-  }
-
-  get lent(): NonNullable<AgentState['lent']> {
-    return this.#lent.all;
   }
 
   get state(): NonNullable<AgentState['relays']> {
@@ -223,19 +213,8 @@ export class HandOvers {
         to,
       });
     }
-    await this.forgetting(() => this.#options.apply('a relay has ended'));
-  }
-
-  /** While it lasts, the kernel forgets the connections of a destination that is deleted. */
-  async forgetting<T>(work: () => Promise<T>): Promise<T> {
-    this.#endings += 1;
     this.#settleSysctls(this.#options.instances() ?? []);
-    try {
-      return await work();
-    } finally {
-      this.#endings -= 1;
-      this.#settleSysctls(this.#options.instances() ?? []);
-    }
+    await forgetting(this.#options.lent, () => this.#options.apply('a relay has ended'));
   }
 
   /** Seen twice: the first comparison may have read the table before the role was given away. */
@@ -257,9 +236,8 @@ export class HandOvers {
     const config = this.#options.config();
     const isLame = instances.some(({ name, lameDuckUntil }) => lameDuckUntil !== undefined && !this.#isIdle(name));
     const isMaster = instances.some(({ state }) => state === 'MASTER');
-    this.#lent.settle({
+    this.#options.lent.settle({
       ...(this.#relays.length > 0 && this.#isMarked ? WHILE_RELAYING : {}),
-      ...(this.#endings > 0 ? WHILE_ENDING : {}),
       ...(isLame && !isMaster && config !== null && syncs(config) ? WHILE_LAME : {}),
     });
   }

@@ -12,6 +12,8 @@ interface Lent {
   readonly now: string;
 }
 
+type Settings = Readonly<Record<string, string>>;
+
 const lentShape = record(object({ before: text, now: text }));
 
 export class LentSysctls {
@@ -19,6 +21,10 @@ export class LentSysctls {
   readonly #journal: Journal;
   readonly #path: string;
   #lent: Readonly<Record<string, Lent>>;
+  /** Until something else is said, what a former process wanted. */
+  #wanted: Settings;
+  /** Of each piece of work that is under way. */
+  readonly #passing: Settings[] = [];
   /** The last failure: it may come again every second. */
   #told = '';
 
@@ -27,6 +33,7 @@ export class LentSysctls {
     this.#journal = journal;
     this.#path = path;
     this.#lent = readLent(path, journal);
+    this.#wanted = Object.fromEntries(Object.entries(this.#lent).map(([name, { now }]) => [name, now]));
   }
 
   /** What is set for a while, by name. */
@@ -35,7 +42,25 @@ export class LentSysctls {
   }
 
   /** Makes exactly these differ from what they were; a setting that somebody else has changed meanwhile is left to him. */
-  settle(wanted: Readonly<Record<string, string>>): void {
+  settle(wanted: Settings): void {
+    this.#wanted = wanted;
+    this.#bringAbout();
+  }
+
+  /** These too, while the work lasts. */
+  async during<T>(settings: Settings, work: () => Promise<T>): Promise<T> {
+    this.#passing.push(settings);
+    try {
+      this.#bringAbout();
+      return await work();
+    } finally {
+      this.#passing.splice(this.#passing.indexOf(settings), 1);
+      this.#bringAbout();
+    }
+  }
+
+  #bringAbout(): void {
+    const wanted: Settings = Object.assign({}, this.#wanted, ...this.#passing);
     for (const [name, { before, now }] of Object.entries(this.#lent)) {
       if (wanted[name] === now) continue;
       if (this.#sysctls.read(name) === now && !this.#write(name, before)) continue;

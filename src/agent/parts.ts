@@ -6,8 +6,10 @@ import type { ToVrrp } from '../vrrp/link.ts';
 import { Balancing, type BalancingOptions } from './balancing.ts';
 import type { StoredConfig } from './config-shape.ts';
 import { Drains } from './drains.ts';
+import { forgetting } from './forgetting.ts';
 import { HandOvers } from './hand-overs.ts';
 import { InForce } from './in-force.ts';
+import { LentSysctls } from './lent-sysctls.ts';
 import { Notices, type NoticesOptions } from './notices.ts';
 import { OverrideStore } from './override-store.ts';
 import { Protections } from './protections.ts';
@@ -57,6 +59,7 @@ export class Parts {
   readonly vrrp: VrrpRequests;
   readonly notices: Notices;
   readonly handOvers: HandOvers;
+  readonly lent: LentSysctls;
 
   constructor(options: PartsOptions, whole: Whole) {
     const { clock, journal, runScript, stateFolder, configPath } = options;
@@ -64,6 +67,7 @@ export class Parts {
     const config = () => this.inForce.stored?.config ?? null;
     const send = (message: ToVrrp): boolean => this.link.send(message);
     const overrides = new OverrideStore({ folder: stateFolder, journal, wall });
+    this.lent = new LentSysctls(options.sysctls, journal, `${options.runtimeFolder}/sysctls.json`);
     this.inForce = new InForce({
       ...{ configPath, journal, apply: whole.apply },
       onConfirmed: (stored) => this.standby.configure(stored),
@@ -74,7 +78,7 @@ export class Parts {
       ownershipPath: `${stateFolder}/table.json`,
       leasesPath: `${options.runtimeFolder}/probe-paths.json`,
       relays: { services: () => this.handOvers.services, markings: () => this.handOvers.markings },
-      forgetting: (work) => this.handOvers.forgetting(work),
+      forgetting: (work) => forgetting(this.lent, work),
       policy: this.#policy(options),
       onVerdict: () => {
         this.trackers.tell();
@@ -116,7 +120,7 @@ export class Parts {
     this.link = this.#linkToVrrp(options, whole.greeting);
     this.vrrp = new VrrpRequests(this.link, journal);
     this.handOvers = new HandOvers({
-      ...{ journal, wall, config, sysctls: options.sysctls, closed: options.closed, folder: options.runtimeFolder },
+      ...{ journal, wall, config, lent: this.lent, closed: options.closed, folder: options.runtimeFolder },
       self: () => this.inForce.stored?.self ?? '',
       entries: () => this.balancing.view.entries,
       apply: (cause) => this.balancing.applyWithMarks(cause),

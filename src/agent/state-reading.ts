@@ -49,7 +49,7 @@ export class StateReading {
       overrides: drains.all,
       holds: standby.holds,
       relays: handOvers.state,
-      lent: handOvers.lent,
+      lent: this.#parts.lent.all,
       exchange: { key: exchange.key(), peers: exchange.peers(wallOf) },
       vrrp: { alive: link.isAlive, report: link.report },
       problemOf: (kind, name) => trackers.problemOf(kind, name),

@@ -74,3 +74,15 @@ it('from a damaged file are forgotten, and that is told', () => {
   }
   expect(lines.length).toBe(3);
 });
+
+it('are lent for pieces of work until the last has ended, beside those of a former process', async () => {
+  open().settle({ 'net.b': '0 1' });
+  const lent = open();
+  await lent.during({ 'net.a': '1' }, async () => {
+    await expect(lent.during({ 'net.a': '1' }, () => Promise.reject(new Error('no')))).rejects.toThrow('no');
+    expect(values()).toEqual({ 'net.a': '1', 'net.b': '0 1' });
+    lent.settle({});
+    expect(values()).toEqual({ 'net.a': '1', 'net.b': '2 50' });
+  });
+  expect(values()).toEqual({ 'net.a': '0', 'net.b': '2 50' });
+});
