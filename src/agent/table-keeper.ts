@@ -2,6 +2,7 @@
 import type { DesiredService } from '../balancer/desired.ts';
 import { plan } from '../balancer/diff.ts';
 import type { Ownership } from '../balancer/ownership.ts';
+import { strandsUdp } from '../balancer/stranded.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { IpvsNotLoadedError } from '../kernel/kernel-error.ts';
 import { destinationKey, type IpvsChange, type ServiceEntry, type ServiceId, serviceKey } from '../wire/ipvs.ts';
@@ -121,7 +122,7 @@ export class TableKeeper {
   }
 
   async #pass(desired: readonly DesiredService[], why: string | null): Promise<readonly string[]> {
-    const { ipvs, wall, isOurs, withdrawn } = this.#options;
+    const { ipvs, wall, isOurs, withdrawn, forgetting } = this.#options;
     const entries = await ipvs.read();
     if (desired === this.#settled?.desired && entries === this.#settled.entries) return [];
     this.#settled = null;
@@ -139,21 +140,13 @@ export class TableKeeper {
     // Ours from before it is made: a crash in between must not leave an entry that nobody owns.
     this.#own({ ...this.#owned, ...owned });
     if (changes.map(idOf).some(isOurs)) this.#ownChanges += 1;
-    const results = await this.#apply(changes);
+    const apply = () => ipvs.apply(changes);
+    const results = await (strandsUdp(changes, desired, entries) ? forgetting(apply) : apply());
     const errors = results.flatMap((error) => (error === undefined ? [] : [error.message]));
     if (errors.length === 0) this.#own(owned);
     this.#tellChanges(changes, why);
     this.#view = { ...this.#view, entries: await ipvs.read(), leaving };
     return errors;
-  }
-
-  /** UDP that somebody goes on sending would be dropped for minutes, until the kernel forgets to whom it went. */
-  #apply(changes: readonly IpvsChange[]): ReturnType<Ipvs['apply']> {
-    const { ipvs, forgetting } = this.#options;
-    const isLeft = changes.some(
-      (change) => change.op === 'delete-destination' && change.id.kind === 'address' && change.id.protocol === 'udp',
-    );
-    return isLeft ? forgetting(() => ipvs.apply(changes)) : ipvs.apply(changes);
   }
 
   #own(owned: Ownership): void {

@@ -18,6 +18,8 @@ export interface DesiredService {
   readonly destinations: readonly IpvsDestination[];
   /** Configured, but failed for so long that they shall be out of the table, connections or not (`on_fail: remove`). */
   readonly removed: readonly IpvsDestination[];
+  /** Of a service on a mark, which says nothing of protocols: UDP gets that mark. */
+  readonly marksUdp?: true;
   /** How a destination that leaves the configuration is let go. */
   readonly drain: { readonly timeoutMs: number; readonly waitForPersistent: boolean };
 }
@@ -110,6 +112,7 @@ function desiredService(
     service: kernelService(service, id),
     destinations,
     removed,
+    ...(id.kind === 'mark' && service.listen.some(({ protocol }) => protocol === 'udp') ? { marksUdp: true } : {}),
     drain: { timeoutMs: service.drain.timeoutMs, waitForPersistent: service.drain.persistent === 'wait' },
   };
 }

@@ -229,15 +229,25 @@ describe('a table that cannot be read when the agent starts', () => {
   });
 });
 
-it('UDP leaves a realserver that has failed, and the kernel forgets what went there', async () => {
+it.each([
+  ['the kernel forgets what went there', '', 'udp 10.77.1.100:53', 53, '1'],
+  ['behind a mark, too', '    fwmark: 5', 'fwm 5', 0, '1'],
+  [
+    'with one_packet there is nothing to forget',
+    '    one_packet: true\n    on_fail: { action: remove }',
+    'udp 10.77.1.100:53',
+    53,
+    '0',
+  ],
+])('UDP leaves a realserver that has failed: %s', async (_title, service, key, port, forgets) => {
   const expiry = 'net.ipv4.vs.expire_nodest_conn';
   agent.sysctls.values.set(expiry, '0');
   const servers = [await agent.realserver(1), await agent.realserver(2)];
   const ports = servers.map(({ port }) => port);
   await agent.start();
-  await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports, listen: '10.77.1.100:53/udp' })));
-  const weights = () => agent.weights('udp 10.77.1.100:53');
-  await eventually(weights).toBe('127.0.0.21:53=1 127.0.0.22:53=2');
+  await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports, service, listen: '10.77.1.100:53/udp' })));
+  const weights = () => agent.weights(key);
+  await eventually(weights).toBe(`127.0.0.21:${port}=1 127.0.0.22:${port}=2`);
   const apply = agent.ipvs.apply.bind(agent.ipvs);
   const during: (string | undefined)[] = [];
   vi.spyOn(agent.ipvs, 'apply').mockImplementation((changes) => {
@@ -245,8 +255,8 @@ it('UDP leaves a realserver that has failed, and the kernel forgets what went th
     return apply(changes);
   });
   servers[0]!.behaviour = 'fail';
-  await eventually(weights).toBe('127.0.0.22:53=2');
-  expect(during).toEqual(['1']);
+  await eventually(weights).toBe(`127.0.0.22:${port}=2`);
+  expect(during).toEqual([forgets]);
   expect(agent.sysctls.read(expiry)).toBe('0');
 });
 
