@@ -1,0 +1,29 @@
+/** A realserver that comes and goes, through the whole agent. */
+import { expect, it, onTestFinished } from 'vitest';
+import { AgentFixture } from '../agent/agent-fixture.ts';
+import { storedConfig, webTopology } from '../agent/config.ts';
+
+const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 10_000, interval: 10 });
+
+it('a realserver that flaps is kept out for longer, and journal and alarms tell of it', async () => {
+  const agent = new AgentFixture();
+  onTestFinished(() => agent.end());
+  const [flapping, steady] = [await agent.realserver(1), await agent.realserver(2)];
+  const topology = webTopology({ ports: [flapping.port, steady.port] }).replace('timeout: 150ms', 'timeout: 5s');
+  const weighs = (weight: number) => eventually(() => agent.weights()).toBe(`127.0.0.21:80=${weight} 127.0.0.22:80=2`);
+  await agent.start();
+  await agent.request('PUT', '/v1/config', storedConfig(topology));
+  for (let falls = 0; falls < 3; falls++) {
+    flapping.behaviour = 'serve';
+    await weighs(1);
+    flapping.behaviour = 'fail';
+    await weighs(0);
+  }
+  expect(agent.lines.join('')).toContain('it flaps, and is back after 8 successes in a row');
+  expect((await agent.state()).alarms.join('\n')).toMatch(/web1 flaps: .* failed 3 times .* 8 successes/);
+  const mendedMs = performance.now();
+  flapping.behaviour = 'serve';
+  await weighs(1);
+  // eight probes, 100 ms apart; its `rise` is two
+  expect(performance.now() - mendedMs).toBeGreaterThan(600);
+});
