@@ -17,7 +17,7 @@ export interface Override extends Subject {
   readonly until: number | null;
 }
 
-/** The override that holds for a realserver in a service, or undefined: one for this service goes before one for all. */
+/** The override that holds for a realserver in a service, or undefined: a drain, else one for this service, else one for all. */
 export function overrideFor(
   overrides: readonly Override[],
   realserver: string,
@@ -25,7 +25,8 @@ export function overrideFor(
   wallMs: number,
 ): Override | undefined {
   const holding = overrides.filter((one) => one.realserver === realserver && !hasExpired(one, wallMs));
-  return holding.find((one) => one.service === service) ?? holding.find((one) => one.service === null);
+  const forAll = holding.find((one) => one.service === null);
+  return forAll?.weight === 0 ? forAll : (holding.find((one) => one.service === service) ?? forAll);
 }
 
 export function hasExpired({ until }: Override, wallMs: number): boolean {

@@ -124,7 +124,8 @@ describe('the desired table', () => {
     ['drained', '', { overrides: [{}] }, 0],
     ['drained in another service', '', { overrides: [{ service: 'ftp' }] }, 3],
     ['another one drained', '', { overrides: [{ realserver: 'web2' }] }, 3],
-    ['this service before all', '', { overrides: [{}, { service: 'web', weight: 7 }] }, 7],
+    ['this service before all', '', { overrides: [{ weight: 5 }, { service: 'web', weight: 7 }] }, 7],
+    ['a drain before a weight in this service', '', { overrides: [{ service: 'web', weight: 7 }, {}] }, 0],
     ['a drain that has run out', '', { overrides: [{ until: 1_000 }] }, 3],
     ['a drain that still holds', '', { overrides: [{ until: 1_001 }] }, 0],
     [
