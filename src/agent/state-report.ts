@@ -2,6 +2,7 @@
 import type { Override } from '../balancer/override.ts';
 import type { Config } from '../config/config.ts';
 import { speechOf } from '../config/speech.ts';
+import { SORRY } from '../health/probe-plan.ts';
 import { certificateAlarm } from '../status/certificate.ts';
 import { flappingAlarm } from '../status/flapping.ts';
 import { hmacAlarms } from '../status/hmac.ts';
@@ -75,7 +76,7 @@ export function agentStateOf(known: Known): AgentState {
       ...known.alarms,
       ...hmacAlarms(instances, at),
       ...known.policies.flatMap(policyAlarms),
-      ...livingAlarms(known.checks),
+      ...livingAlarms(known.checks.filter(({ realserver }) => realserver !== SORRY)),
       ...new Set(known.checks.flatMap(flappingAlarm)),
       ...new Set(known.checks.flatMap((check) => certificateAlarm(check, at))),
       ...new Set(instances.flatMap(alarmsOf)),

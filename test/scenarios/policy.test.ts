@@ -66,6 +66,15 @@ describe('a quorum', () => {
 });
 
 describe('a sorry server', () => {
+  it('is not counted among the realservers that live', async () => {
+    const { port } = await agent.realserver(4);
+    const sorry = `    sorry: { address: 10.77.1.200, port: 9, mode: nat, checks: [{ tcp: ${port}, connect: { address: 127.0.0.24 } }] }`;
+    const servers = await serving(sorry);
+    await eventually(async () => (await policy()).sorry).toBe('ready');
+    for (const server of servers.slice(1)) server.behaviour = 'fail';
+    await eventually(async () => (await agent.state()).alarms).toContain('only 1 of 3 realservers of http live');
+  });
+
   it('has the place of the realservers while the quorum is lost', async () => {
     const servers = await serving(`${SORRY} }`);
     expect(await policy()).toMatchObject({ sorry: 'ready' });
