@@ -2,9 +2,11 @@
  * Verdicts and overrides give the table that the kernel shall have, and what the kernel has is compared with it. Probes run here,
  * the pure rules are in src/health and src/balancer.
  */
+
 import type { Circumstances, DesiredService } from '../balancer/desired.ts';
 import { KeptDesired } from '../balancer/kept-desired.ts';
 import type { Marking } from '../balancer/marking.ts';
+import { overrideFor } from '../balancer/override.ts';
 import { isReservedMark } from '../balancer/relay.ts';
 import type { Role } from '../balancer/standing-by.ts';
 import { NO_PROBES, type ProbeSpec, probePlan } from '../health/probe-plan.ts';
@@ -96,6 +98,10 @@ export class Balancing {
       ...{ clock, random: spread },
       probeOf: (spec) => (spec.path === undefined ? probeOf(spec) : inPathProbe(spec, this.#paths, probeOf)),
       damps: ({ key }) => !this.prober.plan.users.get(key)?.some(({ service }) => this.policies.isDesperate(service)),
+      isDrained: ({ key }) =>
+        (this.prober.plan.users.get(key) ?? []).every(
+          ({ realserver, service }) => overrideFor(options.overrides.all, realserver, service, wall())?.weight === 0,
+        ),
       onVerdict: (...news) => {
         this.because(notes.verdict(...news));
         options.onVerdict();

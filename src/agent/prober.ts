@@ -31,6 +31,8 @@ export interface ProberOptions {
   readonly probeOf: (spec: ProbeSpec) => InPathProbe;
   /** Whether there is something better than a realserver that flaps: then it has to prove itself for longer. */
   readonly damps: (spec: ProbeSpec) => boolean;
+  /** Whether its realserver is drained: that it goes down then is somebody's work, and no flapping. @default never */
+  readonly isDrained?: (spec: ProbeSpec) => boolean;
   readonly onVerdict: (spec: ProbeSpec, standing: Standing, before: Verdict) => void;
   /** A probe wants another weight than before, and its verdict is what it was. */
   readonly onWeight: (spec: ProbeSpec, standing: Standing) => void;
@@ -196,10 +198,11 @@ export class Prober {
       this.#schedule.set(key, running.standing.nextMs);
       return;
     }
-    const { verdict: before, weight } = running.standing;
+    const { verdict: before, weight, falls } = running.standing;
     const { spec } = running;
-    const damps = running.standing.falls > 1 && this.#options.damps(spec);
-    running.standing = afterProbe(running.standing, spec.timing, result, startedMs, this.#moment(), damps);
+    const damps = falls > 1 && this.#options.damps(spec);
+    const after = afterProbe(running.standing, spec.timing, result, startedMs, this.#moment(), damps);
+    running.standing = after.falls > falls && this.#options.isDrained?.(spec) ? { ...after, falls } : after;
     this.#schedule.set(key, running.standing.nextMs);
     if (running.standing.verdict !== before) this.#options.onVerdict(spec, running.standing, before);
     else if (running.standing.weight !== weight) this.#options.onWeight(spec, running.standing);

@@ -5,7 +5,7 @@ import { storedConfig, webTopology } from '../agent/config.ts';
 
 const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 10_000, interval: 10 });
 
-it('a realserver that flaps is kept out for longer, and journal and alarms tell of it', async () => {
+async function started() {
   const agent = new AgentFixture();
   onTestFinished(() => agent.end());
   const [flapping, steady] = [await agent.realserver(1), await agent.realserver(2)];
@@ -13,6 +13,11 @@ it('a realserver that flaps is kept out for longer, and journal and alarms tell 
   const weighs = (weight: number) => eventually(() => agent.weights()).toBe(`127.0.0.21:80=${weight} 127.0.0.22:80=2`);
   await agent.start();
   await agent.request('PUT', '/v1/config', storedConfig(topology));
+  return { agent, flapping, weighs };
+}
+
+it('a realserver that flaps is kept out for longer, and journal and alarms tell of it', async () => {
+  const { agent, flapping, weighs } = await started();
   for (let falls = 0; falls < 3; falls++) {
     flapping.behaviour = 'serve';
     await weighs(1);
@@ -26,4 +31,23 @@ it('a realserver that flaps is kept out for longer, and journal and alarms tell 
   await weighs(1);
   // eight probes, 100 ms apart; its `rise` is two
   expect(performance.now() - mendedMs).toBeGreaterThan(600);
+});
+
+it('a drained realserver that is rebooted again and again does not flap', async () => {
+  const { agent, flapping, weighs } = await started();
+  await weighs(1);
+  await agent.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ops' });
+  await weighs(0);
+  const verdict = () =>
+    agent.lines
+      .join('')
+      .match(/(?<=web1 is )(up|down)(?= for)/g)
+      ?.at(-1);
+  for (let falls = 0; falls < 3; falls++) {
+    flapping.behaviour = 'fail';
+    await eventually(verdict).toBe('down');
+    flapping.behaviour = 'serve';
+    await eventually(verdict).toBe('up');
+  }
+  expect([...agent.lines, ...(await agent.state()).alarms].join('')).not.toContain('flaps');
 });
