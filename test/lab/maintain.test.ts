@@ -5,7 +5,9 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
 import { holders, lvsctl, sh, topology } from './cluster.ts';
@@ -20,6 +22,8 @@ const REALSERVERS = ['web1', 'web2', 'web3'] as const;
 const PATIENCE_MS = 5_000;
 /** From the start of a run to its death: into every phase of a host. */
 const LONGEST_LIFE_MS = 40_000;
+/** The same without a reboot and without load. */
+const SHORT_LIFE_MS = 10_000;
 /** Twenty seconds each; three groups take turns, so that two of them are always at it. */
 const DOWNLOAD = { bytes: '2M', rate: '100k', durationMs: 24_000, groups: 3 };
 
@@ -89,11 +93,12 @@ async function bootsOf(machines: readonly Machine[]): Promise<string[]> {
 
 const maintainArgs = (hosts: readonly string[]) => ['maintain', ...hosts, '-t', path, '--run', 'systemctl reboot'];
 
+/** A host that has lost its power twice while it served is rightly said to flap, for five minutes. */
 async function settled(): Promise<void> {
   await eventually(
     async () => ({ owners: await holders(lab(), VIP), status: (await lvsctl(lab(), ['status', path])).stdout }),
     ({ owners, status }) =>
-      owners.length === 1 && /BACKUP/.test(status) && !/waits for|! |lvsctl maintain/.test(status),
+      owners.length === 1 && /BACKUP/.test(status) && !/waits for|! (?!.* flaps: )|lvsctl maintain/.test(status),
     60_000,
   );
 }
@@ -108,17 +113,20 @@ async function expectNoticed(): Promise<void> {
     directors.flatMap(({ state }) => (state?.overrides ?? []).map(({ realserver }) => realserver)),
   );
   const text = drained.size === 0 ? '' : (await lvsctl(lab(), ['status', path])).stdout;
-  for (const realserver of drained)
-    expect(text).toMatch(new RegExp(`${realserver} .*lvsctl maintain: systemctl reboot`));
+  for (const realserver of drained) expect(text).toMatch(new RegExp(`${realserver} .*lvsctl maintain: `));
+}
+
+/** By the seed of the run. */
+function moments(count: number, latestMs: number): number[] {
+  return fc.sample(fc.noBias(fc.nat(latestMs)), count);
 }
 
 /** Kills lvsctl at random moments, and lets the last run come to its end. */
 async function maintained(hosts: readonly Machine[], kills: number): Promise<void> {
   const before = await bootsOf(hosts);
-  for (let kill = 0; kill < kills; kill++) {
+  for (const afterMs of moments(kills, LONGEST_LIFE_MS)) {
     const running = startLvsctl(lab(), maintainArgs(hosts));
-    const afterMs = Math.round(Math.random() * LONGEST_LIFE_MS);
-    await Promise.race([running.ended, new Promise((resolve) => setTimeout(resolve, afterMs))]);
+    await Promise.race([running.ended, pause(afterMs)]);
     running.kill();
     const { exitCode, stderr } = await running.ended;
     console.log(`killed after ${afterMs} ms (${exitCode}): ${stderr.trim().split('\n').at(-1)}`);
@@ -130,6 +138,23 @@ async function maintained(hosts: readonly Machine[], kills: number): Promise<voi
   const after = await bootsOf(hosts);
   expect(after.filter((id) => before.includes(id))).toEqual([]);
   expect((await lvsctl(lab(), ['status', path])).stdout).not.toContain('lvsctl maintain');
+}
+
+/** The host that is worked on loses its power, and gets it back; whatever that run makes of it, the next one leaves the work done. */
+async function powerless(host: Machine, afterMs: number, proof: string): Promise<void> {
+  const args = ['maintain', host, '-t', path, '--run', `sleep 2; touch ${proof}; sync`];
+  const running = startLvsctl(lab(), args);
+  await Promise.race([running.ended, pause(afterMs)]);
+  await powerOff(lab(), host);
+  await powerOn(lab(), host);
+  const { exitCode, stderr } = await running.ended;
+  console.log(`${host} off after ${afterMs} ms (${exitCode}): ${stderr.trim().split('\n').slice(-3).join(' | ')}`);
+  await expectNoticed();
+  const next = await lvsctl(lab(), args);
+  expect(next.exitCode, next.stderr).toBe(0);
+  expect(await sh(lab(), host, `ls ${proof} || :`)).toBe(proof);
+  expect((await lvsctl(lab(), ['lock', 'release', path])).exitCode).toBe(0);
+  await settled();
 }
 
 async function underLoad(keepAlives: number, work: () => Promise<void>): Promise<void> {
@@ -154,4 +179,10 @@ describe('lvsctl maintain', { timeout: isSoak ? 3_600_000 : 1_200_000 }, () => {
     }));
 
   it.runIf(isSoak)('converges after fifty deaths', () => underLoad(0, () => maintained([...REALSERVERS, 'lb1'], 50)));
+
+  it('converges after a host has lost its power at any moment', async () => {
+    await settled();
+    for (const [round, afterMs] of moments(isSoak ? 10 : 1, SHORT_LIFE_MS).entries())
+      await powerless(round % 3 === 2 ? 'lb1' : 'web1', afterMs, `/root/maintained-${round}`);
+  });
 });

@@ -6,6 +6,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { attempt, run, script } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
@@ -115,6 +116,8 @@ describe('a run that ends at any moment', { timeout: 900_000 }, () => {
   };
   const rounds = Array.from({ length: inject('soak') ? 17 : 1 }, (_, round) => round);
   const cases = rounds.flatMap((round) => Object.keys(ends).map((end) => [end, round] as const));
+  /** When, in thousandths of a whole run; by the seed. */
+  const moments = fc.sample(fc.noBias(fc.nat(1000)), cases.length);
   /** As long as such an apply takes: measured by the first, which is let run. */
   let wholeMs = 0;
 
@@ -140,23 +143,26 @@ describe('a run that ends at any moment', { timeout: 900_000 }, () => {
     wholeMs = Date.now() - begun;
   }, BEGUN_WITHIN_MS);
 
-  it.each(cases)('%s (%i): the next one converges, and no file is torn', async (end) => {
-    const path = await spoil();
-    const running = startLvsctl(lab(), ['apply', path, '--yes']);
-    await new Promise((resolve) => setTimeout(resolve, Math.random() * wholeMs));
-    await ends[end as keyof typeof ends](running);
-    await running.ended;
-    const next = await lvsctl(lab(), ['apply', path, '--yes', '--lock-wait', '60s']);
-    expect(next.exitCode, next.stderr).toBe(0);
-    expect((await lvsctl(lab(), ['plan', path])).exitCode).toBe(0);
-    // One that had nothing left to do has not asked for the lock, which nobody holds any more.
-    expect((await lvsctl(lab(), ['lock', 'release', path])).exitCode).toBe(0);
-    const halves = `find /etc /usr/local /run /opt -xdev -name '*.lvsctl-new' -o -path '/opt/*/incoming*' -o -name 'lvsctl.lock*'`;
-    expect(await Promise.all(HOSTS.map((host) => script(lab(), host, halves)))).toEqual(HOSTS.map(() => ''));
-    // One that has just come back is checked twice first.
-    const both = (answers: object) => String(Object.keys(answers).sort()) === 'web1,web2';
-    await eventually(() => ask(lab(), URL, 6), both, 60_000);
-  });
+  it.each(cases.map((one, at) => [...one, moments[at] ?? 0] as const))(
+    '%s (%i): the next one converges, and no file is torn',
+    async (end, _round, moment) => {
+      const path = await spoil();
+      const running = startLvsctl(lab(), ['apply', path, '--yes']);
+      await new Promise((resolve) => setTimeout(resolve, (moment / 1000) * wholeMs));
+      await ends[end as keyof typeof ends](running);
+      await running.ended;
+      const next = await lvsctl(lab(), ['apply', path, '--yes', '--lock-wait', '60s']);
+      expect(next.exitCode, next.stderr).toBe(0);
+      expect((await lvsctl(lab(), ['plan', path])).exitCode).toBe(0);
+      // One that had nothing left to do has not asked for the lock, which nobody holds any more.
+      expect((await lvsctl(lab(), ['lock', 'release', path])).exitCode).toBe(0);
+      const halves = `find /etc /usr/local /run /opt -xdev -name '*.lvsctl-new' -o -path '/opt/*/incoming*' -o -name 'lvsctl.lock*'`;
+      expect(await Promise.all(HOSTS.map((host) => script(lab(), host, halves)))).toEqual(HOSTS.map(() => ''));
+      // One that has just come back is checked twice first.
+      const both = (answers: object) => String(Object.keys(answers).sort()) === 'web1,web2';
+      await eventually(() => ask(lab(), URL, 6), both, 60_000);
+    },
+  );
 });
 
 describe('destroy', () => {
