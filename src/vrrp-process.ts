@@ -58,7 +58,7 @@ const stop = serve(
     addresses,
     macvlans: openMacvlans(rawio),
     network: openVrrpNetwork({ rawio, addresses, clock }),
-    frames: openFrameSender(rawio, addresses),
+    frames: openFrameSender(rawio),
     claims: openClaimListener(rawio),
     log,
     afterInput: setImmediate,

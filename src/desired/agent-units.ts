@@ -99,6 +99,17 @@ WantedBy=multi-user.target
 }
 
 /**
+ * A small heap, and all code compiled at the start and kept: V8 otherwise compiles a function when it is first called and forgets
+ * what has not run for long, so that a BACKUP would compile its take-over while clients wait.
+ */
+export const VRRP_NODE_OPTIONS = [
+  '--max-semi-space-size=1',
+  '--max-old-space-size=64',
+  '--no-lazy',
+  '--no-flush-bytecode',
+] as const;
+
+/**
  * Two processes of it, one of which waits for the other's end (src/native/twin.c); a reload brings in a new release without a
  * gap. Real time is bounded: a loop that runs wild is killed rather than left to freeze a processor. SIGTERM goes to twin
  * alone, which passes it on once.
@@ -118,7 +129,7 @@ TimeoutStartSec=60
 # A hand-over takes 5 s at most.
 TimeoutStopSec=10
 ExecStartPre=-/bin/rm -f ${AGENT.handover}
-ExecStart=${AGENT.current}/twin ${AGENT.current}/node --max-semi-space-size=1 --max-old-space-size=64 ${AGENT.current}/vrrp.mjs --config ${AGENT.config} --socket ${AGENT.vrrpSocket} --in-turn
+ExecStart=${AGENT.current}/twin ${AGENT.current}/node ${VRRP_NODE_OPTIONS.join(' ')} ${AGENT.current}/vrrp.mjs --config ${AGENT.config} --socket ${AGENT.vrrpSocket} --in-turn
 ExecReload=/bin/kill -HUP $MAINPID
 # Mostly lvs-agent has left the mark. What looks for itself must not keep the unit's priority: on one processor the kernel's
 # own thread for packets (ksoftirqd, ordinary priority) would wait for it.

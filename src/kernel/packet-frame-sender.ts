@@ -1,5 +1,4 @@
 /** {@link FrameSender} on the real kernel: one AF_PACKET socket that never receives. */
-import type { Addresses } from './addresses.ts';
 import type { FrameSender } from './arp.ts';
 import { KernelError } from './kernel-error.ts';
 import { AF_PACKET, SOCK_RAW } from './linux-abi.ts';
@@ -7,7 +6,7 @@ import type { Rawio } from './rawio.ts';
 import { packetSockaddr } from './socket-address.ts';
 
 /** @throws KernelError */
-export function openFrameSender(rawio: Rawio, addresses: Pick<Addresses, 'links'>): FrameSender {
+export function openFrameSender(rawio: Rawio): FrameSender {
   // Protocol 0: nothing is delivered to it, however busy the interfaces are.
   const fd = rawio.socket(AF_PACKET, SOCK_RAW, 0);
   if (fd < 0) throw new KernelError({ operation: 'open packet socket', target: '', errno: -fd });
@@ -20,8 +19,8 @@ export function openFrameSender(rawio: Rawio, addresses: Pick<Addresses, 'links'
       return result < 0 ? new KernelError({ ...asked, errno: -result }) : undefined;
     },
     macOf: (interfaceName) => {
-      const mac = addresses.links().find(({ name }) => name === interfaceName)?.mac ?? '';
-      return mac === '' ? undefined : Uint8Array.from(mac.split(':'), (byte) => Number.parseInt(byte, 16));
+      const mac = new Uint8Array(6);
+      return rawio.ifMac(fd, interfaceName, mac) < 0 ? undefined : mac;
     },
     close: () => {
       rawio.close(fd);

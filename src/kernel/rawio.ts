@@ -22,6 +22,8 @@ export interface Rawio {
   recvmsg(fd: number, into: Uint8Array, address: Uint8Array | null, meta: Int32Array | null, flags: number): number;
   close(fd: number): number;
   ifIndex(name: string): number;
+  /** The six bytes of an Ethernet interface, asked through any socket (netdevice(7), SIOCGIFHWADDR); -EINVAL for other kinds. */
+  ifMac(fd: number, name: string, into: Uint8Array): number;
   /**
    * Calls back with UV_READABLE (1) and UV_WRITABLE (2); a pending socket error counts as readable. An exception in the callback
    * becomes an uncaughtException. The descriptor is closed only after {@link pollStop}.

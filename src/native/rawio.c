@@ -8,10 +8,12 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <net/if.h>
+#include <net/if_arp.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -170,6 +172,21 @@ CALL(rawio_if_index)
   return number(env, index == 0 ? -errno : (int64_t)index);
 END
 
+/* ifMac(fd, name, into) */
+CALL(rawio_if_mac)
+  char name[IF_NAMESIZE + 1];
+  size_t length = 0;
+  bytes into = MEM(2);
+  struct ifreq request = {0};
+  if (napi_get_value_string_utf8(env, args[1], name, sizeof name, &length) != napi_ok || length >= IF_NAMESIZE)
+    return number(env, -ENODEV);
+  memcpy(request.ifr_name, name, length);
+  if (ioctl(INT(0), SIOCGIFHWADDR, &request) < 0) return number(env, -errno);
+  if (request.ifr_hwaddr.sa_family != ARPHRD_ETHER || into.length < IFHWADDRLEN) return number(env, -EINVAL);
+  memcpy(into.data, request.ifr_hwaddr.sa_data, IFHWADDRLEN);
+  return number(env, 0);
+END
+
 /* A watched descriptor. Freed by libuv's close callback, never while libuv knows it. */
 typedef struct {
   uv_poll_t handle;
@@ -305,7 +322,7 @@ NAPI_MODULE_INIT() {
       {"sendmsg", rawio_sendmsg},       {"recvmsg", rawio_recvmsg}, {"close", rawio_close},
       {"ifIndex", rawio_if_index},      {"poll", rawio_poll},       {"pollUpdate", rawio_poll_update},
       {"pollStop", rawio_poll_stop},   {"pollRef", rawio_poll_ref},  {"epoll", rawio_epoll},
-      {"epollAdd", rawio_epoll_add},   {"epollWait", rawio_epoll_wait},
+      {"epollAdd", rawio_epoll_add},   {"epollWait", rawio_epoll_wait}, {"ifMac", rawio_if_mac},
   };
   for (size_t index = 0; index < sizeof calls / sizeof *calls; index++) {
     napi_value function;

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { VRRP_NODE_OPTIONS } from '../../../src/desired/agent-units.ts';
 
 const DIST = resolve(import.meta.dirname, '../../../dist');
 /** sysconf(_SC_CLK_TCK) on every Linux that we run on: /proc counts in it. */
@@ -28,10 +29,9 @@ export function startSupervisor(folder: string): ChildProcess {
 /** With the memory limits and the scheduling of its unit. @param before - words before its own: `taskset -c 0` */
 export function startVrrp(folder: string, before: readonly string[] = []): ChildProcess {
   const { config, vrrpSocket } = filesIn(folder);
-  const limits = ['--max-semi-space-size=1', '--max-old-space-size=64'];
   const paths = ['--config', config, '--socket', vrrpSocket, '--handover', join(folder, 'handover')];
   const kept = ['--protections', join(folder, 'hmac.json'), '--clocks', join(folder, 'clocks.json')];
-  const program = [process.execPath, ...limits, join(DIST, 'vrrp.mjs'), ...paths, ...kept];
+  const program = [process.execPath, ...VRRP_NODE_OPTIONS, join(DIST, 'vrrp.mjs'), ...paths, ...kept];
   return start([...before, 'chrt', '--rr', '50', ...program]);
 }
 

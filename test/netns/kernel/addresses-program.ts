@@ -38,7 +38,7 @@ ip('link set v0 up');
 ip('link set v1 up');
 await until('v0 running', running);
 result['link'] = addresses.links().find(({ name }) => name === 'v0');
-const frames = openFrameSender(rawio, addresses);
+const frames = openFrameSender(rawio);
 result['mac'] = [...(frames.macOf('v0') ?? [])];
 result['noMac'] = frames.macOf('lo') === undefined && frames.macOf('nope') === undefined;
 

@@ -123,7 +123,7 @@ async function runMain(): Promise<void> {
   result['recreated'] = await send('multicast', 8, address('224.0.0.18'));
 
   // A frame of its own: gratuitous ARP for 10.1.1.100.
-  const frames = openFrameSender(rawio, addresses);
+  const frames = openFrameSender(rawio);
   const mac = [2, 0, 0, 0, 0, 1];
   const vip = [10, 1, 1, 100];
   const arp = [0, 1, 8, 0, 6, 4, 0, 1, ...mac, ...vip, 0, 0, 0, 0, 0, 0, ...vip];
