@@ -84,7 +84,7 @@ function weighed(model: Model, text: string): Step[] {
   if (text.trim() === '' || !Number.isInteger(weight) || weight < 0 || weight > 65_535)
     return [{ type: 'tell', note: `a weight is a number from 0 to 65535, not "${text}"` }];
   const dialog = weightDialog(model.cluster, meantBy(model), weight);
-  return dialog === null ? [{ type: 'tell', note: 'choose realservers of one service' }] : [{ type: 'dialog', dialog }];
+  return dialog === null ? OF_ONE_SERVICE : [{ type: 'dialog', dialog }];
 }
 
 function inPane({ ui }: Model, key: Key, pageRows: number): Step[] {
@@ -140,7 +140,7 @@ const LIST_KEYS: Readonly<Record<Key, (model: Model) => Step[]>> = {
   escape: left,
   D: (model) => asked(model, 'drain'),
   U: (model) => asked(model, 'undrain'),
-  W: (model) => (model.isReadonly ? REFUSED : [{ type: 'prompt', prompt: { kind: 'weight', text: '' } }]),
+  W: weightAsked,
   F: handedOver,
 };
 
@@ -193,6 +193,15 @@ function asked(model: Model, deed: 'drain' | 'undrain'): Step[] {
   if (meant.realservers.length === 0)
     return [{ type: 'tell', note: 'choose a realserver, or mark several with space' }];
   return [{ type: 'dialog', dialog: drainDialog(model.cluster, deed, meant) }];
+}
+
+const OF_ONE_SERVICE: Step[] = [{ type: 'tell', note: 'choose realservers of one service' }];
+
+function weightAsked(model: Model): Step[] {
+  if (model.isReadonly) return REFUSED;
+  const { realservers, service } = meantBy(model);
+  if (realservers.length === 0 || service === null) return OF_ONE_SERVICE;
+  return [{ type: 'prompt', prompt: { kind: 'weight', text: '' } }];
 }
 
 function handedOver(model: Model): Step[] {

@@ -3,6 +3,8 @@ import { gridOf } from './grid.ts';
 import { headerLines } from './header.ts';
 import { helpLines } from './help.ts';
 import { listingIn, type Model, meantKeys, selectedIndex, subjectOf } from './model.ts';
+import type { Dialog } from './order.ts';
+import { FRAME, questionLines } from './question.ts';
 import { lookOf, type Prompt } from './state.ts';
 import { clipped, fitted, oneLine, wrapped } from './text-width.ts';
 import { VIEWS } from './views/all.ts';
@@ -28,6 +30,7 @@ export function isTooSmall({ columns, rows }: Size): boolean {
 }
 
 export function screenOf(model: Model, { columns, rows }: Size): Screen {
+  if (model.ui.dialog !== null) return askingScreen(model, model.ui.dialog, { columns, rows });
   const header = headerLines(model, columns, rows);
   const footer = footerLines(model, columns);
   const tabs = tabsLine(model, columns);
@@ -37,6 +40,15 @@ export function screenOf(model: Model, { columns, rows }: Size): Screen {
     ...{ header, tabs, body, footer },
     pageRows: Math.max(1, room - 2),
   };
+}
+
+/** The header gives way to a question, down to its first line. */
+function askingScreen(model: Model, dialog: Dialog, { columns, rows }: Size): Screen {
+  const footer = [model.theme.paint('dim', 'arrows choose, Enter answers, Esc cancels')];
+  const room = rows - footer.length - 1 - FRAME.rows;
+  const body = questionLines(dialog, model.theme, columns - FRAME.columns, room - 1);
+  const header = headerLines(model, columns, rows).slice(0, room - body.length);
+  return { header, tabs: tabsLine(model, columns), body, footer, pageRows: 1 };
 }
 
 function bodyLines(model: Model, width: number, room: number): string[] {

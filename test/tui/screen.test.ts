@@ -2,19 +2,14 @@
 import { describe, expect, it } from 'vitest';
 import { clusterAfter } from '../../src/tui/cluster.ts';
 import type { Wish } from '../../src/tui/keys.ts';
-import type { Model } from '../../src/tui/model.ts';
 import { screenOf } from '../../src/tui/screen.ts';
 import { Store } from '../../src/tui/store.ts';
 import { widthOf } from '../../src/tui/text-width.ts';
 import { clusterOf, modelOf, stateOf, storeOf } from './cluster.ts';
+import { textOf } from './looking.ts';
 
 const SMALL = { services: 2, realservers: 3 };
 const cluster = clusterOf(SMALL);
-
-function textOf(model: Model, columns = 100, rows = 24): string {
-  const { header, tabs, body, footer } = screenOf(model, { columns, rows });
-  return [...header, tabs, ...body, ...footer].map((line) => line.trimEnd()).join('\n');
-}
 
 function press(store: Store, ...keys: string[]): Wish[] {
   return store.press(keys, 10);

@@ -36,11 +36,7 @@ export function App({ store, isAscii, fulfil }: AppProps) {
       <Lines lines={screen.header} />
       <Lines lines={[screen.tabs]} />
       <Box flexDirection="column" flexGrow={1} overflow="hidden">
-        {dialog === null ? (
-          <Lines lines={screen.body} />
-        ) : (
-          <Question dialog={dialog} theme={model.theme} isAscii={isAscii} />
-        )}
+        {dialog === null ? <Lines lines={screen.body} /> : <Question lines={screen.body} isAscii={isAscii} />}
       </Box>
       <Lines lines={screen.footer} />
     </Box>
