@@ -3,7 +3,7 @@
  * connections stand in the tables of both directors, so that sums over directors would count them twice. Pure.
  */
 import type { DestinationState, ServiceState } from '../status/state.ts';
-import type { LiveCluster, LiveDirector } from './cluster.ts';
+import { ageOf, type LiveCluster, type LiveDirector } from './cluster.ts';
 import { isSameService, serviceId, trendOf } from './history.ts';
 
 /** -1: of whoever serves; n: of the n-th director; as many as there are directors: side by side. */
@@ -27,6 +27,8 @@ export interface Placed {
   readonly service: ServiceState;
   readonly former: ServiceState | undefined;
   readonly seconds: number;
+  /** Its director is not heard any more. */
+  readonly isOld: boolean;
 }
 
 /** A kernel service on all directors that have it. */
@@ -56,11 +58,19 @@ export function rowKey(row: TableRow): string {
   return row.kind === 'service' ? row.service : `${row.service} ${row.destination.address} ${row.destination.port}`;
 }
 
+interface Moment {
+  readonly cluster: LiveCluster;
+  readonly perspective: Perspective;
+  readonly nowMs: number;
+  readonly everyMs: number;
+}
+
 /** Each service, followed by its destinations: of ten thousand every second, so a row is one small object. */
-export function tableRows(cluster: LiveCluster, perspective: Perspective): TableRow[] {
+export function tableRows({ cluster, perspective, nowMs, everyMs }: Moment): TableRow[] {
   const { directors } = cluster;
-  const tables = directors.map(placedIn);
-  const serving = servingBy(directors);
+  const isOld = (one: LiveDirector): boolean => ageOf(one, nowMs, everyMs) !== null;
+  const tables = directors.map((one) => placedIn(one, isOld(one)));
+  const serving = servingBy(directors, isOld);
   const services = new Set(tables.flatMap((table) => [...table.keys()]));
   const rows: TableRow[] = [];
   for (const service of services) {
@@ -76,28 +86,32 @@ export function tableRows(cluster: LiveCluster, perspective: Perspective): Table
   return rows;
 }
 
-function placedIn(director: LiveDirector): Map<string, Placed> {
+function placedIn(director: LiveDirector, isOld: boolean): Map<string, Placed> {
   const { state, before } = director;
   const seconds = state === null || before === null ? 0 : (state.at - before.at) / 1000;
   const table = new Map<string, Placed>();
   state?.ipvs.services.forEach((service, index) => {
     const former = before?.ipvs.services[index];
     const isSame = former !== undefined && isSameService(former, service);
-    table.set(serviceId(service), { director, service, former: isSame ? former : undefined, seconds });
+    table.set(serviceId(service), { director, service, former: isSame ? former : undefined, seconds, isOld });
   });
   return table;
 }
 
-/** Who is MASTER of a service's address; of a mark whoever is MASTER of most. */
-function servingBy(directors: readonly LiveDirector[]): (all: readonly (Placed | undefined)[]) => number {
-  const owners = new Map<string, number>();
-  const masters = directors.map(({ state, silence }, index) => {
-    const held = state?.vrrp.instances.filter((one) => one.state === 'MASTER') ?? [];
-    if (silence === null)
-      for (const { vips } of held) for (const vip of vips) owners.set(vip.split('/')[0] ?? vip, index);
-    return silence === null ? held.length : -1;
+/** Who is MASTER of a service's address; of a mark whoever is MASTER of most. One that is late is so until another says that it is. */
+function servingBy(
+  directors: readonly LiveDirector[],
+  isOld: (one: LiveDirector) => boolean,
+): (all: readonly (Placed | undefined)[]) => number {
+  const claims = directors.flatMap((director, index) => {
+    const held = director.state?.vrrp.instances.filter((one) => one.state === 'MASTER') ?? [];
+    return director.silence === null ? [{ index, held, isSure: held.length > 0 && !isOld(director) }] : [];
   });
-  const usual = masters.indexOf(Math.max(...masters));
+  const best = claims.toSorted((a, b) => Number(b.isSure) - Number(a.isSure) || b.held.length - a.held.length);
+  const owners = new Map<string, number>();
+  for (const { index, held } of best.toReversed())
+    for (const vip of held.flatMap(({ vips }) => vips)) owners.set(vip.split('/')[0] ?? vip, index);
+  const usual = best[0]?.index ?? 0;
   return (all) => owners.get(all.find((one) => one !== undefined)?.service.address ?? '') ?? usual;
 }
 
@@ -112,10 +126,10 @@ export function destinationAt(placed: Placed | undefined, row: DestinationRow): 
 export const COUNTERS = ['connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const;
 export type Counter = (typeof COUNTERS)[number];
 
-/** A second, from one state to the next; null: not known yet. */
+/** A second, from one state to the next; null: not known yet, or not any more. */
 export function rateOf(row: TableRow, counter: Counter): number | null {
-  const { former, seconds, service } = row.shown;
-  if (former === undefined || seconds <= 0) return null;
+  const { former, seconds, service, isOld } = row.shown;
+  if (isOld || former === undefined || seconds <= 0) return null;
   if (former === service) return 0;
   if (row.kind === 'destination') return increase(row.destination, former, row.place, counter) / seconds;
   const sum = service.destinations.reduce((all, one, place) => all + increase(one, former, place, counter), 0);

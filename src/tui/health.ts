@@ -56,6 +56,13 @@ export function serviceHealth(state: AgentState | null, { name, destinations }: 
   return { word: `${up} of ${all.length} up`, tone: up === all.length ? 'dim' : up === 0 ? 'bad' : 'attention' };
 }
 
+/** `? up?`: what a director said that is not heard any more. */
+export function doubted(health: Health, sign: Signs): Health {
+  if (health.word === '') return health;
+  const words = health.word.split(' ').filter((word) => ![sign.master, sign.fault, sign.unknown].includes(word));
+  return { word: `${sign.unknown} ${words.join(' ')}?`, tone: 'attention' };
+}
+
 export function drainIn(
   state: AgentState,
   service: string | null,

@@ -2,7 +2,7 @@
 import type { AgentEvent } from '../../status/event.ts';
 import { listingOf, type Sheet } from '../listing.ts';
 import { dateText, timeText } from '../words.ts';
-import { NOTHING, type Seen, type View } from './view.ts';
+import { emptyText, NOTHING, type Seen, type View } from './view.ts';
 
 export const eventsView: View = {
   name: 'events',
@@ -49,6 +49,6 @@ function sheetOf({ cluster, scope }: Seen): Sheet<AgentEvent> {
     rows: cluster.events.filter(isMeant).toReversed(),
     keyOf,
     caption: scope === null ? 'Events' : `Events that name ${scope}   (Esc: all)`,
-    empty: 'nothing has happened since the agents started',
+    empty: emptyText(cluster, 'nothing has happened since the agents started'),
   };
 }

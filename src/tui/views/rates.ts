@@ -14,7 +14,7 @@ import { type Column, listingOf, type Sheet } from '../listing.ts';
 import { rateText } from '../words.ts';
 import { titleOf } from './table.ts';
 import { tableSubject } from './table-subject.ts';
-import type { Seen, View } from './view.ts';
+import { emptyText, type Seen, type View } from './view.ts';
 
 export const ratesView: View = {
   name: 'rates',
@@ -24,7 +24,8 @@ export const ratesView: View = {
   below: 'realservers',
 };
 
-function sheetOf({ cluster, perspective, sign }: Seen): Sheet<TableRow> {
+function sheetOf(seen: Seen): Sheet<TableRow> {
+  const { cluster, perspective, sign } = seen;
   return {
     columns: [
       {
@@ -48,11 +49,11 @@ function sheetOf({ cluster, perspective, sign }: Seen): Sheet<TableRow> {
         text: (row) => (row.kind === 'service' ? '' : (row.destination.name ?? 'unknown')),
       },
     ],
-    rows: tableRows(cluster, perspective),
+    rows: tableRows(seen),
     keyOf: rowKey,
     isBelow: ({ kind }) => kind === 'destination',
     caption: `Prot LocalAddress:Port   (figures ${perspectiveText(cluster, perspective)}; bytes and packets a second)`,
-    empty: 'no director has a service in its IPVS table',
+    empty: emptyText(cluster, 'no director has a service in its IPVS table'),
   };
 }
 

@@ -1,11 +1,11 @@
 /** View 3: every check of every realserver, at each director that asks; what fails first of all by `<`. */
 import type { CheckState } from '../../status/state.ts';
-import type { LiveDirector } from '../cluster.ts';
+import { ageOf, type LiveDirector } from '../cluster.ts';
 import { SERVING } from '../figures.ts';
-import { drainIn, healthOf } from '../health.ts';
+import { doubted, drainIn, healthOf } from '../health.ts';
 import { listingOf, type Sheet } from '../listing.ts';
 import { ageText, countText, dateText } from '../words.ts';
-import { NOTHING, type Seen, type View } from './view.ts';
+import { emptyText, NOTHING, type Seen, type View } from './view.ts';
 
 interface Row {
   readonly key: string;
@@ -83,7 +83,7 @@ function sheetOf(seen: Seen): Sheet<Row> {
     rows,
     keyOf: ({ key }) => key,
     caption: seen.scope === null ? 'Checks of realservers' : `Checks of ${seen.scope}   (Esc: all)`,
-    empty: 'nothing is checked',
+    empty: emptyText(seen.cluster, 'nothing is checked'),
   };
 }
 
@@ -91,9 +91,10 @@ function latencyText({ latencyMs }: CheckState): string {
   return latencyMs === null ? '-' : `${latencyMs.toFixed(latencyMs < 10 ? 1 : 0)}ms`;
 }
 
-function healthAt({ director, check: { service, realserver, verdict } }: Row, { sign }: Seen) {
+function healthAt({ director, check: { service, realserver, verdict } }: Row, { sign, nowMs, everyMs }: Seen) {
   const whole = healthOf(director.state, { service, realserver }, sign);
-  return verdict === 'up' && whole.tone === 'bad' ? { word: `${sign.master} up`, tone: 'good' as const } : whole;
+  const own = verdict === 'up' && whole.tone === 'bad' ? { word: `${sign.master} up`, tone: 'good' as const } : whole;
+  return ageOf(director, nowMs, everyMs) === null ? own : doubted(own, sign);
 }
 
 /** `12 left` of one that drains: it is empty at 0. */

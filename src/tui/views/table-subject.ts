@@ -5,8 +5,8 @@ import { checksOf, drainIn } from '../health.ts';
 import { ageText, dateText } from '../words.ts';
 import { NOTHING, type Seen, type Subject } from './view.ts';
 
-export function tableSubject({ cluster, perspective }: Seen, key: string): Subject | null {
-  const row = tableRows(cluster, perspective).find((one) => rowKey(one) === key);
+export function tableSubject(seen: Seen, key: string): Subject | null {
+  const row = tableRows(seen).find((one) => rowKey(one) === key);
   if (row === undefined) return null;
   const realserver = row.kind === 'destination' ? row.destination.name : null;
   const facts = [

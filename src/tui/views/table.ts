@@ -10,11 +10,11 @@ import {
   type TableRow,
   tableRows,
 } from '../figures.ts';
-import { healthOf, serviceHealth } from '../health.ts';
+import { doubted, healthOf, serviceHealth } from '../health.ts';
 import { type Column, listingOf, type Sheet } from '../listing.ts';
 import { countText } from '../words.ts';
 import { tableSubject } from './table-subject.ts';
-import type { Seen, View } from './view.ts';
+import { emptyText, type Seen, type View } from './view.ts';
 
 type Count = 'weight' | 'active' | 'inactive';
 
@@ -49,12 +49,12 @@ function sheetOf(seen: Seen): Sheet<TableRow> {
         tone: (row) => healthAt(row, sign).tone,
       },
     ],
-    rows: tableRows(cluster, perspective),
+    rows: tableRows(seen),
     keyOf: rowKey,
     isBelow: ({ kind }) => kind === 'destination',
     title: (row) => (row.kind === 'service' ? { text: titleOf(row), columns: 2 } : null),
     caption: `Prot LocalAddress:Port Scheduler Flags   (figures ${perspectiveText(cluster, perspective)})`,
-    empty: 'no director has a service in its IPVS table',
+    empty: emptyText(cluster, 'no director has a service in its IPVS table'),
   };
 }
 
@@ -63,9 +63,12 @@ export function titleOf({ shown: { service } }: TableRow): string {
 }
 
 export function healthAt(row: TableRow, sign: Seen['sign']) {
-  const { director, service } = row.shown;
-  if (row.kind === 'service') return serviceHealth(director.state, service, sign);
-  return healthOf(director.state, { service: service.name, realserver: row.destination.name }, sign);
+  const { director, service, isOld } = row.shown;
+  const health =
+    row.kind === 'service'
+      ? serviceHealth(director.state, service, sign)
+      : healthOf(director.state, { service: service.name, realserver: row.destination.name }, sign);
+  return isOld ? doubted(health, sign) : health;
 }
 
 /** @param director - its place; null: whose figures are shown */

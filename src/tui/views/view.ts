@@ -40,3 +40,8 @@ export interface View {
   /** Where Enter leads, narrowed to what the row stands for. */
   readonly below: string | null;
 }
+
+/** That there is nothing can only be said when somebody has told so. */
+export function emptyText({ directors }: LiveCluster, nothing: string): string {
+  return directors.some(({ state }) => state !== null) ? nothing : 'no director has answered yet';
+}

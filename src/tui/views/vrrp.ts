@@ -5,7 +5,7 @@ import { ageOf, type LiveDirector } from '../cluster.ts';
 import { type Cell, listingOf, type Sheet } from '../listing.ts';
 import type { Signs } from '../theme.ts';
 import { ageText, dateText } from '../words.ts';
-import { NOTHING, type Seen, type View } from './view.ts';
+import { emptyText, NOTHING, type Seen, type View } from './view.ts';
 
 interface Row {
   readonly key: string;
@@ -85,7 +85,7 @@ function sheetOf(seen: Seen): Sheet<Row> {
     rows: rowsOf(seen),
     keyOf: ({ key }) => key,
     caption: 'VRRP instances',
-    empty: 'no VRRP instance is known yet',
+    empty: emptyText(seen.cluster, 'no VRRP instance is known yet'),
   };
 }
 
