@@ -2,7 +2,7 @@
 
 export interface Filter {
   readonly isInverted: boolean;
-  /** Lower case, the beginning of a column's title; null: any column. */
+  /** Lower case, the beginning of a word of a column's title; null: any column. */
   readonly column: string | null;
   readonly pattern: RegExp;
 }
@@ -12,10 +12,17 @@ export function filterOf(text: string, titles: readonly string[]): Filter | null
   const isInverted = text.startsWith('!');
   const rest = isInverted ? text.slice(1) : text;
   const [, word = '', value = ''] = /^([A-Za-z]+):(.*)$/.exec(rest) ?? [];
-  const isColumn = word !== '' && titles.some((title) => title.toLowerCase().startsWith(word.toLowerCase()));
+  const isColumn = word !== '' && titles.some((title) => isCalled(title, word.toLowerCase()));
   const wanted = isColumn ? value : rest;
   if (wanted === '') return null;
-  return { isInverted, column: isColumn ? word.toLowerCase() : null, pattern: patternOf(wanted) };
+  // weight 0 is not weight 100
+  const whole = isColumn && /^\d+$/.test(wanted) ? `(?<!\\d)${wanted}(?!\\d)` : wanted;
+  return { isInverted, column: isColumn ? word.toLowerCase() : null, pattern: patternOf(whole) };
+}
+
+/** By any word of its title: `lb1:Weight`, `-> RemoteAddress:Port`, `Last error`. */
+function isCalled(title: string, beginning: string): boolean {
+  return title.split(/\W+/).some((word) => word.toLowerCase().startsWith(beginning));
 }
 
 function patternOf(text: string): RegExp {
@@ -32,7 +39,6 @@ export function fits(
   titles: readonly string[],
   texts: readonly string[],
 ): boolean {
-  const looked =
-    column === null ? texts : texts.filter((_text, index) => titles[index]?.toLowerCase().startsWith(column));
+  const looked = column === null ? texts : texts.filter((_text, index) => isCalled(titles[index] ?? '', column));
   return looked.some((text) => pattern.test(text)) !== isInverted;
 }

@@ -25,6 +25,8 @@ export interface Sheet<Row> {
   readonly keyOf: (row: Row) => string;
   /** Whether it hangs below the last one that does not. @default none does */
   readonly isBelow?: (row: Row) => boolean;
+  /** The cells of a row only sum up those below it, so that a filter on a column is not about them. */
+  readonly isSummed?: boolean;
   /** What a row says in the place of its first columns, and of how many. */
   readonly title?: (row: Row) => { readonly text: string; readonly columns: number } | null;
   /** A line above the columns' titles. */
@@ -124,18 +126,19 @@ function groupsOf<Row>({ rows, isBelow }: Sheet<Row>): Group<Row>[] {
 }
 
 /** A service that fits keeps all that is below it; else it stays for those that do. */
-function filtered<Row>({ columns, title }: Sheet<Row>, filter: Filter, { head, below }: Group<Row>): Group<Row>[] {
+function filtered<Row>(
+  { columns, title, isSummed }: Sheet<Row>,
+  filter: Filter,
+  { head, below }: Group<Row>,
+): Group<Row>[] {
   const titles = columns.map((column) => column.title);
   const isRight = (row: Row): boolean => {
     const texts = columns.map((column) => column.text(row));
     return fits(filter, titles, filter.column === null ? [...texts, title?.(row)?.text ?? ''] : texts);
   };
-  if (filter.isInverted) {
-    if (below.length === 0) return isRight(head) ? [{ head, below }] : [];
-    const left = isRight(head) ? below.filter(isRight) : [];
-    return left.length > 0 ? [{ head, below: left }] : [];
-  }
-  if (isRight(head)) return [{ head, below }];
+  if (below.length === 0) return isRight(head) ? [{ head, below }] : [];
+  const isNamed = !(isSummed && filter.column !== null) && isRight(head) !== filter.isInverted;
+  if (isNamed) return filter.isInverted ? [] : [{ head, below }];
   const left = below.filter(isRight);
   return left.length > 0 ? [{ head, below: left }] : [];
 }

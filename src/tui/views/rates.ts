@@ -51,6 +51,7 @@ function sheetOf(seen: Seen): Sheet<TableRow> {
     ],
     rows: tableRows(seen),
     keyOf: rowKey,
+    isSummed: true,
     isBelow: ({ kind }) => kind === 'destination',
     caption: `Prot LocalAddress:Port   (figures ${perspectiveText(cluster, perspective)}; bytes and packets a second)`,
     empty: emptyText(cluster, 'no director has a service in its IPVS table'),

@@ -51,6 +51,7 @@ function sheetOf(seen: Seen): Sheet<TableRow> {
     ],
     rows: tableRows(seen),
     keyOf: rowKey,
+    isSummed: true,
     isBelow: ({ kind }) => kind === 'destination',
     title: (row) => (row.kind === 'service' ? { text: titleOf(row), columns: 2 } : null),
     caption: `Prot LocalAddress:Port Scheduler Flags   (figures ${perspectiveText(cluster, perspective)})`,
