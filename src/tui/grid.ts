@@ -56,18 +56,19 @@ function layoutOf(
   rows: readonly (readonly Cell[])[],
   room: number,
 ): Layout {
-  const widths = naturalWidths(titles, rows);
+  const natural = naturalWidths(titles, rows);
   const heads = rows.flatMap(([first]) => (first !== undefined && first.span > 1 ? [first] : []));
   const spare = (place: number): number => columns[place]?.spare ?? 0;
   let places = columns.map((_column, place) => place);
   for (;;) {
+    const widths = [...natural];
     widenFor(heads, widths, places, room);
     const wide = places.find((place) => columns[place]?.isWide);
     const excess = totalOf(widths, places) - room;
     if (wide !== undefined && excess > 0) widths[wide] = Math.max(NARROWEST, (widths[wide] ?? 0) - excess);
     const most = places.reduce((best, place) => (spare(place) > spare(best) ? place : best), 0);
     if (totalOf(widths, places) <= room || spare(most) === 0) return { places, widths };
-    places = places.filter((place) => place !== most);
+    places = places.filter((place) => spare(place) !== spare(most));
   }
 }
 

@@ -17,7 +17,7 @@ export function headerLines(model: Model, width: number, rows: number): string[]
   const seen = seenIn(model);
   const alarms = alarmsIn(seen.cluster, seen.nowMs, seen.everyMs);
   const most = Math.max(1, Math.floor(rows / 6));
-  const instances = instanceLines(seen);
+  const instances = instanceLines(seen, width);
   const lines = [
     titleLine(model, seen),
     ...withRest(instances, most, (left) => [{ text: `${left} more instances (4)`, tone: 'dim' }]),
@@ -36,10 +36,10 @@ function titleLine({ ui, isReadonly }: Model, seen: Seen): Piece[] {
   const newest = Math.max(0, ...cluster.directors.map(({ state }) => state?.at ?? 0));
   return [
     { text: cluster.name, tone: 'strong' },
+    ...(ui.frozen === null ? [] : [{ text: 'PAUSED (p goes on)', tone: 'attention' } as const]),
     ...cluster.directors.map((one) => directorPiece(one, seen)),
     { text: newest === 0 ? '' : `${timeText(newest)} UTC`, tone: 'plain' },
     { text: `every ${everyMs / 1000}s`, tone: 'dim' },
-    ...(ui.frozen === null ? [] : [{ text: 'PAUSED (p goes on)', tone: 'attention' } as const]),
     ...(isReadonly ? [{ text: 'read-only', tone: 'dim' } as const] : []),
   ];
 }
@@ -56,8 +56,8 @@ function directorPiece(one: LiveDirector, { nowMs, everyMs, sign }: Seen): Piece
     : { text: `${one.name} ${sign.fault} not reached`, tone: 'bad' };
 }
 
-/** `public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100`. */
-function instanceLines({ cluster: { directors }, nowMs, everyMs, sign }: Seen): Piece[][] {
+/** `public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100`; addresses are cut before roles are. */
+function instanceLines({ cluster: { directors }, nowMs, everyMs, sign }: Seen, width: number): Piece[][] {
   const names = new Set(directors.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []));
   return [...names].map((name) => {
     const on = directors.map((director) => ({
@@ -65,15 +65,14 @@ function instanceLines({ cluster: { directors }, nowMs, everyMs, sign }: Seen): 
       instance: director.state?.vrrp.instances.find((one) => one.name === name),
     }));
     const vips = on.find(({ instance }) => instance !== undefined)?.instance?.vips ?? [];
-    return [
-      { text: name, tone: 'plain' },
-      { text: vips.length > 2 ? `${vips[0]} and ${vips.length - 1} more` : vips.join(' '), tone: 'plain' },
-      ...on.flatMap(({ director, instance }): Piece[] => {
-        if (instance === undefined && director.state !== null) return [];
-        const { text, tone } = vrrpStateText(instance?.state, ageOf(director, nowMs, everyMs) !== null, sign);
-        return [{ text: `${director.name} ${text}${instance === undefined ? '' : ` ${instance.priority}`}`, tone }];
-      }),
-    ];
+    const roles = on.flatMap(({ director, instance }): Piece[] => {
+      if (instance === undefined && director.state !== null) return [];
+      const { text, tone } = vrrpStateText(instance?.state, ageOf(director, nowMs, everyMs) !== null, sign);
+      return [{ text: `${director.name} ${text}${instance === undefined ? '' : ` ${instance.priority}`}`, tone }];
+    });
+    const addresses = vips.length > 2 ? `${vips[0]} and ${vips.length - 1} more` : vips.join(' ');
+    const room = width - widthOf([name, '', ...roles.map(({ text }) => text)].join('  '));
+    return [{ text: name, tone: 'plain' }, { text: clipped(addresses, room, sign.more), tone: 'plain' }, ...roles];
   });
 }
 

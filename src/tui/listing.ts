@@ -9,7 +9,7 @@ import type { Tone } from './theme.ts';
 export interface Column<Row> {
   readonly title: string;
   readonly align?: 'right';
-  /** The highest goes first when there is no room. @default 0, never */
+  /** The highest goes first when there is no room, equal ones together. @default 0, never */
   readonly spare?: number;
   /** Takes what room is left, and is cut to it. */
   readonly isWide?: boolean;

@@ -6,7 +6,7 @@ import { listingIn, type Model, meantKeys, selectedIndex, subjectOf } from './mo
 import type { Dialog } from './order.ts';
 import { FRAME, questionLines } from './question.ts';
 import { lookOf, type Prompt } from './state.ts';
-import { clipped, fitted, oneLine, wrapped } from './text-width.ts';
+import { clipped, oneLine, widthOf, wrapped } from './text-width.ts';
 import { VIEWS } from './views/all.ts';
 
 export interface Size {
@@ -125,6 +125,15 @@ function footerLine(model: Model, width: number): string {
     ...(filter === '' ? [] : [`/${filter}`]),
     ...(ui.marks.size > 0 ? [`${ui.marks.size} marked`] : []),
   ].join('  ');
-  const keys = `? help  / filter  < > sort  Tab figures  Enter in  d describe${model.isReadonly ? '' : '  D drain'}  q quit`;
-  return theme.paint('dim', fitted(`${found}  ${keys}`, width, more).trimEnd());
+  const keys = [
+    '/ filter',
+    '< > sort',
+    'Tab figures',
+    'Enter in',
+    'd describe',
+    ...(model.isReadonly ? [] : ['D drain']),
+  ];
+  const line = (): string => [found, '? help', ...keys, 'q quit'].join('  ');
+  while (keys.length > 0 && widthOf(line()) > width) keys.pop();
+  return theme.paint('dim', clipped(line(), width, more));
 }

@@ -32,3 +32,9 @@ export function timeText(epochMs: number): string {
 export function dateText(epochMs: number): string {
   return new Date(epochMs).toISOString().slice(0, 19).replace('T', ' ');
 }
+
+/** `09:39:25`, and `11-20 09:39:25` on another day. */
+export function whenText(epochMs: number, nowMs: number): string {
+  const date = dateText(epochMs);
+  return date.startsWith(dateText(nowMs).slice(0, 10)) ? timeText(epochMs) : date.slice(5);
+}

@@ -1,7 +1,7 @@
 /** View 6: what happened on the directors, the newest first. */
 import type { AgentEvent } from '../../status/event.ts';
 import { listingOf, type Sheet } from '../listing.ts';
-import { dateText, timeText } from '../words.ts';
+import { dateText, whenText } from '../words.ts';
 import { emptyText, NOTHING, type Seen, type View } from './view.ts';
 
 export const eventsView: View = {
@@ -31,11 +31,12 @@ function keyOf({ director, seq, at }: AgentEvent): string {
 }
 
 function sheetOf({ cluster, scope }: Seen): Sheet<AgentEvent> {
+  const now = Math.max(0, ...cluster.directors.map(({ state }) => state?.at ?? 0));
   const isMeant = ({ message, fields }: AgentEvent): boolean =>
     scope === null || message.includes(scope) || Object.values(fields).includes(scope);
   return {
     columns: [
-      { title: 'Time (UTC)', text: ({ at }) => timeText(at), value: ({ at }) => at },
+      { title: 'Time (UTC)', text: ({ at }) => whenText(at, now), value: ({ at }) => at },
       { title: 'Director', text: ({ director }) => director },
       {
         title: 'Level',

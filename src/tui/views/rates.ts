@@ -5,6 +5,7 @@ import {
   perspectiveText,
   rateOf,
   rowKey,
+  SERVING,
   type TableRow,
   tableRows,
   trendIn,
@@ -26,6 +27,8 @@ export const ratesView: View = {
 
 function sheetOf(seen: Seen): Sheet<TableRow> {
   const { cluster, perspective, sign } = seen;
+  // five rates a director have no room side by side
+  const whose = perspectiveText(cluster, perspective < cluster.directors.length ? perspective : SERVING);
   return {
     columns: [
       {
@@ -53,7 +56,7 @@ function sheetOf(seen: Seen): Sheet<TableRow> {
     keyOf: rowKey,
     isSummed: true,
     isBelow: ({ kind }) => kind === 'destination',
-    caption: `Prot LocalAddress:Port   (figures ${perspectiveText(cluster, perspective)}; bytes and packets a second)`,
+    caption: `Prot LocalAddress:Port   (figures ${whose}; bytes and packets a second)`,
     empty: emptyText(cluster, 'no director has a service in its IPVS table'),
   };
 }

@@ -47,18 +47,18 @@ function sheetOf(seen: Seen): Sheet<Row> {
     columns: [
       { title: 'Realserver', text: ({ check }) => check.realserver },
       { title: 'Service', text: ({ check }) => check.service },
-      { title: 'Director', spare: 4, text: ({ director }) => director.name },
+      { title: 'Director', spare: 1, text: ({ director }) => director.name },
       { title: 'Health', text: (row) => healthAt(row, seen).word, tone: (row) => healthAt(row, seen).tone },
       {
         title: 'For',
-        spare: 3,
+        spare: 4,
         align: 'right',
         text: (row) => ageText(at(row) - row.check.since),
         value: (row) => at(row) - row.check.since,
       },
       {
         title: 'Latency',
-        spare: 2,
+        spare: 3,
         align: 'right',
         text: ({ check }) => latencyText(check),
         value: ({ check }) => check.latencyMs ?? 0,
@@ -74,7 +74,7 @@ function sheetOf(seen: Seen): Sheet<Row> {
       { title: 'Check', spare: 6, text: ({ check }) => check.check },
       {
         title: 'Last error',
-        spare: 1,
+        spare: 2,
         isWide: true,
         text: ({ check }) => check.lastError ?? '',
         tone: ({ check }) => (check.verdict === 'down' ? 'bad' : 'dim'),

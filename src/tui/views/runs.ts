@@ -13,7 +13,7 @@ interface Row {
 
 export const runsView: View = {
   name: 'runs',
-  about: 'what apply, maintain, play, drain and failover are doing on this machine, host by host',
+  about: 'what apply, maintain, play and others that take a while are doing on this machine, host by host',
   list: (seen, look) => listingOf(sheetOf(seen), look),
   subject: (seen, key) => {
     const row = rowsOf(seen).find((one) => one.key === key);

@@ -18,6 +18,8 @@ import { emptyText, type Seen, type View } from './view.ts';
 
 type Count = 'weight' | 'active' | 'inactive';
 
+const SPARE: Readonly<Record<Count, number>> = { weight: 0, active: 1, inactive: 3 };
+
 export const servicesView: View = {
   name: 'services',
   about: 'virtual services and their realservers, as ipvsadm -Ln shows them',
@@ -35,16 +37,16 @@ function sheetOf(seen: Seen): Sheet<TableRow> {
         title: '  -> RemoteAddress:Port',
         text: (row) => (row.kind === 'service' ? '' : `  -> ${endpointText(row.destination)}`),
       },
-      { title: 'Forward', spare: 3, text: (row) => (row.kind === 'service' ? '' : FORWARD[row.destination.forward]) },
+      { title: 'Forward', spare: 5, text: (row) => (row.kind === 'service' ? '' : FORWARD[row.destination.forward]) },
       ...(isBeside ? cluster.directors.flatMap((one, index) => countColumns(index, one.name)) : countColumns(null, '')),
       {
         title: 'Realserver',
-        spare: 2,
+        spare: 4,
         text: (row) => (row.kind === 'service' ? '' : (row.destination.name ?? 'unknown')),
       },
       {
         title: 'Health',
-        spare: 1,
+        spare: isBeside ? 2 : 0,
         text: (row) => healthAt(row, sign).word,
         tone: (row) => healthAt(row, sign).tone,
       },
@@ -84,6 +86,7 @@ function countColumns(director: number | null, name: string): Column<TableRow>[]
   const column = (title: string, count: Count): Column<TableRow> => ({
     title: name === '' ? title : `${name}:${title}`,
     align: 'right',
+    spare: SPARE[count],
     text: (row) => {
       if (row.kind === 'service') return count === 'weight' ? '' : countText(sum(row, count));
       const found = of(row)?.[count];
