@@ -25,7 +25,7 @@ export function headerLines(model: Model, width: number, rows: number): string[]
     ...withRest(
       alarms.map((alarm) => [{ text: `${seen.sign.alarm} ${alarm}`, tone: 'bad' } as Piece]),
       most,
-      (left) => [{ text: `${seen.sign.alarm} ${left} more alarms`, tone: 'bad' }],
+      (left) => [{ text: `${seen.sign.alarm} ${left} more alarms (a shows all)`, tone: 'bad' }],
     ),
   ];
   return lines.map((pieces) => lineOf(pieces, width, model));

@@ -1,5 +1,6 @@
 /** `?`: the keys of the view in front. Pure. */
 import type { Model } from './model.ts';
+import { labelled, wrapped } from './text-width.ts';
 import { VIEWS, viewNamed } from './views/all.ts';
 
 const MOVING: readonly (readonly [string, string])[] = [
@@ -7,12 +8,13 @@ const MOVING: readonly (readonly [string, string])[] = [
   ['PgUp PgDn', 'a screen up or down'],
   ['Enter, Esc', 'into what the row stands for, and back'],
   ['d', 'describe the row'],
+  ['a', 'all alarms, in full'],
   ['/', 'filter: a regular expression; !text for what does not fit; column:text for one column'],
   ['< > r', 'sort by the column before or after; turn the order'],
   ['Tab', 'whose figures: of whoever serves, of one director, side by side'],
   ['p', 'pause, and go on'],
   ['+ -', 'less or more often'],
-  ['Ctrl-R', 'ask again'],
+  ['Ctrl-R', 'ask for connections again'],
   [':', 'a view by its name or number, or q'],
   ['q, Ctrl-C, Ctrl-Z', 'quit; stop until fg'],
 ];
@@ -25,13 +27,10 @@ const DOING: readonly (readonly [string, string])[] = [
   ['', 'each asks first, and says what will happen'],
 ];
 
-export function helpLines({ ui, isReadonly }: Model): string[] {
+export function helpLines({ ui, isReadonly }: Model, width: number): string[] {
   const view = viewNamed(ui.place.view);
   const numbers = VIEWS.map(({ name, about }, index): [string, string] => [`${index + 1} ${name}`, about]);
   const doing = isReadonly ? [] : DOING;
-  return [`${view.name}: ${view.about}`, '', ...[...MOVING, ...doing].map(lineOf), '', ...numbers.map(lineOf)];
-}
-
-function lineOf([keys, what]: readonly [string, string]): string {
-  return `  ${keys.padEnd(18)}  ${what}`;
+  const keys = labelled([...MOVING, ...doing, ['', ''], ...numbers], width - 2).map((line) => `  ${line}`.trimEnd());
+  return [...wrapped(`${view.name}: ${view.about}`, width), '', ...keys];
 }

@@ -1,7 +1,7 @@
 /** What a key does: an action on the state, or a wish that the outside has to fulfil. Pure. */
 
 import { stillOf } from './cluster.ts';
-import { listingIn, type Model, meantKeys, selectedIndex, subjectOf } from './model.ts';
+import { listingIn, type Model, meantKeys, selectedIndex, selectedSubject, subjectOf } from './model.ts';
 import { drainDialog, failoverDialog, type Meant, type Order, weightDialog } from './order.ts';
 import { type Action, lookOf, type Place, type Prompt } from './state.ts';
 import { VIEWS, viewNamed } from './views/all.ts';
@@ -18,14 +18,14 @@ export type Step = Action | Wish;
 /** A character, or the name of a key that is none: `up`, `page-down`, `enter`, `ctrl-c` … */
 export type Key = string;
 
-/** Rows on one screen, for PgUp and PgDn. */
-export function stepsFor(model: Model, key: Key, pageRows: number): Step[] {
+/** `pageRows` and `mostScrolled` are those of the screen as it was painted last. */
+export function stepsFor(model: Model, key: Key, pageRows: number, mostScrolled = Number.POSITIVE_INFINITY): Step[] {
   const { ui } = model;
   if (key === 'ctrl-c') return [{ type: 'interrupt' }];
   if (key === 'ctrl-z') return [{ type: 'suspend' }];
   if (ui.dialog !== null) return inDialog(model, key);
   if (ui.prompt !== null) return inPrompt(model, ui.prompt, key);
-  if (ui.pane !== 'list') return inPane(model, key, pageRows);
+  if (ui.pane !== 'list') return inPane(model, key, pageRows, mostScrolled);
   return moved(model, key, pageRows) ?? LIST_KEYS[key]?.(model) ?? numbered(key);
 }
 
@@ -87,14 +87,16 @@ function weighed(model: Model, text: string): Step[] {
   return dialog === null ? OF_ONE_SERVICE : [{ type: 'dialog', dialog }];
 }
 
-function inPane({ ui }: Model, key: Key, pageRows: number): Step[] {
+function inPane({ ui }: Model, key: Key, pageRows: number, most: number): Step[] {
+  const now = Math.min(ui.scrolled, most);
   const to = (line: number): Step[] => [{ type: 'scroll', to: Math.max(0, line) }];
-  if (key === 'down' || key === 'j') return to(ui.scrolled + 1);
-  if (key === 'up' || key === 'k') return to(ui.scrolled - 1);
-  if (key === 'page-down' || key === ' ') return to(ui.scrolled + pageRows);
-  if (key === 'page-up') return to(ui.scrolled - pageRows);
+  if (key === 'down' || key === 'j') return to(now + 1);
+  if (key === 'up' || key === 'k') return to(now - 1);
+  if (key === 'page-down' || key === ' ') return to(now + pageRows);
+  if (key === 'page-up') return to(now - pageRows);
   if (key === 'home' || key === 'g') return to(0);
-  return ['escape', 'q', 'd', '?', 'enter'].includes(key) ? [{ type: 'pane', pane: 'list' }] : numbered(key);
+  if (key === 'end' || key === 'G') return to(most);
+  return ['escape', 'q', 'a', 'd', '?', 'enter'].includes(key) ? [{ type: 'pane', pane: 'list' }] : numbered(key);
 }
 
 function moved(model: Model, key: Key, pageRows: number): Step[] | undefined {
@@ -122,6 +124,7 @@ const PACES = [250, 500, 1_000, 2_000, 5_000, 10_000, 30_000];
 const LIST_KEYS: Readonly<Record<Key, (model: Model) => Step[]>> = {
   q: () => [{ type: 'quit' }],
   '?': () => [{ type: 'pane', pane: 'help' }],
+  a: () => [{ type: 'pane', pane: 'alarms' }],
   d: () => [{ type: 'pane', pane: 'detail' }],
   '/': (model) => [{ type: 'prompt', prompt: { kind: 'filter', text: lookOf(model.ui).filter } }],
   ':': () => [{ type: 'prompt', prompt: { kind: 'command', text: '' } }],
@@ -164,7 +167,7 @@ function marked(model: Model): Step[] {
 /** Down to what is below, narrowed to what the row stands for. */
 function entered(model: Model): Step[] {
   const { below } = viewNamed(model.ui.place.view);
-  const subject = subjectOf(model, meantKeys({ ...model, ui: { ...model.ui, marks: new Set() } })[0]);
+  const subject = selectedSubject(model);
   const scope = subject?.realserver ?? subject?.service ?? subject?.instance ?? null;
   if (below === null || scope === null) return [{ type: 'pane', pane: 'detail' }];
   const place: Place = { view: below, scope };

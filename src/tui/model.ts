@@ -65,6 +65,11 @@ export function subjectOf(model: Model, key: string | undefined): Subject | null
   return key === undefined ? null : viewNamed(model.ui.place.view).subject(seenIn(model), key);
 }
 
+export function selectedSubject(model: Model): Subject | null {
+  const listing = listingIn(model);
+  return subjectOf(model, listing.keyAt(selectedIndex(model, listing)));
+}
+
 /** Marked rows, or the selected one. */
 export function meantKeys(model: Model): string[] {
   const listing = listingIn(model);

@@ -1,12 +1,12 @@
 /** The whole screen as lines, region by region: what a component shows is decided here. Pure. */
 import { gridOf } from './grid.ts';
 import { headerLines } from './header.ts';
-import { helpLines } from './help.ts';
-import { listingIn, type Model, meantKeys, selectedIndex, subjectOf } from './model.ts';
+import { listingIn, type Model, selectedIndex } from './model.ts';
 import type { Dialog } from './order.ts';
+import { paneLines } from './pane.ts';
 import { FRAME, questionLines } from './question.ts';
 import { lookOf, type Prompt } from './state.ts';
-import { clipped, oneLine, widthOf, wrapped } from './text-width.ts';
+import { clipped, widthOf, wrapped } from './text-width.ts';
 import { VIEWS } from './views/all.ts';
 
 export interface Size {
@@ -21,6 +21,8 @@ export interface Screen {
   readonly footer: readonly string[];
   /** Rows of data that fit, for PgUp and PgDn. */
   readonly pageRows: number;
+  /** How far help, details or alarms can be scrolled, while they are shown. */
+  readonly mostScrolled?: number;
 }
 
 export const SMALLEST: Size = { columns: 60, rows: 15 };
@@ -35,11 +37,7 @@ export function screenOf(model: Model, { columns, rows }: Size): Screen {
   const footer = footerLines(model, columns);
   const tabs = tabsLine(model, columns);
   const room = rows - header.length - footer.length - 1;
-  const body = bodyLines(model, columns, room);
-  return {
-    ...{ header, tabs, body, footer },
-    pageRows: Math.max(1, room - 2),
-  };
+  return { header, tabs, ...bodyOf(model, columns, room), footer, pageRows: Math.max(1, room - 2) };
 }
 
 /** The header gives way to a question, down to its first line. */
@@ -51,11 +49,15 @@ function askingScreen(model: Model, dialog: Dialog, { columns, rows }: Size): Sc
   return { header, tabs: tabsLine(model, columns), body, footer, pageRows: 1 };
 }
 
-function bodyLines(model: Model, width: number, room: number): string[] {
-  if (model.ui.pane === 'list') return listLines(model, width, room);
-  const all = model.ui.pane === 'help' ? helpLines(model) : detailLines(model, width);
-  const from = Math.min(model.ui.scrolled, Math.max(0, all.length - room));
-  return all.slice(from, from + room).map((line) => clipped(line, width, model.theme.sign.more));
+function bodyOf(model: Model, width: number, room: number): Pick<Screen, 'body' | 'mostScrolled'> {
+  if (model.ui.pane === 'list') return { body: listLines(model, width, room) };
+  const all = paneLines(model, width);
+  const mostScrolled = Math.max(0, all.length - room);
+  const from = Math.min(model.ui.scrolled, mostScrolled);
+  return {
+    body: all.slice(from, from + room).map((line) => clipped(line, width, model.theme.sign.more)),
+    mostScrolled,
+  };
 }
 
 function listLines(model: Model, width: number, room: number): string[] {
@@ -70,17 +72,6 @@ function listLines(model: Model, width: number, room: number): string[] {
     listing.caption === undefined ? [] : [theme.paint('dim', clipped(`  ${listing.caption}`, width, theme.sign.more))];
   const nothing = listing.total > 0 ? 'nothing fits the filter (Esc clears it)' : listing.empty;
   return [...caption, head, ...(rows.length > 0 ? rows : [clipped(`  ${nothing}`, width, theme.sign.more)])];
-}
-
-/** Whole: an error may be longer than the screen is wide. */
-function detailLines(model: Model, width: number): string[] {
-  const facts = subjectOf(model, meantKeys(model)[0])?.facts ?? [['', 'it is gone']];
-  const beside = Math.max(...facts.map(([label]) => label.length));
-  return facts.flatMap(([label, value]) =>
-    wrapped(oneLine(value), width - beside - 2).map(
-      (line, place) => `${(place === 0 ? label : '').padEnd(beside)}  ${line}`,
-    ),
-  );
 }
 
 function tabsLine({ ui, theme }: Model, width: number): string {

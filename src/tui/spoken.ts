@@ -1,7 +1,7 @@
 /** The screen for who hears it: the row selected with the names of its columns, what is wrong, what is being asked. Pure. */
 import { alarmsIn } from './cluster.ts';
-import { helpLines } from './help.ts';
 import { listingIn, type Model, seenIn, selectedIndex } from './model.ts';
+import { paneLines } from './pane.ts';
 
 export function spokenLines(model: Model): string[] {
   const { ui } = model;
@@ -14,7 +14,7 @@ export function spokenLines(model: Model): string[] {
     ];
   }
   if (ui.prompt !== null) return [`${ui.prompt.kind}: ${ui.prompt.text}`];
-  if (ui.pane === 'help') return helpLines(model).filter((line) => line !== '');
+  if (ui.pane !== 'list') return paneLines(model, Number.POSITIVE_INFINITY).filter((line) => line !== '');
   const seen = seenIn(model);
   const listing = listingIn(model);
   const index = selectedIndex(model, listing);

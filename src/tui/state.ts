@@ -30,8 +30,8 @@ export interface Ui {
   readonly selections: Readonly<Record<string, Selection>>;
   readonly perspective: Perspective;
   readonly marks: ReadonlySet<string>;
-  readonly pane: 'list' | 'help' | 'detail';
-  /** First line shown of help or details. */
+  readonly pane: 'list' | 'help' | 'detail' | 'alarms';
+  /** First line shown of help, details or alarms. */
   readonly scrolled: number;
   readonly prompt: Prompt | null;
   readonly dialog: Dialog | null;

@@ -30,10 +30,10 @@ export class Store {
   readonly model = (): Model => this.#model;
 
   /** @returns what is left to the outside */
-  press(keys: readonly Key[], pageRows: number): Wish[] {
+  press(keys: readonly Key[], pageRows: number, mostScrolled?: number): Wish[] {
     const wishes: Wish[] = [];
     for (const key of keys) {
-      for (const step of stepsFor(this.#model, key, pageRows)) {
+      for (const step of stepsFor(this.#model, key, pageRows, mostScrolled)) {
         if (isWish(step)) wishes.push(step);
         else this.#model = { ...this.#model, ui: reduce(this.#model.ui, step) };
       }

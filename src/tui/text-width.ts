@@ -61,3 +61,13 @@ export function wrapped(text: string, width: number): string[] {
   }
   return [...lines, line];
 }
+
+/** Labels, and beside each its text in as many lines as that takes. */
+export function labelled(pairs: readonly (readonly [string, string])[], width: number): string[] {
+  const beside = Math.max(...pairs.map(([label]) => label.length));
+  return pairs.flatMap(([label, text]) =>
+    wrapped(oneLine(text), width - beside - 2).map(
+      (line, place) => `${(place === 0 ? label : '').padEnd(beside)}  ${line}`,
+    ),
+  );
+}

@@ -23,7 +23,7 @@ export function App({ store, isAscii, fulfil }: AppProps) {
   const isSpoken = useIsScreenReaderEnabled();
   const isSmall = isTooSmall(size) && !isSpoken;
   const screen = isSmall ? null : screenOf(model, isSpoken ? SMALLEST : size);
-  useKeys(store, screen?.pageRows ?? 1, (wish) => fulfil(wish, app));
+  useKeys(store, screen, (wish) => fulfil(wish, app));
   if (isSpoken) return <Lines lines={spokenLines(model)} />;
   if (screen === null) {
     const wanted = `${SMALLEST.columns}x${SMALLEST.rows} needed, this is ${size.columns}x${size.rows}`;

@@ -1,6 +1,7 @@
 /** Ink's events → names of keys. What is typed fast, or pasted, comes as one event of many characters. */
 import { type Key as InkKey, useInput } from 'ink';
 import type { Key, Wish } from '../keys.ts';
+import type { Screen } from '../screen.ts';
 import type { Store } from '../store.ts';
 
 const NAMED: readonly (readonly [keyof InkKey, Key])[] = [
@@ -41,8 +42,8 @@ export function keysIn(input: string, key: InkKey): Key[] {
   return key.meta ? ['escape', ...typed] : typed;
 }
 
-export function useKeys(store: Store, pageRows: number, fulfil: (wish: Wish) => void): void {
+export function useKeys(store: Store, screen: Screen | null, fulfil: (wish: Wish) => void): void {
   useInput((input, key) => {
-    for (const wish of store.press(keysIn(input, key), pageRows)) fulfil(wish);
+    for (const wish of store.press(keysIn(input, key), screen?.pageRows ?? 1, screen?.mostScrolled)) fulfil(wish);
   });
 }

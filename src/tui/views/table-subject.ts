@@ -56,6 +56,7 @@ function factsAt({ director, service }: Placed, row: TableRow): [string, string]
       name,
       `weight ${one.weight}, ${one.active} active, ${one.inactive} inactive, ${one.persistent} persistent, ${one.connections} in all`,
     ],
+    ['', `InPkts ${one.inPackets}, OutPkts ${one.outPackets}, InBytes ${one.inBytes}, OutBytes ${one.outBytes}`],
     ...(drained === undefined
       ? []
       : [
