@@ -1,4 +1,5 @@
 /** What `status` shows: tables without borders, so that grep, awk and people can read them. Pure. */
+
 import type { Output } from '../output/output.ts';
 import { printable } from '../output/printable.ts';
 import { table } from '../output/table.ts';
@@ -9,6 +10,7 @@ import { policyNotes } from '../status/policy.ts';
 import { type RatedService, ratesText } from '../status/rates.ts';
 import type { AgentState } from '../status/state.ts';
 import { alarmsOf, type DirectorView, ipvsText, vrrpRows } from '../status/table.ts';
+import { widthOf } from '../tui/text-width.ts';
 
 /** Of each director that has been read twice. */
 export type RatesByDirector = ReadonlyMap<string, readonly RatedService[]>;
@@ -76,4 +78,20 @@ export function ofServices(view: DirectorView, names: readonly string[]): Direct
     ...(policies === undefined ? {} : { policies: policies.filter(({ name }) => has(name)) }),
   };
   return { ...view, state };
+}
+
+/**
+ * From the top of the screen, over what is there: no mode of the terminal is changed, so none has to be put back. Long lines take
+ * several rows, and one row too many would scroll the first away. A terminal that does not know its size says 0.
+ */
+export function repainted(text: string, size: { readonly columns: number; readonly rows: number }): string {
+  const [columns, rows] = [size.columns || 80, size.rows || 24];
+  const lines = text.split('\n');
+  let used = 0;
+  const fitting = lines.filter((line) => {
+    used += Math.max(1, Math.ceil(widthOf(line) / columns));
+    return used <= rows - 2;
+  });
+  const shown = used < rows ? lines : [...fitting, '…'];
+  return `\u001b[H${shown.map((line) => `${line}\u001b[K`).join('\n')}\u001b[J`;
 }

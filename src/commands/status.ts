@@ -11,7 +11,7 @@ import type { DirectorView } from '../status/table.ts';
 import { type ClusterOptions, openCluster } from './cluster.ts';
 import { collected } from './drain.ts';
 import { untilInterrupted } from './interrupt.ts';
-import { documentOf, ofServices, type RatesByDirector, statusText } from './status-text.ts';
+import { documentOf, ofServices, type RatesByDirector, repainted, statusText } from './status-text.ts';
 
 interface StatusOptions extends ClusterOptions {
   readonly watch?: boolean;
@@ -127,12 +127,5 @@ function print(cluster: string, { views, rates }: Reader, output: Output, again:
   if (again) output.event(document);
   else output.document(document);
   const text = `${again ? `${timeText(Date.now())} UTC\n` : ''}${statusText(views, rates, output)}`;
-  output.text(again && process.stdout.isTTY ? repainted(text, process.stdout.rows) : text);
-}
-
-/** From the top of the screen, over what is there: no mode of the terminal is changed, so none has to be put back. */
-function repainted(text: string, rows: number): string {
-  const lines = text.split('\n');
-  const shown = lines.length < rows ? lines : [...lines.slice(0, Math.max(1, rows - 2)), '…'];
-  return `\u001b[H${shown.map((line) => `${line}\u001b[K`).join('\n')}\u001b[J`;
+  output.text(again && process.stdout.isTTY ? repainted(text, process.stdout) : text);
 }
