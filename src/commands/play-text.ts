@@ -2,6 +2,7 @@
 import type { Output } from '../output/output.ts';
 import { printable } from '../output/printable.ts';
 import { createProgress, isLive } from '../output/progress.ts';
+import { logRun } from '../output/run-log.ts';
 import type { Style } from '../output/style.ts';
 import type { Difference, ModuleResult } from '../playbook/book/module.ts';
 import type { PlayEvent, Status } from '../playbook/book/run/events.ts';
@@ -34,6 +35,7 @@ export function tellPlay(output: Output, diff: boolean, now: () => Date = () => 
       if (event.type === 'at') {
         // Elsewhere each task's results say it, once they are there.
         if (isLive(output)) progress.doing(event.host, event.task);
+        else logRun({ host: event.host, what: event.task, finish: null });
         return;
       }
       output.event({ ...event, time: now().toISOString() });
