@@ -59,12 +59,17 @@ export class Terminal {
     return { isTaken: taken === '1', hasCursor: cursor?.trim() === '1' };
   }
 
+  /** Its process id. */
+  async shell(): Promise<number> {
+    return Number(await this.#tmux('display-message', '-p', '#{pane_pid}'));
+  }
+
   /** What runs in it may write down what it remembers when it ends: only then is the folder nobody's. */
   async close(): Promise<void> {
-    const shell = await this.#tmux('display-message', '-p', '#{pane_pid}').catch(() => null);
+    const shell = await this.shell().catch(() => null);
     await this.#tmux('kill-server').catch(() => undefined);
     for (const until = Date.now() + ENDED_MS; shell !== null && Date.now() < until; await pause(50))
-      if ((await execa('ps', ['-o', 'pid=', '-s', shell], { reject: false })).stdout === '') break;
+      if ((await execa('ps', ['-o', 'pid=', '-s', String(shell)], { reject: false })).stdout === '') break;
     rmSync(this.folder, { recursive: true, force: true });
   }
 

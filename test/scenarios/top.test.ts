@@ -1,6 +1,6 @@
 /** lvsctl top as a person has it: the built program in a real terminal, over SSH, at two agents on fake kernels. */
 import { randomInt } from 'node:crypto';
-import { chmodSync, existsSync, renameSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
@@ -10,6 +10,7 @@ import { instanceReport } from '../agent/instance-report.ts';
 import { ROOT } from './lvsctl.ts';
 import { Director, filesFor } from './ssh-director.ts';
 import { Terminal } from './terminal.ts';
+import { IDLE_RUN, idlePlaybook, TOUR, type Tour } from './top-tour.ts';
 
 const SERVING = '127.0.0.21:80=1 127.0.0.22:80=2';
 const DRAINED = '127.0.0.21:80=0 127.0.0.22:80=2';
@@ -63,6 +64,11 @@ async function start(...options: string[]): Promise<void> {
   await shows(/lb1 . live {2}lb2 . live/);
 }
 
+async function childrenOf(pid: number): Promise<number[]> {
+  const { stdout } = await execa('ps', ['-o', 'pid=', '--ppid', String(pid)]);
+  return stdout.trim().split(/\s+/).map(Number);
+}
+
 /** The shell has the terminal as it was. */
 async function isRestored(code: number): Promise<void> {
   await shows(new RegExp(`ended with ${code}\nready>$`));
@@ -70,49 +76,21 @@ async function isRestored(code: number): Promise<void> {
   expect(await terminal.screen()).not.toMatch(/^ +at /m);
 }
 
-/** Keys and what is seen after them; each goes on from where the one before it ended. */
-const TOUR: readonly (readonly [keys: readonly string[], seen: RegExp])[] = [
-  [['1'], /^sync {2}eth1 {2}lb1 ● both ways {2}lb2 ● both ways$/m],
+/** What these directors have to show. */
+const VIEWS: Tour = [
   [['1'], /TCP {2}10\.77\.1\.100:80 wrr {2}http .*\n.* -> 127\.0\.0\.21:80 +Route +1 +\d+ +\d+ {2}web1 +● up/],
-  [['j', 'j'], /^3\/3 /m],
-  [['k'], /^2\/3 /m],
-  [['G'], /^3\/3 /m],
-  [['g'], /^1\/3 /m],
-  [['Down', 'NPage'], /^3\/3 /m],
-  [['PPage', 'Up'], /^1\/3 /m],
-  [['Tab'], /figures of lb1/],
-  [['Tab', 'Tab'], /lb1:Weight .* lb2:Weight/],
-  [['Tab'], /figures of whoever serves/],
-  [['/', 'w', 'e', 'b', '2', 'Enter'], /http.*\n(?!.*web1).*web2[\s\S]*\/web2/],
-  [['Escape'], /web1/],
-  [['/', '!', 'w', 'e', 'b', '2', 'Enter'], /http.*\n.*web1.*\n(?!.*web2)/],
-  [['Escape', '>', '>', '>'], /Weight▼/],
-  [['r'], /Weight▲/],
-  [['r', '<', '<', '<'], /Weight {2}/],
-  [['j', 'Space', 'Space'], /2 marked/],
-  [['Escape'], /^3\/3 {2}\?/m],
-  [['p'], /PAUSED/],
-  [['p', '+'], /every 2s/],
-  [['-'], /every 1s/],
-  [['?'], /services: virtual services .*[\s\S]*PgUp PgDn/],
-  [['Escape', 'g', 'j', 'd'], /Realserver {2}web1[\s\S]*http .*: up for/],
-  [['Escape', 'Enter'], /Checks of web1/],
-  [['Escape'], /\[?1 services.*\n.*Scheduler/],
-  [['2'], /CPS +InPPS +OutPPS +InBPS +OutBPS/],
-  [['3'], /Realserver +Service +Director +Health.*\n.*web1 +http +lb1 +● up/],
   [['4'], /public +51 +lb1 +● MASTER +110[\s\S]*lb2 +○ BACKUP +100/],
-  [['d'], /Instance +public, VRID 51/],
-  [['Escape', '5'], /lb1: 0 \(none\)/],
+  [['5'], /lb1: 0 \(none\)/],
   [['6'], /configuration 1 is in force/],
-  [['7'], /Runs on this machine/],
-  [[':', 'v', 'r', 'Enter'], /VRRP instances/],
-  [[':', 'x', 'Enter'], /there is no view x; there are services, rates,/],
+  [['7'], IDLE_RUN],
 ];
 
 describe.runIf(userInfo().uid === 0)('lvsctl top', { timeout: 400_000 }, () => {
   it('has every view and key', async () => {
+    const play = ['play', idlePlaybook(terminal.folder), ...files.split(' ')];
+    await execa(resolve(ROOT, 'bin/lvsctl'), play, { env: { XDG_STATE_HOME: terminal.folder }, stdin: 'ignore' });
     await start();
-    for (const [keys, seen] of TOUR) {
+    for (const [keys, seen] of [...TOUR, ...VIEWS]) {
       await terminal.press(...keys);
       await shows(seen);
     }
@@ -131,6 +109,9 @@ describe.runIf(userInfo().uid === 0)('lvsctl top', { timeout: 400_000 }, () => {
     await shows(/web1 +drained/);
     for (const { agent } of both) await expect.poll(() => agent.weights(), PATIENCE).toBe(DRAINED);
     await shows(/^drain web1: /m);
+    await terminal.press('j', 'W', '0', 'Enter', 'Right', 'Enter');
+    await shows(/^drain web2 --service http: nothing is drained/m);
+    await terminal.press('k');
     await terminal.press('U', 'Right', 'Enter');
     for (const { agent } of both) await expect.poll(() => agent.weights(), PATIENCE).toBe(SERVING);
     await terminal.press('W', '7', 'Enter', 'Right', 'Enter');
@@ -168,6 +149,10 @@ describe.runIf(userInfo().uid === 0)('lvsctl top', { timeout: 400_000 }, () => {
     await isRestored(130);
     await terminal.run('clear');
     await start();
+    for (const pid of await childrenOf(await terminal.shell())) process.kill(pid, 'SIGTERM');
+    await isRestored(0);
+    await terminal.run('clear');
+    await start();
     await terminal.press('C-z');
     await shows(/Stopped/);
     expect(await terminal.modes()).toEqual({ isTaken: false, hasCursor: true });
@@ -198,6 +183,24 @@ setInterval(() => { if (existsSync('${now}')) throw new Error('a fault of ours')
     expect(await terminal.modes()).toMatchObject({ isTaken: true });
     renameSync(`${helper}.good`, helper);
     await shows(/lb1 . live {2}lb2 . live/);
+  });
+
+  it('has one SSH connection a director, and another when that hangs and dies', async () => {
+    await start();
+    await terminal.press('5');
+    await shows(/lb2: 0 \(none\)/);
+    const sessions = await childrenOf(Number(readFileSync(join(lb2.ssh.folder, 'pid'), 'utf8')));
+    expect(sessions).toHaveLength(1);
+    const all = [...sessions, ...(await Promise.all(sessions.map(childrenOf))).flat()];
+    await execa('kill', ['-STOP', ...all.map(String)], { reject: false });
+    try {
+      await shows(/lb1 . live {2}lb2 ✗ data \d+s old/);
+    } finally {
+      await execa('kill', ['-KILL', ...all.map(String)], { reject: false });
+    }
+    await shows(/lb1 . live {2}lb2 . live/);
+    await terminal.press('q');
+    await isRestored(0);
   });
 
   it('remembers view and filter, speaks to screen readers, and refuses what is no terminal in a sentence', async () => {

@@ -1,0 +1,55 @@
+/** Every view of lvsctl top and every key that changes nothing, at lb1 and lb2 with one service `http` of web1 and web2. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** Keys and what is seen after them; each goes on from where the one before it ended. */
+export type Tour = readonly (readonly [keys: readonly string[], seen: RegExp])[];
+
+export const TOUR: Tour = [
+  [['1'], /^sync {2}eth1 {2}lb1 ● both ways {2}lb2 ● both ways$/m],
+  [['j', 'j'], /^3\/3 /m],
+  [['k'], /^2\/3 /m],
+  [['G'], /^3\/3 /m],
+  [['g'], /^1\/3 /m],
+  [['Down', 'NPage'], /^3\/3 /m],
+  [['PPage', 'Up'], /^1\/3 /m],
+  [['End'], /^3\/3 /m],
+  [['Home'], /^1\/3 /m],
+  [['Tab'], /figures of lb1/],
+  [['Tab', 'Tab'], /lb1:Weight .* lb2:Weight/],
+  [['Tab'], /figures of whoever serves/],
+  [['/', 'w', 'e', 'b', '2', 'Enter'], /http.*\n(?!.*web1).*web2[\s\S]*\/web2/],
+  [['Escape'], /web1/],
+  [['/', '!', 'w', 'e', 'b', '2', 'Enter'], /http.*\n.*web1.*\n(?!.*web2)/],
+  [['Escape', '>', '>', '>'], /Weight▼/],
+  [['r'], /Weight▲/],
+  [['r', '<', '<', '<'], /Weight {2}/],
+  [['j', 'Space', 'Space'], /2 marked/],
+  [['Escape'], /^3\/3 {2}\?/m],
+  [['p'], /PAUSED/],
+  [['p', '+'], /every 2s/],
+  [['-'], /every 1s/],
+  [['a'], /^(?:no alarms|▲ {2}\S)/m],
+  [['Escape', '?'], /services: virtual services .*[\s\S]*PgUp PgDn/],
+  [['Escape', 'g', 'j', 'd'], /Realserver {2}web1[\s\S]*http .*: up for/],
+  [['Escape', 'Enter'], /Checks of web1/],
+  [['Escape'], /\[?1 services.*\n.*Scheduler/],
+  [['2'], /CPS +InPPS +OutPPS +InBPS +OutBPS/],
+  [['3'], /Realserver +Service +Director +Health.*\n.*web1 +http +lb1 +● up/],
+  [['4', 'd'], /Instance +public, VRID 51/],
+  [['Escape', '5', 'C-r'], /Connections {3}lb1: \d+ .* lb2: \d+ /],
+  [['6'], /Time \(UTC\) +Director/],
+  [['7'], /Runs on this machine/],
+  [[':', 'v', 'r', 'Enter'], /VRRP instances/],
+  [[':', 'x', 'Enter'], /there is no view x; there are services, rates,/],
+];
+
+/** A playbook that changes nothing, for the view of runs. @returns its path */
+export function idlePlaybook(folder: string): string {
+  const path = join(folder, 'idle.yaml');
+  writeFileSync(path, '- hosts: lb1\n  gather_facts: false\n  tasks:\n    - debug: { msg: hello }\n');
+  return path;
+}
+
+/** What that view has of it afterwards. */
+export const IDLE_RUN = /lvsctl play +over.*\n +lb1 /;
