@@ -32,12 +32,15 @@ export function stateFolder(environment: NodeJS.ProcessEnv = process.env): strin
 }
 
 let ownFile: string | null = null;
+/** The last word of each host in this run. */
+const lastOf = new Map<string, Omit<RunEvent, 'at'>>();
 
 /** By the built program only: what runs from sources is a test, and no run of anybody's. */
 export function logRun(event: Omit<RunEvent, 'at'>): void {
   if (process.env['LVSCTL_VERSION'] === undefined) return;
   try {
     ownFile ??= begin();
+    if (event.host !== null) lastOf.set(event.host, event);
     appendFileSync(ownFile, `${JSON.stringify({ at: Date.now(), ...event })}\n`, { mode: 0o600 });
   } catch {
     // a full disk is no reason to stop an apply
@@ -49,7 +52,14 @@ function begin(): string {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const old of readdirSync(folder).toSorted().slice(0, -KEPT)) rmSync(join(folder, old), { force: true });
   const command = process.argv.slice(2).find((word) => /^[a-z]+$/.test(word)) ?? 'lvsctl';
+  process.once('exit', finishAll);
   return join(folder, `${Date.now()}-${process.pid}-${command}.ndjson`);
+}
+
+/** Not every command tells the end of each host: when it ends well, none of them was broken off. */
+function finishAll(exitCode: number): void {
+  if (exitCode !== 0) return;
+  for (const event of lastOf.values()) if (event.finish === null) logRun({ ...event, finish: 'good' });
 }
 
 /** The newest first. */

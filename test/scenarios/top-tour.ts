@@ -52,4 +52,4 @@ export function idlePlaybook(folder: string): string {
 }
 
 /** What that view has of it afterwards. */
-export const IDLE_RUN = /lvsctl play +over.*\n +lb1 /;
+export const IDLE_RUN = /lvsctl play +over.*\n +lb1 +● ok /;
