@@ -23,7 +23,7 @@ export function App({ store, isAscii, fulfil }: AppProps) {
   const isSpoken = useIsScreenReaderEnabled();
   const isSmall = isTooSmall(size) && !isSpoken;
   const screen = isSmall ? null : screenOf(model, isSpoken ? SMALLEST : size);
-  useKeys(store, screen?.pageRows ?? 1, (wish) => fulfil(wish, app));
+  useKeys(store, screen, (wish) => fulfil(wish, app));
   if (isSpoken) return <Lines lines={spokenLines(model)} />;
   if (screen === null) {
     const wanted = `${SMALLEST.columns}x${SMALLEST.rows} needed, this is ${size.columns}x${size.rows}`;
@@ -36,11 +36,7 @@ export function App({ store, isAscii, fulfil }: AppProps) {
       <Lines lines={screen.header} />
       <Lines lines={[screen.tabs]} />
       <Box flexDirection="column" flexGrow={1} overflow="hidden">
-        {dialog === null ? (
-          <Lines lines={screen.body} />
-        ) : (
-          <Question dialog={dialog} theme={model.theme} isAscii={isAscii} />
-        )}
+        {dialog === null ? <Lines lines={screen.body} /> : <Question lines={screen.body} isAscii={isAscii} />}
       </Box>
       <Lines lines={screen.footer} />
     </Box>

@@ -1,8 +1,8 @@
 /** View 6: what happened on the directors, the newest first. */
 import type { AgentEvent } from '../../status/event.ts';
 import { listingOf, type Sheet } from '../listing.ts';
-import { dateText, timeText } from '../words.ts';
-import { NOTHING, type Seen, type View } from './view.ts';
+import { dateText, whenText } from '../words.ts';
+import { emptyText, NOTHING, type Seen, type View } from './view.ts';
 
 export const eventsView: View = {
   name: 'events',
@@ -31,11 +31,12 @@ function keyOf({ director, seq, at }: AgentEvent): string {
 }
 
 function sheetOf({ cluster, scope }: Seen): Sheet<AgentEvent> {
+  const now = Math.max(0, ...cluster.directors.map(({ state }) => state?.at ?? 0));
   const isMeant = ({ message, fields }: AgentEvent): boolean =>
     scope === null || message.includes(scope) || Object.values(fields).includes(scope);
   return {
     columns: [
-      { title: 'Time (UTC)', text: ({ at }) => timeText(at), value: ({ at }) => at },
+      { title: 'Time (UTC)', text: ({ at }) => whenText(at, now), value: ({ at }) => at },
       { title: 'Director', text: ({ director }) => director },
       {
         title: 'Level',
@@ -49,6 +50,6 @@ function sheetOf({ cluster, scope }: Seen): Sheet<AgentEvent> {
     rows: cluster.events.filter(isMeant).toReversed(),
     keyOf,
     caption: scope === null ? 'Events' : `Events that name ${scope}   (Esc: all)`,
-    empty: 'nothing has happened since the agents started',
+    empty: emptyText(cluster, 'nothing has happened since the agents started'),
   };
 }

@@ -5,6 +5,7 @@ import {
   perspectiveText,
   rateOf,
   rowKey,
+  SERVING,
   type TableRow,
   tableRows,
   trendIn,
@@ -14,7 +15,7 @@ import { type Column, listingOf, type Sheet } from '../listing.ts';
 import { rateText } from '../words.ts';
 import { titleOf } from './table.ts';
 import { tableSubject } from './table-subject.ts';
-import type { Seen, View } from './view.ts';
+import { emptyText, type Seen, type View } from './view.ts';
 
 export const ratesView: View = {
   name: 'rates',
@@ -24,7 +25,10 @@ export const ratesView: View = {
   below: 'realservers',
 };
 
-function sheetOf({ cluster, perspective, sign }: Seen): Sheet<TableRow> {
+function sheetOf(seen: Seen): Sheet<TableRow> {
+  const { cluster, perspective, sign } = seen;
+  // five rates a director have no room side by side
+  const whose = perspectiveText(cluster, perspective < cluster.directors.length ? perspective : SERVING);
   return {
     columns: [
       {
@@ -48,11 +52,12 @@ function sheetOf({ cluster, perspective, sign }: Seen): Sheet<TableRow> {
         text: (row) => (row.kind === 'service' ? '' : (row.destination.name ?? 'unknown')),
       },
     ],
-    rows: tableRows(cluster, perspective),
+    rows: tableRows(seen),
     keyOf: rowKey,
+    isSummed: true,
     isBelow: ({ kind }) => kind === 'destination',
-    caption: `Prot LocalAddress:Port   (figures ${perspectiveText(cluster, perspective)}; bytes and packets a second)`,
-    empty: 'no director has a service in its IPVS table',
+    caption: `Prot LocalAddress:Port   (figures ${whose}; bytes and packets a second)`,
+    empty: emptyText(cluster, 'no director has a service in its IPVS table'),
   };
 }
 

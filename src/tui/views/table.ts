@@ -10,13 +10,15 @@ import {
   type TableRow,
   tableRows,
 } from '../figures.ts';
-import { healthOf, serviceHealth } from '../health.ts';
+import { doubted, healthOf, serviceHealth } from '../health.ts';
 import { type Column, listingOf, type Sheet } from '../listing.ts';
 import { countText } from '../words.ts';
 import { tableSubject } from './table-subject.ts';
-import type { Seen, View } from './view.ts';
+import { emptyText, type Seen, type View } from './view.ts';
 
 type Count = 'weight' | 'active' | 'inactive';
+
+const SPARE: Readonly<Record<Count, number>> = { weight: 0, active: 1, inactive: 3 };
 
 export const servicesView: View = {
   name: 'services',
@@ -35,26 +37,27 @@ function sheetOf(seen: Seen): Sheet<TableRow> {
         title: '  -> RemoteAddress:Port',
         text: (row) => (row.kind === 'service' ? '' : `  -> ${endpointText(row.destination)}`),
       },
-      { title: 'Forward', spare: 3, text: (row) => (row.kind === 'service' ? '' : FORWARD[row.destination.forward]) },
+      { title: 'Forward', spare: 5, text: (row) => (row.kind === 'service' ? '' : FORWARD[row.destination.forward]) },
       ...(isBeside ? cluster.directors.flatMap((one, index) => countColumns(index, one.name)) : countColumns(null, '')),
       {
         title: 'Realserver',
-        spare: 2,
+        spare: 4,
         text: (row) => (row.kind === 'service' ? '' : (row.destination.name ?? 'unknown')),
       },
       {
         title: 'Health',
-        spare: 1,
+        spare: isBeside ? 2 : 0,
         text: (row) => healthAt(row, sign).word,
         tone: (row) => healthAt(row, sign).tone,
       },
     ],
-    rows: tableRows(cluster, perspective),
+    rows: tableRows(seen),
     keyOf: rowKey,
+    isSummed: true,
     isBelow: ({ kind }) => kind === 'destination',
     title: (row) => (row.kind === 'service' ? { text: titleOf(row), columns: 2 } : null),
     caption: `Prot LocalAddress:Port Scheduler Flags   (figures ${perspectiveText(cluster, perspective)})`,
-    empty: 'no director has a service in its IPVS table',
+    empty: emptyText(cluster, 'no director has a service in its IPVS table'),
   };
 }
 
@@ -63,9 +66,12 @@ export function titleOf({ shown: { service } }: TableRow): string {
 }
 
 export function healthAt(row: TableRow, sign: Seen['sign']) {
-  const { director, service } = row.shown;
-  if (row.kind === 'service') return serviceHealth(director.state, service, sign);
-  return healthOf(director.state, { service: service.name, realserver: row.destination.name }, sign);
+  const { director, service, isOld } = row.shown;
+  const health =
+    row.kind === 'service'
+      ? serviceHealth(director.state, service, sign)
+      : healthOf(director.state, { service: service.name, realserver: row.destination.name }, sign);
+  return isOld ? doubted(health, sign) : health;
 }
 
 /** @param director - its place; null: whose figures are shown */
@@ -80,6 +86,7 @@ function countColumns(director: number | null, name: string): Column<TableRow>[]
   const column = (title: string, count: Count): Column<TableRow> => ({
     title: name === '' ? title : `${name}:${title}`,
     align: 'right',
+    spare: SPARE[count],
     text: (row) => {
       if (row.kind === 'service') return count === 'weight' ? '' : countText(sum(row, count));
       const found = of(row)?.[count];
