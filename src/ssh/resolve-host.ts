@@ -30,7 +30,7 @@ export interface HostSettings {
   readonly hostKeyPolicy?: HostKeyPolicy | null | undefined;
   /**
    * Who speaks SSH: the library, or the system's ssh(1); local: nobody, it is this machine.
-   * @default ssh2, or openssh where ssh_config names a certificate
+   * @default ssh2, or openssh where there is a certificate
    */
   readonly transport?: 'ssh2' | 'openssh' | 'local' | null | undefined;
   /** @default sudo, or none for root */
@@ -45,6 +45,8 @@ export interface Surroundings {
   readonly localUser: string;
   /** SSH_AUTH_SOCK. */
   readonly agentSocket: string | null;
+  /** Whether a file is there; absent: none is. */
+  readonly exists?: (path: string) => boolean;
 }
 
 /** Jump hosts have ssh_config entries, which may have jump hosts. */
@@ -70,14 +72,15 @@ function resolve(settings: HostSettings, around: Surroundings, depth: number): H
   const problem = problemWith(address, ways.proxyCommand === null ? null : user, depth);
   if (problem !== undefined) throw unusable(settings.name, `${address}:${port}`, problem);
   const path = (text: string): string => withTokens(tilde(text, around.home), tokens);
+  const login = loginOf(settings, keywords, around, path);
   return {
     name: settings.name,
     address,
     port,
     user,
-    ...loginOf(settings, keywords, around, path),
+    ...login,
     proxyCommand: ways.proxyCommand === null ? null : withTokens(ways.proxyCommand, tokens),
-    ...(isForSystemSsh(settings, word)
+    ...(isForSystemSsh(settings, word, isSigned(login, around, depth))
       ? // It finds its own way.
         { jumps: [], openssh: openSshArguments(settings, address, path) }
       : { jumps: hopsOf(ways.jump, settings, around, depth) }),
@@ -91,8 +94,13 @@ function resolve(settings: HostSettings, around: Surroundings, depth: number): H
 
 type Keyword = (name: string) => string | undefined;
 
-function isForSystemSsh({ transport }: HostSettings, word: Keyword): boolean {
-  return (transport ?? (word('certificatefile') ? 'openssh' : 'ssh2')) === 'openssh';
+/** ssh(1) finds a certificate beside its key; but it cannot be given a password, nor be one of our own hops. */
+function isSigned({ identities, password }: ReturnType<typeof loginOf>, around: Surroundings, depth: number): boolean {
+  return depth === 0 && password === null && identities.some((key) => around.exists?.(`${key}-cert.pub`));
+}
+
+function isForSystemSsh({ transport }: HostSettings, word: Keyword, hasCertificate: boolean): boolean {
+  return (transport ?? (hasCertificate || word('certificatefile') ? 'openssh' : 'ssh2')) === 'openssh';
 }
 
 /** Both go into a command line that a shell reads (ProxyCommand), as OpenSSH checks them. */

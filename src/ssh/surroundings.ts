@@ -1,4 +1,5 @@
 /** What this machine contributes to every connection: home, user, agent and ssh_config. */
+import { existsSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import type { Surroundings } from './resolve-host.ts';
 import { readSshConfig } from './ssh-config.ts';
@@ -8,6 +9,7 @@ export function readSurroundings(): Surroundings {
   return {
     sshConfig: readSshConfig(home),
     home,
+    exists: existsSync,
     localUser: userInfo().username,
     agentSocket: process.env['SSH_AUTH_SOCK'] || null,
   };

@@ -1,20 +1,21 @@
 /**
- * Becoming root by the real sudo: sshd runs in a mount namespace of its own with other passwd, shadow and sudoers files,
+ * Becoming root by the real sudo and doas: sshd runs in a mount namespace of its own with other passwd, shadow and sudoers files,
  * so nothing of this machine changes.
  */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createConnect } from '../../src/ssh/connect.ts';
 import type { HostConnection } from '../../src/ssh/connection.ts';
 import { ConnectionFailure } from '../../src/ssh/failure.ts';
+import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
 import { type Sshd, startSshd } from '../ssh/sshd.ts';
 
 const PASSWORD = "it's $ecret \\";
 /** Each may do something else by sudo. */
-const USERS = ['free', 'asked', 'forbidden', 'tty', 'noisy'];
+const USERS = ['free', 'asked', 'forbidden', 'tty', 'noisy', 'bare'];
 
 const SUDOERS = `Defaults env_reset
 Defaults:tty requiretty
@@ -42,16 +43,23 @@ function accounts(): void {
   writeFileSync(join(folder, 'sudoers'), SUDOERS);
   chmodSync(join(folder, 'sudoers'), 0o440);
   for (const user of USERS) execFileSync('install', ['-d', '-o', String(4200 + USERS.indexOf(user)), home(user)]);
+  mkdirSync(join(folder, 'etc'));
+  writeFileSync(join(folder, 'etc/doas.conf'), 'permit nopass free\npermit asked\n', { mode: 0o600 });
+  writeFileSync(join(home('bare'), '.bashrc'), 'PATH=/nowhere\n');
   // bash reads it when sshd starts it, and everything it prints stands before what the program says.
   writeFileSync(join(home('noisy'), '.bashrc'), 'echo Welcome; echo lvs-ready-0123456789abcdef; echo Beware >&2\n');
 }
 
 describe.runIf(userInfo().uid === 0)('sudo', () => {
   beforeAll(async () => {
+    await ensureHostPackages({ doing: () => {}, done: () => {} }, { doas: 'opendoas' });
     folder = mkdtempSync(join(tmpdir(), 'lvsctl-sudo-'));
     chmodSync(folder, 0o755);
     accounts();
     const mounts = ['passwd', 'shadow', 'sudoers'].map((file) => `mount --bind ${folder}/${file} /etc/${file}`);
+    // There is no doas.conf to mount another one over. The layer hides what is mounted below /etc, and sudo looks its host up.
+    copyFileSync('/etc/hosts', join(folder, 'etc/hosts'));
+    mounts.unshift(`mount -t overlay overlay -o lowerdir=${folder}/etc:/etc /etc`);
     sshd = await startSshd({ wrap: ['unshare', '-m', 'sh', '-c', `${mounts.join(' && ')} && exec "$@"`, 'sh'] });
     chmodSync(sshd.folder, 0o755);
   });
@@ -120,7 +128,15 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
     await connection.close();
   });
 
+  it('becomes root by doas, and says why not', async () => {
+    expect(await rootId({ ...hostOf('free'), become: 'doas' })).toBe('root');
+    const asked = await refusal({ ...hostOf('asked', PASSWORD), become: 'doas' });
+    expect(asked.message).toMatch(/doas asks for a password$/);
+    expect(asked.hints[0]).toContain('nopass');
+    expect((await refusal({ ...hostOf('forbidden'), become: 'doas' })).message).toMatch(/may not become root by doas$/);
+  });
+
   it('says that doas is not installed', async () => {
-    expect((await refusal({ ...hostOf('free'), become: 'doas' })).message).toMatch(/doas is not installed$/);
+    expect((await refusal({ ...hostOf('bare'), become: 'doas' })).message).toMatch(/doas is not installed$/);
   });
 });

@@ -54,6 +54,13 @@ const around = { sshConfig: sshConfigFrom(CONFIG), home: '/home/me', localUser: 
 const resolve = (settings: HostSettings): HostConnection => resolveHost(settings, around);
 
 describe('resolveHost', () => {
+  it("leaves a key with a certificate beside it to the system's ssh", () => {
+    const signed = { ...around, exists: (path: string) => path === '/home/me/.ssh/id_ed25519-cert.pub' };
+    expect(resolveHost({ name: 'web1' }, signed).openssh).toContain('web1');
+    for (const other of [{ identity: '~/other' }, { password: 'word' }, { transport: 'ssh2' as const }])
+      expect(resolveHost({ name: 'web1', ...other }, signed).openssh).toBeUndefined();
+  });
+
   it('falls back to what OpenSSH does', () => {
     expect(resolve({ name: 'web1' })).toEqual({
       name: 'web1',

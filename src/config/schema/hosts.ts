@@ -23,7 +23,7 @@ export const ssh = record('connection settings', {
   ),
   transport: optional(
     oneOf('ssh2', 'openssh'),
-    'ssh2; openssh where ssh_config names a CertificateFile',
+    'ssh2; openssh where ssh_config names a CertificateFile, or KEY-cert.pub lies beside the key',
     "Who speaks SSH: lvsctl itself, or the system's ssh, which also knows certificates, FIDO keys and smart cards.",
     'openssh',
   ),
