@@ -83,6 +83,7 @@ export async function underLock<Result>(
       absent,
       ...(connect ? { connect } : {}),
       signature: `${holder.who}: ${why}`,
+      mask,
       emit: (event) => {
         const shown = event.type === 'failed' ? { ...event, message: mask(event.message) } : event;
         if (event.type === 'failed') ended = 'failed';

@@ -46,6 +46,8 @@ export interface Run {
   /** Directors that are not part of it, because they are not there. */
   readonly absent: readonly string[];
   readonly emit: (event: RunEvent) => void;
+  /** Hides secrets in what hosts have said. */
+  readonly mask?: (text: string) => string;
   /** For a connection beside the one that a host has: it shows that there is still a way. */
   readonly connect?: Connect;
   /** Everything is given up at once. */
@@ -121,7 +123,9 @@ export async function perform(
   }
 }
 
-export function fail(run: Run, host: HostRun, failure: HostFailure): false {
+export function fail(run: Run, host: HostRun, said: HostFailure): false {
+  const { mask = String } = run;
+  const failure = { ...said, message: mask(said.message), hints: said.hints.map((hint) => mask(hint)) };
   host.failure = failure;
   run.emit({ type: 'failed', host: failure.host, message: failure.message, hints: failure.hints });
   return false;

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { hostFailure } from '../../src/playbook/failure.ts';
 import { maskFor, secretsIn } from '../../src/playbook/masking.ts';
+import { fail, type HostRun, type Run } from '../../src/playbook/run.ts';
 
 const CONFIG = {
   alerts: { smtp: { password: { source: 'literal', value: 'pa"ss\\word' } } },
@@ -18,6 +20,13 @@ describe('masking', () => {
     expect(mask('login with pa"ss\\word failed')).toBe('login with *** failed');
     expect(mask(`sent ${JSON.stringify({ password: 'pa"ss\\word' })}`)).toBe('sent {"password":"***"}');
     expect(mask('a table')).toBe('a table');
+  });
+
+  it('hides them in the failure that a host keeps, which playbooks and migrations print', () => {
+    const host = {} as HostRun;
+    const run: Partial<Run> = { emit: () => {}, mask: maskFor({ source: 'literal', value: 'geheim' }) };
+    fail(run as Run, host, hostFailure('lb1', 'not geheim', ['change geheim']));
+    expect(host.failure).toMatchObject({ message: 'lb1: not ***', hints: ['change ***'] });
   });
 
   it('hides the longer of two secrets whole', () => {
