@@ -26,6 +26,8 @@ export interface ModuleResult {
   /** What people see below the line of the host; not registered. */
   readonly shown?: unknown;
   readonly rc?: number;
+  /** Of modules for the cluster: what the command of that name would have ended with. */
+  readonly exit_code?: OwnCode;
   /** The engine adds `stdout_lines` and `stderr_lines`. */
   readonly stdout?: string;
   readonly stderr?: string;
@@ -35,6 +37,10 @@ export interface ModuleResult {
   readonly ansible_facts?: Readonly<Record<string, unknown>>;
   readonly [key: string]: unknown;
 }
+
+/** Policy, unreachable, bad input, lock, refused login. */
+export const OWN_CODES = [3, 4, 5, 6, 7] as const;
+export type OwnCode = (typeof OWN_CODES)[number];
 
 export interface Difference {
   readonly before: string;

@@ -87,6 +87,7 @@ describe('tasks', () => {
   it('keep secrets to themselves with no_log', async () => {
     const ran = await play(`${head()}
     - { command: echo s3cret, no_log: true }
+    - { command: "echo {{ item }}", loop: [s3cret], no_log: true }
     - { fail: { msg: s3cret }, no_log: true }
 `);
     expect(ran.hosts).toMatchObject([{ outcome: 'failed', failure: 'fail: failed (hidden: no_log)' }]);
@@ -95,6 +96,20 @@ describe('tasks', () => {
 });
 
 describe('variables', () => {
+  it('come from the very file that vars_files names, or from none', async () => {
+    const text = `${head('  vars_files: ["{{ stage }}.vars"]\n')}    - assert: { that: db == stage }\n`;
+    const prod = { 'prod.vars': 'db: prod' };
+    const alike = await play(text, { files: { 'preprod.vars': 'db: preprod', ...prod }, extraVars: { stage: 'prod' } });
+    expect(alike.told).toEqual(['assert web1 ok']);
+    const other = await play(text, { files: prod, extraVars: { stage: 'test' } });
+    expect(other.hosts[0]?.failure).toContain('vars_files: there is no file test.vars');
+  });
+
+  it('that are set once are set for all', async () => {
+    const text = `${head()}    - { set_fact: { a: 1 }, run_once: true }\n    - assert: { that: a == 1 }\n`;
+    expect((await play(text, { hosts: [web1, web2] })).hosts).toMatchObject([{ outcome: 'done' }, { outcome: 'done' }]);
+  });
+
   it("win as in Ansible: -e, set_fact's like, task, vars_files, play, inventory", async () => {
     const text = `- hosts: web
   gather_facts: false

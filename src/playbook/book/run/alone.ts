@@ -1,7 +1,7 @@
 /** Tasks that are not each host's own: run_once, delegate_to, and the modules that work on the whole cluster. */
 import { failureOf } from '../../failure.ts';
 import { flagOf } from '../jinja/template.ts';
-import type { ClusterModule, ModuleResult } from '../module.ts';
+import { type ClusterModule, type ModuleResult, OWN_CODES } from '../module.ts';
 import type { Task } from '../playbook.ts';
 import { Board } from './board.ts';
 import type { HostState } from './host.ts';
@@ -40,10 +40,11 @@ export async function runAlone(
 }
 
 /** What one host has found out is known to all; what it failed by, too. */
-function share(first: HostState, hosts: readonly HostState[], { register }: Task): void {
+function share(first: HostState, hosts: readonly HostState[], { register, module, args }: Task): void {
+  const names = [...(register === null ? [] : [register]), ...(module.name === 'set_fact' ? args.keys() : [])];
   for (const state of hosts) {
     if (state === first) continue;
-    if (register !== null && first.known.has(register)) state.known.set(register, first.known.get(register));
+    for (const name of names) if (first.known.has(name)) state.known.set(name, first.known.get(name));
     if (first.status !== 'ok') Object.assign(state, { status: first.status, failure: first.failure });
   }
 }
@@ -53,7 +54,7 @@ async function runFor(stage: Stage, state: HostState, task: Task, tell: Tell): P
   await perform(stage, state, [{ task, pieces }], { tell });
 }
 
-/** All hosts whose condition holds at once. */
+/** All hosts whose condition holds at once, as far as their arguments are the same. */
 async function runForCluster(
   stage: Stage,
   hosts: readonly HostState[],
@@ -64,7 +65,9 @@ async function runForCluster(
   const asked = prepared.flatMap(({ state, pieces }) =>
     pieces[0]?.result === null ? [{ state, piece: pieces[0] }] : [],
   );
-  const results = await clusterResults(stage, task, asked);
+  const results = new Map<string, ModuleResult>();
+  for (const alike of Map.groupBy(asked, ({ piece }) => JSON.stringify(piece.args)).values())
+    for (const [host, result] of await clusterResults(stage, task, alike)) results.set(host, result);
   await Promise.all(
     prepared.map(({ state, pieces }) => {
       const missing = failed('nothing was said of this host');
@@ -96,6 +99,7 @@ async function clusterResults(
     });
   } catch (error) {
     const { message, hints } = failureOf(names.join(', '), error);
-    return all(failed([message, ...hints].join('. ')));
+    const code = OWN_CODES.find((one) => one === (error as { readonly code?: unknown }).code);
+    return all({ ...failed([message, ...hints].join('. ')), ...(code ? { exit_code: code } : {}) });
   }
 }

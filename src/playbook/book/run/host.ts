@@ -27,6 +27,8 @@ export interface HostState {
   readonly pending: Set<string>;
   /** failed and unreachable are out of the run; ended: out of this play, by meta. */
   status: 'ok' | 'failed' | 'unreachable' | 'ended';
+  /** It has ended by the error of another host, which is fatal for all: `rescue` and `always` are for it, too. */
+  isHalted: boolean;
   /** What it failed by, for `rescue` and the end. */
   failure: {
     readonly task: string;
@@ -45,11 +47,15 @@ export interface HostState {
 export function hostState(host: PlayHost): HostState {
   return {
     ...{ host, connection: null, facts: null, known: new Map(), frames: [], pending: new Set(), status: 'ok' },
-    ...{ failure: null, notified: new Set(), leftover: new Set() },
+    ...{ isHalted: false, failure: null, notified: new Set(), leftover: new Set() },
     counts: { ok: 0, changed: 0, unreachable: 0, failed: 0, skipped: 0, rescued: 0, ignored: 0 },
   };
 }
 
 export function isIn({ status }: HostState): boolean {
   return status === 'ok';
+}
+
+export function isOut({ status }: HostState): boolean {
+  return status === 'failed' || status === 'unreachable';
 }

@@ -6,7 +6,7 @@ import { textOf } from '../jinja/value.ts';
 import type { Block, Include, Item, Meta, Variables } from '../playbook.ts';
 import { runAlone } from './alone.ts';
 import { flushHandlers } from './handlers.ts';
-import { type HostState, isIn } from './host.ts';
+import { type HostState, isIn, isOut } from './host.ts';
 import { areMet, failed, itemsOf, loopVariables } from './prepare.ts';
 import type { Stage } from './run.ts';
 import { scopeFor } from './scope.ts';
@@ -34,7 +34,7 @@ export async function runItems(
     at += Math.max(1, segment.length);
     if (segment.length > 0) await runSegment(stage, active, segment);
     else await runOne(stage, active, item, isOver);
-    if (item.settings.anyErrorsFatal === true && active.some(({ status }) => status !== 'ok')) failAll(stage);
+    if (item.settings.anyErrorsFatal === true && active.some(isOut)) halt(stage.batch);
   }
 }
 
@@ -52,8 +52,8 @@ async function runOne(stage: Stage, hosts: readonly HostState[], item: Item, isO
 }
 
 /** any_errors_fatal: nobody goes on. */
-function failAll({ batch }: Stage): void {
-  become('ended', 'ok', batch);
+function halt(hosts: readonly HostState[]): void {
+  for (const state of hosts.filter(isIn)) Object.assign(state, { status: 'ended', isHalted: true });
 }
 
 async function runBlock(
@@ -66,14 +66,23 @@ async function runBlock(
   const fallen = hosts.filter(({ status }) => status === 'failed');
   if (rescue.length > 0 && fallen.length > 0) {
     for (const state of fallen) raise(state);
-    await runItems(stage, fallen, rescue, () => false);
+    await runItems(stage, [...fallen, ...resume(hosts)], rescue, () => false);
   }
   if (always.length === 0) return;
   // Who is out comes back for what is always done, and is out again afterwards.
   const out = hosts.flatMap((state) => (state.status === 'failed' ? [{ state, failure: state.failure }] : []));
   for (const { state } of out) state.status = 'ok';
+  const halted = resume(hosts);
   await runItems(stage, hosts, always, () => false);
   for (const { state, failure } of out) if (state.status === 'ok') Object.assign(state, { status: 'failed', failure });
+  halt(halted);
+}
+
+/** @returns those that were halted, and are not any more */
+function resume(hosts: readonly HostState[]): HostState[] {
+  const halted = hosts.filter(({ isHalted }) => isHalted);
+  for (const state of halted) Object.assign(state, { status: 'ok', isHalted: false });
+  return halted;
 }
 
 /** Back into the run, with what it failed by at hand. */
@@ -136,12 +145,20 @@ function fall(stage: Stage, state: HostState, task: string, message: string): vo
 }
 
 async function runMeta(stage: Stage, hosts: readonly HostState[], { action, settings }: Meta): Promise<void> {
-  const meant = hosts.filter((state) => areMet(settings.when, scopeFor(stage, state, { vars: settings.vars })));
+  const meant = hosts.filter((state) => {
+    try {
+      return areMet(settings.when, scopeFor(stage, state, { vars: settings.vars }));
+    } catch (error) {
+      if (!(error instanceof TaskError)) throw error;
+      fall(stage, state, 'meta', error.message);
+      return false;
+    }
+  });
   if (meant.length === 0) return;
   if (action === 'flush_handlers') await flushHandlers(stage, meant);
   else if (action === 'reset_connection') await Promise.all(meant.map(hangUp));
   else if (action === 'end_host') become('ended', 'ok', meant);
-  else if (action === 'end_play') become('ended', 'ok', stage.batch);
+  else if (action === 'end_play') become('ended', 'ok', stage.targets);
   else if (action === 'clear_host_errors') become('ok', 'failed', stage.targets);
 }
 

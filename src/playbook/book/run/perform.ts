@@ -57,9 +57,10 @@ async function performAll(work: Work, batch: readonly Prepared[]): Promise<void>
   };
   for (let next = 0; next < queue.length && work.state.status === 'ok'; ) {
     const first = queue[next]?.piece as Piece;
-    const together = isPlain(first)
-      ? queue.slice(next).findIndex(({ piece }) => !isPlain(piece) || piece.at !== first.at)
-      : 1;
+    // A loop goes on behind an item that has failed; the tasks behind the loop must not ride along.
+    const isFailing = queue[next]?.prepared.pieces.some((piece) => work.results.get(piece)?.failed);
+    const fits = (piece: Piece) => isPlain(piece) && piece.at === first.at && (!isFailing || piece.task === first.task);
+    const together = isPlain(first) ? queue.slice(next).findIndex(({ piece }) => !fits(piece)) : 1;
     const end = together === -1 ? queue.length : next + together;
     if (!isPlain(first)) take(next, await untilDone(work, first));
     else
@@ -88,7 +89,10 @@ async function steps(
   let told = 0;
   /** What needs no step has its turn, too. */
   const catchUp = (until: number): void => {
-    for (; told < until; told += 1) take(told, pieces[told]?.result ?? failed('it was not run'));
+    for (; told < until; told += 1) {
+      const piece = pieces[told] as Piece;
+      take(told, judged(piece, piece.result ?? failed('it was not run')));
+    }
   };
   const at = pieces[0]?.at;
   if (sent.length > 0 && at !== undefined) {
@@ -103,7 +107,8 @@ async function steps(
           const index = sent[order]?.index ?? 0;
           catchUp(index);
           told = index + 1;
-          take(index, resultOf(stage, pieces[index] as Piece, printed));
+          const piece = pieces[index] as Piece;
+          take(index, judged(piece, resultOf(stage, piece, printed)));
         },
       },
     );
@@ -121,16 +126,15 @@ function resultOf(stage: Stage, { task, args, context }: Piece, printed: StepRes
   return module.result(printed, args as never, hostContext(stage, module, args, context));
 }
 
-/** One piece by itself, again and again where the task says `until`. */
+/** One piece by itself, again and again where the task says `until`. Attempts in vain fail, whatever failed_when says. */
 async function untilDone(work: Work, piece: Piece): Promise<ModuleResult> {
   const { signal, emit } = work.stage.run.options;
   const { task, scope } = piece;
   const [retries, delay] = [task.retries, task.delaySeconds].map((one) => Number(piece.context.render(String(one))));
   for (let attempt = 1; ; attempt += 1) {
     const raw = await once(work, piece);
-    const result = judged({ task, scope }, raw);
-    const counted = task.until === null ? raw : { ...raw, attempts: attempt };
-    if (isDone(piece, result)) {
+    const counted = judged({ task, scope }, task.until === null ? raw : { ...raw, attempts: attempt });
+    if (isDone(piece, counted)) {
       const seconds = Number(task.loop?.pauseSeconds ?? 0);
       if (seconds > 0) await pause(seconds * 1000, undefined, { signal });
       return counted;
@@ -173,13 +177,13 @@ async function once({ stage, state }: Work, piece: Piece): Promise<ModuleResult>
   }
 }
 
-function settle({ state, tell, results }: Work, piece: Piece, raw: ModuleResult): void {
-  const result = judged(piece, raw);
+function settle({ state, tell, results }: Work, piece: Piece, result: ModuleResult): void {
   results.set(piece, result);
   if (result.ansible_facts !== undefined)
     for (const [key, value] of Object.entries(result.ansible_facts)) state.known.set(key, value);
   if (piece.task.loop === null) return;
-  tell(piece.task, statusOf(result), isSecret(piece) ? null : result, piece.label ?? '');
+  if (isSecret(piece)) tell(piece.task, statusOf(result), null, '***');
+  else tell(piece.task, statusOf(result), result, piece.label ?? '');
 }
 
 function isSecret({ task, scope }: Piece): boolean {

@@ -2,12 +2,13 @@
 import { type Groups, groupsOf, matchHosts } from '../../../inventory/pattern.ts';
 import { flagOf, templated } from '../jinja/template.ts';
 import { textOf } from '../jinja/value.ts';
+import type { OwnCode } from '../module.ts';
 import type { Play, Playbook, Variables } from '../playbook.ts';
 import { batchesOf, sizesOf } from '../serial.ts';
 import type { Counts } from './events.ts';
 import { gatherFacts, speaksOfFacts } from './gather.ts';
 import { flushHandlers } from './handlers.ts';
-import { type HostState, hostState, isIn, type PlayHost } from './host.ts';
+import { type HostState, hostState, isIn, isOut, type PlayHost } from './host.ts';
 import { runItems } from './items.ts';
 import type { PlayOptions, Run, Stage } from './run.ts';
 import { scopeFor } from './scope.ts';
@@ -19,6 +20,8 @@ export interface HostEnd {
   /** refused: host key or login. */
   readonly outcome: 'done' | 'failed' | 'unreachable' | 'refused';
   readonly failure: string | null;
+  /** Where it has failed by something that has an exit code of its own. */
+  readonly code?: OwnCode;
 }
 
 export interface PlayEnd {
@@ -94,6 +97,7 @@ function endOf({ host, counts, status, failure }: HostState): HostEnd {
     host: host.name,
     counts,
     outcome,
+    ...(status === 'failed' && failure?.result.exit_code ? { code: failure.result.exit_code } : {}),
     failure: failure === null ? null : `${failure.task}: ${wordsOf(failure)}`,
   };
 }
@@ -135,7 +139,7 @@ async function runPlay(whole: Run, play: Play, targets: readonly HostState[]): P
   const run = letFinish(whole, play);
   options.emit({ type: 'play', name: play.name ?? play.hosts, hosts: targets.map(({ host }) => host.name) });
   const answers = await answersOf(play, options);
-  for (const state of targets) if (state.status === 'ended') state.status = 'ok';
+  for (const state of targets) if (state.status === 'ended') Object.assign(state, { status: 'ok', isHalted: false });
   const isTooMuch = () => hasTooManyFailed(play, targets);
   const beginning = targets.filter(isIn);
   for (const batch of batchesOf(sizesOf(play, options.extraVars), beginning)) {
@@ -153,10 +157,6 @@ function isDeserted(hosts: readonly HostState[]): boolean {
   return hosts.some(isOut) && !hosts.some(isIn);
 }
 
-function isOut({ status }: HostState): boolean {
-  return status === 'failed' || status === 'unreachable';
-}
-
 /** Failed and unreachable hosts over all hosts that the play is for. */
 function hasTooManyFailed({ maxFailPercentage }: Play, targets: readonly HostState[]): boolean {
   const out = targets.filter(isOut).length;
@@ -165,7 +165,7 @@ function hasTooManyFailed({ maxFailPercentage }: Play, targets: readonly HostSta
 
 async function runSections(stage: Stage, batch: readonly HostState[], isOver: () => boolean): Promise<void> {
   const { play, run } = stage;
-  const [first] = batch;
+  const first = batch.find(isIn);
   if (first !== undefined && run.needsFacts && flagOf(play.gatherFacts, scopeFor(stage, first)))
     await gatherFacts(stage, batch);
   for (const section of play.sections) {

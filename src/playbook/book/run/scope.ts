@@ -2,6 +2,7 @@
  * Where a name's value comes from, highest first, as Ansible has it: what the engine itself knows, -e, the loop's item, what an
  * include gave, set_fact and register, the task's and its blocks' vars, vars_files, answers, the play's vars, facts, the inventory.
  */
+import { dirname, join, resolve } from 'node:path';
 import { TemplateError } from '../jinja/error.ts';
 import type { Scope } from '../jinja/evaluate.ts';
 import { templated } from '../jinja/template.ts';
@@ -78,9 +79,10 @@ function filesFor(stage: Stage, state: HostState): readonly Variables[] {
   try {
     const scope = scopeFor(stage, state);
     const all = play.varsFiles.map(({ file, files }) => {
-      if (files.size === 1) return [...files.values()][0] ?? {};
       const name = textOf(templated(file, scope));
-      return [...files].find(([path]) => path.endsWith(name))?.[1] ?? {};
+      const found = [...files].find(([path]) => join('/', path).endsWith(join('/', name)));
+      if (found === undefined) throw new TemplateError(`vars_files: there is no file ${name}`);
+      return found[1];
     });
     known.set(state, all.toReversed());
   } catch (error) {
@@ -119,7 +121,7 @@ function magicOf(stage: Stage, state: HostState, isTogether: boolean): Readonly<
     play_hosts: () => standing(batch),
     ansible_play_batch: () => standing(batch),
     ansible_play_name: () => play.name ?? play.hosts,
-    playbook_dir: () => run.playbook.file.replace(/\/?[^/]*$/, '') || '.',
+    playbook_dir: () => resolve(dirname(run.playbook.file)),
     ansible_check_mode: () => run.options.check,
     ansible_diff_mode: () => run.options.diff,
     ansible_verbosity: () => run.options.verbosity,

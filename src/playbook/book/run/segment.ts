@@ -112,10 +112,11 @@ function prepareBatch(stage: Stage, state: HostState, tasks: readonly Task[], is
 }
 
 /** What comes after it depends on how it ends, and that is not the exit code's to say. */
-function endsBatch({ module, failedWhen, until }: Task, pieces: Prepared['pieces']): boolean {
+function endsBatch({ module, changedWhen, failedWhen, until }: Task, pieces: Prepared['pieces']): boolean {
   return (
     module.kind !== 'host' ||
     failedWhen !== null ||
+    changedWhen?.some(({ expression }) => !/^\s*(?:true|false|yes|no)\s*$/i.test(expression)) ||
     until !== null ||
     pieces.some(({ result }) => result?.failed === true)
   );
