@@ -2,6 +2,8 @@
 # to be ready for it (realserver.yaml).
 #
 #   lvsctl play playbooks/director.yaml -t topology.yaml [--check]
+#
+# allow_removals   how many services may go or lose their last realserver, as --allow-removals of apply (0)
 ---
 - name: Directors, BACKUP before MASTER
   hosts: directors
@@ -10,4 +12,4 @@
     - name: release of the agent
       agent:
     - name: configuration
-      director:
+      director: { allow_removals: "{{ allow_removals | default(0) }}" }

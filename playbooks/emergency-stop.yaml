@@ -1,5 +1,6 @@
 # Takes one service, or all, off the air at once: every realserver gets weight 0 at every director. What is connected stays
-# connected; new clients are refused, or get the sorry server. Nothing is waited for. Back: -e stop=false.
+# connected; new clients are refused, or get the sorry server. Nothing is waited for. Back: -e stop=false; who was drained
+# before stays so.
 #
 #   lvsctl play playbooks/emergency-stop.yaml -t topology.yaml [-e service=shop] [-e stop=false]
 #
@@ -14,5 +15,5 @@
       drain: { services: "{{ service | default(omit) }}", wait: false, force: true, reason: emergency stop }
       when: stop | default(true) | bool
     - name: take it back
-      undrain: { services: "{{ service | default(omit) }}" }
+      undrain: { services: "{{ service | default(omit) }}", reason: emergency stop }
       when: not (stop | default(true) | bool)

@@ -1,5 +1,6 @@
 # Updates the packages of the realservers without a client noticing: drained until empty, updated, rebooted where a new kernel or
 # library wants it, back when every director's checks have passed. One that fails stays drained, and nothing further is begun.
+# One that somebody has drained before is updated, and stays drained.
 #
 #   lvsctl play playbooks/rolling-maintenance.yaml -t topology.yaml [--limit web1] [-e reboot=always]
 #
@@ -28,7 +29,7 @@
     timeout: 600
   tasks:
     - name: drain
-      drain: { reason: maintenance }
+      drain: { reason: rolling maintenance }
     - name: update packages
       command:
         argv: [sh, -c, "{{ update }}"]
@@ -45,4 +46,4 @@
     - name: checks at every director
       wait_healthy: { timeout: "{{ timeout }}" }
     - name: undrain
-      undrain:
+      undrain: { reason: rolling maintenance }

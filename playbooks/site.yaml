@@ -2,6 +2,8 @@
 # then do realservers lose what they no longer need. Copy it to put steps of your own in between.
 #
 #   lvsctl play playbooks/site.yaml -t topology.yaml [--check]
+#
+# allow_removals   how many services may go or lose their last realserver, as --allow-removals of apply (0)
 ---
 - name: Realservers get ready
   hosts: realservers:!directors
@@ -19,7 +21,7 @@
     - name: release of the agent
       agent:
     - name: configuration
-      director:
+      director: { allow_removals: "{{ allow_removals | default(0) }}" }
 
 - name: Realservers let go
   hosts: realservers:!directors

@@ -71,7 +71,8 @@ function isStranger(config: Config, name: string): boolean {
   return !/[*?]/.test(name) && !config.realservers.some((one) => one.name === name || one.groups.includes(name));
 }
 
-function known(config: Config, names: Names): Subject[] {
+/** @throws Failure 5 for names that nothing is called by */
+export function known(config: Config, names: Omit<Names, 'verb'>): Subject[] {
   try {
     return subjectsOf(config, names);
   } catch (error) {

@@ -15,7 +15,8 @@ import { statesIn } from '../playbook/view.ts';
 import { type ClusterOptions, openCluster, type ReadCluster, readCluster } from './cluster.ts';
 import type { Interrupt } from './interrupt.ts';
 import { type Circumstances, drainHosts, failoverFrom, undrainHosts, untilHealthy } from './play-directors.ts';
-import { underLock } from './under-lock.ts';
+import { refuseRemovals } from './removals.ts';
+import { type Locked, underLock } from './under-lock.ts';
 
 export interface Around extends Pick<Circumstances, 'config' | 'doing' | 'taken'> {
   readonly interrupt: Interrupt;
@@ -28,10 +29,10 @@ export function clusterOf(given: ClusterOptions, output: Output, { interrupt, ..
   // What has begun comes to its end, as every task does.
   const circumstances: Circumstances = { ...around, options, signal, stopping: () => signal.aborted };
   return {
-    apply: (part, hosts, check) => applied(options, output, part, { hosts, check, interrupt }),
+    apply: (part, hosts, check, removals = 0) => applied(options, output, part, { hosts, check, interrupt, removals }),
     undo: (hosts, check) => undone(options, output, { hosts, check, interrupt }),
     drain: (realservers, wish) => drainHosts(circumstances, realservers, wish),
-    undrain: (realservers, services, check) => undrainHosts(circumstances, realservers, services, check),
+    undrain: (realservers, wish) => undrainHosts(circumstances, realservers, wish),
     failover: (director, wish) => failoverFrom(circumstances, director, wish),
     untilHealthy: (hosts, timeoutMs) => untilHealthy(circumstances, hosts, timeoutMs),
   };
@@ -49,12 +50,14 @@ async function applied(
   options: ClusterOptions,
   output: Output,
   part: Part,
-  { hosts, check, interrupt }: Asked,
+  { hosts, check, interrupt, removals }: Asked & { readonly removals: number },
 ): Promise<Results> {
   const cluster = await openCluster(options);
   const read = await readCluster(cluster);
   try {
     const plans = planHosts(read.readings, read.shared);
+    if (part === 'directors' && !check && plans.some(({ changes }) => changes.length > 0))
+      refuseRemovals(read, String(removals), 'allow_removals=');
     const foreseen = new Map(hosts.map((host) => [host, foresee(read, plans, part, host)] as const));
     const isWork = [...foreseen.values()].some(({ changed }) => changed);
     if (check || !isWork) return foreseen;
@@ -62,7 +65,13 @@ async function applied(
     const missing = directors.filter((name) => !hosts.includes(name));
     const objection = isStuck(plans, false) ? obstaclesIn(plans) : whyNotAlone(read.shared, part, missing);
     if (objection !== null) return new Map(hosts.map((host) => [host, failed(objection)]));
-    const about = { ...read, why: `playbook on ${cluster.config.cluster}`, absent: [], interrupt };
+    const about = {
+      ...read,
+      why: `playbook on ${cluster.config.cluster}`,
+      absent: [],
+      interrupt,
+      connect: cluster.connect,
+    };
     return await performed(about, output, foreseen, (run) => applyPart(run, part, hosts));
   } finally {
     await closeAll(read.readings);
@@ -83,7 +92,7 @@ async function undone(options: ClusterOptions, output: Output, { hosts, check, i
     const objections = [...silent, ...needs.map(({ why }) => why)];
     if (objections.length > 0) return new Map(hosts.map((host) => [host, failed(objections.join('; '))]));
     if (check || ![...foreseen.values()].some(({ changed }) => changed)) return foreseen;
-    const about = { ...read, why: `removal of ${hosts.join(', ')}`, absent: [], interrupt };
+    const about = { ...read, why: `removal of ${hosts.join(', ')}`, absent: [], interrupt, connect: cluster.connect };
     return await performed(about, output, foreseen, (run) => destroyHosts(run, config, hosts));
   } finally {
     await closeAll(read.readings);
@@ -92,7 +101,7 @@ async function undone(options: ClusterOptions, output: Output, { hosts, check, i
 
 /** @param foreseen - by host, what would change there */
 async function performed(
-  about: Parameters<typeof underLock>[0],
+  about: Locked & Required<Pick<Locked, 'connect'>>,
   output: Output,
   foreseen: Results,
   work: (run: Run) => Promise<Ended>,

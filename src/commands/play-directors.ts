@@ -2,13 +2,15 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Config } from '../config/config.ts';
-import type { DrainWish, FailoverWish, Results } from '../playbook/book/cluster.ts';
+import type { DrainWish, FailoverWish, Results, UndrainWish } from '../playbook/book/cluster.ts';
 import { whyUnwell } from '../playbook/book/health.ts';
 import type { ModuleResult } from '../playbook/book/module.ts';
+import { besideOthers, type TakingBack, takingBack } from '../playbook/book/own-drains.ts';
 import { directorAgent } from '../playbook/director-agent.ts';
+import type { DirectorFailure } from '../playbook/directors-told.ts';
 import { type Drained, drain } from '../playbook/drain.ts';
 import { leftText } from '../playbook/drain-look.ts';
-import { objectionsAt, ordersFor, persistentIn, timeoutOf, undrainable } from '../playbook/drain-plan.ts';
+import { objectionsAt, ordersFor, persistentIn, timeoutOf } from '../playbook/drain-plan.ts';
 import { connections, handOver } from '../playbook/failover.ts';
 import { type Move, planFailover } from '../playbook/failover-plan.ts';
 import { HostError } from '../playbook/failure.ts';
@@ -17,7 +19,8 @@ import { undrain } from '../playbook/undrain.ts';
 import { closeDirectors, openDirectors, type Watched, watch } from '../playbook/watch.ts';
 import type { DirectorView } from '../status/table.ts';
 import { type ClusterOptions, openCluster } from './cluster.ts';
-import { type DirectorsAsked, operator, withDirectors } from './directors-asked.ts';
+import { type DirectorsAsked, known, operator, withDirectors } from './directors-asked.ts';
+import { lockFailure } from './lock-failure.ts';
 
 export interface Circumstances {
   readonly config: Config;
@@ -38,9 +41,10 @@ export async function drainHosts(around: Circumstances, hosts: readonly string[]
   return new Map([...others, ...(await withDirectors(around.options, request, work, around.signal))]);
 }
 
-/** Those that any of these services has. */
-function servingIn({ services }: Config, hosts: readonly string[], wanted: readonly string[] | null): string[] {
-  const meant = services.filter(({ name }) => wanted === null || wanted.includes(name));
+/** Those that any of these services has. @throws Failure 5 for a service that is not there */
+function servingIn(config: Config, hosts: readonly string[], wanted: readonly string[] | null): string[] {
+  known(config, { names: [], services: wanted });
+  const meant = config.services.filter(({ name }) => wanted === null || wanted.includes(name));
   return hosts.filter((host) => meant.some(({ realservers }) => realservers.some(({ name }) => name === host)));
 }
 
@@ -50,10 +54,10 @@ async function drained(
   names: readonly string[],
   { check, wait, timeoutMs, reason, force }: DrainWish,
 ): Promise<Results> {
-  const objections = force ? [] : objectionsAt(config, states, subjects);
-  const why = [...absent.map(({ message }) => message), ...objections];
+  const why = force ? [] : [...absent.map(({ message }) => message), ...objectionsAt(config, states, subjects)];
   if (why.length > 0) return all(names, failed(`nothing is drained: ${why.join('; ')}`));
-  const orders = ordersFor(states, subjects, { reason: null, forMs: null }).map((order) => ({ ...order, reason }));
+  const own = subjects.flatMap((subject) => besideOthers(states, subject, reason));
+  const orders = ordersFor(states, own, { reason: null, forMs: null }).map((order) => ({ ...order, reason }));
   const isNew = (name: string) => orders.some(({ realservers }) => realservers.includes(name));
   if (check) return new Map(names.map((name) => [name, { changed: isNew(name) }]));
   for (const name of names.filter(isNew)) taken.add(name);
@@ -61,7 +65,7 @@ async function drained(
     ...{ subjects, orders, directors: agents, owner: operator(), persistent: persistentIn(config), doing, stopping },
     waitMs: wait ? (timeoutMs ?? timeoutOf(config, subjects)) : null,
   });
-  const [failure] = failures;
+  const [failure] = [...absent, ...failures];
   if (failure !== undefined) return all(names, failed(failure.message));
   return new Map(realservers.map((one) => [one.realserver, drainResult(one, isNew(one.realserver))]));
 }
@@ -80,22 +84,35 @@ function drainResult({ outcome, seconds, left }: Drained, changed: boolean): Mod
 export async function undrainHosts(
   { options, signal, config, taken }: Circumstances,
   hosts: readonly string[],
-  services: readonly string[] | null,
-  check: boolean,
+  { services, reason, check }: UndrainWish,
 ): Promise<Results> {
   const names = servingIn(config, hosts, services);
   const others = all(hosts, { changed: false });
   if (names.length === 0) return others;
   const work = async ({ subjects, states, agents, absent }: DirectorsAsked): Promise<Results> => {
-    const { drained: out } = undrainable(states, subjects);
-    const isDrained = (name: string) => out.some(({ realserver }) => realserver === name);
-    const told = check || out.length === 0 ? null : await undrain({ subjects: out, services, directors: agents });
-    const [failure] = [...absent, ...(told?.failures ?? [])];
+    const backs = subjects.map((subject) => takingBack(states, subject, reason));
+    const [failure] = [...absent, ...(check ? [] : await takeBack(backs, agents))];
     if (failure !== undefined) return all(names, failed(failure.message));
-    if (!check) for (const name of names) taken.delete(name);
-    return new Map(names.map((name) => [name, { changed: isDrained(name) }]));
+    for (const { subject, isRefused } of backs) if (!check && !isRefused) taken.delete(subject.realserver);
+    return new Map(backs.map((back) => [back.subject.realserver, undrainResult(back)]));
   };
   return new Map([...others, ...(await withDirectors(options, { verb: 'undrain', names, services }, work, signal))]);
+}
+
+/** @returns the directors that have failed */
+async function takeBack(backs: readonly TakingBack[], directors: DirectorsAsked['agents']): Promise<DirectorFailure[]> {
+  const failures: DirectorFailure[] = [];
+  for (const alike of Map.groupBy(backs, ({ services }) => JSON.stringify(services)).values()) {
+    const services = alike[0]?.services ?? null;
+    if (services?.length === 0) continue;
+    failures.push(...(await undrain({ subjects: alike.map(({ subject }) => subject), services, directors })).failures);
+  }
+  return failures;
+}
+
+function undrainResult({ services, isRefused, stays }: TakingBack): ModuleResult {
+  if (isRefused) return failed('it is drained in every service, which cannot be taken back for some of them');
+  return { changed: services?.length !== 0, ...(stays === null ? {} : { shown: stays }) };
 }
 
 function all(names: readonly string[], result: ModuleResult): Results {
@@ -130,7 +147,11 @@ export function failoverFrom(around: Circumstances, director: string, wish: Fail
     const agents = watched.flatMap(({ connection }) => connection ?? []);
     const lock = wish.check
       ? null
-      : await takeLock(agents, holder(`failover of ${config.cluster}`), { signal: around.signal });
+      : await takeLock(agents, holder(`failover of ${config.cluster}`), { signal: around.signal }).catch(
+          (error: unknown) => {
+            throw lockFailure(error, around.signal);
+          },
+        );
     try {
       return await handAll(around, config, watched, director, wish);
     } finally {

@@ -1,4 +1,5 @@
 /** Whom a playbook runs on: the hosts of a topology, of an inventory, or of both. */
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { dirname } from 'node:path';
@@ -16,7 +17,7 @@ import { connectionsOf } from './hosts.ts';
 import { readInventory } from './inventory.ts';
 import { failedInLastPlay } from './play-journal.ts';
 import { withSecrets } from './secrets.ts';
-import { readTopology } from './topology.ts';
+import { readTopology, topologyPath } from './topology.ts';
 
 export interface Whom {
   /** null: no topology was given, and none is needed. */
@@ -35,7 +36,7 @@ export async function whomFor(playbook: Playbook, given: ClusterOptions): Promis
   const isTopology = given.inventory !== undefined && (await looksLikeTopology(given.inventory));
   const options = isTopology ? { ...given, topology: given.inventory, inventory: undefined } : given;
   const isNamed = options.topology !== undefined || process.env['LVSCTL_TOPOLOGY'] !== undefined;
-  const isWanted = isNamed || options.inventory === undefined || needsTopology(playbook);
+  const isWanted = isNamed || options.inventory === undefined || needsTopology(playbook, options);
   const config = isWanted ? await withSecrets(await readTopology(options)) : null;
   const file = options.inventory ?? config?.inventory ?? null;
   const inventory = file === null ? null : await readInventory(file, options, [dirname(playbook.file)]);
@@ -74,9 +75,10 @@ async function looksLikeTopology(file: string): Promise<boolean> {
   return root?.kind === 'map' && root.entries.has('cluster') && root.entries.has('directors');
 }
 
-/** One of our own modules, or the groups that only a topology has. */
-function needsTopology(playbook: Playbook): boolean {
-  return usesCluster(playbook) || playbook.plays.some(({ hosts }) => /\b(?:directors|realservers)\b/.test(hosts));
+/** One of our own modules, or the groups of a topology where there is one: an inventory may have them, too. */
+function needsTopology(playbook: Playbook, options: ClusterOptions): boolean {
+  const namesRoles = playbook.plays.some(({ hosts }) => /\b(?:directors|realservers)\b/.test(hosts));
+  return usesCluster(playbook) || (namesRoles && existsSync(topologyPath(options)));
 }
 
 export function usesCluster({ texts }: Playbook): boolean {

@@ -1,7 +1,7 @@
 /** `lvsctl play`: runs a playbook, written as for Ansible, on the hosts of a topology or an inventory. */
 import { Command } from 'commander';
 import { askSecret, canAsk } from '../output/ask.ts';
-import { exitCodeOf, type Outcome } from '../output/exit-code.ts';
+import { exitCodeOf, type Outcome, outcomeOf } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput, type Output } from '../output/output.ts';
 import { recapText } from '../output/recap.ts';
@@ -19,6 +19,7 @@ import { type Whom, whomFor } from './play-hosts.ts';
 import { openPlayJournal } from './play-journal.ts';
 import { listed, listText } from './play-lists.ts';
 import { checkHosts, hostsOf } from './play-patterns.ts';
+import { checkTags } from './play-tags.ts';
 import { tellPlay } from './play-text.ts';
 import { invalid } from './topology.ts';
 
@@ -50,9 +51,9 @@ Examples:
 
 docs/playbooks.md lists keywords and modules, and what is different from Ansible.
 
-Exit codes: 0 done; 2 a host failed; 3 more hosts failed than the play allows; 4 hosts unreachable only; 5 bad playbook,
-inventory or usage; 7 host key or authentication refused; 130 interrupted. ^C stops after the current tasks, and
-where hosts take turns (serial) after those whose turn it is; ^C twice at once.`;
+Exit codes: 0 done; 2 a host failed; 3 more hosts failed than the play allows, or too much would be removed; 4 hosts
+unreachable only; 5 bad playbook, inventory or usage; 6 lock held; 7 host key or authentication refused; 130 interrupted.
+^C stops after the current tasks, and where hosts take turns (serial) after those whose turn it is; ^C twice at once.`;
 
 export function playCommand(): Command {
   return new Command('play')
@@ -86,6 +87,7 @@ async function run(file: string, given: PlayCommandOptions): Promise<number> {
   const whom = await whomFor(read.playbook, given);
   checkHosts(read.playbook, whom, vars, output);
   const chosen = { tags: tagsIn(given.tags), skipTags: tagsIn(given.skipTags) ?? [] };
+  checkTags(read.playbook, chosen);
   const { listHosts = false, listTasks = false, listTags = false } = given;
   if (listHosts || listTasks || listTags) {
     const plays = listed(read.playbook, (play) => hostsOf(play, whom, vars), chosen);
@@ -160,7 +162,7 @@ function conclude(
 ): number {
   const recaps = hosts.map(({ host, counts }) => ({ host, ...counts }));
   const outcomes: Outcome[] = [
-    ...hosts.map(({ outcome }) => outcome),
+    ...hosts.map(({ outcome, code }) => (code === undefined ? outcome : outcomeOf(code))),
     ...(ended === 'policy' ? ['policy' as const] : ended === 'stopped' ? ['interrupted' as const] : []),
   ];
   const code = exitCodeOf(outcomes);

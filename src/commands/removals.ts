@@ -9,13 +9,16 @@ export function largeRemovals({ config, readings }: View): readonly string[] {
   return isLarge ? what : [];
 }
 
-/** @throws Failure 3 with all that would go; 5 for a number that is none. */
-export function refuseRemovals(view: View, written: string | undefined): void {
+/**
+ * @param how what stands before the number where it is allowed
+ * @throws Failure 3 with all that would go; 5 for a number that is none.
+ */
+export function refuseRemovals(view: View, written: string | undefined, how = '--allow-removals '): void {
   if (written !== undefined && !/^\d{1,9}$/.test(written))
-    throw new Failure(5, `--allow-removals ${written}: expected how many services may go, such as 1`);
+    throw new Failure(5, `${how}${written}: expected how many services may go, such as 1`);
   const removals = largeRemovals(view);
   if (removals.length <= Number(written ?? 0)) return;
   throw new Failure(3, `clients would lose what they have now, so nothing is applied:\n  ${removals.join('\n  ')}`, [
-    `if that is meant: --allow-removals ${removals.length}`,
+    `if that is meant: ${how}${removals.length}`,
   ]);
 }

@@ -31,3 +31,16 @@ it.runIf(userInfo().uid === 0)('needs no SSH where it is said, and knows whom th
   expect(wrong.exitCode).toBe(5);
   expect(wrong.stderr).toMatch(/^wrong\.yml:1:\d+: delegate_to: there is no host 'lb9'/);
 });
+
+it.runIf(userInfo().uid === 0)('takes realservers from an inventory, and no tag that nothing has', async () => {
+  writeFileSync(join(folder, 'own.ini'), '[realservers]\na ansible_connection=local\n');
+  writeFileSync(
+    join(folder, 'tagged.yml'),
+    '- { hosts: realservers, tasks: [{ command: "test -e {{ playbook_dir }}/own.ini", tags: reboot }] }\n',
+  );
+  const ran = await lvsctl('play', 'tagged.yml', '-i', 'own.ini', '--tags', 'reboot,untagged');
+  expect(ran.exitCode, ran.stderr).toBe(0);
+  const misspelt = await lvsctl('play', 'tagged.yml', '-i', 'own.ini', '--skip-tags', 'rebot');
+  expect(misspelt.stderr).toContain("no task has the tag 'rebot'; did you mean 'reboot'?");
+  expect(misspelt.exitCode).toBe(5);
+});

@@ -24,6 +24,13 @@ export interface DrainWish extends Checked {
   readonly force: boolean;
 }
 
+export interface UndrainWish extends Checked {
+  /** null: all. */
+  readonly services: readonly string[] | null;
+  /** Only what was drained for it; null: whatever for. */
+  readonly reason: string | null;
+}
+
 export interface FailoverWish extends Checked {
   /** null: every role that it has. */
   readonly instance: string | null;
@@ -34,15 +41,12 @@ export interface FailoverWish extends Checked {
 }
 
 export interface Cluster {
-  readonly apply: (part: Part, hosts: readonly string[], check: boolean) => Promise<Results>;
+  /** @param removals as `--allow-removals` */
+  readonly apply: (part: Part, hosts: readonly string[], check: boolean, removals?: number) => Promise<Results>;
   /** What apply did there goes, while the others go on serving. */
   readonly undo: (hosts: readonly string[], check: boolean) => Promise<Results>;
   readonly drain: (realservers: readonly string[], wish: DrainWish) => Promise<Results>;
-  readonly undrain: (
-    realservers: readonly string[],
-    services: readonly string[] | null,
-    check: boolean,
-  ) => Promise<Results>;
+  readonly undrain: (realservers: readonly string[], wish: UndrainWish) => Promise<Results>;
   readonly failover: (director: string, wish: FailoverWish) => Promise<ModuleResult>;
   /** @returns host → why it is not well, for those that are not by then */
   readonly untilHealthy: (hosts: readonly string[], timeoutMs: number) => Promise<ReadonlyMap<string, string>>;

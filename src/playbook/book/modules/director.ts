@@ -3,6 +3,9 @@ import { clusterModule } from '../module.ts';
 
 export const director = clusterModule({
   name: 'director',
-  arguments: {},
-  run: (_args, { check, hosts, cluster }) => cluster.apply('directors', hosts, check),
+  arguments: {
+    /** As `--allow-removals` of apply. */
+    allow_removals: { type: 'int', default: 0 },
+  },
+  run: ({ allow_removals }, { check, hosts, cluster }) => cluster.apply('directors', hosts, check, allow_removals),
 });

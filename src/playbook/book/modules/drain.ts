@@ -9,7 +9,7 @@ export const drain = clusterModule({
     timeout: { type: 'int' },
     services: { type: 'list' },
     reason: { type: 'str' },
-    /** Also where clients would be refused. */
+    /** Also where clients would be refused; and with a director away at the others, though the task fails. */
     force: { type: 'bool', default: false },
   },
   run: ({ wait, timeout, services, reason, force }, { check, hosts, cluster }) =>

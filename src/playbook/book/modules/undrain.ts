@@ -3,6 +3,11 @@ import { clusterModule } from '../module.ts';
 
 export const undrain = clusterModule({
   name: 'undrain',
-  arguments: { services: { type: 'list' } },
-  run: ({ services }, { check, hosts, cluster }) => cluster.undrain(hosts, services ?? null, check),
+  arguments: {
+    services: { type: 'list' },
+    /** Only what was drained for this reason. */
+    reason: { type: 'str' },
+  },
+  run: ({ services, reason }, { check, hosts, cluster }) =>
+    cluster.undrain(hosts, { services: services ?? null, reason: reason ?? null, check }),
 });

@@ -1,0 +1,125 @@
+/** Playbooks and other commands as whole programs at two agents on fake kernels, whose realservers others drain, too. */
+import { randomInt } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { buildNative } from '../../bin/build-native.ts';
+import { takeLock } from '../../src/playbook/lock.ts';
+import { createConnect } from '../../src/ssh/connect.ts';
+import { webTopology } from '../agent/config.ts';
+import { ROOT } from './lvsctl.ts';
+import { startBuilt } from './running.ts';
+import { Director, filesFor } from './ssh-director.ts';
+
+/** The port of the exchange is fixed, and another run of this test may be on this machine. */
+const host = randomInt(1, 250);
+const both = [new Director('lb1'), new Director('lb2')] as const;
+const [lb1] = both;
+let files: readonly string[];
+
+const lvsctl = (...args: string[]) => startBuilt([...args, ...files]).ended;
+const emergency = (vars: string) => lvsctl('play', join(ROOT, 'playbooks/emergency-stop.yaml'), '-e', vars);
+
+async function drains(): Promise<string[]> {
+  const { overrides } = await lb1.agent.state();
+  return overrides.map(({ realserver, service, reason }) => `${realserver} ${service ?? 'all'}: ${reason}`).sort();
+}
+
+function play(hosts: string, task: object) {
+  const file = join(lb1.agent.folder, 'play.yaml');
+  writeFileSync(file, JSON.stringify([{ hosts, tasks: [task] }]));
+  return lvsctl('play', file);
+}
+
+describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
+  beforeAll(async () => {
+    await buildNative();
+    const servers = [await lb1.agent.realserver(1), await lb1.agent.realserver(2)];
+    const service = '  mail: { listen: 10.77.1.100:25, mode: dr, checks: [{ tcp: 1, interval: 1m }] }\n';
+    const topology = webTopology({ ports: servers.map(({ port }) => port), service })
+      .replace('eth1: 10.77.1.11', `eth1: 127.23.${host}.11`)
+      .replace('eth1: 10.77.1.12', `eth1: 127.23.${host}.12`);
+    await Promise.all(both.map((one) => one.start(topology)));
+    await Promise.all(both.map((one) => one.listen()));
+    files = filesFor(lb1.agent.folder, topology, both);
+  });
+  afterAll(() => Promise.all(both.map((one) => one.end())));
+  beforeEach(async () => {
+    for (const { agent } of both) await agent.request('POST', '/v1/undrain', { realservers: ['web1', 'web2'] });
+  });
+
+  it('the end of an emergency stop leaves out who was out before', async () => {
+    await lvsctl('drain', 'web1', '--force', '--reason', 'disk');
+    await lvsctl('drain', 'web2', '--force', '--reason', 'spam', '--service', 'mail');
+    expect(await emergency('stop=true')).toMatchObject({ exitCode: 0 });
+    expect(await drains()).toEqual(['web1 all: disk', 'web2 http: emergency stop', 'web2 mail: spam']);
+    const back = await emergency('stop=false');
+    expect(back).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringMatching(/\[web1\] => stays drained by \S+: disk/),
+    });
+    expect(await drains()).toEqual(['web1 all: disk', 'web2 mail: spam']);
+  });
+
+  it('an emergency stop does not say that it is done when it is not', async () => {
+    const misspelt = await emergency('service=htpp');
+    expect(misspelt).toMatchObject({
+      exitCode: 5,
+      stderr: expect.stringContaining('no service htpp; did you mean http?'),
+    });
+    await emergency('stop=true');
+    const part = await emergency('stop=false service=http');
+    expect(part).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('drained in every service') });
+    await emergency('stop=false');
+    expect(await drains()).toEqual([]);
+  });
+
+  it('an emergency stop does not wait for a director that is away', async () => {
+    const [, topology = '', , inventory = ''] = files;
+    const away = join(lb1.agent.folder, 'away.yaml');
+    writeFileSync(away, readFileSync(inventory, 'utf8').replace(`port: ${both[1].ssh.port}`, 'port: 1'));
+    const words = ['play', join(ROOT, 'playbooks/emergency-stop.yaml'), '-t', topology, '-i', away];
+    expect(await startBuilt(words).ended).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('lb2') });
+    expect(await drains()).toEqual(['web1 all: emergency stop', 'web2 all: emergency stop']);
+  });
+
+  it('each host is drained by its own arguments', async () => {
+    const services = "{{ 'http' if inventory_hostname == 'web1' else 'mail' }}";
+    await play('realservers', { drain: { services, wait: false, force: true } });
+    expect(await drains()).toEqual(['web1 http: playbook', 'web2 mail: playbook']);
+  });
+
+  it('a playbook takes no more from clients than an apply would', async () => {
+    const [, topology = '', ...inventory] = files;
+    const less = join(lb1.agent.folder, 'less.yaml');
+    writeFileSync(less, readFileSync(topology, 'utf8').replace(/^ {2}mail:.*/m, ''));
+    const file = join(lb1.agent.folder, 'director.yaml');
+    writeFileSync(file, '- { hosts: directors, tasks: [director: ] }\n');
+    const { exitCode, stderr } = await startBuilt(['play', file, '-t', less, ...inventory]).ended;
+    expect(stderr).toMatch(/service mail\. if that is meant: allow_removals=1/);
+    expect(exitCode).toBe(3);
+  });
+
+  it('--json is JSON alone also when all goes well', async () => {
+    const commands = ['status', 'metrics', 'lock status', 'lock release', 'drain web1 --force', 'undrain web1'];
+    for (const words of commands) {
+      const { stdout, stderr } = await lvsctl(...words.split(' '), '--json');
+      expect(() => JSON.parse(stdout), `${words}: ${stdout}${stderr}`).not.toThrow();
+    }
+    for (const words of [['events'], ['play', join(ROOT, 'playbooks/emergency-stop.yaml')]]) {
+      const { stdout } = await lvsctl(...words, '--json');
+      expect(() => stdout.split('\n').map((line) => JSON.parse(line)), stdout).not.toThrow();
+    }
+  });
+
+  it('a playbook ends with 6 where another run holds the lock', async () => {
+    const connection = await createConnect()(lb1.ssh.host);
+    const lock = await takeLock([connection], { token: 'a', who: 'ops@desk', since: '2026-12-01T10:00:00Z', why: 'a' });
+    onTestFinished(() => lock.release().then(() => connection.close()));
+    expect(await play('lb1', { failover: {} })).toMatchObject({
+      exitCode: 6,
+      stderr: expect.stringContaining('ops@desk'),
+    });
+  });
+});
