@@ -1,0 +1,83 @@
+/**
+ * The playbooks of test/scenarios/ansible on two machines of the lab, by sudo: once by ansible-playbook and once by lvsctl, from the
+ * same beginning. And one for the modules that need systemd or a web server.
+ */
+import { cpSync, existsSync, globSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { execa } from 'execa';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
+import { addressOf } from '../../vm-lab/layout.ts';
+import { LOGIN_USER } from '../../vm-lab/ssh.ts';
+import { startBuilt } from '../scenarios/running.ts';
+import { sh } from './cluster.ts';
+import { labForTests } from './lab-for-tests.ts';
+
+const lab = labForTests();
+const SHARED = resolve(import.meta.dirname, '../scenarios/ansible');
+const CASES = [
+  ...readdirSync(SHARED).map((name) => [name, join(SHARED, name)] as const),
+  ['services', resolve(import.meta.dirname, 'ansible')] as const,
+];
+/** h1 and h2 of the cases. */
+const MACHINES = ['web1', 'web2'] as const;
+
+/** Where the cases write; that they write nowhere else is held by test/scenarios. */
+const PLACES = `/etc/demo* /etc/proxy /etc/issue.net /opt/demo* /var/demo* /srv/demo /srv/app /srv/releases /srv/shared \
+/etc/systemd/system/demo* /etc/systemd/system/*.wants/demo*`;
+const BEGINNING = `[ ! -e /etc/systemd/system/demo.service ] || systemctl stop demo
+rm -rf ${PLACES}; echo Debian >/etc/issue.net`;
+const FILES = `find ${PLACES} -printf '%p %y %m %U:%G %n %l\\n' 2>/dev/null | sort
+find ${PLACES} -type f -exec sha256sum {} + 2>/dev/null | sort -k 2`;
+
+const folder = mkdtempSync(join(tmpdir(), 'lvsctl-ansible-'));
+const onBoth = (text: string) => Promise.all(MACHINES.map((machine) => sh(lab(), machine, text)));
+
+beforeAll(() => ensureHostPackages({ doing: () => {}, done: () => {} }, { 'ansible-playbook': 'ansible-core' }));
+afterAll(async () => {
+  rmSync(folder, { recursive: true, force: true });
+  await onBoth(BEGINNING);
+});
+
+/** A folder with the inventory of a case, and how to reach its hosts. Names that end in .ini are not read in a folder. */
+function inventoryOf(source: string): string {
+  const at = mkdtempSync(join(folder, 'inventory-'));
+  for (const part of [...globSync(['hosts', 'hosts.*', 'inventory.*'], { cwd: source }), 'group_vars', 'host_vars'])
+    if (existsSync(join(source, part)))
+      cpSync(join(source, part), join(at, part.replace('.ini', '')), { recursive: true });
+  const { key, proxy, knownHosts } = lab().place;
+  const vars = {
+    ...{ ansible_user: LOGIN_USER, ansible_become: true, ansible_private_key_file: key },
+    ansible_ssh_common_args: `-o ProxyCommand="${proxy} %h %p" -o UserKnownHostsFile=${knownHosts}`,
+    ansible_python_interpreter: '/usr/bin/python3',
+  };
+  const hosts = MACHINES.map((machine, index) => [`h${index + 1}`, { ansible_host: addressOf(machine, 'mgmt') }]);
+  writeFileSync(join(at, 'reached.yml'), JSON.stringify({ all: { hosts: Object.fromEntries(hosts), vars } }));
+  return at;
+}
+
+/** Files, and PLAY RECAP but `ok`: one of the two gathers facts always, the other where they are spoken of. */
+async function leftBy(run: () => PromiseLike<{ exitCode?: number | undefined; stdout: string; stderr: string }>) {
+  const before = await onBoth(`${BEGINNING}\n${FILES}`);
+  const { exitCode, stdout, stderr } = await run();
+  expect(exitCode, stdout + stderr).toBe(0);
+  const files = await onBoth(FILES);
+  expect(files).not.toEqual(before);
+  const lines = stdout.matchAll(/^(h\d)\s+: ok=\d+\s+(changed=.*?ignored=\d+)/gm);
+  const counts = [...lines].map(([, host, rest]) => `${host} ${rest}`.replaceAll(/\s+/g, ' ')).sort();
+  expect(counts).toHaveLength(MACHINES.length);
+  return { files, counts };
+}
+
+describe('lvsctl leaves what ansible-playbook leaves', { timeout: 900_000 }, () => {
+  it.each(CASES)('%s', async (_name, source) => {
+    const words = [join(source, 'play.yml'), '-i', inventoryOf(source)];
+    const env = {
+      ...{ ANSIBLE_PIPELINING: 'True', ANSIBLE_NOCOLOR: 'True', ANSIBLE_TIMEOUT: '60', LC_ALL: 'C.UTF-8' },
+      ANSIBLE_SSH_CONTROL_PATH_DIR: folder,
+    };
+    const ours = await leftBy(() => startBuilt(['play', ...words], { NO_COLOR: '1' }).ended);
+    expect(ours).toEqual(await leftBy(() => execa('ansible-playbook', words, { reject: false, env })));
+  });
+});
