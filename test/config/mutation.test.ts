@@ -37,16 +37,16 @@ describe('mutated topologies', () => {
   it('bytes changed anywhere', () => {
     fc.assert(
       fc.property(edited(TEXTS), (text) => judge(text) !== undefined),
-      { numRuns: 300 },
+      { numRuns: 600 },
     );
-  }, 60_000);
+  }, 120_000);
 
   it('values replaced, lines lost, doubled or swapped', () => {
     fc.assert(
       fc.property(shuffled(TEXTS), (text) => judge(text) !== undefined),
-      { numRuns: 200 },
+      { numRuns: 400 },
     );
-  }, 60_000);
+  }, 120_000);
 
   it('anything at all', () => {
     fc.assert(

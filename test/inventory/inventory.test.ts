@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, inject, it } from 'vitest';
 import { problemLine } from '../../src/config/problem.ts';
 import type { Inventory } from '../../src/inventory/host.ts';
 import { loadInventory } from '../../src/inventory/inventory.ts';
@@ -161,6 +161,7 @@ describe('mutated inventories', () => {
         expect(loaded.problems.length).toBeGreaterThan(0);
         for (const problem of loaded.problems) expect(problemLine(problem)).toMatch(/^t\.\w+:\d+:\d+: /);
       }),
+      { numRuns: inject('soak') ? 10_000 : 500 },
     );
   });
 });

@@ -61,11 +61,16 @@ it('gives SSH back within a minute', { timeout: 240_000 }, async () => {
       ...{ ok: 0, changed: 0, failure: null, told: '' },
     };
     const run = { hosts: [own], absent: [], emit: () => {}, stopping: () => false, connect };
+    const began = performance.now();
     const isMoved = await moveHostRoute({ ...run, shared: { releases: { x64: {} }, pins: [] } } as unknown as Run, own);
     expect(isMoved).toBe(false);
     expect(own.failure?.message).toMatch(/nobody could reach it while its default route went by 10\.9\.0\.99/);
     // By itself, whatever the controller does: the trial is over by now, or about to be.
-    const again = await vi.waitFor(() => connect(target), { timeout: 60_000, interval: 200 });
+    const again = await vi.waitFor(() => connect(target, { connectTimeoutMs: 3_000 }), {
+      timeout: 60_000,
+      interval: 200,
+    });
+    expect(performance.now() - began).toBeLessThan(60_000);
     const { steps } = await again.runScript([{ name: 'way', text: 'ip -o route get 198.51.100.1' }]);
     expect(steps[0]?.stdout).toContain('via 10.9.0.1 ');
     await Promise.all([again.close(), connection.close()]);

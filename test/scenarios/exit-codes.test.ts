@@ -1,16 +1,17 @@
 /**
  * The exit codes that scripts rely on, each reached by the whole program. One sshd stands for all hosts; /run is its own, for the
- * lock is kept there. 1 is a bug's: test/output has it, since none is known. 3 and 130 end work on a cluster: test/lab,
+ * lock is kept there. 1 is a bug's: one is planted, since none is known. 3 and 130 end work on a cluster: test/lab,
  * drain-command.test.ts, apply-ends.test.ts and maintain-ends.test.ts.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
+import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { takeLock } from '../../src/playbook/lock.ts';
 import { createConnect } from '../../src/ssh/connect.ts';
 import { type Sshd, startSshd } from '../ssh/sshd.ts';
-import { lvsctlIn } from './lvsctl.ts';
+import { lvsctlIn, ROOT } from './lvsctl.ts';
 
 let sshd: Sshd;
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-codes-'));
@@ -56,6 +57,13 @@ describe.runIf(userInfo().uid === 0)('exit code', () => {
     const stale = await lvsctl('apply', plan);
     expect(stale.stderr).toMatch(/things have moved since this plan was made .*\n.*somaxconn = 4098/s);
     expect(stale.exitCode).toBe(5);
+  });
+
+  it('1: what nobody has foreseen, in one line', async () => {
+    const bug = 'data:text/javascript,process.stdout.write = () => { throw new TypeError("a bug"); };';
+    const ran = await execa(process.execPath, ['--import', bug, join(ROOT, 'src/cli.ts'), 'schema'], { reject: false });
+    expect(ran.stderr).toMatch(/^\S+ unexpected: a bug \(-vv shows where\)$/);
+    expect(ran.exitCode).toBe(1);
   });
 
   it('4: hosts that cannot be reached, and no difference is told of the others', async () => {
