@@ -8,6 +8,7 @@ import type { Item, Play, Playbook, Task, Variables } from '../playbook/book/pla
 import { isTemplated } from '../playbook/book/read/fields.ts';
 import { groupsIn, patternOf } from '../playbook/book/run/play.ts';
 import { sizesOf } from '../playbook/book/serial.ts';
+import { handlerProblems } from './play-handlers.ts';
 import type { Whom } from './play-hosts.ts';
 import { invalid } from './topology.ts';
 
@@ -30,7 +31,10 @@ export function checkHosts(playbook: Playbook, whom: Whom, vars: Variables, outp
     }));
   });
   const known = new Set([...whom.hosts, ...(whom.here ? [whom.here] : [])].map(({ name }) => name));
-  const all = [...problems, ...playbook.plays.flatMap((play) => delegateProblems(play, known))];
+  const all = [
+    ...problems,
+    ...playbook.plays.flatMap((play) => [...delegateProblems(play, known), ...handlerProblems(play)]),
+  ];
   if (all.length > 0) throw invalid(playbook.file, all, output);
   if (playbook.plays.every((play) => hostsOf(play, whom, vars).length === 0))
     throw new Failure(5, 'no host is meant', [

@@ -6,6 +6,7 @@ import { Failure } from '../output/failure.ts';
 import { createOutput, type Output } from '../output/output.ts';
 import { recapText } from '../output/recap.ts';
 import { DISK, localFiles } from '../playbook/book/disk.ts';
+import { TemplateError } from '../playbook/book/jinja/error.ts';
 import type { Playbook } from '../playbook/book/playbook.ts';
 import { readPlaybook } from '../playbook/book/read/play.ts';
 import { type PlayEnd, runPlaybook } from '../playbook/book/run/play.ts';
@@ -138,6 +139,10 @@ async function perform(playbook: Playbook, whom: Whom, asked: Asked, output: Out
     });
     told.end();
     return conclude(end, [...taken], interrupt.signal.aborted, output);
+  } catch (error) {
+    if (!(error instanceof TemplateError)) throw error;
+    const hints = [...taken].map((name) => `${name} stays drained`);
+    throw new Failure(5, `${playbook.file}: in the value of a keyword: ${error.message}`, hints, { cause: error });
   } finally {
     journal?.close(end);
     told.end();

@@ -44,3 +44,17 @@ it.runIf(userInfo().uid === 0)('takes realservers from an inventory, and no tag 
   expect(misspelt.stderr).toContain("no task has the tag 'rebot'; did you mean 'reboot'?");
   expect(misspelt.exitCode).toBe(5);
 });
+
+it.each([
+  [
+    'tasks: [{ command: id, notify: relod }], handlers: [{ name: reload, command: id }]',
+    /:1:\d+: notify: .*'relod'.*'reload'/,
+  ],
+  ['tasks: [command: id], handlers: [meta: noop]', /:1:\d+: handlers: .* not supported as handlers/],
+  ['tasks: [{ command: id, run_once: "{{ once }}" }]', /in the value of a keyword: 'once' is not defined/],
+])('ends with 5 for %s', async (text, said) => {
+  writeFileSync(join(folder, 'odd.yml'), `- { hosts: all, ${text} }\n`);
+  const { exitCode, stderr } = await lvsctl('play', 'odd.yml', '-i', 'a,b');
+  expect(stderr).toMatch(said);
+  expect(exitCode).toBe(5);
+});

@@ -20,6 +20,7 @@ describe('nothing is done behind', () => {
       'attempts in vain',
       '{ command: "false", register: r, until: r.rc == 0, retries: 1, delay: 0, failed_when: false }',
     ],
+    ['a name in the environment that is a command', '{ command: id, environment: { "a;id;b": 1 } }'],
     ['a meta task that cannot be judged', '{ meta: end_host, when: nothing.rc == 0 }'],
   ])('%s', async (name, task) => {
     const ran = await play(`${head()}    - ${task}\n    - copy: { content: x, dest: "${folder}/${name}" }\n`);

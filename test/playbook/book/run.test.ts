@@ -105,6 +105,12 @@ describe('variables', () => {
     expect(other.hosts[0]?.failure).toContain('vars_files: there is no file test.vars');
   });
 
+  it('may stand in the name of a handler', async () => {
+    const handlers = '  handlers: [{ name: "restart {{ app }}", debug: { msg: a } }]\n';
+    const text = `${head(handlers)}    - { debug: { msg: a }, changed_when: true, notify: "restart {{ app }}" }\n`;
+    expect((await play(text, { extraVars: { app: 'shop' } })).told.at(-1)).toMatch(/^restart .* web1 ok$/);
+  });
+
   it('that are set once are set for all', async () => {
     const text = `${head()}    - { set_fact: { a: 1 }, run_once: true }\n    - assert: { that: a == 1 }\n`;
     expect((await play(text, { hosts: [web1, web2] })).hosts).toMatchObject([{ outcome: 'done' }, { outcome: 'done' }]);

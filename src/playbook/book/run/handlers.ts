@@ -2,12 +2,16 @@
  * Handlers run in the order in which they stand, once a host, behind each section of a play. What was notified and could not run
  * is written down on the host (notes.ts), and runs with the next play that has it.
  */
+import { TemplateError } from '../jinja/error.ts';
+import { templated } from '../jinja/template.ts';
+import { textOf } from '../jinja/value.ts';
 import type { Item, Task } from '../playbook.ts';
 import { runAlone } from './alone.ts';
 import { type HostState, isIn } from './host.ts';
 import { forgetStep } from './notes.ts';
 import type { Stage } from './run.ts';
-import { isAlone, runSegment } from './segment.ts';
+import { scopeFor } from './scope.ts';
+import { isAlone, nameOf, runSegment } from './segment.ts';
 import { send } from './transport.ts';
 
 export async function flushHandlers(stage: Stage, hosts: readonly HostState[]): Promise<void> {
@@ -15,16 +19,26 @@ export async function flushHandlers(stage: Stage, hosts: readonly HostState[]): 
   const handlers = play.handlers.flatMap(tasksIn);
   const called = new Map<HostState, Set<string>>();
   for (const handler of handlers) {
-    const names = [handler.name ?? handler.moduleName, ...handler.listen];
+    const names = (state: HostState) => [nameFor(stage, state, handler), ...handler.listen];
     const meant = hosts.filter(
-      (state) => isIn(state) && names.some((name) => state.notified.has(name) || state.leftover.has(name)),
+      (state) => isIn(state) && names(state).some((name) => state.notified.has(name) || state.leftover.has(name)),
     );
     if (meant.length === 0 || run.options.stopping()) continue;
     if (isAlone(handler)) await runAlone(stage, meant, handler, true);
     else await runSegment(stage, meant, [handler], true);
-    for (const state of meant.filter(isIn)) called.set(state, new Set([...(called.get(state) ?? []), ...names]));
+    for (const state of meant.filter(isIn)) called.set(state, new Set([...(called.get(state) ?? []), ...names(state)]));
   }
   await Promise.all([...called].map(([state, names]) => forget(stage, state, names)));
+}
+
+/** As in Ansible, a name that cannot be made is nobody's error: the handler may not be for this host. */
+function nameFor(stage: Stage, state: HostState, handler: Task): string {
+  try {
+    return textOf(templated(nameOf(handler), scopeFor(stage, state, { vars: handler.settings.vars })));
+  } catch (error) {
+    if (error instanceof TemplateError) return nameOf(handler);
+    throw error;
+  }
 }
 
 async function forget({ run }: Stage, state: HostState, names: ReadonlySet<string>): Promise<void> {

@@ -199,6 +199,8 @@ function stepOf(
   const text = module.step(args as never, hostContext(stage, module, args, context));
   if (typeof text === 'string') return { step: null, result: failed(text) };
   const environment = task.settings.environment.map((one) => templated(one, scope)).filter(isDict);
+  const odd = environment.flatMap((one) => Object.keys(one)).find((name) => !/^[A-Za-z_]\w*$/.test(name));
+  if (odd !== undefined) throw new TaskError(placed(task.place, `environment: '${odd}' is no name of a variable`));
   const setting = {
     name: task.name ?? task.moduleName,
     ...{ check: checks, diff: context.diff, user: userOf(task.settings, at, scope) },
