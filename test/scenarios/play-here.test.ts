@@ -31,3 +31,30 @@ it.runIf(userInfo().uid === 0)('needs no SSH where it is said, and knows whom th
   expect(wrong.exitCode).toBe(5);
   expect(wrong.stderr).toMatch(/^wrong\.yml:1:\d+: delegate_to: there is no host 'lb9'/);
 });
+
+it.runIf(userInfo().uid === 0)('takes realservers from an inventory, and no tag that nothing has', async () => {
+  writeFileSync(join(folder, 'own.ini'), '[realservers]\na ansible_connection=local\n');
+  writeFileSync(
+    join(folder, 'tagged.yml'),
+    '- { hosts: realservers, tasks: [{ command: "test -e {{ playbook_dir }}/own.ini", tags: reboot }] }\n',
+  );
+  const ran = await lvsctl('play', 'tagged.yml', '-i', 'own.ini', '--tags', 'reboot,untagged');
+  expect(ran.exitCode, ran.stderr).toBe(0);
+  const misspelt = await lvsctl('play', 'tagged.yml', '-i', 'own.ini', '--skip-tags', 'rebot');
+  expect(misspelt.stderr).toContain("no task has the tag 'rebot'; did you mean 'reboot'?");
+  expect(misspelt.exitCode).toBe(5);
+});
+
+it.each([
+  [
+    'tasks: [{ command: id, notify: relod }], handlers: [{ name: reload, command: id }]',
+    /:1:\d+: notify: .*'relod'.*'reload'/,
+  ],
+  ['tasks: [command: id], handlers: [meta: noop]', /:1:\d+: handlers: .* not supported as handlers/],
+  ['tasks: [{ command: id, run_once: "{{ once }}" }]', /in the value of a keyword: 'once' is not defined/],
+])('ends with 5 for %s', async (text, said) => {
+  writeFileSync(join(folder, 'odd.yml'), `- { hosts: all, ${text} }\n`);
+  const { exitCode, stderr } = await lvsctl('play', 'odd.yml', '-i', 'a,b');
+  expect(stderr).toMatch(said);
+  expect(exitCode).toBe(5);
+});
