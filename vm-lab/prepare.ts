@@ -23,6 +23,7 @@ const NEEDED_BY_TESTS: Needs = {
   nginx: 'nginx-light',
   tmux: 'tmux',
   sudo: 'sudo',
+  doas: 'opendoas',
   promtool: 'prometheus',
   'named-checkzone': 'bind9-utils',
   zsh: 'zsh',

@@ -18,6 +18,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['topologies'],
   ['apply-faults', 'doctor', 'top', 'policy'],
   ['pinned', 'virtual-mac', 'upgrade'],
+  ['ansible'],
   ['handover'],
   ['via-vip'],
   ['tunnels', 'connection-table'],
@@ -25,7 +26,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['migrate'],
   ['hostile', 'hostile-apply'],
   ['sync'],
-  ['sctp'],
+  ['sctp', 'udp'],
 ];
 
 /** One case of every kind, for `npm test`. The others apply further topologies, send the agent again or reboot machines. */

@@ -10,7 +10,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createConnect } from '../../src/ssh/connect.ts';
 import type { HostConnection } from '../../src/ssh/connection.ts';
 import { ConnectionFailure } from '../../src/ssh/failure.ts';
-import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
 import { type Sshd, startSshd } from '../ssh/sshd.ts';
 
 const PASSWORD = "it's $ecret \\";
@@ -52,7 +51,6 @@ function accounts(): void {
 
 describe.runIf(userInfo().uid === 0)('sudo', () => {
   beforeAll(async () => {
-    await ensureHostPackages({ doing: () => {}, done: () => {} }, { doas: 'opendoas' });
     folder = mkdtempSync(join(tmpdir(), 'lvsctl-sudo-'));
     chmodSync(folder, 0o755);
     accounts();
