@@ -26,7 +26,8 @@ const ROWS: readonly (readonly string[])[] = [
   ['migrate'],
   ['hostile', 'hostile-apply'],
   ['sync'],
-  ['sctp', 'udp'],
+  ['sctp'],
+  ['udp'],
 ];
 
 /** One case of every kind, for `npm test`. The others apply further topologies, send the agent again or reboot machines. */

@@ -46,17 +46,22 @@ while True:
         one.sendto(socket.gethostname().encode(), one.recvfrom(2048)[1])
 `;
 
+/** The script that has a machine answer on these ports, and no longer on earlier ones. */
+export function answerUdp(address: string, ports: readonly number[]): string {
+  return `cat >/root/echo.py <<'END'
+${ECHO}
+END
+systemctl stop lab-echo 2>/dev/null || :
+systemd-run --quiet --collect --unit=lab-echo python3 /root/echo.py ${address} ${ports.join(' ')}`;
+}
+
 /** @param udpPorts of the VIP, which the realservers must have already */
 export async function openPorts(lab: Lab, vip: string, udpPorts: readonly number[]): Promise<void> {
   const script = `cat >/etc/nginx/conf.d/ports.conf <<'END'
 ${PORTS}
 END
 systemctl reload nginx
-cat >/root/echo.py <<'END'
-${ECHO}
-END
-systemctl stop lab-echo 2>/dev/null || :
-systemd-run --quiet --collect --unit=lab-echo python3 /root/echo.py ${vip} ${udpPorts.join(' ')}`;
+${answerUdp(vip, udpPorts)}`;
   await Promise.all(WEBS.map((machine) => sh(lab, machine, script)));
 }
 

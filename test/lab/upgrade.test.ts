@@ -41,14 +41,19 @@ async function standing(machine: Machine) {
 }
 
 it.each([
-  ['only the agent', ['agent.mjs'], false],
-  ['the VRRP process too', ['agent.mjs', 'vrrp.mjs'], true],
-])('an upgrade of %s loses no request', async (_what, changed, isVrrpNew) => {
+  [
+    'only the agent, by its playbook,',
+    ['agent.mjs'],
+    false,
+    ['play', join(ROOT, 'playbooks/rolling-agent-upgrade.yaml')],
+  ],
+  ['the VRRP process too', ['agent.mjs', 'vrrp.mjs'], true, ['apply', '--yes']],
+])('an upgrade of %s loses no request', async (_what, changed, isVrrpNew, command) => {
   const folder = await nextVersion(changed);
   const before = await Promise.all(DIRECTORS.map(standing));
   const traffic = startRequests(lab(), 'http://10.77.1.100/', { timeoutMs: 2_000, freshSource: true });
   await traffic.until(({ succeeded }) => succeeded > 50, 10_000);
-  await execa(join(folder, 'bin/lvsctl'), ['apply', topology('dr'), '--yes', '-i', lab().place.inventory], {
+  await execa(join(folder, 'bin/lvsctl'), [...command, '-t', topology('dr'), '-i', lab().place.inventory], {
     stdin: 'ignore',
   });
   const { succeeded } = traffic.latest() ?? { succeeded: 0 };
