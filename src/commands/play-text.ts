@@ -6,12 +6,15 @@ import { logRun } from '../output/run-log.ts';
 import type { Style } from '../output/style.ts';
 import type { Difference, ModuleResult } from '../playbook/book/module.ts';
 import type { PlayEvent, Status } from '../playbook/book/run/events.ts';
-import { hostsProgress } from '../tui/hosts-progress.ts';
+import type { PlayEnd } from '../playbook/book/run/play.ts';
+import { type HostsProgress, hostsProgress } from '../tui/hosts-progress.ts';
 
 const WIDTH = 80;
 
 export interface Told {
   tell(event: PlayEvent): void;
+  /** For people only, above the live lines. */
+  note(text: string): void;
   end(): void;
 }
 
@@ -20,18 +23,38 @@ export const STREAM_VERSION = { type: 'version', stream: 'lvsctl play', version:
 
 export function tellPlay(output: Output, diff: boolean, now: () => Date = () => new Date()): Told {
   output.event(STREAM_VERSION);
-  const progress = createProgress(output, { live: (one) => hostsProgress(one, { stays: false }) });
+  let live: HostsProgress | undefined;
+  const progress = createProgress(output, {
+    live: (one) => {
+      live = hostsProgress(one, { stays: false });
+      return live;
+    },
+  });
+  const taskOf = new Map<string, string>();
+  const resume = (): void => {
+    // What goes through a pipe (tee) reaches the terminal later, and would be wiped in their place.
+    if (process.stdout.isTTY) live?.resume((host) => taskOf.has(host));
+  };
   // Live lines stand on stderr, below what stdout says: they are wiped before each.
   const say = (text: string): void => {
     progress.pause();
     output.text(text);
+    resume();
+  };
+  const note = (text: string): void => {
+    progress.pause();
+    output.note(text);
+    resume();
   };
   const clock = (): string => now().toISOString().slice(11, 19);
   const results = (event: Result): void => {
     for (const line of resultLines(event, output, diff)) say(`${output.style.dim(clock())} ${line}`);
+    resume();
   };
   return {
+    note,
     tell(event) {
+      track(taskOf, event);
       if (event.type === 'at') {
         // Elsewhere each task's results say it, once they are there.
         if (isLive(output)) progress.doing(event.host, event.task);
@@ -41,11 +64,29 @@ export function tellPlay(output: Output, diff: boolean, now: () => Date = () => 
       output.event({ ...event, time: now().toISOString() });
       if (event.type === 'result') results(event);
       else if (event.type === 'doing') progress.doing(event.host, event.what);
-      else if (event.type === 'note') output.note(event.text);
+      else if (event.type === 'note') note(event.text);
       else say(`\n${heading(titleOf(event))}`);
     },
     end: () => progress.end(),
   };
+}
+
+/** Keeps which task each host is at. A result may be told when its host is at a later task already. */
+function track(taskOf: Map<string, string>, event: PlayEvent): void {
+  if (event.type === 'play') taskOf.clear();
+  if (event.type === 'at') taskOf.set(event.host, event.task);
+  if (event.type === 'result' && event.item === undefined && taskOf.get(event.host) === event.task)
+    taskOf.delete(event.host);
+}
+
+/** Tells `lvsctl top` how each host has fared. Who was interrupted has no end, and is shown as broken off. */
+export function logEnds({ hosts, ended }: PlayEnd): void {
+  const early = ended === 'done' ? '' : '; the playbook was ended early';
+  for (const { host, outcome, failure, counts } of hosts) {
+    const what = `ok=${counts.ok} changed=${counts.changed}${early}`;
+    if (outcome !== 'done') logRun({ host, what: failure ?? outcome, finish: 'bad' });
+    else if (ended !== 'stopped') logRun({ host, what, finish: counts.changed > 0 ? 'changed' : 'good' });
+  }
 }
 
 function titleOf(event: Extract<PlayEvent, { readonly type: 'play' | 'task' }>): string {

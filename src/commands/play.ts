@@ -21,7 +21,7 @@ import { openPlayJournal } from './play-journal.ts';
 import { listed, listText } from './play-lists.ts';
 import { checkHosts, hostsOf } from './play-patterns.ts';
 import { checkTags } from './play-tags.ts';
-import { tellPlay } from './play-text.ts';
+import { logEnds, tellPlay } from './play-text.ts';
 import { invalid } from './topology.ts';
 
 interface PlayCommandOptions extends ClusterOptions {
@@ -117,7 +117,7 @@ async function perform(playbook: Playbook, whom: Whom, asked: Asked, output: Out
   const { createConnect } = await import('../ssh/connect.ts');
   const asks = canAsk(output);
   const told = tellPlay(output, asked.diff);
-  const interrupt = interruptible(() => output.note(STOPPING));
+  const interrupt = interruptible(() => told.note(STOPPING));
   const taken = new Set<string>();
   const journal = asked.check ? null : openPlayJournal(playbook, whom.limit ?? whom.hosts.map(({ name }) => name));
   let end: PlayEnd | undefined;
@@ -138,6 +138,7 @@ async function perform(playbook: Playbook, whom: Whom, asked: Asked, output: Out
       ask: answering(output),
     });
     told.end();
+    logEnds(end);
     return conclude(end, [...taken], interrupt.signal.aborted, output);
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;

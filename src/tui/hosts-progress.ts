@@ -28,7 +28,12 @@ export interface HostsProgressOptions {
   readonly stays?: boolean;
 }
 
-export function hostsProgress({ messages, screen }: Output, options: HostsProgressOptions = {}): Progress {
+export interface HostsProgress extends Progress {
+  /** After a pause: the lines of those that are still at work come back, and the others are forgotten. */
+  resume(isAtWork: (host: string) => boolean): void;
+}
+
+export function hostsProgress({ messages, screen }: Output, options: HostsProgressOptions = {}): HostsProgress {
   const { now = Date.now, stays = true } = options;
   const theme = themeFor(screen);
   const lines = new LiveLines(messages);
@@ -54,6 +59,10 @@ export function hostsProgress({ messages, screen }: Output, options: HostsProgre
     },
     line: (text) => lines.paint(painted(), `${printable(text)}\n`),
     pause: () => lines.wipe(),
+    resume(isAtWork) {
+      for (const host of hosts.keys()) if (!isAtWork(host)) hosts.delete(host);
+      lines.paint(painted());
+    },
     end() {
       clearInterval(ticking);
       const left = stays ? [...hosts.values()].flatMap(atRest) : [];

@@ -3,7 +3,9 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { readRuns } from '../../src/output/run-log.ts';
+import { hostsOf } from '../../src/tui/run-log.ts';
 import { type Sshd, startSshd } from '../ssh/sshd.ts';
 import { ROOT } from './lvsctl.ts';
 import { Terminal } from './terminal.ts';
@@ -20,17 +22,23 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([sshd?.stop(), terminal.close()]));
 
-it('each host that is at work has a line with its task, which is gone when the recap is there; ^C works', async () => {
+const file = (name: string): string => join(terminal.folder, name);
+const shows = (pattern: RegExp) => expect.poll(() => terminal.screen(), PATIENCE).toMatch(pattern);
+
+/** @returns the command that runs them on web1 and web2 */
+function playOf(tasks: string): string {
   const common = `-o UserKnownHostsFile=${sshd.folder}/known_hosts -o StrictHostKeyChecking=yes`;
   const login = `ansible_host: 127.0.0.1, ansible_port: ${sshd.port}, ansible_user: ${userInfo().username}, ansible_private_key_file: ${sshd.folder}/id`;
   const host = (name: string) => `    ${name}: { ${login}, ansible_ssh_common_args: '${common}' }\n`;
-  const file = (name: string): string => join(terminal.folder, name);
   writeFileSync(file('hosts.yaml'), `all:\n  hosts:\n${host('web1')}${host('web2')}`);
+  writeFileSync(file('play.yaml'), `- hosts: all\n  gather_facts: false\n  tasks:\n${tasks}`);
+  return `clear; ${resolve(ROOT, 'bin/lvsctl')} play ${file('play.yaml')} -i ${file('hosts.yaml')}; echo ended with $?`;
+}
+
+it('each host that is at work has a line with its task, which is gone when the recap is there; ^C works', async () => {
   const wait = `until [ -e ${file('go')} ]; do sleep 0.1; done`;
   const tasks = `    - { name: Say so, shell: echo so }\n    - { name: Wait for it, shell: '${wait}' }\n`;
-  writeFileSync(file('play.yaml'), `- hosts: all\n  gather_facts: false\n  tasks:\n${tasks}`);
-  const play = `clear; ${resolve(ROOT, 'bin/lvsctl')} play ${file('play.yaml')} -i ${file('hosts.yaml')}; echo ended with $?`;
-  const shows = (pattern: RegExp) => expect.poll(() => terminal.screen(), PATIENCE).toMatch(pattern);
+  const play = playOf(tasks);
 
   await terminal.run(play);
   await shows(
@@ -40,8 +48,24 @@ it('each host that is at work has a line with its task, which is gone when the r
   await shows(/stopping after the current tasks/);
   writeFileSync(file('go'), '');
   await shows(/ended with 130\nready>$/);
+  expect(await terminal.screen()).toContain('stopping after the current tasks');
+  expect(await terminal.screen()).not.toContain('busy');
 
   await terminal.run(play);
   await shows(/PLAY RECAP[\s\S]*ended with 0\nready>$/);
   expect(await terminal.screen()).not.toContain('busy');
+});
+
+it('a slow host keeps its line when another has failed, and top is told how each has ended', async () => {
+  const work = `test {{ inventory_hostname }} = web2 && until [ -e ${file('on')} ]; do sleep 0.1; done`;
+  await terminal.run(playOf(`    - { name: Work, shell: '${work}' }\n`));
+  try {
+    await shows(/fatal: \[web1\].*\n {2}web2 {2}▶ busy +\d+s {2}Work$/);
+  } finally {
+    writeFileSync(file('on'), '');
+  }
+  await shows(/ended with [1-9]\nready>$/);
+  vi.stubEnv('XDG_STATE_HOME', terminal.folder);
+  const ends = hostsOf(readRuns()[0]?.events ?? []).map(({ host, finish, what }) => `${host} ${finish} ${what}`);
+  expect(ends.toSorted()).toEqual([expect.stringMatching(/^web1 bad Work: /), 'web2 changed ok=1 changed=1']);
 });
