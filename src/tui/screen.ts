@@ -1,13 +1,13 @@
 /** The whole screen as lines, region by region: what a component shows is decided here. Pure. */
 import { gridOf } from './grid.ts';
 import { headerLines } from './header.ts';
-import { listingIn, type Model, selectedIndex } from './model.ts';
+import { listingIn, type Model, seenIn, selectedIndex } from './model.ts';
 import type { Dialog } from './order.ts';
 import { paneLines } from './pane.ts';
 import { FRAME, questionLines } from './question.ts';
 import { lookOf, type Prompt } from './state.ts';
-import { clipped, widthOf, wrapped } from './text-width.ts';
-import { VIEWS } from './views/all.ts';
+import { clipped, oneLine, widthOf, wrapped } from './text-width.ts';
+import { VIEWS, viewNamed } from './views/all.ts';
 
 export interface Size {
   readonly columns: number;
@@ -37,7 +37,7 @@ export function screenOf(model: Model, { columns, rows }: Size): Screen {
   const footer = footerLines(model, columns);
   const tabs = tabsLine(model, columns);
   const room = rows - header.length - footer.length - 1;
-  return { header, tabs, ...bodyOf(model, columns, room), footer, pageRows: Math.max(1, room - 2) };
+  return { header, tabs, pageRows: Math.max(1, room - 2), ...bodyOf(model, columns, room), footer };
 }
 
 /** The header gives way to a question, down to its first line. */
@@ -49,8 +49,12 @@ function askingScreen(model: Model, dialog: Dialog, { columns, rows }: Size): Sc
   return { header, tabs: tabsLine(model, columns), body, footer, pageRows: 1 };
 }
 
-function bodyOf(model: Model, width: number, room: number): Pick<Screen, 'body' | 'mostScrolled'> {
-  if (model.ui.pane === 'list') return { body: listLines(model, width, room) };
+function bodyOf(model: Model, width: number, room: number): Pick<Screen, 'body'> & Partial<Screen> {
+  if (model.ui.pane === 'list') {
+    const annex = annexLines(model, width, room);
+    const left = room - annex.length;
+    return { body: [...listLines(model, width, left), ...annex], pageRows: Math.max(1, left - 2) };
+  }
   const all = paneLines(model, width);
   const mostScrolled = Math.max(0, all.length - room);
   const from = Math.min(model.ui.scrolled, mostScrolled);
@@ -58,6 +62,19 @@ function bodyOf(model: Model, width: number, room: number): Pick<Screen, 'body' 
     body: all.slice(from, from + room).map((line) => clipped(line, width, model.theme.sign.more)),
     mostScrolled,
   };
+}
+
+/** Takes what room the table leaves, and a third from a long one. */
+function annexLines(model: Model, width: number, room: number): string[] {
+  const { ui, theme } = model;
+  const { annex } = viewNamed(ui.place.view);
+  if (annex === undefined) return [];
+  const listing = listingIn(model);
+  const most = Math.max(room - listing.count - 2, Math.floor(room / 3), 1);
+  const [caption = '', ...lines] = annex(seenIn(model), listing.keyAt(selectedIndex(model, listing)) ?? '')
+    .slice(0, most - 1)
+    .map((line) => clipped(`  ${oneLine(line)}`, width, theme.sign.more));
+  return lines.length === 0 ? [] : ['', theme.paint('dim', caption), ...lines];
 }
 
 function listLines(model: Model, width: number, room: number): string[] {

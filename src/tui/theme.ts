@@ -24,6 +24,7 @@ export interface Signs {
   readonly up: string;
   readonly down: string;
   readonly more: string;
+  readonly to: string;
   readonly rule: string;
   /** Eight heights, the lowest first. */
   readonly bars: readonly string[];
@@ -31,12 +32,12 @@ export interface Signs {
 
 const UNICODE: Signs = {
   ...{ master: '●', backup: '○', fault: '✗', unknown: '?', alarm: '▲', selected: '▶', marked: '✓' },
-  ...{ up: '▲', down: '▼', more: '…', rule: '─', bars: [...'▁▂▃▄▅▆▇█'] },
+  ...{ up: '▲', down: '▼', more: '…', to: '→', rule: '─', bars: [...'▁▂▃▄▅▆▇█'] },
 };
 
 const ASCII: Signs = {
   ...{ master: '*', backup: 'o', fault: 'x', unknown: '?', alarm: '!', selected: '>', marked: '+' },
-  ...{ up: '^', down: 'v', more: '~', rule: '-', bars: [...'__..--^^'] },
+  ...{ up: '^', down: 'v', more: '~', to: '->', rule: '-', bars: [...'__..--^^'] },
 };
 
 /** Select Graphic Rendition (ECMA-48 8.3.117): on and off. */

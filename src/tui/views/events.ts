@@ -1,6 +1,7 @@
 /** View 6: what happened on the directors, the newest first. */
 import type { AgentEvent } from '../../status/event.ts';
 import { listingOf, type Sheet } from '../listing.ts';
+import type { Signs } from '../theme.ts';
 import { dateText, whenText } from '../words.ts';
 import { emptyText, NOTHING, type Seen, type View } from './view.ts';
 
@@ -8,7 +9,7 @@ export const eventsView: View = {
   name: 'events',
   about: 'what happened on the directors, the newest first',
   list: (seen, look) => listingOf(sheetOf(seen), look),
-  subject: ({ cluster }, key) => {
+  subject: ({ cluster, sign }, key) => {
     const event = cluster.events.find((one) => keyOf(one) === key);
     if (event === undefined) return null;
     const { at, director, level, kind, message, fields } = event;
@@ -18,7 +19,7 @@ export const eventsView: View = {
       ['Director', director],
       ['Level', level],
       ['Kind', kind],
-      ['Message', message],
+      ['Message', messageText(message, sign)],
       ...more,
     ];
     return { ...NOTHING, director, facts };
@@ -26,11 +27,16 @@ export const eventsView: View = {
   below: null,
 };
 
+/** Agents write their arrows without knowing the terminal. */
+export function messageText(message: string, sign: Signs): string {
+  return message.replaceAll('→', sign.to);
+}
+
 function keyOf({ director, seq, at }: AgentEvent): string {
   return `${director} ${seq} ${at}`;
 }
 
-function sheetOf({ cluster, scope }: Seen): Sheet<AgentEvent> {
+function sheetOf({ cluster, scope, sign }: Seen): Sheet<AgentEvent> {
   const now = Math.max(0, ...cluster.directors.map(({ state }) => state?.at ?? 0));
   const isMeant = ({ message, fields }: AgentEvent): boolean =>
     scope === null || message.includes(scope) || Object.values(fields).includes(scope);
@@ -45,7 +51,7 @@ function sheetOf({ cluster, scope }: Seen): Sheet<AgentEvent> {
         tone: ({ level }) => (level === 'error' ? 'bad' : level === 'warning' ? 'attention' : 'plain'),
       },
       { title: 'Kind', spare: 1, text: ({ kind }) => kind },
-      { title: 'Message', isWide: true, text: ({ message }) => message },
+      { title: 'Message', isWide: true, text: ({ message }) => messageText(message, sign) },
     ],
     rows: cluster.events.filter(isMeant).toReversed(),
     keyOf,

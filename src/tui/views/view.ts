@@ -37,6 +37,8 @@ export interface View {
   readonly about: string;
   readonly list: (seen: Seen, look: Look) => Listing;
   readonly subject: (seen: Seen, key: string) => Subject | null;
+  /** What stands under the table about the selected row: a caption, then lines of which the first matter most. */
+  readonly annex?: (seen: Seen, key: string) => readonly string[];
   /** Where Enter leads, narrowed to what the row stands for. */
   readonly below: string | null;
 }

@@ -5,6 +5,7 @@ import { ageOf, type LiveDirector } from '../cluster.ts';
 import { type Cell, listingOf, type Sheet } from '../listing.ts';
 import type { Signs } from '../theme.ts';
 import { ageText, dateText } from '../words.ts';
+import { transitionLines } from './transitions.ts';
 import { emptyText, NOTHING, type Seen, type View } from './view.ts';
 
 interface Row {
@@ -16,12 +17,17 @@ interface Row {
 
 export const vrrpView: View = {
   name: 'vrrp',
-  about: 'VRRP instances: states, priorities and why, advertisements, lateness',
+  about: 'VRRP instances: states, priorities and why, advertisements, lateness, last transitions',
   list: (seen, look) => listingOf(sheetOf(seen), look),
   subject: (seen, key) => {
     const row = rowsOf(seen).find((one) => one.key === key);
     if (row === undefined) return null;
-    return { ...NOTHING, instance: row.name, director: row.director.name, facts: factsOf(row) };
+    const moves = transitionLines(seen, row.name).map((line): [string, string] => ['Transition', line]);
+    return { ...NOTHING, instance: row.name, director: row.director.name, facts: [...factsOf(row), ...moves] };
+  },
+  annex: (seen, key) => {
+    const row = rowsOf(seen).find((one) => one.key === key);
+    return row === undefined ? [] : [`Last transitions of ${row.name} (UTC)`, ...transitionLines(seen, row.name)];
   },
   below: 'events',
 };
