@@ -9,9 +9,14 @@ import type { Journal } from './journal.ts';
 /** As often as most scrape. */
 const INTERVAL_MS = 15_000;
 
+interface Stored {
+  readonly self: string;
+  readonly config: Config;
+}
+
 export interface MetricsOutputOptions {
   readonly journal: Journal;
-  readonly stored: () => { readonly self: string; readonly config: Config } | null;
+  readonly stored: () => Stored | null;
   readonly text: () => string;
 }
 
@@ -20,6 +25,8 @@ export class MetricsOutput {
   readonly #timer: NodeJS.Timeout;
   #server: Server | undefined;
   #listens = '';
+  #written: string | null = null;
+  #settled = Promise.resolve();
   #complaints = new Set<string>();
 
   constructor(options: MetricsOutputOptions) {
@@ -28,22 +35,37 @@ export class MetricsOutput {
   }
 
   /** Makes it as it is configured now. Never throws: what does not work is told once. */
-  async settle(): Promise<void> {
-    const stored = this.#options.stored();
+  settle(): Promise<void> {
+    return this.#inTurn(this.#options.stored());
+  }
+
+  stop(): Promise<void> {
+    clearInterval(this.#timer);
+    return this.#inTurn(null);
+  }
+
+  #inTurn(stored: Stored | null): Promise<void> {
+    this.#settled = this.#settled.then(() => this.#settle(stored));
+    return this.#settled;
+  }
+
+  async #settle(stored: Stored | null): Promise<void> {
     const wanted = stored?.config.metrics ?? null;
     const failed = new Set<string>();
     const note = (what: string) => (error: unknown) => void failed.add(`${what}: ${(error as Error).message}`);
     await this.#listen(stored === null ? null : metricsPlace(stored.config, stored.self)).catch(
       note('metrics have no port'),
     );
+    if (wanted?.textfile !== this.#written) await this.#withdraw().catch(note('old metrics stay'));
     if (wanted?.textfile != null) await this.#write(wanted.textfile).catch(note('metrics have no file'));
     for (const why of failed) if (!this.#complaints.has(why)) this.#options.journal.note('error', 'agent', why);
     this.#complaints = failed;
   }
 
-  async stop(): Promise<void> {
-    clearInterval(this.#timer);
-    await this.#listen(null);
+  /** node_exporter would go on telling what a file says that nobody writes any more. */
+  async #withdraw(): Promise<void> {
+    if (this.#written !== null) await rm(this.#written, { force: true });
+    this.#written = null;
   }
 
   async #listen(place: MetricsPlace | null): Promise<void> {
@@ -73,6 +95,7 @@ export class MetricsOutput {
       await writeFile(beside, this.#options.text());
       await chmod(beside, 0o644);
       await rename(beside, path);
+      this.#written = path;
     } catch (error) {
       await rm(beside, { force: true }).catch(() => undefined);
       throw error;

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
@@ -55,4 +55,17 @@ it('serves and writes what is configured now, for others to read, and tells once
   } finally {
     await output.stop();
   }
+});
+
+it('leaves no file that would go on saying MASTER: not at a former path, and not when it stops', async () => {
+  const [former, later] = [join(folder, 'former.prom'), join(folder, 'later.prom')];
+  let textfile = former;
+  const stored = () => ({ self: 'lb1', config: configWith({ ...NONE, textfile }) });
+  const output = new MetricsOutput({ journal: new Journal(() => {}, Date.now), stored, text: () => '' });
+  await output.settle();
+  textfile = later;
+  await output.settle();
+  expect([former, later].map(existsSync)).toEqual([false, true]);
+  await Promise.all([output.settle(), output.stop()]);
+  expect(existsSync(later)).toBe(false);
 });
