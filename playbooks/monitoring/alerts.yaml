@@ -5,7 +5,7 @@ groups:
     rules:
       - alert: LvsSplitBrain
         expr: >-
-          sum by (cluster, vrrp_instance) (lvs_vrrp_state{state="MASTER"} * on (job, instance) group_left (cluster) lvs_agent_info) > 1
+          sum by (cluster, vrrp_instance) (lvs_vrrp_state{state="MASTER"} * on (job, instance) group_left (cluster) max by (job, instance, cluster) (lvs_agent_info)) > 1
         for: 5s
         labels: { severity: critical }
         annotations:
@@ -13,7 +13,7 @@ groups:
           runbook: docs/runbooks.md#lvssplitbrain
       - alert: LvsNoMaster
         expr: >-
-          sum by (cluster, vrrp_instance) (lvs_vrrp_state{state="MASTER"} * on (job, instance) group_left (cluster) lvs_agent_info) == 0
+          sum by (cluster, vrrp_instance) (lvs_vrrp_state{state="MASTER"} * on (job, instance) group_left (cluster) max by (job, instance, cluster) (lvs_agent_info)) == 0
         for: 15s
         labels: { severity: critical }
         annotations:
@@ -93,7 +93,7 @@ groups:
           runbook: docs/runbooks.md#lvstablediffers
       - alert: LvsConfigDiffers
         expr: >-
-          max by (cluster) (lvs_config_generation * on (job, instance) group_left (cluster) lvs_agent_info) != min by (cluster) (lvs_config_generation * on (job, instance) group_left (cluster) lvs_agent_info)
+          max by (cluster) (lvs_config_generation * on (job, instance) group_left (cluster) max by (job, instance, cluster) (lvs_agent_info)) != min by (cluster) (lvs_config_generation * on (job, instance) group_left (cluster) max by (job, instance, cluster) (lvs_agent_info))
         for: 10m
         labels: { severity: warning }
         annotations:

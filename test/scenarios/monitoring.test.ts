@@ -7,11 +7,13 @@ import { afterAll, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { clusterMetrics, metricsText } from '../../src/status/metrics.ts';
 import { agentState } from '../facts/agent-state.ts';
+import { stateOf } from '../tui/cluster.ts';
 import { ROOT } from './lvsctl.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-monitoring-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 const RULES = resolve(ROOT, 'playbooks/monitoring/alerts.yaml');
+const DASHBOARD = resolve(ROOT, 'playbooks/monitoring/dashboard.json');
 
 interface Rule {
   readonly alert: string;
@@ -56,14 +58,14 @@ it('names and help texts pass the linter of Prometheus', async () => {
 });
 
 it('rules and dashboard speak of metrics that there are, and each alert has its runbook', () => {
-  const known = new Set(metricsText(state, own).match(/^lvs_\w+/gm));
-  const dashboard = readFileSync(resolve(ROOT, 'playbooks/monitoring/dashboard.json'), 'utf8');
+  const { ipvs } = stateOf('lb1', { services: 1, realservers: 1 }, 1);
+  const known = new Set(metricsText({ ...state, ipvs }, own).match(/^lvs_\w+/gm));
+  const dashboard = readFileSync(DASHBOARD, 'utf8');
   JSON.parse(dashboard);
   const unknown = `${readFileSync(RULES, 'utf8')}${dashboard}`
     .match(/\blvs_[a-z_]+/g)
     ?.filter((name) => !known.has(name));
-  // of realservers in the table, which this state has none of
-  expect([...new Set(unknown)].filter((name) => !/^lvs_ipvs_/.test(name))).toEqual([]);
+  expect(unknown).toEqual([]);
   const runbooks = readFileSync(resolve(ROOT, 'docs/runbooks.md'), 'utf8');
   for (const { alert, annotations } of rules) {
     expect(annotations.runbook).toBe(`docs/runbooks.md#${alert.toLowerCase()}`);
@@ -126,8 +128,48 @@ it('each alert fires for its reason, and for nothing else', async () => {
       exp_samples: [{ labels: '{}', value: alert === broken ? 1 : 0 }],
     })),
   }));
+  await expectToHold(tests);
+});
+
+async function expectToHold(tests: readonly object[]): Promise<void> {
   const file = join(folder, 'test.yaml');
   writeFileSync(file, stringify({ rule_files: [RULES], evaluation_interval: '1m', tests }));
   const { said, isGood } = await promtool('test', 'rules', file);
   expect([isGood, said]).toEqual([true, expect.stringContaining('SUCCESS')]);
+}
+
+it('alerts that compare directors fire also where all come from one target, as by lvsctl metrics', async () => {
+  const tests = ['LvsSplitBrain', 'LvsNoMaster', 'LvsConfigDiffers'].map((alert) => ({
+    interval: '1m',
+    input_series: cluster(BROKEN[alert]).map(({ series, values }) => ({
+      series: series.replace(',instance=', ',instance="desk",director='),
+      values,
+    })),
+    promql_expr_test: [
+      {
+        expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: '15m',
+        exp_samples: [{ labels: `{alertname="${alert}"}`, value: 1 }],
+      },
+    ],
+  }));
+  await expectToHold(tests);
+});
+
+it('the dashboard counts a connection once that the sync daemon has told the BACKUP of', async () => {
+  const { panels }: { panels: { targets: { expr: string }[] }[] } = JSON.parse(readFileSync(DASHBOARD, 'utf8'));
+  const name = 'lvs_ipvs_active_connections';
+  const query = panels.flatMap(({ targets }) => targets).find(({ expr }) => expr.includes(name));
+  const series = ['lb1', 'lb2'].flatMap((one) =>
+    ['http', 'smtp'].map((service) => ({
+      series: on(one, name, `service="${service}",realserver="web1"`),
+      values: '5',
+    })),
+  );
+  const test = {
+    expr: query?.expr.replaceAll(/\$\w+/g, '.*'),
+    eval_time: '0m',
+    exp_samples: [{ labels: '{realserver="web1"}', value: 10 }],
+  };
+  await expectToHold([{ interval: '1m', input_series: series, promql_expr_test: [test] }]);
 });
