@@ -11,7 +11,7 @@ import { followEvents, keptEvents } from '../playbook/event-stream.ts';
 import { failureOf } from '../playbook/failure.ts';
 import { promptConnect } from '../playbook/prompt-connect.ts';
 import type { Connect } from '../ssh/connection.ts';
-import type { AgentEvent } from '../status/event.ts';
+import { type AgentEvent, eventDocumentOf } from '../status/event.ts';
 import { type EventFilter, EventQueue, isWanted, LEVELS, sorted } from '../status/event-order.ts';
 import { type ClusterOptions, openCluster } from './cluster.ts';
 import { untilInterrupted } from './interrupt.ts';
@@ -60,7 +60,7 @@ async function run(options: EventsOptions): Promise<number> {
   const directors = targets.filter(({ wanted }) => wanted.director !== null);
   const show = (events: readonly AgentEvent[]): void => {
     for (const event of events.filter((one) => isWanted(one, filter))) {
-      output.event(event);
+      output.event(eventDocumentOf(event));
       output.text(eventLine(event, output));
     }
   };

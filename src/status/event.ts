@@ -1,6 +1,6 @@
 /**
  * One thing that happened on a director: `GET /v1/events`, a line each (NDJSON), and so `lvsctl events --json`. A field or a kind may
- * be added; none changes its meaning.
+ * be added; none changes its meaning without a new `schema` number.
  */
 import { z } from 'zod';
 
@@ -19,3 +19,10 @@ export const agentEvent = z.object({
 });
 
 export type AgentEvent = z.infer<typeof agentEvent>;
+
+/** A line of `lvsctl events --json`. */
+export const eventDocument = agentEvent.extend({ schema: z.literal(1) });
+
+export function eventDocumentOf(event: AgentEvent): z.infer<typeof eventDocument> {
+  return { schema: 1, ...event };
+}

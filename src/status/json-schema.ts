@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { alert } from './alert.ts';
 import { statusDocument } from './document.ts';
-import { agentEvent } from './event.ts';
+import { eventDocument } from './event.ts';
 import { agentState } from './state.ts';
 
 export const SCHEMAS = ['status', 'state', 'events', 'alert'] as const;
@@ -10,7 +10,7 @@ export const SCHEMAS = ['status', 'state', 'events', 'alert'] as const;
 const SOURCES = {
   status: [statusDocument, 'lvsctl status --json'],
   state: [agentState, 'the state of one director'],
-  events: [agentEvent, 'one event of a director'],
+  events: [eventDocument, 'one event of a director'],
   alert: [alert, 'one alert'],
 } as const satisfies Record<(typeof SCHEMAS)[number], readonly [z.ZodType, string]>;
 

@@ -1,6 +1,7 @@
 /** The published schemas, asked by a validator that is not zod about what agents and lvsctl really say. */
 import { expect, it } from 'vitest';
 import { documentOf } from '../../src/commands/status-text.ts';
+import { eventDocumentOf } from '../../src/status/event.ts';
 import { documentSchema } from '../../src/status/json-schema.ts';
 import { ratesBetween } from '../../src/status/rates.ts';
 import { fits } from '../config/json-schema-validator.ts';
@@ -26,4 +27,18 @@ it('what a later version adds fits too, and what has another meaning does not', 
   expect(fits({ ...state, more: 1 }, schema)).toEqual([]);
   expect(fits({ ...state, schema: 2 }, schema)).not.toEqual([]);
   expect(fits({ ...state, alarms: [1] }, schema)).not.toEqual([]);
+});
+
+it('an event says its version', () => {
+  const event = eventDocumentOf({
+    seq: 1,
+    at: 1,
+    director: 'lb1',
+    level: 'info',
+    kind: 'vrrp',
+    message: '',
+    fields: {},
+  });
+  expect(fits(event, schemaOf('events'))).toEqual([]);
+  expect(fits({ ...event, schema: 2 }, schemaOf('events'))).not.toEqual([]);
 });
