@@ -4,6 +4,7 @@
  */
 import { quote } from '../shell/quote.ts';
 import type { HostConnection } from './connection.ts';
+import { doasAsking } from './doas.ts';
 import type { Reason } from './failure.ts';
 
 /** Prints the token when it runs, then becomes the program. */
@@ -37,6 +38,8 @@ export function announcement(token: string): string {
 /** @param token hexadecimal; visible in `ps`, good for nothing but this announcement. */
 export function becomeLine(host: HostConnection, argv: readonly string[], token: string, asRoot: boolean): string {
   const program = `/bin/sh -c ${quote(ANNOUNCE)} ${readyMark(token)} ${argv.map(quote).join(' ')}`;
+  if (asRoot && host.become === 'doas' && host.becomePassword !== null)
+    return `exec ${doasAsking(promptMark(token), program)}`;
   return `exec ${asRoot ? prefix(host, promptMark(token)) : ''}${program}`;
 }
 

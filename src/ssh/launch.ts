@@ -41,7 +41,7 @@ export async function launch(session: Session, argv: readonly string[], options:
 /** A root shell with its first input, which goes out without waiting for the announcement where it may: a round trip less. */
 export async function launchShell(session: Session, input: Buffer, limits: Limits): Promise<Launched> {
   const { host } = session;
-  if (host.become === 'sudo' && host.becomePassword !== null) {
+  if (host.become !== 'none' && host.becomePassword !== null) {
     const launched = await launch(session, ['/bin/sh'], { ...limits, asRoot: true });
     launched.channel.write(input);
     return launched;

@@ -110,7 +110,7 @@ export function hintsFor({ host, phase, reason, become }: FailureFacts): readonl
     case 'become-password':
       return [
         become === 'doas'
-          ? 'Permit it without a password in doas.conf (nopass).'
+          ? 'Permit it without a password in doas.conf (nopass), or give ansible_become_password in the inventory; that needs script(1) of util-linux there.'
           : 'Permit it without a password (NOPASSWD in sudoers), or give ansible_become_password in the inventory.',
       ];
     case 'become-tty':

@@ -3,10 +3,11 @@
  * so nothing of this machine changes.
  */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createConnect } from '../../src/ssh/connect.ts';
 import type { HostConnection } from '../../src/ssh/connection.ts';
 import { ConnectionFailure } from '../../src/ssh/failure.ts';
@@ -128,10 +129,39 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
 
   it('becomes root by doas, and says why not', async () => {
     expect(await rootId({ ...hostOf('free'), become: 'doas' })).toBe('root');
-    const asked = await refusal({ ...hostOf('asked', PASSWORD), become: 'doas' });
+    const asked = await refusal({ ...hostOf('asked'), become: 'doas' });
     expect(asked.message).toMatch(/doas asks for a password$/);
     expect(asked.hints[0]).toContain('nopass');
     expect((await refusal({ ...hostOf('forbidden'), become: 'doas' })).message).toMatch(/may not become root by doas$/);
+  });
+
+  const byDoas = (user: string, password = PASSWORD): HostConnection => ({ ...hostOf(user, password), become: 'doas' });
+
+  it('gives doas the password, and says when it is wrong or of no use', async () => {
+    expect(await rootId(byDoas('asked'))).toBe('root');
+    expect(await rootId(byDoas('free'))).toBe('root');
+    const wrong = await refusal(byDoas('asked', 'wrong'));
+    expect(wrong.message).toMatch(/doas refused the password$/);
+    expect(wrong.code).toBe(7);
+    expect((await refusal(byDoas('forbidden'))).message).toMatch(/may not become root by doas$/);
+    expect((await refusal(byDoas('bare'))).message).toMatch(/doas is not installed$/);
+  });
+
+  it('keeps the terminal of doas away from data and programs, and the password out of ps', async () => {
+    const connection = await createConnect()(byDoas('asked'));
+    onTestFinished(() => connection.close());
+    const [path, data] = [join(folder, 'by-doas'), randomBytes(1_000_000)];
+    await connection.upload(path, data, { size: data.length });
+    expect(readFileSync(path).equals(data)).toBe(true);
+    expect(Buffer.concat(await (await connection.open(['cat', path])).toArray()).equals(data)).toBe(true);
+    await expect((await connection.open(['sh', '-c', 'exit 42'])).toArray()).rejects.toThrow(/\b42\b/);
+    const { steps } = await connection.runScript([
+      { name: 'terminal', text: 'ps -o tty= $$' },
+      { name: 'processes', text: 'ps eww -U asked' },
+    ]);
+    expect(steps[0]?.stdout.trim()).toBe('?');
+    expect(steps[1]?.stdout).toContain('script');
+    expect(steps[1]?.stdout).not.toContain('$ecret');
   });
 
   it('says that doas is not installed', async () => {
