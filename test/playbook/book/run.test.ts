@@ -26,6 +26,20 @@ describe('tasks', () => {
     expect(readFileSync(join(folder, 'c'), 'utf8')).toBe('True');
   });
 
+  it('are named by what is known when their turn comes, else as it is written', async () => {
+    const { events } = await play(`${head()}
+    - { name: "on {{ inventory_hostname }}", set_fact: { app: shop } }
+    - { name: "start {{ app }}", command: echo 1, register: started }
+    - { name: "got {{ started.stdout }}", command: "true" }
+    - { name: "once {{ app }}", command: "true", run_once: true }
+    - { name: "each {{ item }}", command: "true", loop: [1] }
+    - { name: "hide {{ app }}", command: "true", no_log: true }
+`);
+    const names = ['on web1', 'start shop', 'got 1', 'once shop', 'each {{ item }}', 'hide {{ app }}'];
+    expect(events.flatMap((one) => (one.type === 'task' ? one.name : []))).toEqual(names);
+    expect([...new Set(events.flatMap((one) => (one.type === 'result' ? one.task : [])))]).toEqual(names);
+  });
+
   it('wait for all hosts where others might see the effect', async () => {
     const log = join(folder, 'order');
     const line = (what: string) => `sh -c 'echo ${what} >>${log}'`;

@@ -5,11 +5,11 @@ import { type ClusterModule, type ModuleResult, OWN_CODES } from '../module.ts';
 import type { Task } from '../playbook.ts';
 import { Board } from './board.ts';
 import type { HostState } from './host.ts';
+import { shownName } from './names.ts';
 import { type Prepared, perform, type Tell } from './perform.ts';
 import { failed, type Piece, preparePieces } from './prepare.ts';
 import type { Stage } from './run.ts';
 import { scopeFor } from './scope.ts';
-import { nameOf } from './segment.ts';
 
 export async function runAlone(
   stage: Stage,
@@ -23,15 +23,16 @@ export async function runAlone(
     task.module.once ?? flagOf(task.settings.runOnce, scopeFor(stage, first, { vars: task.settings.vars }));
   const own = isOnce ? [first] : hosts;
   const { emit } = stage.run.options;
+  const name = shownName(stage, hosts, task);
   const board = new Board(
-    [{ name: nameOf(task), handler: isHandler, place: task.place }],
+    [{ name, handler: isHandler, place: task.place }],
     own.map(({ host }) => host.name),
     emit,
   );
   const tellOf =
     ({ host }: HostState): Tell =>
     (_task, status, result, item) => {
-      const told = { type: 'result' as const, host: host.name, task: nameOf(task), status, result };
+      const told = { type: 'result' as const, host: host.name, task: name, status, result };
       board.tell(0, item === undefined ? told : { ...told, item });
     };
   if (task.module.kind === 'cluster') await runForCluster(stage, own, task, tellOf);

@@ -27,6 +27,10 @@ export class Board {
     this.#advance();
   }
 
+  nameOf(task: number): string {
+    return this.#headlines[task]?.name ?? '';
+  }
+
   tell(task: number, event: PlayEvent): void {
     if (task <= this.#now) this.#emit(event);
     else this.#held[task]?.push(event);

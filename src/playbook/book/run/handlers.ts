@@ -2,16 +2,13 @@
  * Handlers run in the order in which they stand, once a host, behind each section of a play. What was notified and could not run
  * is written down on the host (notes.ts), and runs with the next play that has it.
  */
-import { TemplateError } from '../jinja/error.ts';
-import { templated } from '../jinja/template.ts';
-import { textOf } from '../jinja/value.ts';
 import type { Item, Task } from '../playbook.ts';
 import { runAlone } from './alone.ts';
 import { type HostState, isIn } from './host.ts';
+import { nameFor } from './names.ts';
 import { forgetStep } from './notes.ts';
 import type { Stage } from './run.ts';
-import { scopeFor } from './scope.ts';
-import { isAlone, nameOf, runSegment } from './segment.ts';
+import { isAlone, runSegment } from './segment.ts';
 import { send } from './transport.ts';
 
 export async function flushHandlers(stage: Stage, hosts: readonly HostState[]): Promise<void> {
@@ -29,16 +26,6 @@ export async function flushHandlers(stage: Stage, hosts: readonly HostState[]): 
     for (const state of meant.filter(isIn)) called.set(state, new Set([...(called.get(state) ?? []), ...names(state)]));
   }
   await Promise.all([...called].map(([state, names]) => forget(stage, state, names)));
-}
-
-/** As in Ansible, a name that cannot be made is nobody's error: the handler may not be for this host. */
-function nameFor(stage: Stage, state: HostState, handler: Task): string {
-  try {
-    return textOf(templated(nameOf(handler), scopeFor(stage, state, { vars: handler.settings.vars })));
-  } catch (error) {
-    if (error instanceof TemplateError) return nameOf(handler);
-    throw error;
-  }
 }
 
 async function forget({ run }: Stage, state: HostState, names: ReadonlySet<string>): Promise<void> {

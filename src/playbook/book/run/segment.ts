@@ -6,6 +6,7 @@
 import type { Item, Task } from '../playbook.ts';
 import { Board } from './board.ts';
 import type { HostState } from './host.ts';
+import { hasVaryingName, shownName } from './names.ts';
 import { type Prepared, perform, type Tell } from './perform.ts';
 import { preparePieces } from './prepare.ts';
 import type { Stage } from './run.ts';
@@ -16,11 +17,17 @@ export function segmentAt(items: readonly Item[], from: number, hosts: number): 
   const tasks: Task[] = [];
   for (const item of items.slice(from)) {
     if (item.kind !== 'task' || isAlone(item)) break;
-    if (tasks.length > 0 && !(hosts === 1 || isQuiet(item))) break;
+    if (tasks.length > 0 && !mayFollow(tasks, item, hosts)) break;
     tasks.push(item);
     if (item.settings.anyErrorsFatal) break;
   }
   return tasks;
+}
+
+/** Names are made before the first task runs, so one with variables does not follow a task that sets some. */
+function mayFollow(before: readonly Task[], task: Task, hosts: number): boolean {
+  const sets = ({ register, module }: Task): boolean => register !== null || module.kind !== 'host';
+  return (hosts === 1 || isQuiet(task)) && !(hasVaryingName(task) && before.some(sets));
 }
 
 /** Done in a way of its own: once for all hosts, or elsewhere. */
@@ -47,7 +54,11 @@ export async function runSegment(
   isHandler = false,
 ): Promise<void> {
   const { emit, stopping } = stage.run.options;
-  const headlines = tasks.map((task) => ({ name: nameOf(task), handler: isHandler, place: task.place }));
+  const headlines = tasks.map((task) => ({
+    name: shownName(stage, hosts, task),
+    handler: isHandler,
+    place: task.place,
+  }));
   const board = new Board(
     headlines,
     hosts.map(({ host }) => host.name),
@@ -76,7 +87,7 @@ async function advance(
 ): Promise<number> {
   const { name } = state.host;
   const tell: Tell = (task, status, result, item) => {
-    const told = { type: 'result' as const, host: name, task: nameOf(task), status, result };
+    const told = { type: 'result' as const, host: name, task: board.nameOf(tasks.indexOf(task)), status, result };
     board.tell(tasks.indexOf(task), item === undefined ? told : { ...told, item });
   };
   let position = from;
@@ -84,7 +95,7 @@ async function advance(
     const batch = prepareBatch(stage, state, tasks.slice(position), position === from);
     const [first] = batch;
     if (first === undefined) break;
-    stage.run.options.emit({ type: 'at', host: name, task: nameOf(first.task) });
+    stage.run.options.emit({ type: 'at', host: name, task: board.nameOf(position) });
     await perform(stage, state, batch, { tell });
     position += batch.length;
     board.pass(name, position);
@@ -120,8 +131,4 @@ function endsBatch({ module, changedWhen, failedWhen, until }: Task, pieces: Pre
     until !== null ||
     pieces.some(({ result }) => result?.failed === true)
   );
-}
-
-export function nameOf({ name, moduleName }: Task): string {
-  return name ?? moduleName;
 }
