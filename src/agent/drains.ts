@@ -51,7 +51,7 @@ export class Drains {
   }
 
   /** @returns how many were taken back. @throws Error when it cannot be written */
-  async remove(realservers: readonly string[], services: readonly string[] | null): Promise<number> {
+  async remove(realservers: readonly string[], services: readonly (string | null)[] | null): Promise<number> {
     const { store, isSomebodyAway } = this.#options;
     const gone = store.remove(realservers, services, isSomebodyAway() ? this.#subjectsOf(realservers, services) : []);
     this.#options.onSaid();
@@ -96,7 +96,7 @@ export class Drains {
   }
 
   /** All that may have been said of them. */
-  #subjectsOf(realservers: readonly string[], services: readonly string[] | null): Subject[] {
+  #subjectsOf(realservers: readonly string[], services: readonly (string | null)[] | null): Subject[] {
     const serving = (realserver: string): string[] =>
       (this.#options.config()?.services ?? [])
         .filter((one) => one.realservers.some(({ name }) => name === realserver))

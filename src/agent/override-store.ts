@@ -62,7 +62,7 @@ export class OverrideStore {
    */
   remove(
     realservers: readonly string[],
-    services: readonly string[] | null,
+    services: readonly (string | null)[] | null,
     unheard: readonly Subject[] = [],
   ): readonly Override[] {
     const kept = withoutOverrides(this.all, realservers, services);

@@ -94,10 +94,8 @@ async function putConfig({ supervisor }: Agent, { body }: Request): Promise<Answ
   return { json: { generation: stored.generation, hash: stored.hash } };
 }
 
-const names = list(
-  matching((value) => value !== '' && value.length <= 255, 'a name'),
-  1,
-);
+const oneName = matching((value) => value !== '' && value.length <= 255, 'a name');
+const names = list(oneName, 1);
 const drainShape = object({
   realservers: names,
   services: optional(nullable(names)),
@@ -115,7 +113,8 @@ const weightShape = object({
   owner: text,
   reason: optional(nullable(text)),
 });
-const undrainShape = object({ realservers: names, services: optional(nullable(names)) });
+/** null among the services: what was said of all at once, and not what was said of single ones. */
+const undrainShape = object({ realservers: names, services: optional(nullable(list(nullable(oneName), 1))) });
 
 async function drain({ supervisor, wall }: Agent, { body }: Request): Promise<Answer> {
   const { realservers, services = null, owner, reason = null, until = null, guard } = accept(drainShape, body, 'drain');

@@ -39,15 +39,14 @@ export function withOverrides(overrides: readonly Override[], added: readonly Ov
   return [...kept, ...added];
 }
 
-/** Without what was said of these realservers; of these services only, where some are named. */
+/** Without what was said of these realservers; of these services only, where some are named (null: what was said of all at once). */
 export function withoutOverrides(
   overrides: readonly Override[],
   realservers: readonly string[],
-  services: readonly string[] | null,
+  services: readonly (string | null)[] | null,
 ): Override[] {
   const isMeant = (one: Override): boolean =>
-    realservers.includes(one.realserver) &&
-    (services === null || (one.service !== null && services.includes(one.service)));
+    realservers.includes(one.realserver) && (services === null || services.includes(one.service));
   return overrides.filter((one) => !isMeant(one));
 }
 

@@ -9,8 +9,8 @@ export interface UndrainOptions {
   readonly subjects: readonly Subject[];
   /** Not drained as far as is known: told for a director that is away and may know otherwise. */
   readonly also?: readonly Subject[];
-  /** null: whatever was said of them. */
-  readonly services: readonly string[] | null;
+  /** null: whatever was said of them; null among them: what was said of all services at once. */
+  readonly services: readonly (string | null)[] | null;
   readonly directors: ReadonlyMap<string, DirectorAgent>;
   /** @default the machine's own */
   readonly time?: Time;

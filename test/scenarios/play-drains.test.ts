@@ -62,6 +62,14 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
     expect(await drains()).toEqual(['web1 all: disk', 'web2 mail: spam']);
   });
 
+  it('the end of an emergency stop leaves out who was taken out of a service meanwhile', async () => {
+    await emergency('stop=true');
+    const order = { realservers: ['web2'], services: ['mail'], owner: 'ops', reason: 'spam' };
+    for (const { agent } of both) await agent.request('POST', '/v1/drain', order);
+    expect((await emergency('stop=false')).stdout).toContain('[web2] => stays drained by ops: spam');
+    expect(await drains()).toEqual(['web2 mail: spam']);
+  });
+
   it('an emergency stop does not say that it is done when it is not', async () => {
     const misspelt = await emergency('service=htpp');
     expect(misspelt).toMatchObject({

@@ -20,8 +20,8 @@ export function besideOthers(states: readonly AgentState[], subject: Subject, re
 
 export interface TakingBack {
   readonly subject: Subject;
-  /** What the directors are told. null: all; empty: nothing. */
-  readonly services: readonly string[] | null;
+  /** What the directors are told. null: all; empty: nothing; null among them: the drain in every service alone. */
+  readonly services: readonly (string | null)[] | null;
   /** It is drained in every service, and only some are meant. */
   readonly isRefused: boolean;
   /** Who keeps it out all the same, and why; null: nobody. */
@@ -35,11 +35,11 @@ export function takingBack(states: readonly AgentState[], subject: Subject, reas
     .filter(({ realserver }) => realserver === subject.realserver)
     .filter(({ service }) => subject.isWhole || service === null || subject.services.includes(service));
   const own = said.filter((one) => reason === null || one.reason === reason);
-  if (own.some(({ service }) => service === null))
+  if (own.some(({ service }) => service === null) && (!subject.isWhole || own.length === said.length))
     return { subject, services: subject.isWhole ? null : [], isRefused: !subject.isWhole, stays: null };
   const other = said.find((one) => one.weight === 0 && !own.includes(one));
   return {
-    ...{ subject, services: [...new Set(own.flatMap(({ service }) => service ?? []))], isRefused: false },
+    ...{ subject, services: [...new Set(own.map(({ service }) => service))], isRefused: false },
     stays: other === undefined ? null : `stays drained by ${other.owner}: ${other.reason ?? 'no reason given'}`,
   };
 }
