@@ -3,19 +3,7 @@ import type { Family } from '../wire/address.ts';
 import { EVERYTHING, type FilterRule, type PacketFilter, type PortRange, protocolOf } from './packet-filter.ts';
 
 /** Targets after which the next rule is looked at, or the policy. */
-const UNDECIDED = new Set([
-  'LOG',
-  'NFLOG',
-  'ULOG',
-  'RETURN',
-  'MARK',
-  'CONNMARK',
-  'CT',
-  'SET',
-  'TCPMSS',
-  'AUDIT',
-  'TRACE',
-]);
+const UNDECIDED = new Set(['LOG', 'NFLOG', 'ULOG', 'MARK', 'CONNMARK', 'CT', 'SET', 'TCPMSS', 'AUDIT', 'TRACE']);
 const DROPPING = new Set(['DROP', 'REJECT', 'TARPIT']);
 
 /** Matches that only name what their options are. */
@@ -93,6 +81,7 @@ function optionsIn(words: readonly string[]): Option[] {
 
 function verdictOf(option: string, target: string): FilterRule['verdict'] | null {
   if (UNDECIDED.has(target)) return null;
+  if (target === 'RETURN') return 'return';
   if (DROPPING.has(target)) return 'drop';
   return target === 'ACCEPT' ? 'accept' : { to: target, returns: option === '-j' };
 }

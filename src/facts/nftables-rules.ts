@@ -3,6 +3,7 @@ import type { Family } from '../wire/address.ts';
 import { EVERYTHING, type FilterRule, type PacketFilter, type PortRange, protocolOf } from './packet-filter.ts';
 
 const FAMILIES: Readonly<Record<string, readonly Family[]>> = { ip: [4], ip6: [6], inet: [4, 6] };
+const TRANSPORTS = new Set(['tcp', 'udp', 'udplite', 'sctp', 'dccp', 'icmp', 'icmpv6', 'igmp', 'esp']);
 
 /** RFC 4861 section 4, as nft calls the types. */
 const ICMPV6_TYPES: Readonly<Record<string, number>> = { 'nd-neighbor-solicit': 135, 'nd-neighbor-advert': 136 };
@@ -65,6 +66,7 @@ function rulesOf(statements: readonly Json[]): FilterRule[] {
 
 function verdictOf(statement: Json): FilterRule['verdict'] | null {
   if ('accept' in statement) return 'accept';
+  if ('return' in statement) return 'return';
   if ('drop' in statement || 'reject' in statement) return 'drop';
   const [jump, goto] = [objectIn(statement, 'jump'), objectIn(statement, 'goto')];
   const to = (jump ?? goto)?.['target'];
@@ -112,7 +114,14 @@ function asksOfPayload(what: string, right: unknown): Asked | undefined {
   const [protocol = '', field] = what.split(' ');
   const isPort = field === 'dport' && ['tcp', 'udp', 'sctp'].includes(protocol);
   if (isPort) return { protocols: [protocol], ports: rangesIn(right) };
-  return undefined;
+  return asksOfHeader(protocol);
+}
+
+/** Whatever field is asked for, only packets with that header have it. */
+function asksOfHeader(protocol: string): Asked | undefined {
+  const families = FAMILIES[protocol];
+  if (families !== undefined) return { isNarrow: true, families };
+  return TRANSPORTS.has(protocol) ? { isNarrow: true, protocols: [protocol] } : undefined;
 }
 
 /** null: not to be told, as of a named set. @param names of numbers, of which those that are missing are never asked for */

@@ -27,7 +27,7 @@ export interface FilterRule {
   readonly interface: string | null;
   /** It goes by more than families, protocols, ports and states: a source, an interface, a rate. */
   readonly isNarrow: boolean;
-  readonly verdict: 'accept' | 'drop' | Jump;
+  readonly verdict: 'accept' | 'drop' | 'return' | Jump;
 }
 
 export type PortRange = readonly [first: number, last: number];

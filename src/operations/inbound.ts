@@ -32,19 +32,28 @@ export function blockedBy(filter: PacketFilter, inbound: readonly Inbound[]): Bl
 }
 
 type Fate = 'accepted' | 'dropped';
+const FATES = { accept: 'accepted', drop: 'dropped', return: null } as const;
 
 /** What becomes of the first packet, or of one that is called INVALID, in a chain; null: it does not say. */
 function fateIn(filter: PacketFilter, chain: string, need: Inbound, state: 'new' | 'invalid', depth = 0): Fate | null {
   const rules = filter.chains[chain];
   if (rules === undefined || depth > DEEPEST) return 'accepted';
+  const fateBy = ({ verdict }: FilterRule): Fate | null =>
+    typeof verdict === 'string' ? FATES[verdict] : fateIn(filter, verdict.to, need, state, depth + 1);
+  // What some have returned before drops only the others.
+  let ofDrop: Fate | null = 'dropped';
   for (const rule of rules.filter((one) => concerns(one, need, state))) {
-    const { verdict, isNarrow } = rule;
-    if (verdict === 'accept') return 'accepted';
-    const fate = verdict === 'drop' ? 'dropped' : fateIn(filter, verdict.to, need, state, depth + 1);
-    if (fate === 'accepted' || (fate === 'dropped' && !isNarrow && isMeant(rule, state))) return fate;
-    if (verdict !== 'drop' && !verdict.returns && !isNarrow) return null;
+    const fate = fateBy(rule);
+    if (fate === 'accepted') return fate;
+    if (fate === 'dropped' && !rule.isNarrow && isMeant(rule, state)) return ofDrop;
+    if (endsChain(rule)) return null;
+    if (rule.verdict === 'return') ofDrop = null;
   }
   return null;
+}
+
+function endsChain({ verdict, isNarrow }: FilterRule): boolean {
+  return !isNarrow && (typeof verdict === 'string' ? verdict === 'return' : !verdict.returns);
 }
 
 /** What drops everything is judged by the first packet: only a rule for INVALID singles those out. */
