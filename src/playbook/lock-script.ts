@@ -54,7 +54,8 @@ const DEAF = `deaf() {
 
 /**
  * Prints nothing when it has taken the lock, else \`held\` and what its holder wrote. A lock whose shell is gone, or whose
- * connection is deaf, is taken over; what still runs there is ended first.
+ * connection is deaf, is taken over; what still runs there is ended first. Of several that find it so, the one that leaves
+ * its mark there takes it, if it is still the same lock.
  * @param line what is written down of the holder; no single quote in it.
  */
 export function takeText(folder: string, line: string): string {
@@ -69,7 +70,9 @@ if [ -r ${folder}/shell ]; then
     gone=$(deaf "$pid")
     [ -z "$gone" ] || { kill -9 $gone "$pid" 2>/dev/null; at=; }
   fi
-  if [ "$at" != "$since" ]; then mv -T ${folder} "${folder}.$$" 2>/dev/null && rm -rf "${folder}.$$"; fi
+  if [ "$at" != "$since" ] && mkdir "${folder}/after-$pid" && read -r v <${folder}/shell && [ "$v" = "$pid $since" ]; then
+    mv -T ${folder} "${folder}.$$" && rm -rf "${folder}.$$"
+  fi 2>/dev/null
 fi
 if mkdir ${folder} 2>/dev/null; then
   printf '%s\\n' '${line}' >${folder}/holder

@@ -61,6 +61,17 @@ describe.each([
     });
   const take = (bin?: string) => sh(takeText(folder, '{"token":"new","who":"me"}'), bin);
 
+  it('gives an abandoned lock to one of two that find it at once', () => {
+    take();
+    const bin = join(root, 'bin');
+    mkdirSync(bin);
+    // The second comes just as the first is about to put the old lock aside.
+    const second = `PATH=\${PATH#*:}\n(${takeText(folder, '{"token":"second"}')}) >${root}/second\nexec mv "$@"`;
+    writeFileSync(join(bin, 'mv'), `#!/bin/sh\n${second}\n`, { mode: 0o755 });
+    expect(take(bin)).toBe('');
+    expect(readFileSync(join(root, 'second'), 'utf8')).toMatch(/^held/);
+  });
+
   it('takes a lock that nobody has, and gives back its own only', () => {
     expect(take()).toBe('');
     sh(freeText(folder, 'other'));
