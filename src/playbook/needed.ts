@@ -34,6 +34,12 @@ function needOfRealserver({ services: all }: Config, state: AgentState, realserv
 }
 
 function needOfDirector({ director, vrrp }: AgentState): Need[] {
-  const roles = vrrp.instances.filter(({ state }) => state === 'MASTER').map(({ name }) => name);
-  return roles.map((name) => ({ why: `${director} is MASTER of ${name}`, hint: `lvsctl failover ${name}` }));
+  return vrrp.instances.flatMap(({ name, state, lameDuckUntil }) => {
+    if (state === 'MASTER') return { why: `${director} is MASTER of ${name}`, hint: `lvsctl failover ${name}` };
+    if (lameDuckUntil === undefined) return [];
+    return {
+      why: `${director} still serves connections of ${name}`,
+      hint: 'wait until lvsctl status calls it a lame duck no more',
+    };
+  });
 }

@@ -22,6 +22,13 @@ it('a realserver may leave when every director has drained it and has no connect
   expect(whys([empty], 'web2')).toEqual([]);
 });
 
+it('a director may not leave while it serves the connections of a role that it has handed over', () => {
+  const instances = [instanceState({ state: 'BACKUP', lameDuckUntil: 1 })];
+  expect(whys([agentState({ vrrp: { ...agentState().vrrp, instances } })], 'lb1')).toEqual([
+    'lb1 still serves connections of public',
+  ]);
+});
+
 it('a director may leave when it has no role and another one is left', () => {
   const { vrrp } = agentState();
   const states = (state: 'MASTER' | 'BACKUP') => [
