@@ -11,6 +11,7 @@ import { absentDirectors, isStuck, wantsPartial } from '../playbook/partial.ts';
 import { type HostPlan, planHosts } from '../playbook/plan.ts';
 import type { HostRun, Run } from '../playbook/run.ts';
 import type { SavedPlan } from '../playbook/saved-plan.ts';
+import type { View } from '../playbook/view.ts';
 import { hostsProgress } from '../tui/hosts-progress.ts';
 import { endNotes, leftNotes, partialHint } from './apply-text.ts';
 import { type ChoiceOptions, listHosts, lockWaitOf, withLimit, withLockWait } from './choice.ts';
@@ -77,11 +78,13 @@ async function apply(asked: ApplyOptions): Promise<number> {
     if (options.check || plans.every(({ changes }) => changes.length === 0) || isStuck(plans, options.partial === true))
       return show(cluster.config.cluster, plans, contents, output, options);
     output.painted(planText(plans, output.messageStyle, output.verbosity > 0, contents));
-    refuseRemovals(read, options.allowRemovals);
+    const recheck = (view: View) => refuseRemovals(view, options.allowRemovals);
+    recheck(read);
     if (saved === null && !options.yes) await ask(output);
     // What a person has agreed to is what is done.
     const agreed = saved !== null || !options.yes ? plans : null;
-    return await perform({ ...read, connect: cluster.connect, lockWaitMs }, plans, agreed, output);
+    const { connect, leftOut } = cluster;
+    return await perform({ ...read, connect, leftOut, recheck, lockWaitMs }, plans, agreed, output);
   } finally {
     await closeAll(read.readings);
   }
@@ -101,7 +104,7 @@ function asSaved({ topology, inventory, limit, service }: SavedPlan, asked: Appl
 }
 
 async function perform(
-  read: ReadCluster & Pick<Locked, 'connect' | 'lockWaitMs'>,
+  read: ReadCluster & Pick<Locked, 'connect' | 'leftOut' | 'recheck' | 'lockWaitMs'>,
   plans: readonly HostPlan[],
   agreed: readonly HostPlan[] | null,
   output: Output,

@@ -12,7 +12,7 @@ import { closeAll, type Reading, readHosts, type Target } from '../playbook/clus
 import { failedLastTime } from '../playbook/journal.ts';
 import { buildRelease, ReleaseMissingError } from '../playbook/release.ts';
 import { unmanagedAmong, type View, viewOf } from '../playbook/view.ts';
-import type { Connect } from '../ssh/connection.ts';
+import type { Connect, HostConnection } from '../ssh/connection.ts';
 import { clusterHosts, connectionsOf } from './hosts.ts';
 import { readForService } from './one-service.ts';
 import { withSecrets } from './secrets.ts';
@@ -27,6 +27,8 @@ export interface Cluster {
   readonly config: Config;
   /** All hosts that the limit leaves. */
   readonly targets: readonly Target[];
+  /** The directors that are not among them. */
+  readonly leftOut: readonly HostConnection[];
   /** Whether the limit leaves a host. */
   readonly isMeant: (host: string) => boolean;
   readonly connect: Connect;
@@ -53,9 +55,12 @@ export async function openCluster(options: ClusterOptions, { isWhole = false } =
     const connection = connections.get(one.host);
     return connection === undefined ? [] : [{ wanted: one, connection }];
   });
+  const leftOut = config.directors.flatMap(({ name }) =>
+    isWhole || isMeant(name) ? [] : (connections.get(name) ?? []),
+  );
   const asks = canAsk(createOutput(options));
   const connect = createConnect(asks ? { askPassphrase: (file) => askSecret(`Passphrase for ${file}: `) } : {});
-  return { config, targets, isMeant, connect };
+  return { config, targets, leftOut, isMeant, connect };
 }
 
 export interface Look {

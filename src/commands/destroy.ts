@@ -9,10 +9,11 @@ import { destroyHosts, modulesLeft, undoing } from '../playbook/destroy.ts';
 import type { HostFailure } from '../playbook/failure.ts';
 import { type Need, needsOf } from '../playbook/needed.ts';
 import type { HostPlan } from '../playbook/plan.ts';
-import { statesIn } from '../playbook/view.ts';
+import { statesIn, type View } from '../playbook/view.ts';
 import { type ChoiceOptions, lockWaitOf, withLockWait } from './choice.ts';
 import { type Cluster, openCluster, type ReadCluster, readCluster } from './cluster.ts';
 import { planText } from './plan-text.ts';
+import { refuseNeeded } from './removals.ts';
 import { underLock } from './under-lock.ts';
 
 interface DestroyOptions extends ChoiceOptions {
@@ -57,11 +58,11 @@ async function destroy(options: DestroyOptions): Promise<number> {
   const read = await readCluster(cluster);
   try {
     const look = lookAt(read, options.limit === undefined ? null : cluster.isMeant);
-    const { plans, failures, needs, only } = look;
+    const { plans, failures, only } = look;
     for (const { message, hints } of failures) output.error([message, ...hints].join('\n  '));
     const isStuck = failures.length > 0 && !options.partial;
     if (options.check || isStuck || isClean(plans)) return show(read, look, options, output);
-    if (needs.length > 0) throw refusal(needs);
+    if (only !== null) refuseNeeded(read, leavingIn(plans));
     output.painted(planText(plans, output.messageStyle, false));
     if (!options.yes) await ask(output, cluster.config.cluster, only);
     const outcomes = failures.map(({ kind }): Outcome => kind);
@@ -108,7 +109,7 @@ function lookAt(read: ReadCluster, isMeant: Cluster['isMeant'] | null): Look {
   const asked = readings.filter((one) => meant.includes(one) || one.target.wanted.director !== null);
   const failures = asked.flatMap((reading) => ('failure' in reading ? [reading.failure] : []));
   if (isMeant === null) return { plans, failures, needs: [], only: null };
-  const leaving = plans.filter(({ changes }) => changes.length > 0).map(({ host }) => host);
+  const leaving = leavingIn(plans);
   return { plans, failures, needs: needsOf(config, statesIn(readings), leaving), only: plans.map(({ host }) => host) };
 }
 
@@ -122,10 +123,8 @@ function planOf(reading: Reading, { shared }: ReadCluster): HostPlan {
   };
 }
 
-/** Clients would lose something. */
-function refusal(needs: readonly Need[]): Failure {
-  const hints = [...new Set(needs.map(({ hint }) => hint))];
-  return new Failure(3, `nothing is undone: ${needs.map(({ why }) => why).join('; ')}`, hints);
+function leavingIn(plans: readonly HostPlan[]): string[] {
+  return plans.filter(({ changes }) => changes.length > 0).map(({ host }) => host);
 }
 
 async function ask(output: Output, cluster: string, only: readonly string[] | null): Promise<void> {
@@ -141,7 +140,10 @@ async function perform(
   output: Output,
 ): Promise<Outcome[]> {
   const why = `destruction of ${only?.join(', ') ?? read.config.cluster}`;
-  const { ended, hosts } = await underLock({ ...read, why, absent: [], lockWaitMs }, output, async (run) => ({
+  const recheck = (now: View): void => {
+    if (only !== null) refuseNeeded(now, leavingIn(plans));
+  };
+  const { ended, hosts } = await underLock({ ...read, why, absent: [], lockWaitMs, recheck }, output, async (run) => ({
     ended: await destroyHosts(run, read.config, only),
     hosts: run.hosts.filter(({ target }) => plans.some(({ host }) => host === target.wanted.host)),
   }));

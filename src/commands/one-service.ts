@@ -5,7 +5,7 @@ import { wantedHosts } from '../desired/hosts.ts';
 import { Failure } from '../output/failure.ts';
 import { type Reading, readAgain } from '../playbook/cluster.ts';
 import { keepingSysctls, runningConfig, withOneService } from '../playbook/one-service.ts';
-import { type Surroundings, unmanagedAmong, type View, viewOf } from '../playbook/view.ts';
+import { type Surroundings, statesIn, unmanagedAmong, type View, viewOf } from '../playbook/view.ts';
 import { quote } from '../shell/quote.ts';
 
 type Present = Extract<Reading, { readonly facts: unknown }>;
@@ -24,6 +24,7 @@ export async function readForService(
   if ('problem' in config) throw new Failure(5, `--service ${service}: ${config.problem}`, [WHOLE]);
   const hosts = new Set(wantedHosts(config).map(({ host }) => host));
   const again = (readings: readonly Reading[]): View => {
+    refuseOvertaken(read, readings);
     const view = viewOf(config, unmanagedAmong(config, readings), readings, around);
     return { ...view, readings: view.readings.map(keeping) };
   };
@@ -31,6 +32,15 @@ export async function readForService(
   const { x64 } = around.releases;
   const release = 'hash' in x64 ? x64.hash : null;
   return { ...again(await readAgain(again(concerned).readings, release)), again };
+}
+
+/** The other services are wanted as they ran at first: to go on would take back what has been applied since. */
+function refuseOvertaken(first: readonly Reading[], now: readonly Reading[]): void {
+  const hash = statesIn(first)[0]?.config.hash;
+  if (statesIn(now).every(({ config }) => config.hash === hash)) return;
+  throw new Failure(5, '--service: another run has changed the cluster meanwhile, so nothing is applied', [
+    'apply again',
+  ]);
 }
 
 function keeping(reading: Reading): Reading {

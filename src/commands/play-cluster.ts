@@ -11,11 +11,11 @@ import { absentDirectors, isStuck } from '../playbook/partial.ts';
 import { applyPart, changesOf, whyNotAlone } from '../playbook/parts.ts';
 import { type HostPlan, planHosts } from '../playbook/plan.ts';
 import type { HostRun, Run } from '../playbook/run.ts';
-import { statesIn } from '../playbook/view.ts';
+import { statesIn, type View } from '../playbook/view.ts';
 import { type ClusterOptions, openCluster, type ReadCluster, readCluster } from './cluster.ts';
 import type { Interrupt } from './interrupt.ts';
 import { type Circumstances, drainHosts, failoverFrom, undrainHosts, untilHealthy } from './play-directors.ts';
-import { refuseRemovals } from './removals.ts';
+import { refuseNeeded, refuseRemovals } from './removals.ts';
 import { type Locked, underLock } from './under-lock.ts';
 
 export interface Around extends Pick<Circumstances, 'config' | 'doing' | 'taken'> {
@@ -56,8 +56,10 @@ async function applied(
   const read = await readCluster(cluster);
   try {
     const plans = planHosts(read.readings, read.shared);
-    if (part === 'directors' && !check && plans.some(({ changes }) => changes.length > 0))
-      refuseRemovals(read, String(removals), 'allow_removals=');
+    const recheck = (view: View): void => {
+      if (part === 'directors') refuseRemovals(view, String(removals), 'allow_removals=');
+    };
+    if (!check && plans.some(({ changes }) => changes.length > 0)) recheck(read);
     const foreseen = new Map(hosts.map((host) => [host, foresee(read, plans, part, host)] as const));
     const isWork = [...foreseen.values()].some(({ changed }) => changed);
     if (check || !isWork) return foreseen;
@@ -69,6 +71,7 @@ async function applied(
       ...read,
       why: `playbook on ${cluster.config.cluster}`,
       absent: [],
+      recheck,
       interrupt,
       connect: cluster.connect,
     };
@@ -93,7 +96,8 @@ async function undone(options: ClusterOptions, output: Output, { hosts, check, i
     if (objections.length > 0) return new Map(hosts.map((host) => [host, failed(objections.join('; '))]));
     if (check || ![...foreseen.values()].some(({ changed }) => changed)) return foreseen;
     const about = { ...read, why: `removal of ${hosts.join(', ')}`, absent: [], interrupt, connect: cluster.connect };
-    return await performed(about, output, foreseen, (run) => destroyHosts(run, config, hosts));
+    const recheck = (now: View) => refuseNeeded(now, hosts);
+    return await performed({ ...about, recheck }, output, foreseen, (run) => destroyHosts(run, config, hosts));
   } finally {
     await closeAll(read.readings);
   }

@@ -1,6 +1,7 @@
-/** `--allow-removals N`: what an apply may take away from clients without having been asked to. */
+/** What a run may take away from clients without having been asked to (`--allow-removals N`). */
 import { Failure } from '../output/failure.ts';
 import { removalsFor } from '../playbook/blast-radius.ts';
+import { needsOf } from '../playbook/needed.ts';
 import { statesIn, type View } from '../playbook/view.ts';
 
 /** What would go, if it is more than an ordinary change takes away. */
@@ -21,4 +22,12 @@ export function refuseRemovals(view: View, written: string | undefined, how = '-
   throw new Failure(3, `clients would lose what they have now, so nothing is applied:\n  ${removals.join('\n  ')}`, [
     `if that is meant: ${how}${removals.length}`,
   ]);
+}
+
+/** @throws Failure 3 if clients would lose something when these hosts are undone while the others go on serving. */
+export function refuseNeeded({ config, readings }: View, hosts: readonly string[]): void {
+  const needs = needsOf(config, statesIn(readings), hosts);
+  if (needs.length === 0) return;
+  const hints = [...new Set(needs.map(({ hint }) => hint))];
+  throw new Failure(3, `nothing is undone: ${needs.map(({ why }) => why).join('; ')}`, hints);
 }

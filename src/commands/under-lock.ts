@@ -13,9 +13,10 @@ import type { HostRun, Run, RunEvent } from '../playbook/run.ts';
 import type { View } from '../playbook/view.ts';
 import type { Connect } from '../ssh/connection.ts';
 import { type Interrupt, interruptible } from './interrupt.ts';
+import { type LeftOut, lockAll } from './lock-all.ts';
 import { lockFailure } from './lock-failure.ts';
 
-export interface Locked {
+export interface Locked extends LeftOut {
   /** What for, as another run is told that waits for the lock. */
   readonly why: string;
   readonly config: Config;
@@ -23,6 +24,8 @@ export interface Locked {
   readonly shared: Shared;
   /** What is wanted of hosts that have changed since they were read; absent: the same as before. */
   readonly again?: (readings: readonly Reading[]) => View;
+  /** Throws what speaks against the work by what is read under the lock. */
+  readonly recheck?: (now: View) => void;
   /** Directors that are not part of the work. */
   readonly absent: readonly string[];
   /** For work that has to see whether a host can be reached afresh. */
@@ -53,14 +56,19 @@ export async function underLock<Result>(
     if (locked.interrupt === undefined) interrupt.end();
   };
   const holder = { token: randomUUID(), who: `${userInfo().username}@${hostname()}`, since: new Date().toISOString() };
-  const lock = await takeLock(
-    directors,
-    { ...holder, why },
-    {
-      signal: interrupt.first,
-      onWait: (host, reason) => progress.doing(host, reason),
-      ...(lockWaitMs === undefined ? {} : { waitMs: lockWaitMs }),
-    },
+  const lock = await lockAll(
+    locked,
+    (line) => progress.line(line),
+    (others) =>
+      takeLock(
+        [...directors, ...others],
+        { ...holder, why },
+        {
+          signal: interrupt.first,
+          onWait: (host, reason) => progress.doing(host, reason),
+          ...(lockWaitMs === undefined ? {} : { waitMs: lockWaitMs }),
+        },
+      ),
   ).catch((error: unknown) => {
     endInterrupt();
     progress.end();
@@ -75,6 +83,7 @@ export async function underLock<Result>(
     const { x64, arm64 } = shared.releases;
     const [release] = [x64, arm64].flatMap((one) => ('hash' in one ? [one.hash] : []));
     const now = again(await readAgain(readings, release ?? null));
+    locked.recheck?.(now);
     return await work({
       shared: now.shared,
       hosts: now.readings.flatMap((one) =>
