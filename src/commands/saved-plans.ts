@@ -59,9 +59,11 @@ export async function readSavedPlan(file: string | undefined): Promise<SavedPlan
 
 /**
  * Whether exactly that would be done now.
- * @throws Failure 5 that says what has moved.
+ * @throws Failure 5 that says what has moved; 7 for a host that no longer lets us in, which planning again would not mend.
  */
 export function requireFresh(saved: SavedPlan, plans: readonly HostPlan[], configHash: string): void {
+  for (const { failure } of plans)
+    if (failure?.kind === 'refused') throw new Failure(7, failure.message, failure.hints);
   const { topology, madeAt, seal, hosts } = saved;
   refuseMoved(
     [

@@ -57,6 +57,9 @@ describe.runIf(userInfo().uid === 0)('exit code', () => {
     const stale = await lvsctl('apply', plan);
     expect(stale.stderr).toMatch(/things have moved since this plan was made .*\n.*somaxconn = 4098/s);
     expect(stale.exitCode).toBe(5);
+    // A host key that is not known any more ranks higher.
+    topology('other', { sysctl: ', sysctl: { net.core.somaxconn: 4097 }', known: 'nobody' });
+    expect((await lvsctl('apply', plan)).exitCode).toBe(7);
   });
 
   it('1: what nobody has foreseen, in one line', async () => {

@@ -120,11 +120,12 @@ const BROKEN: Readonly<Record<string, Series>> = {
 it('each alert fires for its reason, and for nothing else', async () => {
   expect(Object.keys(BROKEN)).toEqual(rules.map(({ alert }) => alert));
   const firing = (alert: string) => `count(ALERTS{alertname="${alert}",alertstate="firing"}) or vector(0)`;
+  // Only that one rule waits for a day, and promtool evaluates every minute of it.
   const tests = [['', []] as const, ...Object.entries(BROKEN)].map(([broken, change]) => ({
     interval: '1m',
     input_series: cluster(change),
     promql_expr_test: rules.map(({ alert }) => ({
-      ...{ expr: firing(alert), eval_time: '25h' },
+      ...{ expr: firing(alert), eval_time: ['', 'LvsForgottenDrain'].includes(broken) ? '25h' : '1h' },
       exp_samples: [{ labels: '{}', value: alert === broken ? 1 : 0 }],
     })),
   }));

@@ -26,7 +26,8 @@ export class Fleet {
   inventory(count: number): string {
     const path = join(this.folder, `hosts-${count}.yaml`);
     const lines = this.#hosts.slice(0, count).map(({ sshd }, index) => `    ${entryOf(`web${index + 1}`, sshd)}\n`);
-    writeFileSync(path, `all:\n  hosts:\n${lines.join('')}    lb1: {}\n`);
+    // The director is not there, and says so at once to the run that wants its lock.
+    writeFileSync(path, `all:\n  hosts:\n${lines.join('')}    lb1: { ansible_host: 127.0.0.1, ansible_port: 1 }\n`);
     return path;
   }
 
