@@ -62,24 +62,30 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 describe('a realserver', () => {
+  // Another one each time: one that fails twice is damped, and comes back later.
   it.each([
-    ['stopped', 'systemctl stop nginx', 'systemctl start nginx'],
-    ['hanging', 'kill -STOP $(pgrep -x nginx)', 'kill -CONT $(pgrep -x nginx)'],
-  ])('that is %s gets no more requests in time, on both directors, and gets them back', async (_how, hurt, mend) => {
-    await sh(lab(), 'web1', hurt);
-    try {
-      await Promise.all((['lb1', 'lb2'] as const).map((machine) => settle(machine, '1=0 2=2', DETECTION_MS)));
-      expect(await ask(lab(), URL, 30)).toEqual({ web2: 30 });
-      expect((await stateOf('lb1')).checks.find(({ realserver }) => realserver === 'web1')).toMatchObject({
-        verdict: 'down',
-        lastError: expect.stringMatching(/^10\.77\.1\.21:80 /),
-      });
-    } finally {
-      await sh(lab(), 'web1', mend);
-    }
-    await Promise.all((['lb1', 'lb2'] as const).map((machine) => settle(machine, '1=1 2=2', RECOVERY_MS)));
-    expect(await ask(lab(), URL, 30)).toEqual({ web1: 10, web2: 20 });
-  });
+    ['stopped', 1, 'systemctl stop nginx', 'systemctl start nginx'],
+    ['hanging', 2, 'kill -STOP $(pgrep -x nginx)', 'kill -CONT $(pgrep -x nginx)'],
+  ] as const)(
+    'that is %s gets no more requests in time, on both directors, and gets them back',
+    async (_how, number, hurt, mend) => {
+      const web = `web${number}` as const;
+      const [other, without] = number === 1 ? ['web2', '1=0 2=2'] : ['web1', '1=1 2=0'];
+      await sh(lab(), web, hurt);
+      try {
+        await Promise.all((['lb1', 'lb2'] as const).map((machine) => settle(machine, without, DETECTION_MS)));
+        expect(await ask(lab(), URL, 30)).toEqual({ [other]: 30 });
+        expect((await stateOf('lb1')).checks.find(({ realserver }) => realserver === web)).toMatchObject({
+          verdict: 'down',
+          lastError: expect.stringMatching(`^10[.]77[.]1[.]2${number}:80 `),
+        });
+      } finally {
+        await sh(lab(), web, mend);
+      }
+      await Promise.all((['lb1', 'lb2'] as const).map((machine) => settle(machine, '1=1 2=2', RECOVERY_MS)));
+      expect(await ask(lab(), URL, 30)).toEqual({ web1: 10, web2: 20 });
+    },
+  );
 });
 
 describe('the agent', () => {
