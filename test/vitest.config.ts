@@ -20,7 +20,8 @@ const kinds = {
   unit: {
     include: ['test/**/*.test.{ts,tsx}'],
     exclude: ['test/{netns,lab,scenarios}/**'],
-    testTimeout: 30_000,
+    // in the soak a property has a hundred times as many cases
+    testTimeout: isSoak ? 600_000 : 30_000,
     // several files a process: most of their time went into loading the same modules again
     isolate: false,
     expect: PATIENT,
