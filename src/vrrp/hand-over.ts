@@ -110,7 +110,8 @@ export function handOverEnded(instance: Instance, nowMs: number): Step | undefin
   return goOn(instance, why, nowMs);
 }
 
-function goOn(instance: Instance, why: string, nowMs: number): Step {
+/** The hand-over is called off: it advertises its own priority again. */
+export function goOn(instance: Instance, why: string, nowMs: number): Step {
   const { advertIntervalMs, garp } = instance.setup;
   const announceRefreshAtMs = garp.refreshMs > 0 ? nowMs + garp.refreshMs : null;
   const next = { ...instance, handingOver: null, advertAtMs: nowMs + advertIntervalMs, announceRefreshAtMs };

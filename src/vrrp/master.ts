@@ -1,6 +1,6 @@
 /** The Active state, which we call MASTER: RFC 9568 section 6.4.3, the branches in its order; additions of ours marked. */
 import { type Address, compareAddresses } from '../wire/address.ts';
-import { handOver, handOverEnded, yieldTo } from './hand-over.ts';
+import { goOn, handOver, handOverEnded, yieldTo } from './hand-over.ts';
 import type { EventOf, Instance, Step } from './instance.ts';
 import { addressRefreshMs } from './intervals.ts';
 import { announce, chain, lifetimeSeconds, same, send } from './transition.ts';
@@ -10,7 +10,7 @@ export function advertisementInMaster(instance: Instance, event: EventOf<'advert
   const heard: Instance = { ...instance, advertsReceived: instance.advertsReceived + 1 };
   const { setup } = heard;
   const { priority, advertIntervalMs } = event.advertisement;
-  if (heard.handingOver !== null && priority === 0) return same(heard); // it gives up, too
+  if (heard.handingOver !== null && priority === 0) return bothGiveUp(heard, event.source, nowMs);
   // the other gives up: say that we are here
   if (priority === 0) return chain(answer(heard, nowMs), (next) => reclaim(next, nowMs));
   // higher priority, or the same and a higher address: it wins
@@ -24,6 +24,12 @@ export function advertisementInMaster(instance: Instance, event: EventOf<'advert
   }
   // lower: RFC 9568 answers at once
   return chain(answer(heard, nowMs), (next) => reclaim(next, nowMs));
+}
+
+/** Ours: each would wait for the other, and both keep the addresses meanwhile. So one that may stay says that it does. */
+function bothGiveUp(instance: Instance, other: Address, nowMs: number): Step {
+  if (instance.handingOver?.otherwise !== 'go-on') return same(instance);
+  return chain(goOn(instance, `${other} gives the role away, too`, nowMs), (next) => reclaim(next, nowMs));
 }
 
 /** One without an address to speak from cannot insist. */

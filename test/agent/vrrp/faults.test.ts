@@ -262,6 +262,20 @@ class Run {
 
 /** What was found once. */
 const FOUND: readonly Scenario[] = [
+  // one gives its role away and does not hear that it is taken; the other gives it away, too
+  ...[false, true].map(
+    (isGroup): Scenario => ({
+      ...{ count: 2, ranks: 'unequal', version: 2, intervalMs: 100, transport: 'unicast', preempt: false },
+      ...{ preemptDelayMs: 0, linkUpMs: 0, isGroup, noise: { lost: 0, doubled: 0, delayMs: 0 }, noiseSeed: 0 },
+      faults: [
+        { afterMs: 820, on: 'a', kind: 'crash', forMs: 0 },
+        { afterMs: 4732, on: 'a', kind: 'deaf to all', forMs: 0 },
+        { afterMs: 2264, on: 'a', kind: 'script succeeds', forMs: 0 },
+        { afterMs: 1575, on: 'a', kind: 'yield', forMs: 0 },
+        { afterMs: 610, on: 'b', kind: 'yield', forMs: 0 },
+      ],
+    }),
+  ),
   {
     // one gives its role away, and first hears the stronger of two that take it
     ...{ count: 3, ranks: 'owner', version: 2, intervalMs: 100, transport: 'unicast', preempt: false },
