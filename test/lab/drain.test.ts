@@ -5,7 +5,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { agentState } from '../../src/status/state.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
@@ -41,10 +41,15 @@ interface Variant {
   readonly isQuick?: true;
 }
 
-const SCHEDULERS = ['rr', 'lc', 'wlc', 'sed', 'nq', 'fo', 'ovf', 'lblc', 'lblcr'] as const;
+const SCHEDULERS = ['rr', 'lc', 'wlc', 'sed', 'nq', 'fo', 'lblc', 'lblcr'] as const;
 const VARIANTS: readonly Variant[] = [
   { title: 'wrr', lines: ['scheduler: wrr'], isQuick: true },
   ...SCHEDULERS.map((name) => ({ title: name, lines: [`scheduler: ${name}`] })),
+  // its weights are counts of connections, beyond which it refuses clients
+  {
+    title: 'ovf',
+    lines: ['scheduler: ovf', 'realservers: [{ name: web1, weight: 500 }, { name: web2, weight: 1000 }]'],
+  },
   { title: 'sh over ports', lines: ['scheduler: { name: sh, flags: [port] }'] },
   { title: 'mh over ports', lines: ['scheduler: { name: mh, flags: [port] }'] },
   { title: 'persistence, clients moved', lines: ['scheduler: wrr', 'persistence: { timeout: 5m }'] },
@@ -109,6 +114,8 @@ async function loaded({ connections, downloads }: Load) {
   const plan = { connections, downloads, bytesASecond: BYTES_A_SECOND, patienceMs: 20_000, freshSource: true };
   const held = startHeld(lab(), URL, plan);
   const requests = startRequests(lab(), URL, { timeoutMs: PATIENCE_MS, intervalMs: SPACING_MS, ports: REUSED });
+  // also after a failure: the next test uses the same ports
+  onTestFinished(async () => void (await Promise.allSettled([held.stop(), requests.stop()])));
   await requests.until(({ succeeded }) => succeeded > 3 * REUSED.count, 60_000);
   await held.until(
     (report) =>
