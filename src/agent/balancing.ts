@@ -46,6 +46,7 @@ export interface BalancingOptions {
     readonly markings: () => readonly Marking[];
   };
   readonly forgetting: TableKeeperOptions['forgetting'];
+  readonly reschedule: TableKeeperOptions['reschedule'];
   readonly onVerdict: () => void;
   /** After every comparison with the kernel. */
   readonly onCompared: () => void;
@@ -76,7 +77,7 @@ export class Balancing {
     const wall = (): number => clock.wall();
     this.#options = options;
     this.#table = new TableKeeper({
-      ...{ ipvs, journal, ownershipPath, wall, forgetting },
+      ...{ ipvs, journal, ownershipPath, wall, forgetting, reschedule: options.reschedule },
       withdrawn: () => this.#masterOnly.withdrawn(this.#stored),
       isOurs: (id) => id.kind === 'mark' && this.#stored !== null && isReservedMark(this.#stored.config, id.mark),
     });

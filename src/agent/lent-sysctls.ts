@@ -47,15 +47,23 @@ export class LentSysctls {
     this.#bringAbout();
   }
 
-  /** These too, while the work lasts. */
-  async during<T>(settings: Settings, work: () => Promise<T>): Promise<T> {
+  /** These too, until what it returns is called, once. */
+  lend(settings: Settings): () => void {
     this.#passing.push(settings);
-    try {
-      this.#bringAbout();
-      return await work();
-    } finally {
+    this.#bringAbout();
+    return () => {
       this.#passing.splice(this.#passing.indexOf(settings), 1);
       this.#bringAbout();
+    };
+  }
+
+  /** These too, while the work lasts. */
+  async during<T>(settings: Settings, work: () => Promise<T>): Promise<T> {
+    const giveBack = this.lend(settings);
+    try {
+      return await work();
+    } finally {
+      giveBack();
     }
   }
 

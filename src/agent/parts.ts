@@ -6,7 +6,7 @@ import type { ToVrrp } from '../vrrp/link.ts';
 import { Balancing, type BalancingOptions } from './balancing.ts';
 import type { StoredConfig } from './config-shape.ts';
 import { Drains } from './drains.ts';
-import { forgetting } from './forgetting.ts';
+import { forgetting, rescheduling } from './forgetting.ts';
 import { HandOvers } from './hand-overs.ts';
 import { InForce } from './in-force.ts';
 import { LentSysctls } from './lent-sysctls.ts';
@@ -79,6 +79,7 @@ export class Parts {
       leasesPath: `${options.runtimeFolder}/probe-paths.json`,
       relays: { services: () => this.handOvers.services, markings: () => this.handOvers.markings },
       forgetting: (work) => forgetting(this.lent, work),
+      reschedule: rescheduling(this.lent),
       policy: this.#policy(options),
       onVerdict: () => {
         this.trackers.tell();

@@ -1,7 +1,9 @@
 /** Keeps the kernel's IPVS table as it shall be: read, compared, only the difference sent. */
+
 import type { DesiredService } from '../balancer/desired.ts';
 import { plan } from '../balancer/diff.ts';
 import type { Ownership } from '../balancer/ownership.ts';
+import { keepsReusedPorts } from '../balancer/reused-ports.ts';
 import { strandsUdp } from '../balancer/stranded.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { IpvsNotLoadedError } from '../kernel/kernel-error.ts';
@@ -31,6 +33,8 @@ export interface TableKeeperOptions {
   readonly isOurs: (id: ServiceId) => boolean;
   /** While it lasts, the kernel forgets the connections of what is deleted. */
   readonly forgetting: <T>(work: () => Promise<T>) => Promise<T>;
+  /** Told whether reused source ports would stay with a destination at weight 0, whenever that may have changed. */
+  readonly reschedule: (isOn: boolean) => void;
 }
 
 /** One that is ours by what it is, and no longer wanted, goes with all that is left of it: see DRAIN_MS in relay.ts. */
@@ -133,7 +137,7 @@ export class TableKeeper {
       this.#unremembered.add(serviceKey(id));
     if (changes.length === 0) {
       this.#own(owned);
-      this.#view = { ...this.#view, entries, leaving };
+      this.#see(entries, leaving);
       if (leaving.length === 0) this.#settled = { desired, entries };
       return [];
     }
@@ -145,8 +149,13 @@ export class TableKeeper {
     const errors = results.flatMap((error) => (error === undefined ? [] : [error.message]));
     if (errors.length === 0) this.#own(owned);
     this.#tellChanges(changes, why);
-    this.#view = { ...this.#view, entries: await ipvs.read(), leaving };
+    this.#see(await ipvs.read(), leaving);
     return errors;
+  }
+
+  #see(entries: TableView['entries'], leaving: TableView['leaving']): void {
+    this.#view = { ...this.#view, entries, leaving };
+    this.#options.reschedule(keepsReusedPorts(entries, (key) => key in this.#owned));
   }
 
   #own(owned: Ownership): void {

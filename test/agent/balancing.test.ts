@@ -29,6 +29,7 @@ function balancingWith(firewall: Firewall, more: Partial<BalancingOptions> = {})
     policy: { toldQuorum: () => 'unknown', onNews: () => {}, onLook: () => {} },
     relays: { services: () => [], markings: () => [] },
     forgetting: (work) => work(),
+    reschedule: () => {},
     onVerdict: () => {},
     onCompared: () => {},
     ...more,

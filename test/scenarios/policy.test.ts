@@ -269,6 +269,21 @@ it.each([
   expect(agent.sysctls.read(expiry)).toBe('0');
 });
 
+it.each([
+  ['with persistence, until it is empty', '    persistence: 5m\n', '1'],
+  ['not without: conn_reuse_mode sees to them', '', '0'],
+])('reused source ports are turned away from a drained realserver %s', async (_title, service, meanwhile) => {
+  const expiry = 'net.ipv4.vs.expire_nodest_conn';
+  agent.sysctls.values.set(expiry, '0');
+  await serving(service);
+  const remembers = (inactive: number) => agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { inactive });
+  remembers(3);
+  await agent.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ops' });
+  expect(agent.sysctls.read(expiry)).toBe(meanwhile);
+  remembers(0);
+  await eventually(() => agent.sysctls.read(expiry)).toBe('0');
+});
+
 describe('a changed check', () => {
   it('does not bring back a realserver that on_fail has removed', async () => {
     const removing = `${OFF}    on_fail: { action: remove }\n`;

@@ -61,6 +61,7 @@ function keeperOf(name: string): TableKeeper {
     withdrawn: () => new Set(),
     isOurs: () => false,
     forgetting: (work) => work(),
+    reschedule: () => {},
   });
 }
 
