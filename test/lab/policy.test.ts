@@ -7,7 +7,8 @@ import { startHeld } from '../../vm-lab/traffic.ts';
 import { ask, holders, lvsctl, sh, topology } from './cluster.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
-const lab = labForTests();
+/** Fresh: a realserver makes way for the sorry server only when the connections of other tests are forgotten. */
+const lab = labForTests({ fresh: true });
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 /** Checks every second, and what a busy machine needs. */
