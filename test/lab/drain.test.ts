@@ -52,7 +52,8 @@ const VARIANTS: readonly Variant[] = [
   },
   { title: 'sh over ports', lines: ['scheduler: { name: sh, flags: [port] }'] },
   { title: 'mh over ports', lines: ['scheduler: { name: mh, flags: [port] }'] },
-  { title: 'persistence, clients moved', lines: ['scheduler: wrr', 'persistence: { timeout: 5m }'] },
+  // downloads and requests come from two addresses of one network, and are to meet on one realserver
+  { title: 'persistence, clients moved', lines: ['scheduler: wrr', 'persistence: { timeout: 5m, netmask: 24 }'] },
 ];
 
 let folder = '';

@@ -34,15 +34,20 @@ async function changed(from: string | RegExp, to: string): Promise<string> {
   return path;
 }
 
+/** Sysctls that the kernel derives from its free memory, which differs from one boot to the next. */
+const BY_MEMORY = '(tcp|udp)_[rw]?mem |inet_peer_threshold|tcp_ehash_entries|tcp_max_(orphans|tw_buckets|syn_backlog)';
+
 /**
  * All that can be seen of a machine and that does not change by itself: files by name, kind, mode and size, sysctls, addresses,
  * routes, rules, links, units, users, firewall and IPVS. Modules stay loaded, with their sysctls and devices.
  */
 const SNAPSHOT = `find /etc /opt /usr/local /usr/lib/systemd /var/lib /root /home -xdev -path /var/lib/dpkg -prune -o ! -path '/var/lib/systemd/*' ! -name '*-' ! -type d -printf '%p %y %m %s %l\\n' -o -type d -printf '%p %m\\n'
 find /run -maxdepth 1 -name 'lvs*'; find /var/log -name 'lvsctl*'
-sysctl -a -r '^net[.]ipv[46][.]' 2>/dev/null | grep -v '[.]vs[.]\\|[.]neigh[.]\\|tunl0\\|_stats\\|ipfrag'
+sysctl -a -r '^net[.]ipv[46][.]' 2>/dev/null | grep -v '[.]vs[.]\\|[.]neigh[.]\\|tunl0\\|_stats\\|ipfrag' | grep -Ev '${BY_MEMORY}'
 ip -o address show | grep -v tunl0 | sed 's/valid_lft.*//'; ip rule; ip -6 rule; ip route show table all | grep -v ' expires '
-systemctl list-unit-files --no-legend; systemctl list-units --type=service --no-legend --plain --state=active | cut -d' ' -f1
+# on a busy machine systemd takes longer than systemctl waits
+for try in 1 2 3 4 5; do systemctl list-unit-files --no-legend && break; done
+systemctl list-units --type=service --no-legend --plain --state=active | cut -d' ' -f1
 getent passwd; getent group; iptables-save 2>/dev/null | grep '^-A' || :; nft list ruleset 2>/dev/null || :; ipvsadm -Ln 2>/dev/null | grep '^[TUF]' || :`;
 
 /** It takes a busy machine longer than a connection is kept that says nothing: so it is begun, and fetched when it is there. */
