@@ -2,10 +2,12 @@
  * The kernel's table as an agent tells it: named, in the order of the topology. It is read twice a second and rarely another one,
  * so what was found out about a service is kept, and what has not changed stays the same object: the state stream looks for that.
  */
+
 import type { DesiredService } from '../balancer/desired.ts';
 import { isReservedMark } from '../balancer/relay.ts';
 import type { Config } from '../config/config.ts';
 import { SORRY } from '../health/probe-plan.ts';
+import { areSameRates } from '../status/rates.ts';
 import type { DestinationState, ServiceState } from '../status/state.ts';
 import {
   type DestinationEntry,
@@ -155,7 +157,7 @@ function destinationState(
 ): DestinationState {
   const { address, port, forward, weight } = entry.destination;
   const { connections, inPackets, outPackets, inBytes, outBytes } = entry.stats;
-  const { active, inactive, persistent } = entry;
+  const { active, inactive, persistent, rates } = entry;
   // "bypass" is made by the kernel for dh and sh without a destination; no table dump has shown one.
   const shown = forward === 'bypass' ? 'local' : forward;
   const isSame =
@@ -168,6 +170,7 @@ function destinationState(
     before.persistent === persistent &&
     before.inBytes === inBytes &&
     before.outBytes === outBytes &&
+    areSameRates(before.rates, rates) &&
     before.weight === weight &&
     before.address === address &&
     before.port === port &&
@@ -175,5 +178,5 @@ function destinationState(
     before.forward === shown;
   if (isSame) return before;
   const counters = { active, inactive, persistent, connections, inPackets, outPackets, inBytes, outBytes };
-  return { name, address, port, forward: shown, weight, ...counters };
+  return { name, address, port, forward: shown, weight, ...counters, ...(rates && { rates }) };
 }

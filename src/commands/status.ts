@@ -6,7 +6,7 @@ import { Failure } from '../output/failure.ts';
 import { createOutput, type Output } from '../output/output.ts';
 import { closeDirectors, openDirectors, reopenLost, type Watched, watch } from '../playbook/watch.ts';
 import { timeText } from '../status/drain.ts';
-import { ratesBetween } from '../status/rates.ts';
+import { ratesIn } from '../status/rates.ts';
 import type { DirectorView } from '../status/table.ts';
 import { type ClusterOptions, openCluster } from './cluster.ts';
 import { collected } from './drain.ts';
@@ -37,7 +37,7 @@ export function statusCommand(): Command {
     .argument('[topology]', 'short for -t')
     .option('-w, --watch', 'again every second, until ^C')
     .option('--service <name>', 'only the table of this service (may be repeated)', collected)
-    .option('--rates', 'connections, packets and bytes per second, as `ipvsadm -Ln --rate`, over one second')
+    .option('--rates', 'connections, packets and bytes per second, as `ipvsadm -Ln --rate`')
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, command: Command) => {
       const globals = command.optsWithGlobals<StatusOptions>();
@@ -61,10 +61,6 @@ async function status(options: StatusOptions): Promise<number> {
   const show = (): void => print(config.cluster, reader, output, options.watch ?? false);
   try {
     await reader.read();
-    if (options.rates) {
-      await pause(SECOND_MS);
-      await reader.read();
-    }
     show();
     if (!options.watch) return exitCodeOf(outcomesOf(watched, reader.views));
     return await untilInterrupted(async (signal) => {
@@ -84,11 +80,10 @@ function aborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
 }
 
-/** Looks again and again, and knows what it saw before. */
+/** Looks again and again. */
 class Reader {
   readonly #watched: readonly Watched[];
   readonly #options: StatusOptions;
-  #before: readonly DirectorView[] = [];
   views: readonly DirectorView[] = [];
 
   constructor(watched: readonly Watched[], options: StatusOptions) {
@@ -99,18 +94,15 @@ class Reader {
   async read(): Promise<void> {
     const views = await watch(this.#watched);
     const { service } = this.#options;
-    this.#before = this.views;
     this.views = service === undefined ? views : views.map((view) => ofServices(view, service));
   }
 
   get rates(): RatesByDirector {
     if (!this.#options.rates) return new Map();
     return new Map(
-      this.views.flatMap(({ director, state }) => {
-        const before = this.#before.find((one) => one.director === director)?.state;
-        if (!state || !before) return [];
-        return [[director, ratesBetween(before.ipvs.services, state.ipvs.services, state.at - before.at)] as const];
-      }),
+      this.views.flatMap(({ director, state }) =>
+        state === null ? [] : [[director, ratesIn(state.ipvs.services)] as const],
+      ),
     );
   }
 }

@@ -4,14 +4,7 @@
  */
 import { z } from 'zod';
 import { agentState } from './state.ts';
-
-const rates = z.object({
-  connections: z.number(),
-  inPackets: z.number(),
-  outPackets: z.number(),
-  inBytes: z.number(),
-  outBytes: z.number(),
-});
+import { rates } from './table-state.ts';
 
 export const statusDocument = z.object({
   schema: z.literal(1),

@@ -1,4 +1,7 @@
-/** What a table forwards per second, as `ipvsadm -Ln --rate` has it, from two readings of its counters. Pure. */
+/**
+ * What a table forwards per second: the kernel's own estimates, as in `ipvsadm -Ln --rate`. Differences of its counters would not do:
+ * it adds them up every two seconds, so that one second has nothing and the next twice as much. Pure.
+ */
 import type { DestinationState, ServiceState } from './state.ts';
 
 /** Per second. */
@@ -18,35 +21,19 @@ export interface RatedService {
 
 const COUNTERS = ['connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const;
 
-/** What is new counts from zero, and so does what has been made anew. */
-export function ratesBetween(
-  before: readonly ServiceState[],
-  after: readonly ServiceState[],
-  elapsedMs: number,
-): RatedService[] {
-  const known = new Map(
-    before.flatMap((service) => service.destinations.map((one) => [keyOf(service, one), one] as const)),
-  );
-  return after.map((service) => {
-    const destinations = service.destinations.map((destination) => {
-      const old = known.get(keyOf(service, destination));
-      return { destination, rates: perSecond(old, destination, elapsedMs) };
-    });
+/** Of each destination, and their sum for each service. */
+export function ratesIn(services: readonly ServiceState[]): RatedService[] {
+  return services.map((service) => {
+    const destinations = service.destinations.map((destination) => ({
+      destination,
+      rates: destination.rates ?? ratesOf(() => 0),
+    }));
     return { service, rates: sumOf(destinations.map(({ rates }) => rates)), destinations };
   });
 }
 
-function keyOf(service: ServiceState, { address, port }: DestinationState): string {
-  return [service.protocol, service.address, service.port, service.mark, address, port].join(' ');
-}
-
-function perSecond(before: DestinationState | undefined, after: DestinationState, elapsedMs: number): Rates {
-  const rate = (counter: (typeof COUNTERS)[number]): number => {
-    const old = before?.[counter] ?? 0;
-    const grown = after[counter] < old ? after[counter] : after[counter] - old;
-    return elapsedMs > 0 ? Math.round((grown * 1000) / elapsedMs) : 0;
-  };
-  return ratesOf(rate);
+export function areSameRates(one: Rates | undefined, other: Rates | undefined): boolean {
+  return one === other || COUNTERS.every((counter) => one?.[counter] === other?.[counter]);
 }
 
 function sumOf(all: readonly Rates[]): Rates {

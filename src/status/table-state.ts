@@ -1,6 +1,15 @@
 /** What an agent tells of its kernel's IPVS table, in `GET /v1/state`: the counters are those of `ipvsadm -Ln --stats`. */
 import { z } from 'zod';
 
+/** A second, as `ipvsadm -Ln --rate` has them. */
+export const rates = z.object({
+  connections: z.number(),
+  inPackets: z.number(),
+  outPackets: z.number(),
+  inBytes: z.number(),
+  outBytes: z.number(),
+});
+
 export const destinationState = z.object({
   /** The realserver's name, or null for an entry that the topology does not know. */
   name: z.string().nullable(),
@@ -16,6 +25,8 @@ export const destinationState = z.object({
   outPackets: z.number(),
   inBytes: z.number(),
   outBytes: z.number(),
+  /** Absent: all are 0. */
+  rates: rates.optional(),
 });
 
 export const serviceState = z.object({

@@ -10,8 +10,6 @@ export interface LiveDirector {
   readonly name: string;
   /** The last one, however old; null: none yet. */
   readonly state: AgentState | null;
-  /** The one before it, for rates. */
-  readonly before: AgentState | null;
   /** When `state` came, ms of a monotonic clock. */
   readonly heardMs: number;
   /** Why nothing is heard; null: it is, or it is being connected. */
@@ -36,7 +34,7 @@ export type News =
 const KEPT_EVENTS = 2_000;
 
 export function newCluster(name: string, directors: readonly string[]): LiveCluster {
-  const unheard = { state: null, before: null, heardMs: 0, silence: null, foreign: undefined };
+  const unheard = { state: null, heardMs: 0, silence: null, foreign: undefined };
   return { name, directors: directors.map((one) => ({ name: one, ...unheard, history: new Map() })), events: [] };
 }
 
@@ -59,8 +57,8 @@ function directorAfter(one: LiveDirector, news: Exclude<News, { type: 'event' }>
     return { ...one, silence: silence === null ? null : printable(silence.replaceAll(/\s+/g, ' ')), foreign };
   }
   const { state } = news;
-  const history = historyAfter(one.history, one.state, state);
-  return { ...one, state, before: one.state, heardMs: nowMs, silence: null, foreign: undefined, history };
+  const history = historyAfter(one.history, state);
+  return { ...one, state, heardMs: nowMs, silence: null, foreign: undefined, history };
 }
 
 /** In the order in which they happened: directors tell theirs one after the other. */

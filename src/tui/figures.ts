@@ -4,7 +4,7 @@
  */
 import type { DestinationState, ServiceState } from '../status/state.ts';
 import { ageOf, type LiveCluster, type LiveDirector } from './cluster.ts';
-import { isSameService, serviceId, trendOf } from './history.ts';
+import { serviceId, trendOf } from './history.ts';
 
 /** -1: of whoever serves; n: of the n-th director; as many as there are directors: side by side. */
 export type Perspective = number;
@@ -25,8 +25,6 @@ export function perspectiveText({ directors }: LiveCluster, now: Perspective): s
 export interface Placed {
   readonly director: LiveDirector;
   readonly service: ServiceState;
-  readonly former: ServiceState | undefined;
-  readonly seconds: number;
   /** Its director is not heard any more. */
   readonly isOld: boolean;
 }
@@ -87,14 +85,9 @@ export function tableRows({ cluster, perspective, nowMs, everyMs }: Moment): Tab
 }
 
 function placedIn(director: LiveDirector, isOld: boolean): Map<string, Placed> {
-  const { state, before } = director;
-  const seconds = state === null || before === null ? 0 : (state.at - before.at) / 1000;
   const table = new Map<string, Placed>();
-  state?.ipvs.services.forEach((service, index) => {
-    const former = before?.ipvs.services[index];
-    const isSame = former !== undefined && isSameService(former, service);
-    table.set(serviceId(service), { director, service, former: isSame ? former : undefined, seconds, isOld });
-  });
+  for (const service of director.state?.ipvs.services ?? [])
+    table.set(serviceId(service), { director, service, isOld });
   return table;
 }
 
@@ -126,19 +119,12 @@ export function destinationAt(placed: Placed | undefined, row: DestinationRow): 
 export const COUNTERS = ['connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const;
 export type Counter = (typeof COUNTERS)[number];
 
-/** A second, from one state to the next; null: not known yet, or not any more. */
+/** A second; null: not known any more. */
 export function rateOf(row: TableRow, counter: Counter): number | null {
-  const { former, seconds, service, isOld } = row.shown;
-  if (isOld || former === undefined || seconds <= 0) return null;
-  if (former === service) return 0;
-  if (row.kind === 'destination') return increase(row.destination, former, row.place, counter) / seconds;
-  const sum = service.destinations.reduce((all, one, place) => all + increase(one, former, place, counter), 0);
-  return sum / seconds;
-}
-
-function increase(now: DestinationState, { destinations }: ServiceState, place: number, counter: Counter): number {
-  const old = destinations[place];
-  return old?.address === now.address && old.port === now.port ? Math.max(0, now[counter] - old[counter]) : 0;
+  const { service, isOld } = row.shown;
+  if (isOld) return null;
+  if (row.kind === 'destination') return row.destination.rates?.[counter] ?? 0;
+  return service.destinations.reduce((sum, { rates }) => sum + (rates?.[counter] ?? 0), 0);
 }
 
 export function trendIn(row: TableRow): Float32Array {

@@ -17,38 +17,27 @@ export function historyNow(history: History): History {
   return new Map([...history].map(([key, values]) => [key, values.slice()]));
 }
 
-export function isSameService(one: ServiceState, other: ServiceState): boolean {
-  const { protocol, address, port, mark } = one;
-  if (one === other) return true;
-  return protocol === other.protocol && address === other.address && port === other.port && mark === other.mark;
-}
-
 /** The former history itself, moved on by one: of thousands of arrays there is one copy only. */
-export function historyAfter(history: History, before: AgentState | null, now: AgentState): History {
-  if (before === null) return new Map();
-  const seconds = (now.at - before.at) / 1000;
-  if (seconds <= 0) return history;
+export function historyAfter(history: History, now: AgentState): History {
   const { services } = now.ipvs;
-  services.forEach((service, index) => {
+  for (const service of services) {
     const key = serviceId(service);
     const rows = service.destinations.length + 1;
     const known = history.get(key);
     const kept = known?.length === rows * KEPT ? known : new Float32Array(rows * KEPT);
     if (kept !== known) history.set(key, kept);
     kept.copyWithin(0, 1);
-    addRates(kept, before.ipvs.services[index], service, seconds);
-  });
+    addRates(kept, service);
+  }
   if (history.size > services.length) forgetOthers(history, services);
   return history;
 }
 
 /** As the newest values. */
-function addRates(kept: Float32Array, old: ServiceState | undefined, { destinations }: ServiceState, seconds: number) {
+function addRates(kept: Float32Array, { destinations }: ServiceState): void {
   let sum = 0;
   destinations.forEach((one, place) => {
-    const former = old?.destinations[place];
-    const isSame = former !== undefined && former.address === one.address && former.port === one.port;
-    const rate = isSame ? Math.max(0, one.connections - former.connections) / seconds : 0;
+    const rate = one.rates?.connections ?? 0;
     kept[(place + 2) * KEPT - 1] = rate;
     sum += rate;
   });

@@ -31,6 +31,7 @@ const DESTINATION_ATTR = {
 } as const; // biome-ignore format: a table
 
 const STATS_ATTR = { connections: 1, inPackets: 2, outPackets: 3, inBytes: 4, outBytes: 5 } as const;
+const RATES_ATTR = { connections: 6, inPackets: 7, outPackets: 8, inBytes: 9, outBytes: 10 } as const;
 
 const FLAG = { persistent: 0x1, onePacket: 0x4, scheduler1: 0x8, scheduler2: 0x10 } as const;
 const FORWARDING: readonly Forwarding[] = ['nat', 'local', 'tun', 'dr', 'bypass'];
@@ -189,7 +190,7 @@ export function decodeDestination(payload: Uint8Array, serviceFamily: Family): D
     active: attributes.u32(DESTINATION_ATTR.active),
     inactive: attributes.u32(DESTINATION_ATTR.inactive),
     persistent: attributes.u32(DESTINATION_ATTR.persistent),
-    stats: decodeStats(attributes.nested(DESTINATION_ATTR.stats64)),
+    ...decodeFigures(attributes.nested(DESTINATION_ATTR.stats64)),
   };
 }
 
@@ -205,13 +206,18 @@ function decodeTunnel(attributes: Attributes): Tunnel {
   };
 }
 
-function decodeStats(attributes: Attributes): IpvsStats {
+function decodeFigures(attributes: Attributes): Pick<DestinationEntry, 'stats' | 'rates'> {
+  const [stats, rates] = [decodeStats(attributes), decodeStats(attributes, RATES_ATTR)];
+  return Object.values(rates).some((rate) => rate > 0) ? { stats, rates } : { stats };
+}
+
+function decodeStats(attributes: Attributes, types: Readonly<Record<keyof IpvsStats, number>> = STATS_ATTR): IpvsStats {
   return {
-    connections: attributes.u64(STATS_ATTR.connections),
-    inPackets: attributes.u64(STATS_ATTR.inPackets),
-    outPackets: attributes.u64(STATS_ATTR.outPackets),
-    inBytes: attributes.u64(STATS_ATTR.inBytes),
-    outBytes: attributes.u64(STATS_ATTR.outBytes),
+    connections: attributes.u64(types.connections),
+    inPackets: attributes.u64(types.inPackets),
+    outPackets: attributes.u64(types.outPackets),
+    inBytes: attributes.u64(types.inBytes),
+    outBytes: attributes.u64(types.outBytes),
   };
 }
 

@@ -60,6 +60,8 @@ export interface IpvsStats {
 }
 
 export interface DestinationEntry {
+  /** A second, as the kernel estimates it over the last eight (net/netfilter/ipvs/ip_vs_est.c); absent: all are 0. */
+  readonly rates?: IpvsStats;
   readonly destination: IpvsDestination;
   readonly active: number;
   readonly inactive: number;

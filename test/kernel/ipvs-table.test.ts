@@ -79,7 +79,7 @@ function counters(out: AttributeWriter, type: number, packets: number): void {
   const value = new Uint8Array(8);
   value[0] = packets;
   out.nested(type, (inner) => {
-    for (const one of [1, 2, 3, 4, 5]) inner.raw(one, value);
+    for (const one of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]) inner.raw(one, value);
   });
 }
 

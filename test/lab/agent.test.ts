@@ -2,7 +2,8 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
+import { ratesIn } from '../../src/status/rates.ts';
 import { agentState } from '../../src/status/state.ts';
 import { attempt } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
@@ -89,6 +90,18 @@ describe('a realserver', () => {
 });
 
 describe('the agent', () => {
+  it('tells steady traffic as a steady rate, whenever it is asked', async () => {
+    const [master = 'lb1'] = await holders(lab(), VIP);
+    const traffic = startRequests(lab(), URL, { intervalMs: 25, timeoutMs: 2_000, freshSource: true });
+    onTestFinished(async () => void (await traffic.stop()));
+    const rate = async () => ratesIn((await stateOf(master)).ipvs.services)[0]?.rates.connections ?? 0;
+    await eventually(rate, (now) => now >= 30, 60_000);
+    const seen: number[] = [];
+    // two of the kernel's turns
+    for (const untilMs = performance.now() + 4_000; performance.now() < untilMs; ) seen.push(await rate());
+    expect(seen.filter((one) => one < 20 || one > 60)).toEqual([]);
+  });
+
   it('puts the table back when somebody clears it', async () => {
     const cleared = performance.now();
     await sh(lab(), 'lb1', 'ipvsadm -C');

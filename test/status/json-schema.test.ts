@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { documentOf } from '../../src/commands/status-text.ts';
 import { eventDocumentOf } from '../../src/status/event.ts';
 import { documentSchema } from '../../src/status/json-schema.ts';
-import { ratesBetween } from '../../src/status/rates.ts';
+import { ratesIn } from '../../src/status/rates.ts';
 import { fits } from '../config/json-schema-validator.ts';
 import { agentState } from '../facts/agent-state.ts';
 
@@ -16,7 +16,7 @@ const views = [
 ];
 
 it('status --json fits its schema, with rates and without a director', () => {
-  const rated = new Map([['lb1', ratesBetween(state.ipvs.services, state.ipvs.services, 1_000)]]);
+  const rated = new Map([['lb1', ratesIn(state.ipvs.services)]]);
   const document = JSON.parse(JSON.stringify(documentOf('shop', views, rated)));
   expect(fits(document, schemaOf('status'))).toEqual([]);
   expect(fits(document.directors[0].state, schemaOf('state'))).toEqual([]);

@@ -35,6 +35,10 @@ export function stateOf(director: string, { services, realservers }: Size, secon
   });
 }
 
+function trafficOf(connections: number) {
+  return { connections, inPackets: 7 * connections, outPackets: 0, inBytes: 900 * connections, outBytes: 0 };
+}
+
 function serviceOf(index: number, realservers: number, second: number): ServiceState {
   const destinations = Array.from({ length: realservers }, (_, place): DestinationState => {
     const connections = second * (place + 1);
@@ -46,8 +50,9 @@ function serviceOf(index: number, realservers: number, second: number): ServiceS
         forward: 'dr',
         weight: 1,
       },
-      ...{ active: place, inactive: 10 * place, persistent: 0, connections },
-      ...{ inPackets: 7 * connections, outPackets: 0, inBytes: 900 * connections, outBytes: 0 },
+      ...{ active: place, inactive: 10 * place, persistent: 0 },
+      ...trafficOf(connections),
+      ...(second > 0 && { rates: trafficOf(place + 1) }),
     };
   });
   const identity = { protocol: 'tcp', address: '10.77.1.100', port: 80 + index, mark: null } as const;

@@ -167,7 +167,7 @@ describe('the table as a real kernel tells it', () => {
 
   it('counts beyond 32 bits', () => {
     const stats = new AttributeWriter();
-    for (let type = 1; type <= 5; type++) stats.raw(type, Uint8Array.of(type, 0, 0, 0, 1, 0, 0, 0));
+    for (let type = 1; type <= 10; type++) stats.raw(type, Uint8Array.of(type, 0, 0, 0, 1, 0, 0, 0));
     const bytes = stats.done();
     const whole = new AttributeWriter()
       .nested(2, (inner) => {
@@ -187,6 +187,7 @@ describe('the table as a real kernel tells it', () => {
       persistent: 3,
       destination: { address: '10.0.0.1', port: 80, forward: 'nat', tunnel: null },
       stats: { connections: 0x1_0000_0001, outBytes: 0x1_0000_0005 },
+      rates: { connections: 0x1_0000_0006, outBytes: 0x1_0000_000a },
     });
   });
 });
@@ -259,7 +260,7 @@ function withCounters(request: Uint8Array, type: number, counters: (inner: Attri
 describe('round trips', () => {
   const stats = (type: number) => (inner: AttributeWriter) => {
     inner.nested(type, (counters) => {
-      for (let counter = 1; counter <= 5; counter++) counters.raw(counter, new Uint8Array(8));
+      for (let counter = 1; counter <= 10; counter++) counters.raw(counter, new Uint8Array(8));
     });
   };
 

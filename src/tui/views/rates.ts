@@ -1,4 +1,4 @@
-/** View 2: what `ipvsadm -Ln --rate` shows, from one state of the agent to the next, with the last while of it. */
+/** View 2: what `ipvsadm -Ln --rate` shows, with the last while of it. */
 import {
   type Counter,
   endpointText,

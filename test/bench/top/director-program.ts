@@ -26,12 +26,16 @@ setInterval(() => {
 
 async function touch(): Promise<void> {
   const stats = { connections, inPackets: 9 * connections, outPackets: 0, inBytes: 900 * connections, outBytes: 0 };
+  // never the same twice, as a kernel's estimates under traffic
+  const rate = 10 + (connections % 9);
+  const rates = { ...stats, connections: rate, inPackets: 9 * rate, inBytes: 900 * rate };
   for (const [index, { service, destinations }] of (await agent.ipvs.read()).entries())
     for (const [place, { destination }] of destinations.entries())
       if ((index * destinations.length + place) % busy === 0)
         agent.ipvs.setCounters(serviceKey(service.id), `${destination.address}:${destination.port}`, {
           active: connections % 100,
           stats,
+          rates,
         });
 }
 
