@@ -28,6 +28,11 @@ function found(pattern: string): string[] {
   return stdout.toString().split('\n').slice(0, -1);
 }
 
+/** Ansible's lineinfile and wait_for match bytes, not characters: `é` is two. */
+function expected(regex: RegExp): string[] {
+  return LINES.filter((line) => regex.test(Buffer.from(line).toString('latin1')));
+}
+
 const ATOMS = [
   'a',
   'b',
@@ -67,12 +72,12 @@ const pattern = fc
   .filter((text) => text.split('?P<n>').length < 3);
 
 describe('regular expressions', () => {
-  it.each(['^#?Port\\b', '(?i)^ab', '^(a|x)[^=]*$', '[]b]', '[\\^]', '\\AFoo|\\Aa\\.b', '(.)\\1', 'x{2}'])(
+  it.each(['^#?Port\\b', '(?i)^ab', '^(a|x)[^=]*$', '[]b]', '[\\^]', '\\AFoo|\\Aa\\.b', '(.)\\1', 'x{2}', '^.._'])(
     '%s',
     (text) => {
       const [, flag = '', body = ''] = /^(?:\(\?(i)\))?(.*)$/.exec(text) ?? [];
       const own = new RegExp(body.replaceAll('\\A', '^').replace('[]', '[\\]'), flag);
-      expect(found(text)).toEqual(LINES.filter((line) => own.test(line)));
+      expect(found(text)).toEqual(expected(own));
     },
   );
 
@@ -81,7 +86,7 @@ describe('regular expressions', () => {
     fc.assert(
       fc.property(pattern, (text) => {
         const own = new RegExp(text.replaceAll('(?P<', '(?<'));
-        expect(found(text)).toEqual(LINES.filter((line) => own.test(line)));
+        expect(found(text)).toEqual(expected(own));
       }),
       { numRuns },
     );
