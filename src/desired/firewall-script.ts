@@ -59,12 +59,17 @@ function openLines(openings: readonly Opening[]): string {
   return `  open_${callOf(first)} <<'RULES' || return 1\n${openings.map(({ rule }) => rule).join('\n')}\nRULES`;
 }
 
-/** A chain that is named to iptables-restore --noflush is emptied, or made (iptables-restore.c). */
+/**
+ * A chain that is named to iptables-restore --noflush is emptied, or made (iptables-restore.c). The legacy one holds the tables' lock
+ * from its first line to COMMIT: an iptables that feeds it would wait for ever, and every other one on the host with it.
+ */
 const FUNCTIONS = `open_tables() { # PROGRAM CHAIN; our rules come in by stdin
+  jump=
+  ! "$1" -C "$2" -j "lvsctl-$2" 2>/dev/null || jump=there
   {
     printf '*filter\\n:lvsctl-%s - [0:0]\\n' "$2"
     sed "s/^/-A lvsctl-$2 /"
-    ! "$1" -C "$2" -j "lvsctl-$2" 2>/dev/null || echo "-D $2 -j lvsctl-$2"
+    [ -z "$jump" ] || echo "-D $2 -j lvsctl-$2"
     printf -- '-I %s -j lvsctl-%s\\nCOMMIT\\n' "$2" "$2"
   } | "$1-restore" --noflush
 }
