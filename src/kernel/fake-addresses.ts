@@ -89,6 +89,10 @@ export class FakeAddresses implements Addresses {
     return undefined;
   }
 
+  awaitUsable(): void {
+    // what is added here is usable at once
+  }
+
   remove(target: Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>): KernelError | undefined {
     const link = this.#links.find(({ name }) => name === target.interface);
     const found = this.#addresses.find(

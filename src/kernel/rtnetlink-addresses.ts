@@ -1,4 +1,5 @@
 /** {@link Addresses} on the real kernel, by rtnetlink. */
+import { familyOf } from '../wire/address.ts';
 import { MalformedError } from '../wire/cursor.ts';
 import { type NetlinkMessage, NLM_F_CREATE, NLM_F_REPLACE } from '../wire/netlink.ts';
 import {
@@ -11,6 +12,7 @@ import {
   RTM_NEWADDR,
 } from '../wire/rtnetlink.ts';
 import { decodeLink, encodeLinkDump, RTM_DELLINK, RTM_GETLINK, RTM_NEWLINK } from '../wire/rtnetlink-link.ts';
+import { decodeLocalRoute, encodeLocalRouteDump, RTM_GETROUTE } from '../wire/rtnetlink-route.ts';
 import type { AddressEvents, Addresses, AddressRequest, KernelAddress, Link } from './addresses.ts';
 import { KernelError } from './kernel-error.ts';
 import { EADDRNOTAVAIL, ENODEV, NETLINK_ROUTE } from './linux-abi.ts';
@@ -32,16 +34,9 @@ export function openAddresses(rawio: Rawio): Addresses {
       )
         .filter(({ type }) => type === RTM_NEWLINK)
         .map(({ payload }) => decodeLink(payload)),
-    addresses: () =>
-      messagesOf(
-        socket.dump(
-          { type: RTM_GETADDR, flags: 0, payload: encodeAddressDump() },
-          { operation: 'list addresses', target: '' },
-        ),
-      )
-        .filter(({ type }) => type === RTM_NEWADDR)
-        .map(({ payload }) => kernelAddress(decodeAddress(payload))),
+    addresses: () => list(socket),
     add: (request) => add(rawio, socket, request),
+    awaitUsable: (added) => awaitUsable(socket, added),
     remove: (target) => remove(rawio, socket, target),
     watch: (events) => {
       const stop = watchRtnetlink(rawio, {
@@ -60,6 +55,45 @@ export function openAddresses(rawio: Rawio): Addresses {
       socket.close();
     },
   };
+}
+
+function list(socket: NetlinkSocket): KernelAddress[] {
+  return messagesOf(
+    socket.dump(
+      { type: RTM_GETADDR, flags: 0, payload: encodeAddressDump() },
+      { operation: 'list addresses', target: '' },
+    ),
+  )
+    .filter(({ type }) => type === RTM_NEWADDR)
+    .map(({ payload }) => kernelAddress(decodeAddress(payload)));
+}
+
+const USABLE_WITHIN_MS = 50;
+const NAP_MS = 0.2;
+/** Nobody wakes who waits on it. */
+const NAP = new Int32Array(new SharedArrayBuffer(4));
+
+function awaitUsable(socket: NetlinkSocket, added: readonly Pick<AddressRequest, 'address'>[]): void {
+  const awaited = new Set(added.map(({ address }) => address).filter((address) => familyOf(address) === 6));
+  if (awaited.size === 0) return;
+  const untilMs = performance.now() + USABLE_WITHIN_MS;
+  try {
+    const there = list(socket).filter(({ address }) => awaited.has(address));
+    while (performance.now() < untilMs && !areLocal(socket, there)) Atomics.wait(NAP, 0, 0, NAP_MS);
+  } catch (error) {
+    // a role is taken or left all the same
+    if (!(error instanceof KernelError)) throw error;
+  }
+}
+
+/** The address itself does not tell: without duplicate address detection it is never tentative. */
+function areLocal(socket: NetlinkSocket, addresses: readonly KernelAddress[]): boolean {
+  const request = { type: RTM_GETROUTE, flags: 0, payload: encodeLocalRouteDump() };
+  const dump = socket.dump(request, { operation: 'list local routes', target: '' });
+  const routes = messagesOf(dump).flatMap(({ payload }) => decodeLocalRoute(payload) ?? []);
+  return addresses.every((one) =>
+    routes.some(({ address, ifindex }) => address === one.address && ifindex === one.ifindex),
+  );
 }
 
 /** The kernel's stamps count jiffies since boot, which CLOCK_MONOTONIC does, too. */

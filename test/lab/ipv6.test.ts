@@ -165,10 +165,16 @@ async function isSynced(owner: Machine): Promise<void> {
   );
 }
 
+/** A director that for a moment does not take the VIP for its own routes its packets on, and redirects clients to the other one. */
+function redirectsSent(): Promise<string[]> {
+  return Promise.all((['lb1', 'lb2'] as const).map((one) => sh(lab(), one, 'grep Icmp6OutRedirects /proc/net/snmp6')));
+}
+
 describe('IPv6 directors', () => {
   it('hand over by plan, there and back, and nothing of direct routing is lost', async () => {
     const owner = await settled();
     const other = owner === 'lb1' ? 'lb2' : 'lb1';
+    const redirects = await redirectsSent();
     const traffic = load();
     const moves: unknown[] = [];
     try {
@@ -182,6 +188,7 @@ describe('IPv6 directors', () => {
     } finally {
       expect(await traffic.ended()).toEqual({ causes: {}, cutConnections: 0, cutDownloads: 0 });
     }
+    expect(await redirectsSent()).toEqual(redirects);
     expect(moves).toMatchObject([
       ...[{ code: 0, to: other, outcome: 'done', left: 0 }, [other], [other]],
       ...[{ code: 0, to: owner, outcome: 'done', left: 0 }, [owner], [owner]],

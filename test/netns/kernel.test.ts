@@ -54,6 +54,15 @@ describe('links and addresses', () => {
     expect(result['removedAgain']).toBeNull();
   });
 
+  it('finds the local route of an IPv6 address that was waited for, with its interface', () => {
+    const { index } = result['link'] as { index: number };
+    expect(result['localRoutes']).toContainEqual({ address: '2001:db8::100', ifindex: index });
+  });
+
+  it('does not wait without end for an address that stays tentative', () => {
+    expect(result['givenUp']).toMatchObject({ tentative: true });
+  });
+
   it('says why an address was refused', () => {
     expect(result['noInterface']).toBe('cannot add address 10.1.1.100/32 dev nope: no such interface (ENODEV)');
     expect(result['badPrefix']).toMatch(/^cannot add address 10\.1\.1\.100\/33 dev v0: .*EINVAL/);

@@ -33,6 +33,7 @@ export class VirtualAddresses {
 
   /** @param intervalMs the least time between two announcements on one interface */
   announce(addresses: readonly VirtualAddress[], rounds: number, intervalMs: number): void {
+    this.#kernel.awaitUsable(addresses);
     this.#announcer.announce(addresses, rounds, intervalMs);
   }
 }

@@ -29,11 +29,13 @@ export class SilentAddresses {
         const error = this.#kernel.add({ ...silent(one), label: null, broadcast: null, validSeconds });
         this.#say(`address ${one.address} on ${LOOPBACK}`, 'error', error?.message);
       }
-      this.#virtual.release([one]);
     }
+    this.#kernel.awaitUsable(addresses);
+    this.#virtual.release(addresses);
   }
 
   unsilence(addresses: readonly VirtualAddress[]): void {
+    this.#kernel.awaitUsable(addresses); // where they are back on their interfaces
     const lasting = this.#lasting();
     for (const one of addresses) {
       if (one.interface === LOOPBACK || lasting.has(one.address)) continue;

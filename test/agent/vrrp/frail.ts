@@ -57,6 +57,7 @@ class Door {
       addresses: {
         links: () => addresses.links(),
         addresses: () => addresses.addresses(),
+        awaitUsable: (added) => addresses.awaitUsable(added),
         add: (request) => addresses.add(request),
         remove: (target) => addresses.remove(target),
         close: () => addresses.close(),

@@ -2,12 +2,15 @@
 import { execFileSync } from 'node:child_process';
 import type { AddressRequest } from '../../../src/kernel/addresses.ts';
 import { systemClock } from '../../../src/kernel/clock.ts';
+import { NETLINK_ROUTE } from '../../../src/kernel/linux-abi.ts';
 import { openIpvs } from '../../../src/kernel/netlink-ipvs.ts';
+import { messagesOf, NetlinkSocket } from '../../../src/kernel/netlink-socket.ts';
 import { openFrameSender } from '../../../src/kernel/packet-frame-sender.ts';
 import { loadRawio } from '../../../src/kernel/rawio.ts';
 import { openAddresses } from '../../../src/kernel/rtnetlink-addresses.ts';
 import { openFirewall } from '../../../src/kernel/system-firewall.ts';
 import type { Address } from '../../../src/wire/address.ts';
+import { decodeLocalRoute, encodeLocalRouteDump, RTM_GETROUTE } from '../../../src/wire/rtnetlink-route.ts';
 import { ip, report, until } from './namespace.ts';
 
 const result: Record<string, unknown> = {};
@@ -70,10 +73,23 @@ const v6 = {
   broadcast: null,
   validSeconds: null,
 };
-result['v6'] = [addresses.add(v6)?.message ?? null, find(v6.address)];
+const refusal = addresses.add(v6)?.message ?? null;
+addresses.awaitUsable([v6]);
+const routes = new NetlinkSocket(rawio, NETLINK_ROUTE).dump(
+  { type: RTM_GETROUTE, flags: 0, payload: encodeLocalRouteDump() },
+  { operation: 'list', target: '' },
+);
+result['localRoutes'] = messagesOf(routes).map(({ payload }) => decodeLocalRoute(payload));
+result['v6'] = [refusal, find(v6.address)];
 await until('it is told', () => events.includes('address new 2001:db8::100/128'));
 result['removed'] = [addresses.remove(v6)?.message ?? null, find(v6.address) === undefined];
 result['removedAgain'] = addresses.remove(v6)?.message ?? null;
+
+// One that stays tentative, on a link that is down, is not waited for without end.
+ip('link add w0 type veth peer name w1');
+ip('address add 2001:db8::101/128 dev w0');
+addresses.awaitUsable([{ address: '2001:db8::101' as Address }]);
+result['givenUp'] = find('2001:db8::101');
 
 // Refusals
 result['noInterface'] = addresses.add({ ...vip, interface: 'nope' })?.message;

@@ -1,0 +1,42 @@
+/** An IPv6 address that moves between its interface and the loopback is the host's own at every moment, and before it is announced. */
+import { expect, it, vi } from 'vitest';
+import { VirtualAddresses } from '../../../src/agent/vrrp/addresses.ts';
+import type { Announcer } from '../../../src/agent/vrrp/announcer.ts';
+import { SilentAddresses } from '../../../src/agent/vrrp/silent.ts';
+import { FakeAddresses } from '../../../src/kernel/fake-addresses.ts';
+import { FakeClock } from '../../../src/kernel/fake-clock.ts';
+import type { VirtualAddress } from '../../../src/vrrp/instance-setup.ts';
+
+const VIPS = [{ address: '2001:db8::100', prefixLength: 128, interface: 'eth1' } as VirtualAddress];
+
+function host() {
+  const steps: string[] = [];
+  const kernel = new FakeAddresses(new FakeClock());
+  vi.spyOn(kernel, 'add').mockImplementation((one) => void steps.push(`add ${one.interface}`));
+  vi.spyOn(kernel, 'remove').mockImplementation((one) => void steps.push(`remove ${one.interface}`));
+  vi.spyOn(kernel, 'awaitUsable').mockImplementation(() => void steps.push('wait'));
+  const announcer = { announce: () => steps.push('announce'), forget: vi.fn() } as unknown as Announcer;
+  const virtual = new VirtualAddresses(kernel, announcer, vi.fn());
+  return { steps, virtual, silent: new SilentAddresses(kernel, virtual, vi.fn()) };
+}
+
+it('leaves its interface when it is usable on the loopback', () => {
+  const { steps, silent } = host();
+  silent.silence(VIPS, 60);
+  expect(steps).toEqual(['add lo', 'wait', 'remove eth1']);
+});
+
+it('leaves the loopback when it is usable on its interface', () => {
+  const { steps, virtual, silent } = host();
+  virtual.hold(VIPS, 4);
+  silent.unsilence(VIPS);
+  expect(steps).toEqual(['add eth1', 'wait', 'remove lo']);
+});
+
+it('is announced when it is usable, and renewed without a wait', () => {
+  const { steps, virtual } = host();
+  virtual.hold(VIPS, 4);
+  virtual.announce(VIPS, 1, 0);
+  virtual.hold(VIPS, 4);
+  expect(steps).toEqual(['add eth1', 'wait', 'announce', 'add eth1']);
+});
