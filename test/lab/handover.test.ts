@@ -17,11 +17,6 @@ const LONGEST_GAP_MS = 1_000;
 const PATIENCE_MS = 3_000;
 /** Each comes again after six seconds, as those of a proxy do. */
 const PORTS = 600;
-/**
- * The kernel keeps its last sync message back for up to three seconds (IPVS_SYNC_FLUSH_TIME and _CHECK_PERIOD, include/net/ip_vs.h), and
- * nothing shows that one waits. A connection that ends sooner is opened again by it: see docs/handing-over.md.
- */
-const LAST_SYNC_MS = 5_000;
 
 interface Moved {
   readonly instances: readonly string[];
@@ -141,7 +136,7 @@ async function poweredOffInDr(): Promise<void> {
   await settled('dr', DR.vip);
   const back = await failover('dr', '--back');
   expect(back.moves, back.stderr).toMatchObject([{ from: 'lb2', to: 'lb1', outcome: 'done', left: 0 }]);
-  await new Promise((resolve) => setTimeout(resolve, LAST_SYNC_MS));
+  await new Promise((resolve) => setTimeout(resolve, 3_000));
   const { cutConnections, cutDownloads } = await idle.stop();
   expect({ cutConnections, cutDownloads }).toEqual({ cutConnections: 0, cutDownloads: 0 });
   await expectNothingOpen(['lb1', 'lb2']);
