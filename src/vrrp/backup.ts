@@ -73,6 +73,15 @@ export function timeInBackup(instance: Instance, _event: EventOf<'time'>, nowMs:
   return becomeMaster(instance, nowMs, whyMaster(instance));
 }
 
+/** Ours: every member of its sync group wants the role. */
+export function promoteBackup(instance: Instance, _event: EventOf<'promote'>, nowMs: number): Step {
+  return becomeMaster(
+    instance,
+    nowMs,
+    `${whyMaster(instance)}; sync group ${instance.setup.syncGroup} rises as a whole`,
+  );
+}
+
 function whyMaster({ master, relay }: Instance): string {
   if (relay !== null) return relay.handsOver ? `${relay.to} hands over` : `${relay.to} is pre-empted`;
   return master === null ? 'nobody else advertises' : `${master} is not heard any more`;

@@ -12,7 +12,7 @@
  *                         FAULT ◀───────────────────────────────────────────┘
  * ```
  */
-import { advertisementInBackup, aliveInBackup, priorityInBackup, timeInBackup } from './backup.ts';
+import { advertisementInBackup, aliveInBackup, priorityInBackup, promoteBackup, timeInBackup } from './backup.ts';
 import {
   arrive,
   goOnMaster,
@@ -78,12 +78,7 @@ const HANDLERS: Readonly<Record<InstanceStateName, Handlers>> = {
     priority: priorityInBackup,
     faults,
     gate: gateInBackup,
-    promote: (instance, _event, nowMs) =>
-      becomeMaster(
-        instance,
-        nowMs,
-        `no advertisement was heard by any member of sync group ${instance.setup.syncGroup}`,
-      ),
+    promote: promoteBackup,
     demote: same,
     'relay-ready': relayReady,
     'end-lame-duck': endLameDuck,

@@ -222,6 +222,7 @@ const ROWS: readonly Row[] = [
   { why: 'relay: not prepared by one that may not take over', from: { ...backup(PEERS), waitingFor: 'x' }, event: heard(0), effects: [], becomes: { relay: null } },
   { why: 'relay: not asked for before the gate opens', from: { ...backup({ ...PEERS, preempt: true }), waitingFor: 'x' }, event: heard(99), effects: [], becomes: { relay: null } },
   { why: 'relay: to pre-empt, it was ready long ago', from: step(step(backup({ ...PEERS, preempt: true }), heard(99), NOW).instance, { type: 'relay-ready' }, NOW + 100).instance, event: TIME, atMs: NOW - 1000 + down(), effects: ['send 100', 'add 5', 'announce 5', 'BACKUP→MASTER'], becomes: { cause: '10.9.0.1 is pre-empted' } },
+  { why: 'relay: a group that rises says who handed over', from: { ...called({ syncGroup: 'g' }), wantsMaster: true, masterDownAtMs: null }, event: { type: 'promote' }, effects: ['send 100', 'add 5', 'announce 5', 'BACKUP→MASTER'], becomes: { cause: expect.stringMatching(/ hands over; sync group g /) } },
   { why: 'relay: a group waits for each of its members', from: called({ syncGroup: 'g' }), event: TIME, atMs: NOW + SKEW, effects: [], becomes: { wantsMaster: false, masterDownAtMs: NOW + 3000 } },
   // ours: FAULT
   { why: 'ours: in fault nobody else matters', from: fault(), event: heard(255), effects: [], becomes: { state: 'FAULT', masterDownAtMs: null } },
