@@ -40,12 +40,13 @@ export interface Addresses {
   /** Adds, or replaces and so renews. IPv6: without duplicate address detection, and deprecated, so that the host does not take it as source of its own traffic. */
   add(request: AddressRequest): KernelError | undefined;
   /**
-   * Blocks until the host takes packets to these addresses for its own, 50 ms at most; IPv4 costs nothing. An IPv6 address that was just
+   * Blocks until the host takes packets to these addresses for its own; IPv4 costs nothing. An IPv6 address that was just
    * added has no local route, also without duplicate address detection, until a work queue has seen to it (addrconf_dad_work in
    * net/ipv6/addrconf.c), and that does not run while a real-time process has the processor. A host that forwards would meanwhile route
    * such packets on, and redirect their senders.
+   * @returns false when it has slept for 50 ms in vain, or the kernel cannot be asked
    */
-  awaitUsable(added: readonly Pick<AddressRequest, 'address'>[]): void;
+  awaitUsable(added: readonly Pick<AddressRequest, 'address'>[]): boolean;
   /** Deleting what is not there is no error. */
   remove(target: Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>): KernelError | undefined;
   /** @returns stops watching. @throws KernelError */

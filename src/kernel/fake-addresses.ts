@@ -89,8 +89,9 @@ export class FakeAddresses implements Addresses {
     return undefined;
   }
 
-  awaitUsable(): void {
-    // what is added here is usable at once
+  /** What is added here is usable at once. */
+  awaitUsable(): boolean {
+    return true;
   }
 
   remove(target: Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>): KernelError | undefined {

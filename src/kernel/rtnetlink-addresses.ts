@@ -68,21 +68,25 @@ function list(socket: NetlinkSocket): KernelAddress[] {
     .map(({ payload }) => kernelAddress(decodeAddress(payload)));
 }
 
-const USABLE_WITHIN_MS = 50;
-const NAP_MS = 0.2;
+/** Counted, not timed: while a virtual machine stands still its clock runs on, and the kernel's work queue does not. */
+const MOST_NAPS = 50;
+const NAP_MS = 1;
 /** Nobody wakes who waits on it. */
 const NAP = new Int32Array(new SharedArrayBuffer(4));
 
-function awaitUsable(socket: NetlinkSocket, added: readonly Pick<AddressRequest, 'address'>[]): void {
+function awaitUsable(socket: NetlinkSocket, added: readonly Pick<AddressRequest, 'address'>[]): boolean {
   const awaited = new Set(added.map(({ address }) => address).filter((address) => familyOf(address) === 6));
-  if (awaited.size === 0) return;
-  const untilMs = performance.now() + USABLE_WITHIN_MS;
+  if (awaited.size === 0) return true;
   try {
     const there = list(socket).filter(({ address }) => awaited.has(address));
-    while (performance.now() < untilMs && !areLocal(socket, there)) Atomics.wait(NAP, 0, 0, NAP_MS);
+    for (let naps = 0; !areLocal(socket, there); naps += 1) {
+      if (naps === MOST_NAPS) return false;
+      Atomics.wait(NAP, 0, 0, NAP_MS);
+    }
+    return true;
   } catch (error) {
-    // a role is taken or left all the same
-    if (!(error instanceof KernelError)) throw error;
+    if (error instanceof KernelError) return false;
+    throw error;
   }
 }
 

@@ -147,8 +147,9 @@ describe('IPv6 services', () => {
   it('are drained and undrained', async () => {
     const drained = await lvsctl(lab(), ['drain', 'web2', '-t', topology('ipv6')]);
     expect(drained.exitCode, drained.stderr).toBe(0);
-    expect(await ask(lab(), DR, 12)).toEqual({ web1: 12 });
+    const meanwhile = await ask(lab(), DR, 12);
     const undrained = await lvsctl(lab(), ['undrain', 'web2', '-t', topology('ipv6')]);
+    expect(meanwhile).toEqual({ web1: 12 });
     expect(undrained.exitCode, undrained.stderr).toBe(0);
     expect((await ask(lab(), DR, 12))['web2']).toBeGreaterThan(0);
   });
@@ -170,6 +171,11 @@ function redirectsSent(): Promise<string[]> {
   return Promise.all((['lb1', 'lb2'] as const).map((one) => sh(lab(), one, 'grep Icmp6OutRedirects /proc/net/snmp6')));
 }
 
+async function journals(): Promise<string> {
+  const read = "journalctl -u 'lvs-agent*' -n 40 -o short-precise --no-pager";
+  return (await Promise.all((['lb1', 'lb2'] as const).map((one) => sh(lab(), one, read)))).join('\n');
+}
+
 describe('IPv6 directors', () => {
   it('hand over by plan, there and back, and nothing of direct routing is lost', async () => {
     const owner = await settled();
@@ -188,7 +194,7 @@ describe('IPv6 directors', () => {
     } finally {
       expect(await traffic.ended()).toEqual({ causes: {}, cutConnections: 0, cutDownloads: 0 });
     }
-    expect(await redirectsSent()).toEqual(redirects);
+    expect(await redirectsSent(), await journals()).toEqual(redirects);
     expect(moves).toMatchObject([
       ...[{ code: 0, to: other, outcome: 'done', left: 0 }, [other], [other]],
       ...[{ code: 0, to: owner, outcome: 'done', left: 0 }, [owner], [owner]],

@@ -31,9 +31,16 @@ export class VirtualAddresses {
     }
   }
 
+  /** See {@link Addresses.awaitUsable}. Where it waits in vain a role is taken or left all the same, with a warning. */
+  awaitUsable(addresses: readonly VirtualAddress[]): void {
+    const what = `local route of ${addresses.map(({ address }) => address).join(', ')}`;
+    const isThere = this.#kernel.awaitUsable(addresses);
+    this.#say(what, 'warning', isThere ? undefined : `the ${what} is not there in time: clients may be redirected`);
+  }
+
   /** @param intervalMs the least time between two announcements on one interface */
   announce(addresses: readonly VirtualAddress[], rounds: number, intervalMs: number): void {
-    this.#kernel.awaitUsable(addresses);
+    this.awaitUsable(addresses);
     this.#announcer.announce(addresses, rounds, intervalMs);
   }
 }

@@ -30,12 +30,12 @@ export class SilentAddresses {
         this.#say(`address ${one.address} on ${LOOPBACK}`, 'error', error?.message);
       }
     }
-    this.#kernel.awaitUsable(addresses);
+    this.#virtual.awaitUsable(addresses);
     this.#virtual.release(addresses);
   }
 
   unsilence(addresses: readonly VirtualAddress[]): void {
-    this.#kernel.awaitUsable(addresses); // where they are back on their interfaces
+    this.#virtual.awaitUsable(addresses); // where they are back on their interfaces
     const lasting = this.#lasting();
     for (const one of addresses) {
       if (one.interface === LOOPBACK || lasting.has(one.address)) continue;

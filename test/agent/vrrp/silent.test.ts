@@ -9,15 +9,19 @@ import type { VirtualAddress } from '../../../src/vrrp/instance-setup.ts';
 
 const VIPS = [{ address: '2001:db8::100', prefixLength: 128, interface: 'eth1' } as VirtualAddress];
 
-function host() {
+function host(isUsable = true) {
   const steps: string[] = [];
   const kernel = new FakeAddresses(new FakeClock());
   vi.spyOn(kernel, 'add').mockImplementation((one) => void steps.push(`add ${one.interface}`));
   vi.spyOn(kernel, 'remove').mockImplementation((one) => void steps.push(`remove ${one.interface}`));
-  vi.spyOn(kernel, 'awaitUsable').mockImplementation(() => void steps.push('wait'));
+  vi.spyOn(kernel, 'awaitUsable').mockImplementation(() => {
+    steps.push('wait');
+    return isUsable;
+  });
+  const log = vi.fn();
   const announcer = { announce: () => steps.push('announce'), forget: vi.fn() } as unknown as Announcer;
-  const virtual = new VirtualAddresses(kernel, announcer, vi.fn());
-  return { steps, virtual, silent: new SilentAddresses(kernel, virtual, vi.fn()) };
+  const virtual = new VirtualAddresses(kernel, announcer, log);
+  return { steps, log, virtual, silent: new SilentAddresses(kernel, virtual, vi.fn()) };
 }
 
 it('leaves its interface when it is usable on the loopback', () => {
@@ -31,6 +35,15 @@ it('leaves the loopback when it is usable on its interface', () => {
   virtual.hold(VIPS, 4);
   silent.unsilence(VIPS);
   expect(steps).toEqual(['add eth1', 'wait', 'remove lo']);
+});
+
+it.each([true, false])('is announced whether the wait succeeded (%s), and only a vain one is logged', (isUsable) => {
+  const { steps, virtual, log } = host(isUsable);
+  virtual.announce(VIPS, 1, 0);
+  expect(steps).toEqual(['wait', 'announce']);
+  expect(JSON.stringify(log.mock.calls)).toMatch(
+    isUsable ? /^\[\]$/ : /local route of 2001:db8::100.*not there in time/,
+  );
 });
 
 it('is announced when it is usable, and renewed without a wait', () => {
