@@ -137,25 +137,31 @@ export class TableKeeper {
       this.#unremembered.add(serviceKey(id));
     if (changes.length === 0) {
       this.#own(owned);
-      this.#see(entries, leaving);
+      this.#see(entries, desired, leaving);
       if (leaving.length === 0) this.#settled = { desired, entries };
       return [];
     }
     // Ours from before it is made: a crash in between must not leave an entry that nobody owns.
     this.#own({ ...this.#owned, ...owned });
     if (changes.map(idOf).some(isOurs)) this.#ownChanges += 1;
+    // Also beforehand: a destination that is deleted while this is on loses its connections.
+    this.#reschedule(entries, desired);
     const apply = () => ipvs.apply(changes);
     const results = await (strandsUdp(changes, desired, entries) ? forgetting(apply) : apply());
     const errors = results.flatMap((error) => (error === undefined ? [] : [error.message]));
     if (errors.length === 0) this.#own(owned);
     this.#tellChanges(changes, why);
-    this.#see(await ipvs.read(), leaving);
+    this.#see(await ipvs.read(), desired, leaving);
     return errors;
   }
 
-  #see(entries: TableView['entries'], leaving: TableView['leaving']): void {
+  #see(entries: TableView['entries'], desired: readonly DesiredService[], leaving: TableView['leaving']): void {
     this.#view = { ...this.#view, entries, leaving };
-    this.#options.reschedule(keepsReusedPorts(entries, (key) => key in this.#owned));
+    this.#reschedule(entries, desired);
+  }
+
+  #reschedule(entries: TableView['entries'], desired: readonly DesiredService[]): void {
+    this.#options.reschedule(keepsReusedPorts(entries, desired, (key) => key in this.#owned));
   }
 
   #own(owned: Ownership): void {

@@ -128,14 +128,16 @@ function leaves({ name }: ServiceConfig): (subject: Subject) => boolean {
   return ({ services }) => services.includes(name);
 }
 
-/** What the topology's own settings do to the promise that nothing new arrives, one sentence each. */
+/**
+ * What the topology's own settings do to the promise that nothing new arrives, one sentence each. The agent turns reused ports away
+ * by expire_nodest_conn (src/balancer/reused-ports.ts), which older kernels pass over where conn_reuse_mode is 0.
+ */
 export function cautionsOf({ services, ipvs }: Config, subjects: readonly Subject[]): string[] {
-  const mode = ipvs.sysctl['conn_reuse_mode'] ?? '1';
-  const reusing = services.filter((one) => one.mode !== 'nat' && subjects.some(leaves(one)));
-  if (reusing.length === 0 || mode === '3') return [];
+  const reusing = services.filter((one) => subjects.some(leaves(one)));
+  if (reusing.length === 0 || ipvs.sysctl['conn_reuse_mode'] !== '0') return [];
   const names = reusing.map(({ name }) => name).join(' and ');
   return [
-    `net.ipv4.vs.conn_reuse_mode is ${mode} in this topology: clients of ${names} that use a source port again within two minutes still get to a drained realserver`,
+    `net.ipv4.vs.conn_reuse_mode is 0 in this topology: before Linux 5.16, clients of ${names} that use a source port again within two minutes may still get to a drained realserver`,
   ];
 }
 

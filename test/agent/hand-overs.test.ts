@@ -158,6 +158,9 @@ describe('the old MASTER', () => {
   const ends = (): number => vrrp.received.filter(({ type }) => type === 'end-lame-duck').length;
 
   it('tells the others of every connection that passes it, until no connection of its addresses is left', async () => {
+    // one that lives: connections of a dead one have a setting of their own
+    const { port } = await agent.realserver(1);
+    await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [port] }), { generation: 2 }));
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 1 });
     report({ lameDuckUntil: Date.now() + 600_000 });
     await eventually(settings).toEqual({ ...KERNEL, sync_threshold: '0 1' });

@@ -217,3 +217,26 @@ describe.each(CHOSEN.map((one, index) => [one.title, index, one] as const))('wit
   it('a drain cuts nothing and adds nothing, and is kept over a restart and a loss of power', () =>
     drained({ connections: 20, downloads: DOWNLOADS }, variant.isQuick ?? false));
 });
+
+describe('a realserver that has refused connections', () => {
+  it('gets none from their source ports once it is drained', async () => {
+    path = await edition(VARIANTS.length, ['scheduler: wrr']);
+    const ran = await lvsctl(lab(), ['apply', path, '--yes']);
+    expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
+    const owner = await master();
+    const plan = { count: 12, timeoutMs: PATIENCE_MS, ports: { first: 21_000, count: 12 } };
+    // at the VIP only, so that its checks pass
+    const rule = `INPUT -d ${VIP} -p tcp -j REJECT --reject-with tcp-reset`;
+    await sh(lab(), 'web2', `iptables-legacy -A ${rule}`);
+    const refused = await startRequests(lab(), URL, plan).report.finally(() =>
+      sh(lab(), 'web2', `iptables-legacy -D ${rule}`),
+    );
+    expect(refused.causes['refused']).toBeGreaterThan(0);
+    onTestFinished(async () => void (await told('undrain', 'web2')));
+    expect((await told('drain', 'web2')).exitCode).toBe(0);
+    // the resets went past the director
+    expect(await sh(lab(), owner, 'ipvsadm -Lnc')).toMatch(/SYN_RECV +\S+:210\d\d .* 10\.77\.1\.22:80/);
+    const { servers, causes } = await startRequests(lab(), URL, plan).report;
+    expect({ servers: Object.keys(servers), causes }).toEqual({ servers: ['web1'], causes: {} });
+  });
+});

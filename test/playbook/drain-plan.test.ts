@@ -112,13 +112,13 @@ describe('what speaks against it', () => {
 describe('what is cautioned of', () => {
   it('is a kernel that sends reused source ports to a drained realserver', () => {
     expect(cautionsOf(config, subjects('web1'))).toEqual([]);
-    const sysctl = { ...config.ipvs.sysctl, conn_reuse_mode: '1' };
+    const sysctl = { ...config.ipvs.sysctl, conn_reuse_mode: '0' };
     const careless = { ...config, ipvs: { ...config.ipvs, sysctl } };
     expect(cautionsOf(careless, subjects('web1'))).toEqual([
-      expect.stringMatching(/conn_reuse_mode is 1 .*clients of http /),
+      expect.stringMatching(/conn_reuse_mode is 0 .*clients of http /),
     ]);
-    const services = config.services.map((one) => ({ ...one, mode: 'nat' as const }));
-    expect(cautionsOf({ ...careless, services }, subjects('web1'))).toEqual([]);
+    const kernelsOwn = { ...config.ipvs, sysctl: { ...sysctl, conn_reuse_mode: '1' } };
+    expect(cautionsOf({ ...config, ipvs: kernelsOwn }, subjects('web1'))).toEqual([]);
   });
 });
 

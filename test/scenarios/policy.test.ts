@@ -270,18 +270,36 @@ it.each([
 });
 
 it.each([
-  ['with persistence, until it is empty', '    persistence: 5m\n', '1'],
-  ['not without: conn_reuse_mode sees to them', '', '0'],
-])('reused source ports are turned away from a drained realserver %s', async (_title, service, meanwhile) => {
+  ['with persistence, until it is empty', '    persistence: 5m\n'],
+  ['without, too: conn_reuse_mode knows only of ends that the director saw', ''],
+])('reused source ports are turned away from a drained realserver %s', async (_title, service) => {
   const expiry = 'net.ipv4.vs.expire_nodest_conn';
   agent.sysctls.values.set(expiry, '0');
   await serving(service);
   const remembers = (inactive: number) => agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { inactive });
   remembers(3);
   await agent.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ops' });
-  expect(agent.sysctls.read(expiry)).toBe(meanwhile);
+  expect(agent.sysctls.read(expiry)).toBe('1');
   remembers(0);
   await eventually(() => agent.sysctls.read(expiry)).toBe('0');
+});
+
+it('a failed realserver turns reused ports away at weight 0, and keeps its connections when it is removed', async () => {
+  const expiry = 'net.ipv4.vs.expire_nodest_conn';
+  agent.sysctls.values.set(expiry, '0');
+  const servers = await serving(OFF);
+  agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 3 });
+  servers[0]!.behaviour = 'fail';
+  await eventually(() => agent.sysctls.read(expiry)).toBe('1');
+  const apply = agent.ipvs.apply.bind(agent.ipvs);
+  const during: (string | undefined)[] = [];
+  vi.spyOn(agent.ipvs, 'apply').mockImplementation((changes) => {
+    during.push(agent.sysctls.read(expiry));
+    return apply(changes);
+  });
+  await put(servers, `${OFF}    on_fail: { action: remove }\n`, 2);
+  await eventually(() => agent.weights()).toBe('127.0.0.22:80=2 127.0.0.23:80=3');
+  expect(during).toEqual(['0']);
 });
 
 describe('a changed check', () => {

@@ -115,7 +115,7 @@ export const ipvs = record('settings of IPVS', {
   sysctl: defaulted(
     named(vsSysctl, word),
     '{}',
-    'Sysctls below net.ipv4.vs. Set anyway: conn_reuse_mode 3 with DR and TUN, expire_quiescent_template 1, expire_nodest_conn 0 (but while a realserver of a persistent service empties), backup_only 0, sloppy_tcp 0 (but while a planned hand-over lasts), sync_sock_size 4194304.',
+    'Sysctls below net.ipv4.vs. Set anyway: conn_reuse_mode 3 with DR and TUN, expire_quiescent_template 1, expire_nodest_conn 0 (but while a realserver at weight 0 empties), backup_only 0, sloppy_tcp 0 (but while a planned hand-over lasts), sync_sock_size 4194304.',
     'Mode 3 sends reused source ports of a drained realserver elsewhere; expire_nodest_conn 1 would cut connections at one failed check.',
     '{ expire_nodest_conn: 1 }',
   ),
