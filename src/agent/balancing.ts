@@ -231,12 +231,14 @@ export class Balancing {
     );
   }
 
-  /** @param clears - whether the kernel's table goes, too */
-  async stop(clears: boolean): Promise<void> {
+  /** @param isForGood - no next process goes on with it: what was lent for drains is given back, and `on_stop` holds */
+  async stop(isForGood: boolean): Promise<void> {
     this.#comparisons.stop();
     this.prober.stop();
     await this.#comparisons.within(async () => {
-      if (clears) await this.#table.clear();
+      if (!isForGood) return;
+      this.#options.reschedule(false);
+      if (this.#stored?.config.ipvs.onStop === 'flush') await this.#table.clear();
     });
   }
 

@@ -20,20 +20,24 @@ export class LentSysctls {
   readonly #sysctls: Sysctls;
   readonly #journal: Journal;
   readonly #path: string;
+  readonly #lasting: (name: string) => string | undefined;
   #lent: Readonly<Record<string, Lent>>;
-  /** Until something else is said, what a former process wanted. */
-  #wanted: Settings;
+  /** What a former process wanted, until this one says something of it. */
+  readonly #inherited: Map<string, string>;
+  #wanted: Settings = {};
   /** Of each piece of work that is under way. */
   readonly #passing: Settings[] = [];
   /** The last failure: it may come again every second. */
   #told = '';
 
-  constructor(sysctls: Sysctls, journal: Journal, path: string) {
+  /** @param lasting - what the topology says of a setting: it may come to want for good what was lent */
+  constructor(sysctls: Sysctls, journal: Journal, path: string, lasting: (name: string) => string | undefined) {
+    this.#lasting = lasting;
     this.#sysctls = sysctls;
     this.#journal = journal;
     this.#path = path;
     this.#lent = readLent(path, journal);
-    this.#wanted = Object.fromEntries(Object.entries(this.#lent).map(([name, { now }]) => [name, now]));
+    this.#inherited = new Map(Object.entries(this.#lent).map(([name, { now }]) => [name, now]));
   }
 
   /** What is set for a while, by name. */
@@ -41,14 +45,16 @@ export class LentSysctls {
     return this.#lent;
   }
 
-  /** Makes exactly these differ from what they were; a setting that somebody else has changed meanwhile is left to him. */
+  /** Makes exactly these differ from what they were; a setting that somebody else has given a third value is left to him. */
   settle(wanted: Settings): void {
+    this.#inherited.clear();
     this.#wanted = wanted;
     this.#bringAbout();
   }
 
   /** These too, until what it returns is called, once. */
   lend(settings: Settings): () => void {
+    for (const name of Object.keys(settings)) this.#inherited.delete(name);
     this.#passing.push(settings);
     this.#bringAbout();
     return () => {
@@ -68,10 +74,14 @@ export class LentSysctls {
   }
 
   #bringAbout(): void {
-    const wanted: Settings = Object.assign({}, this.#wanted, ...this.#passing);
+    const wanted: Settings = Object.assign(Object.fromEntries(this.#inherited), this.#wanted, ...this.#passing);
     for (const [name, { before, now }] of Object.entries(this.#lent)) {
-      if (wanted[name] === now) continue;
-      if (this.#sysctls.read(name) === now && !this.#write(name, before)) continue;
+      const live = this.#sysctls.read(name);
+      if (wanted[name] === now) {
+        if (live === before) this.#write(name, now); // `sysctl --system` has put it back too early
+        continue;
+      }
+      if (live === now && this.#lasting(name) !== now && !this.#write(name, before)) continue;
       const { [name]: _, ...rest } = this.#lent;
       this.#keep(rest);
     }

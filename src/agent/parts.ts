@@ -67,7 +67,8 @@ export class Parts {
     const config = () => this.inForce.stored?.config ?? null;
     const send = (message: ToVrrp): boolean => this.link.send(message);
     const overrides = new OverrideStore({ folder: stateFolder, journal, wall });
-    this.lent = new LentSysctls(options.sysctls, journal, `${options.runtimeFolder}/sysctls.json`);
+    const lasting = (name: string) => config()?.ipvs.sysctl[name.replace('net.ipv4.vs.', '')];
+    this.lent = new LentSysctls(options.sysctls, journal, `${options.runtimeFolder}/sysctls.json`, lasting);
     this.inForce = new InForce({
       ...{ configPath, journal, apply: whole.apply },
       onConfirmed: (stored) => this.standby.configure(stored),

@@ -52,16 +52,13 @@ export class Supervisor {
   }
 
   async stop(): Promise<void> {
-    const { inForce, standby, balancing, trackers, notices, link } = this.#parts;
+    const { standby, balancing, trackers, notices, link } = this.#parts;
     const isForGood = existsSync(this.#options.handoverMark);
     if (isForGood) await this.#hearFarewell();
     standby.exchange.stop();
     link.stop();
     trackers.stop();
-    await Promise.all([
-      notices.stop(isForGood),
-      balancing.stop(isForGood && inForce.stored?.config.ipvs.onStop === 'flush'),
-    ]);
+    await Promise.all([notices.stop(isForGood), balancing.stop(isForGood)]);
   }
 
   /** The VRRP process is stopped at the same time: what it gives up is told before our own end is. */

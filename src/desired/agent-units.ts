@@ -20,6 +20,8 @@ export const AGENT = {
   holds: '/var/lib/lvs-agent/holds.json',
   controlSocket: '/run/lvs-agent/control.sock',
   vrrpSocket: '/run/lvs-agent/vrrp.sock',
+  /** Kernel settings that the agent has changed for a while. */
+  lentSysctls: '/run/lvs-agent/sysctls.json',
   /** Its presence at SIGTERM means: for good, so give the addresses away. */
   handover: '/run/lvs-agent/handover',
 } as const;

@@ -10,7 +10,12 @@ let folder: string;
 let sysctls: FakeSysctls;
 let lines: string[];
 const open = (): LentSysctls =>
-  new LentSysctls(sysctls, new Journal((line) => lines.push(line), Date.now), join(folder, 'sysctls.json'));
+  new LentSysctls(
+    sysctls,
+    new Journal((line) => lines.push(line), Date.now),
+    join(folder, 'sysctls.json'),
+    () => undefined,
+  );
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'lent-'));
@@ -39,6 +44,16 @@ it('are put back by the next process', () => {
   next.settle({ 'net.a': '1' });
   expect(values()['net.a']).toBe('1');
   next.settle({});
+  expect(values()['net.a']).toBe('0');
+});
+
+it('are set again when somebody has put them back while they are wanted', () => {
+  const lent = open();
+  const giveBack = lent.lend({ 'net.a': '1' });
+  sysctls.values.set('net.a', '0');
+  lent.settle({});
+  expect(values()['net.a']).toBe('1');
+  giveBack();
   expect(values()['net.a']).toBe('0');
 });
 

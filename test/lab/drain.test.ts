@@ -39,11 +39,13 @@ interface Variant {
   /** Lines of the service, in place of the scheduler's. */
   readonly lines: readonly string[];
   readonly isQuick?: true;
+  /** See {@link troubles}: the same with every scheduler, but persistence depends on a setting that must outlast the agent. */
+  readonly hasTroubles?: true;
 }
 
 const SCHEDULERS = ['rr', 'lc', 'wlc', 'sed', 'nq', 'fo', 'lblc', 'lblcr'] as const;
 const VARIANTS: readonly Variant[] = [
-  { title: 'wrr', lines: ['scheduler: wrr'], isQuick: true },
+  { title: 'wrr', lines: ['scheduler: wrr'], isQuick: true, hasTroubles: true },
   ...SCHEDULERS.map((name) => ({ title: name, lines: [`scheduler: ${name}`] })),
   // its weights are counts of connections, beyond which it refuses clients
   {
@@ -53,7 +55,11 @@ const VARIANTS: readonly Variant[] = [
   { title: 'sh over ports', lines: ['scheduler: { name: sh, flags: [port] }'] },
   { title: 'mh over ports', lines: ['scheduler: { name: mh, flags: [port] }'] },
   // downloads and requests come from two addresses of one network, and are to meet on one realserver
-  { title: 'persistence, clients moved', lines: ['scheduler: wrr', 'persistence: { timeout: 5m, netmask: 24 }'] },
+  {
+    title: 'persistence, clients moved',
+    lines: ['scheduler: wrr', 'persistence: { timeout: 5m, netmask: 24 }'],
+    hasTroubles: true,
+  },
 ];
 
 let folder = '';
@@ -200,7 +206,7 @@ async function drained(load: Load, withTroubles: boolean): Promise<void> {
   expect(await drainAt(owner, realserver)).toMatch(/^[1-9]\d* $/);
 }
 
-// each takes a minute of load, and the crash is the same with every scheduler
+// each takes a minute of load
 const CHOSEN = VARIANTS.filter(({ isQuick = false }) => isQuick || inject('soak'));
 
 describe.each(CHOSEN.map((one, index) => [one.title, index, one] as const))('with %s', (_title, index, variant) => {
@@ -215,7 +221,7 @@ describe.each(CHOSEN.map((one, index) => [one.title, index, one] as const))('wit
   });
 
   it('a drain cuts nothing and adds nothing, and is kept over a restart and a loss of power', () =>
-    drained({ connections: 20, downloads: DOWNLOADS }, variant.isQuick ?? false));
+    drained({ connections: 20, downloads: DOWNLOADS }, variant.hasTroubles ?? false));
 });
 
 describe('a realserver that has refused connections', () => {

@@ -1,4 +1,6 @@
 /** What a service does with verdicts, through the whole agent: quorum, sorry server, fail-open, slow start, and restarts. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { KernelError } from '../../src/kernel/kernel-error.ts';
 import type { FromVrrp, InstanceReport } from '../../src/vrrp/link.ts';
@@ -282,6 +284,34 @@ it.each([
   expect(agent.sysctls.read(expiry)).toBe('1');
   remembers(0);
   await eventually(() => agent.sysctls.read(expiry)).toBe('0');
+});
+
+describe('the setting that a drain has borrowed', () => {
+  const expiry = 'net.ipv4.vs.expire_nodest_conn';
+  let servers: Realserver[];
+  beforeEach(async () => {
+    agent.sysctls.values.set(expiry, '0');
+    servers = await serving('');
+    agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { inactive: 3 });
+    await agent.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ops' });
+  });
+
+  it('stays over a restart, and is given back at a stop for good', async () => {
+    const write = vi.spyOn(agent.sysctls, 'write');
+    await agent.restart();
+    expect([agent.sysctls.read(expiry), write.mock.calls]).toEqual(['1', []]);
+    writeFileSync(join(agent.folder, 'handover'), '');
+    await agent.stop();
+    expect(agent.sysctls.read(expiry)).toBe('0');
+  });
+
+  it('stays when the topology has come to want it', async () => {
+    const text = `${webTopology({ ports: servers.map(({ port }) => port) })}\nipvs: { sysctl: { expire_nodest_conn: 1 } }\n`;
+    await agent.request('PUT', '/v1/config', storedConfig(text, { generation: 2 }));
+    agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { inactive: 0 });
+    await eventually(async () => (await agent.state()).lent?.[expiry]).toBeUndefined();
+    expect(agent.sysctls.read(expiry)).toBe('1');
+  });
 });
 
 it('a failed realserver turns reused ports away at weight 0, and keeps its connections when it is removed', async () => {
