@@ -7,6 +7,7 @@ import { createOutput, type Output } from '../output/output.ts';
 import { recapText } from '../output/recap.ts';
 import { applyHosts, type Ended } from '../playbook/apply.ts';
 import { closeAll } from '../playbook/cluster.ts';
+import { sweepLocks } from '../playbook/lock.ts';
 import { absentDirectors, isStuck, wantsPartial } from '../playbook/partial.ts';
 import { type HostPlan, planHosts } from '../playbook/plan.ts';
 import type { HostRun, Run } from '../playbook/run.ts';
@@ -75,7 +76,10 @@ async function apply(asked: ApplyOptions): Promise<number> {
     const plans = planHosts(read.readings, read.shared);
     if (saved !== null) requireFresh(saved, plans, read.shared.configHash);
     const contents = await contentChanges(read.readings, plans, options);
-    if (options.check || plans.every(({ changes }) => changes.length === 0) || isStuck(plans, options.partial === true))
+    const isDone = plans.every(({ changes }) => changes.length === 0);
+    // A run that died after its last change has left its lock, and this one takes none.
+    if (isDone && !options.check) await sweepLocks(read.readings);
+    if (options.check || isDone || isStuck(plans, options.partial === true))
       return show(cluster.config.cluster, plans, contents, output, options);
     output.painted(planText(plans, output.messageStyle, output.verbosity > 0, contents));
     const recheck = (view: View) => refuseRemovals(view, options.allowRemovals);

@@ -7,6 +7,7 @@ import { CONNECTION_TABLE_PATHS, type ConnectionTableFacts, connectionTableIn } 
 import type { Fact } from './fact.ts';
 import { type FileFacts, filesIn, type Marks, recordsIn } from './files.ts';
 import { type FirewallFacts, firewallFact } from './firewall.ts';
+import { LOCK_SHELL } from './lock.ts';
 import { type ModuleState, modulesFact } from './modules.ts';
 import { type NetworkFacts, type NetworkQuestion, networkFact } from './network.ts';
 import { type OpenedFacts, type PlacedFacts, parseOpened, parseOriginals, parsePlaced } from './records.ts';
@@ -42,6 +43,8 @@ export interface HostFacts {
   readonly agent: AgentFacts | null;
   /** Only on directors. */
   readonly clock: ClockFact;
+  /** The cluster's lock is there, whether its run lives or not. */
+  readonly isLocked: boolean;
 }
 
 export interface HostQuestion {
@@ -78,7 +81,13 @@ export function factSteps(question: HostQuestion): Step[] {
   return [
     step(systemFact, { release: agent?.release ?? null }),
     ...(question.modules.length > 0 ? [step(modulesFact, question.modules)] : []),
-    step(textsFact, [...question.sysctls.map(sysctlPath), ...question.paths, ...CONNECTION_TABLE_PATHS, PASSWD]),
+    step(textsFact, [
+      ...question.sysctls.map(sysctlPath),
+      ...question.paths,
+      ...CONNECTION_TABLE_PATHS,
+      PASSWD,
+      LOCK_SHELL,
+    ]),
     step(networkFact, question),
     step(tunnelsFact, question),
     step(routesFact, question),
@@ -123,5 +132,6 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
     rivals: printed.has(rivalsFact.name) ? read(rivalsFact) : null,
     agent: printed.has(agentFact.name) ? read(agentFact) : null,
     clock: read(clockFact),
+    isLocked: texts[LOCK_SHELL] !== undefined,
   };
 }

@@ -1,4 +1,4 @@
-/** The lock's two scripts for POSIX sh: taking it and giving it back. */
+/** The lock's scripts for POSIX sh: taking it, looking at it and giving it back. */
 
 /**
  * ms without a word from the client after which a connection is given up: ours asks for an answer when it has heard nothing for
@@ -53,16 +53,12 @@ const DEAF = `deaf() {
 }`;
 
 /**
- * Prints nothing when it has taken the lock, else \`held\` and what its holder wrote. A lock whose shell is gone, or whose
- * connection is deaf, is taken over; what still runs there is ended first. Of several that find it so, the one that leaves
- * its mark there takes it, if it is still the same lock.
- * @param line what is written down of the holder; no single quote in it.
+ * Removes a lock whose shell is gone, or whose connection is deaf; what still runs there is ended first. Of several that find it
+ * so, the one that leaves its mark there removes it, if it is still the same lock.
  */
-export function takeText(folder: string, line: string): string {
+export function sweepText(folder: string): string {
   return `${BORN}
 ${DEAF}
-born $$
-own=$at
 if [ -r ${folder}/shell ]; then
   read -r pid since <${folder}/shell
   born "$pid"
@@ -73,7 +69,17 @@ if [ -r ${folder}/shell ]; then
   if [ "$at" != "$since" ] && mkdir "${folder}/after-$pid" && read -r v <${folder}/shell && [ "$v" = "$pid $since" ]; then
     mv -T ${folder} "${folder}.$$" && rm -rf "${folder}.$$"
   fi 2>/dev/null
-fi
+fi`;
+}
+
+/**
+ * Prints nothing when it has taken the lock, also one that {@link sweepText} removes; else \`held\` and what its holder wrote.
+ * @param line what is written down of the holder; no single quote in it.
+ */
+export function takeText(folder: string, line: string): string {
+  return `${sweepText(folder)}
+born $$
+own=$at
 if mkdir ${folder} 2>/dev/null; then
   printf '%s\\n' '${line}' >${folder}/holder
   printf '%s %s\\n' "$$" "$own" >${folder}/shell

@@ -5,12 +5,13 @@
  * a run that was just killed, or whose connection was just cut, may still be ending on the host.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { LOCK_FOLDER as FOLDER } from '../facts/lock.ts';
 import { causeIn, remedyFor } from '../shell/cause.ts';
 import type { Connection } from '../ssh/connection.ts';
+import type { Reading } from './cluster.ts';
 import { HostError } from './failure.ts';
-import { breakText, freeText, HOLDER_STATES, lookText, takeText } from './lock-script.ts';
+import { breakText, freeText, HOLDER_STATES, lookText, sweepText, takeText } from './lock-script.ts';
 
-const FOLDER = '/run/lvsctl.lock';
 const WAIT_MS = 20_000;
 const POLL_MS = 1_000;
 
@@ -63,7 +64,7 @@ export async function takeLock(
   const ordered = [...directors].sort((a, b) => (a.host.name < b.host.name ? -1 : 1));
   const taken: Connection[] = [];
   const release = async () => {
-    await Promise.all(taken.map((connection) => free(connection, holder.token)));
+    await Promise.all(taken.map((connection) => unlock(connection, freeText(FOLDER, holder.token))));
   };
   try {
     for (const connection of ordered) {
@@ -130,8 +131,13 @@ export async function breakLock(connection: Connection): Promise<void> {
   if (failed) throw new HostError(connection.host.name, `the lock cannot be removed: ${causeIn(failed.stderr)}`);
 }
 
-async function free(connection: Connection, token: string): Promise<void> {
-  const text = freeText(FOLDER, token);
+/** Removes locks that were found with the facts and whose runs have died. Never throws: the next to take one removes it, too. */
+export async function sweepLocks(readings: readonly Reading[]): Promise<void> {
+  const locked = readings.flatMap((one) => ('facts' in one && one.facts.isLocked ? [one.connection] : []));
+  await Promise.all(locked.map((connection) => unlock(connection, sweepText(FOLDER))));
+}
+
+async function unlock(connection: Connection, text: string): Promise<void> {
   await connection.runScript([{ name: 'unlock', text }], { timeoutMs: 10_000 }).catch(() => undefined);
 }
 

@@ -42,6 +42,7 @@ export function freshFacts(change: Partial<HostFacts> = {}): HostFacts {
     sysctls: {},
     files: {},
     placed: NOTHING_PLACED,
+    isLocked: false,
     originals: {},
     network: { addresses: [], rules: [], returnVias: [], halfVias: [], ways: {}, up: [] },
     tunnels: { guePorts: [], gre: null },

@@ -121,6 +121,19 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
     expect(stderr).toMatch(/^error: interrupted before anything was changed$/m);
   });
 
+  it('with nothing to change leaves the lock of a living run, and removes that of a dead one', async () => {
+    const path = cluster.nextEdition();
+    await expectConverges(path);
+    const other = await cluster.connect('lb1');
+    await takeLock([other], { token: 'a', who: 'ops@desk', since: '2026-12-01T10:00:00Z', why: 'a test' });
+    expect((await cluster.lvsctl('apply', path, '--yes').ended).exitCode).toBe(0);
+    expect(await cluster.sh('lb1', 'cat /run/lvsctl.lock/holder')).toContain('ops@desk');
+    await other.close();
+    expect((await cluster.lvsctl('apply', path, '--check').ended).exitCode).toBe(0);
+    expect(await cluster.sh('lb1', 'cat /run/lvsctl.lock/holder')).toContain('ops@desk');
+    await expectConverges(path);
+  });
+
   const points = fc.sample(
     fc.record({
       /** Percent of the time from the plan to the end. */
