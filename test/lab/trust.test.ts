@@ -56,7 +56,8 @@ setsid sh -c 'sh /tmp/look >/tmp/seen.new 2>/dev/null; mv /tmp/seen.new /tmp/see
 
 async function snapshotOf(host: Machine): Promise<string> {
   await run(lab(), host, ['sh', '-c', BEGIN], SNAPSHOT);
-  const fetch = () => attempt(lab(), host, ['cat', '/tmp/seen']);
+  // Asked without a break, the machine would spend its one processor on the questions.
+  const fetch = () => attempt(lab(), host, ['sh', '-c', '[ -e /tmp/seen ] || sleep 3; cat /tmp/seen']);
   return (await eventually(fetch, ({ exitCode }) => exitCode === 0, 180_000)).stdout;
 }
 
