@@ -16,6 +16,9 @@ type Settings = Readonly<Record<string, string>>;
 
 const lentShape = record(object({ before: text, now: text }));
 
+/** lvsctl reads a host's sysctls first and its agent's state afterwards: what is given back in between must not look like drift. */
+const TOLD_AFTER_MS = 10_000;
+
 export class LentSysctls {
   readonly #sysctls: Sysctls;
   readonly #journal: Journal;
@@ -27,6 +30,7 @@ export class LentSysctls {
   #wanted: Settings = {};
   /** Of each piece of work that is under way. */
   readonly #passing: Settings[] = [];
+  readonly #givenBack = new Map<string, { readonly lent: Lent; readonly atMs: number }>();
   /** The last failure: it may come again every second. */
   #told = '';
 
@@ -40,9 +44,10 @@ export class LentSysctls {
     this.#inherited = new Map(Object.entries(this.#lent).map(([name, { now }]) => [name, now]));
   }
 
-  /** What is set for a while, by name. */
+  /** What is set for a while, or was until a moment ago, by name. */
   get all(): Readonly<Record<string, Lent>> {
-    return this.#lent;
+    const recent = [...this.#givenBack].filter(([, { atMs }]) => performance.now() - atMs < TOLD_AFTER_MS);
+    return { ...Object.fromEntries(recent.map(([name, { lent }]) => [name, lent])), ...this.#lent };
   }
 
   /** Makes exactly these differ from what they were; a setting that somebody else has given a third value is left to him. */
@@ -75,15 +80,9 @@ export class LentSysctls {
 
   #bringAbout(): void {
     const wanted: Settings = Object.assign(Object.fromEntries(this.#inherited), this.#wanted, ...this.#passing);
-    for (const [name, { before, now }] of Object.entries(this.#lent)) {
-      const live = this.#sysctls.read(name);
-      if (wanted[name] === now) {
-        if (live === before) this.#write(name, now); // `sysctl --system` has put it back too early
-        continue;
-      }
-      if (live === now && this.#lasting(name) !== now && !this.#write(name, before)) continue;
-      const { [name]: _, ...rest } = this.#lent;
-      this.#keep(rest);
+    for (const [name, lent] of Object.entries(this.#lent)) {
+      if (wanted[name] === lent.now) this.#renew(name, lent);
+      else this.#giveBack(name, lent);
     }
     for (const [name, now] of Object.entries(wanted)) {
       if (this.#lent[name] !== undefined) continue;
@@ -92,6 +91,20 @@ export class LentSysctls {
       this.#keep({ ...this.#lent, [name]: { before, now } }); // before it is changed: a crash in between must not lose it
       this.#write(name, now);
     }
+  }
+
+  /** `sysctl --system` may have put it back too early; but what a former process wanted may be long over. */
+  #renew(name: string, { before, now }: Lent): void {
+    if (!this.#inherited.has(name) && this.#sysctls.read(name) === before) this.#write(name, now);
+  }
+
+  #giveBack(name: string, lent: Lent): void {
+    if (this.#sysctls.read(name) === lent.now && this.#lasting(name) !== lent.now) {
+      if (!this.#write(name, lent.before)) return;
+      this.#givenBack.set(name, { lent, atMs: performance.now() });
+    }
+    const { [name]: _, ...rest } = this.#lent;
+    this.#keep(rest);
   }
 
   #write(name: string, value: string): boolean {

@@ -39,7 +39,7 @@ function withoutRebuilt(placed: Wanted['placed'], facts: HostFacts): HostFacts['
   return Object.fromEntries(Object.entries(facts.sysctls).filter(([key]) => !key.includes(`.conf.${GRE_DEVICE}.`)));
 }
 
-/** The agent has changed it for a hand-over, and puts back what is wanted. */
+/** The agent has changed it for a hand-over or a drain, and puts back what is wanted. */
 function isLent(lent: { before: string; now: string } | undefined, wanted: string, live: string | undefined): boolean {
   return lent !== undefined && lent.now === live && lent.before === wanted;
 }

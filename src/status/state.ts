@@ -93,7 +93,7 @@ export const agentState = z.object({
       }),
     )
     .optional(),
-  /** Kernel settings that the agent has changed for a hand-over and puts back when that is over. */
+  /** Kernel settings that the agent has changed for a hand-over or a drain and puts back when that is over, or has just put back. */
   lent: z.record(z.string(), z.object({ before: z.string(), now: z.string() })).optional(),
   /**
    * The kernel's connection sync (ipvsadm --daemon) as last looked at. Absent: this director has nobody to tell, or an agent of an

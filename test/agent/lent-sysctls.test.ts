@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { Journal } from '../../src/agent/journal.ts';
 import { LentSysctls } from '../../src/agent/lent-sysctls.ts';
 import { FakeSysctls } from '../../src/kernel/fake-sysctls.ts';
@@ -55,6 +55,23 @@ it('are set again when somebody has put them back while they are wanted', () => 
   expect(values()['net.a']).toBe('1');
   giveBack();
   expect(values()['net.a']).toBe('0');
+});
+
+it('of a former process are not set again once somebody has put them back', () => {
+  open().settle({ 'net.b': '0 1' });
+  sysctls.values.set('net.b', '2 50');
+  open().lend({ 'net.a': '1' });
+  expect(values()).toEqual({ 'net.a': '1', 'net.b': '2 50' });
+});
+
+it('are still told for a moment after they were given back', () => {
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const lent = open();
+  lent.lend({ 'net.a': '1' })();
+  expect([values()['net.a'], lent.all]).toEqual(['0', { 'net.a': { before: '0', now: '1' } }]);
+  now.mockReturnValue(10_000);
+  expect(lent.all).toEqual({});
 });
 
 it('are left to whoever has changed them meanwhile, and to whoever had them so before', () => {
