@@ -38,7 +38,7 @@ interface Place {
 export function readDocument(
   text: string,
   dialect: Dialect = 'core',
-): { readonly root: Raw | null; readonly findings: readonly Finding[] } {
+): { readonly root: Raw | null; readonly findings: readonly Finding[]; readonly isEmpty?: true } {
   if (text.startsWith('$ANSIBLE_VAULT')) return { root: null, findings: [atStart(VAULT)] };
   const lines = new LineCounter();
   const findings: Finding[] = [];
@@ -52,7 +52,7 @@ export function readDocument(
     const troubles: YAMLError[] = [...document.errors, ...document.warnings];
     findings.push(...troubles.map((error) => syntaxFinding(error, lines)));
     if (document.contents === null) {
-      if (findings.length === 0) findings.push(atStart('the file is empty'));
+      if (findings.length === 0) return { root: null, findings: [atStart('the file is empty')], isEmpty: true };
       return { root: null, findings };
     }
     const reading = {

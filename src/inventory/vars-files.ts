@@ -52,8 +52,7 @@ export function varsFiles(files: readonly VarsFile[]): VarsFiles {
 }
 
 function variablesIn({ text, path }: VarsFile, problems: Problem[]): Vars {
-  const { root, findings } = readDocument(text, 'ansible');
-  const isEmpty = root === null && findings.every(({ message }) => message === 'the file is empty');
+  const { root, findings, isEmpty } = readDocument(text, 'ansible');
   const found = isEmpty ? [] : [...findings];
   const isNothing = root?.kind === 'scalar' && root.value === null;
   const vars = root?.kind === 'map' ? readVars(root, found) : new Map<string, unknown>();

@@ -29,7 +29,7 @@ export type Reason =
     }
   | { readonly kind: 'hostkey-revoked'; readonly fingerprint: string; readonly place: string }
   | { readonly kind: 'auth-refused'; readonly user: string; readonly tried: readonly string[] }
-  | { readonly kind: 'key-unusable'; readonly file: string; readonly why: string }
+  | { readonly kind: 'key-unusable'; readonly file: string; readonly why: string; readonly needsPassphrase?: true }
   | {
       readonly kind:
         | 'become-password'

@@ -18,6 +18,8 @@ export interface Login {
 export interface UnusableKey {
   readonly file: string;
   readonly why: string;
+  /** The key is encrypted, and the passphrase was missing or wrong. */
+  readonly needsPassphrase?: true;
 }
 
 /** Asks a person for the passphrase of a key file; null: nobody there, or no wish to tell. */
@@ -93,9 +95,10 @@ async function loadKey(file: string, ask: AskPassphrase): Promise<ParsedKey | Un
   if (!(key instanceof Error)) return privateOr(key, file);
   if (!/encrypted|passphrase/i.test(key.message)) return { file, why: 'is no private key that can be used' };
   const passphrase = await ask(file);
-  if (passphrase === null) return { file, why: 'needs a passphrase' };
+  if (passphrase === null) return { file, why: 'needs a passphrase', needsPassphrase: true };
   const unlocked = firstOf(ssh2.utils.parseKey(bytes, passphrase));
-  return unlocked instanceof Error ? { file, why: 'does not open with this passphrase' } : privateOr(unlocked, file);
+  if (unlocked instanceof Error) return { file, why: 'does not open with this passphrase', needsPassphrase: true };
+  return privateOr(unlocked, file);
 }
 
 function privateOr(key: ParsedKey, file: string): ParsedKey | UnusableKey {

@@ -106,7 +106,7 @@ export function hintsFor({ host, phase, reason, become }: FailureFacts): readonl
     case 'auth-refused':
       return [`Add your key to ${reason.user}'s authorized_keys on ${host}, or name another key (ssh.identity).`];
     case 'key-unusable':
-      return reason.why.includes('passphrase') ? [`Load it into the agent: ssh-add ${shellWord(reason.file)}`] : [];
+      return reason.needsPassphrase ? [`Load it into the agent: ssh-add ${shellWord(reason.file)}`] : [];
     case 'become-password':
       return [
         become === 'doas'

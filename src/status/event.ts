@@ -12,6 +12,8 @@ export const agentEvent = z.object({
   director: z.string(),
   level: z.enum(['error', 'warning', 'notice', 'info']),
   kind: z.enum(['agent', 'alert', 'check', 'config', 'ipvs', 'notify', 'override', 'tracker', 'vrrp']),
+  /** Stable identifier of the event type, such as `ipvs.external_change`. Events of release 0.1.0 have none. */
+  code: z.string().optional(),
   /** One sentence, with the cause. */
   message: z.string(),
   /** What it is about, by name. */

@@ -77,7 +77,12 @@ const CASES: readonly (readonly [Phase, Reason, number, string])[] = [
     7,
     'there is nothing to log in with as ops: no usable key file, no agent, no password',
   ],
-  ['auth', { kind: 'key-unusable', file: '/k', why: 'needs a passphrase' }, 7, 'the key file /k needs a passphrase'],
+  [
+    'auth',
+    { kind: 'key-unusable', file: '/k', why: 'needs a passphrase', needsPassphrase: true },
+    7,
+    'the key file /k needs a passphrase',
+  ],
   ['become', { kind: 'become-password' }, 7, 'sudo asks for a password'],
   ['become', { kind: 'become-password-refused' }, 7, 'sudo refused the password'],
   ['become', { kind: 'become-forbidden' }, 7, 'the user may not become root by sudo'],

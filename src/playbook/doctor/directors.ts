@@ -1,4 +1,5 @@
 /** The first half of the way: the name, who has the address, who answers for it, and the table on the directors. Pure. */
+import type { AgentEvent } from '../../status/event.ts';
 import type { Address } from '../../wire/address.ts';
 import type { Finding } from './finding.ts';
 import type { HostSeen, Seen } from './seen.ts';
@@ -106,7 +107,13 @@ export function hasAddress({ read }: HostSeen, address: Address): boolean {
   return read?.facts.network.addresses.some((one) => one.address === address && one.device !== 'lo') ?? false;
 }
 
-const MEDDLED = 'something else has changed the table';
+/** Events of release 0.1.0 have no code, so only this text identifies them. */
+const LEGACY_EXTERNAL_CHANGE_TEXT = 'something else has changed the table';
+
+function isExternalChange({ kind, code, message }: AgentEvent): boolean {
+  if (code !== undefined) return code === 'ipvs.external_change';
+  return kind === 'ipvs' && message.includes(LEGACY_EXTERNAL_CHANGE_TEXT);
+}
 
 /** What the agents say of the kernel's table, and who else has touched it. */
 export function tableFindings(seen: Seen): Finding[] {
@@ -122,7 +129,7 @@ export function tableFindings(seen: Seen): Finding[] {
       ];
     }
     const { ipvs } = agent.state;
-    const meddled = read.events.filter(({ kind, message }) => kind === 'ipvs' && message.includes(MEDDLED)).at(-1);
+    const meddled = read.events.findLast(isExternalChange);
     return [
       ...(ipvs.inSync && ipvs.error === null
         ? []
