@@ -55,7 +55,15 @@ const ROOMS: Readonly<Record<string, Room>> = {
   client: { may: ['status', 'shell'], io: true },
   playbook: {
     may: [
-      ...['operations', 'facts', 'desired', 'inventory', 'shell', 'config', 'client', 'status', 'ssh(types)'],
+      'operations',
+      'facts',
+      'desired',
+      'inventory',
+      'shell',
+      'config',
+      'client',
+      'status',
+      'ssh(types)',
       'wire/address.ts',
     ],
     io: true,

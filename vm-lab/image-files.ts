@@ -5,32 +5,70 @@
 import { DISK_HEARTBEAT_FILES } from './disk-heartbeat.ts';
 
 export const IMAGE_PACKAGES = [
-  ...['systemd-sysv', 'udev', 'dbus', 'kmod', 'procps', 'iproute2', 'iputils-ping', 'iputils-arping', 'ethtool'],
-  ...['openssh-server', 'sudo', 'ca-certificates', 'openssl', 'curl', 'nginx-light', 'socat', 'python3', 'libstdc++6'],
-  ...['ipvsadm', 'iptables', 'nftables', 'tcpdump', 'conntrack', 'keepalived'],
+  'systemd-sysv',
+  'udev',
+  'dbus',
+  'kmod',
+  'procps',
+  'iproute2',
+  'iputils-ping',
+  'iputils-arping',
+  'ethtool',
+  'openssh-server',
+  'sudo',
+  'ca-certificates',
+  'openssl',
+  'curl',
+  'nginx-light',
+  'socat',
+  'python3',
+  'libstdc++6',
+  'ipvsadm',
+  'iptables',
+  'nftables',
+  'tcpdump',
+  'conntrack',
+  'keepalived',
 ] as const;
 
 /** What would only cost time at boot (a fork costs some 10 ms in a machine), or would act on its own. */
 const MASKED_UNITS = [
-  ...['apt-daily.timer', 'apt-daily-upgrade.timer', 'dpkg-db-backup.timer', 'e2scrub_all.timer', 'fstrim.timer'],
-  ...[
-    'e2scrub_reap.service',
-    'getty@.service',
-    'systemd-pstore.service',
+  'apt-daily.timer',
+  'apt-daily-upgrade.timer',
+  'dpkg-db-backup.timer',
+  'e2scrub_all.timer',
+  'fstrim.timer',
+  'e2scrub_reap.service',
+  'getty@.service',
+  'systemd-pstore.service',
 
-    'modprobe@.service',
-  ],
-  ...['systemd-udev-trigger.service', 'systemd-binfmt.service', 'systemd-update-utmp.service', 'dev-mqueue.mount'],
-  ...['sys-kernel-config.mount', 'sys-fs-fuse-connections.mount'],
-  ...['systemd-journal-flush.service', 'systemd-random-seed.service', 'systemd-remount-fs.service'],
-  ...['kmod-static-nodes.service'],
-  ...['proc-sys-fs-binfmt_misc.automount', 'systemd-ask-password-console.path', 'systemd-ask-password-wall.path'],
+  'modprobe@.service',
+  'systemd-udev-trigger.service',
+  'systemd-binfmt.service',
+  'systemd-update-utmp.service',
+  'dev-mqueue.mount',
+  'sys-kernel-config.mount',
+  'sys-fs-fuse-connections.mount',
+  'systemd-journal-flush.service',
+  'systemd-random-seed.service',
+  'systemd-remount-fs.service',
+  'kmod-static-nodes.service',
+  'proc-sys-fs-binfmt_misc.automount',
+  'systemd-ask-password-console.path',
+  'systemd-ask-password-wall.path',
 ] as const;
 
 /** Programs that systemd would run before anything else, looking for what a lab machine never has. */
 const MASKED_GENERATORS = [
-  ...['bless-boot', 'cryptsetup', 'getty', 'gpt-auto', 'hibernate-resume', 'integritysetup', 'rc-local'],
-  ...['system-update', 'veritysetup'],
+  'bless-boot',
+  'cryptsetup',
+  'getty',
+  'gpt-auto',
+  'hibernate-resume',
+  'integritysetup',
+  'rc-local',
+  'system-update',
+  'veritysetup',
 ] as const;
 
 /** The seed is a tar on the second disk (vm-lab/seed.ts): unpacked once, its boot script run at every boot. */

@@ -119,7 +119,12 @@ function kernelWords(place: Place, machine: Machine, image: string): string[] {
     ),
     `systemd.hostname=${machine}`,
     `systemd.machine_id=${id}`,
-    ...['con=null', 'con0=null,fd:1', 'ssl=null', 'quiet', 'net.ifnames=0', 'systemd.show_status=false'],
+    'con=null',
+    'con0=null,fd:1',
+    'ssl=null',
+    'quiet',
+    'net.ifnames=0',
+    'systemd.show_status=false',
   ];
 }
 

@@ -120,7 +120,9 @@ function startLoad<Report extends object>(lab: Lab, plan: object): Traffic<Repor
   const [file = '', ...args] = [
     ...first,
     ...insideClient(lab.namespace),
-    ...[process.execPath, PROGRAM, JSON.stringify(plan)],
+    process.execPath,
+    PROGRAM,
+    JSON.stringify(plan),
   ];
   const child = spawn(file, args, { stdio: ['pipe', 'pipe', 'pipe'] });
   let latest: Report | undefined;

@@ -77,18 +77,28 @@ export class Balancing {
     const wall = (): number => clock.wall();
     this.#options = options;
     this.#table = new TableKeeper({
-      ...{ ipvs, journal, ownershipPath, wall, forgetting, reschedule: options.reschedule },
+      ipvs,
+      journal,
+      ownershipPath,
+      wall,
+      forgetting,
+      reschedule: options.reschedule,
       withdrawn: () => this.#masterOnly.withdrawn(this.#stored),
       isOurs: (id) => id.kind === 'mark' && this.#stored !== null && isReservedMark(this.#stored.config, id.mark),
     });
     this.#paths = new ProbePaths({
-      ...{ ipvs, journal, wall, leasesPath },
+      ipvs,
+      journal,
+      wall,
+      leasesPath,
       lameDucks: () => this.#masterOnly.lameDucks,
       changes: () => this.#table.ownChanges,
     });
     this.#surroundings = new KeptSurroundings({ clock, journal, ipvs, firewall, retryMs: RECONCILE_MS });
     this.#comparisons = new Comparisons({
-      ...{ clock, onCompared: options.onCompared, compare: (why) => this.#reconcile(why) },
+      clock,
+      onCompared: options.onCompared,
+      compare: (why) => this.#reconcile(why),
       onTick: () => void this.#surround(false).catch((error: Error) => this.#noteFailure(error)),
       onFailure: (error) => this.#noteFailure(error),
     });
@@ -96,7 +106,8 @@ export class Balancing {
     // Who has just become MASTER asks at once.
     const spread = (): number => (this.#isUrgent ? 0 : random());
     this.prober = new Prober({
-      ...{ clock, random: spread },
+      clock,
+      random: spread,
       probeOf: (spec) => (spec.path === undefined ? probeOf(spec) : inPathProbe(spec, this.#paths, probeOf)),
       damps: ({ key }) => !this.prober.plan.users.get(key)?.some(({ service }) => this.policies.isDesperate(service)),
       isDrained: ({ key }) =>

@@ -70,10 +70,60 @@ export class Parts {
     const lasting = (name: string) => config()?.ipvs.sysctl[name.replace('net.ipv4.vs.', '')];
     this.lent = new LentSysctls(options.sysctls, journal, `${options.runtimeFolder}/sysctls.json`, lasting);
     this.inForce = new InForce({
-      ...{ configPath, journal, apply: whole.apply },
+      configPath,
+      journal,
+      apply: whole.apply,
       onConfirmed: (stored) => this.standby.configure(stored),
     });
-    this.balancing = new Balancing({
+    this.balancing = this.#createBalancing(options, overrides, whole);
+    const { prober } = this.balancing;
+    this.drains = new Drains({
+      store: overrides,
+      journal,
+      wall,
+      config,
+      apply: (cause) => this.balancing.apply(cause),
+      isSomebodyAway: () => this.standby.exchange.isSomebodyAway,
+      onSaid: () => this.standby.exchange.tell(),
+    });
+    this.yielding = new Yielding({
+      clock,
+      journal,
+      send,
+      stored: () => this.inForce.stored,
+      visions: () => this.balancing.policies.visions(),
+      seer: (asked) => this.standby.exchange.seer(asked),
+      reports: () => this.link.instances,
+      onSight: () => this.standby.exchange.tell(),
+    });
+    this.standby = new Standby({
+      ...options,
+      send,
+      said: () => overrides.said,
+      learn: (said, from) => this.drains.learn(said, from),
+      masters: () => mastersOf(this.link),
+      blind: () => this.yielding.blind,
+      left: () => this.yielding.left,
+      onNews: () => this.protections.judge(),
+    });
+    this.protections = new Protections({
+      paths: { rings: `${stateFolder}/hmac.json`, lastGood: `${dirname(configPath)}/last-good.json` },
+      clock,
+      journal,
+      send,
+      has: (director, stored) => this.standby.exchange.has(director, stored),
+      reports: () => this.link.instances,
+    });
+    this.trackers = new Trackers({ clock, journal, runScript, prober, send });
+    this.notices = new Notices({ ...options, prober });
+    this.link = this.#linkToVrrp(options, whole.greeting);
+    this.vrrp = new VrrpRequests(this.link, journal);
+    this.handOvers = this.#createHandOvers(options, config);
+  }
+
+  #createBalancing(options: PartsOptions, overrides: OverrideStore, whole: Whole): Balancing {
+    const { stateFolder } = options;
+    return new Balancing({
       ...options,
       overrides,
       ownershipPath: `${stateFolder}/table.json`,
@@ -88,47 +138,23 @@ export class Parts {
       },
       onCompared: whole.onCompared,
     });
-    const { prober } = this.balancing;
-    this.drains = new Drains({
-      ...{ store: overrides, journal, wall, config },
-      apply: (cause) => this.balancing.apply(cause),
-      isSomebodyAway: () => this.standby.exchange.isSomebodyAway,
-      onSaid: () => this.standby.exchange.tell(),
-    });
-    this.yielding = new Yielding({
-      ...{ clock, journal, send, stored: () => this.inForce.stored },
-      visions: () => this.balancing.policies.visions(),
-      seer: (asked) => this.standby.exchange.seer(asked),
-      reports: () => this.link.instances,
-      onSight: () => this.standby.exchange.tell(),
-    });
-    this.standby = new Standby({
-      ...options,
-      ...{ send, said: () => overrides.said },
-      learn: (said, from) => this.drains.learn(said, from),
-      masters: () => mastersOf(this.link),
-      blind: () => this.yielding.blind,
-      left: () => this.yielding.left,
-      onNews: () => this.protections.judge(),
-    });
-    this.protections = new Protections({
-      paths: { rings: `${stateFolder}/hmac.json`, lastGood: `${dirname(configPath)}/last-good.json` },
-      ...{ clock, journal, send },
-      has: (director, stored) => this.standby.exchange.has(director, stored),
-      reports: () => this.link.instances,
-    });
-    this.trackers = new Trackers({ clock, journal, runScript, prober, send });
-    this.notices = new Notices({ ...options, prober });
-    this.link = this.#linkToVrrp(options, whole.greeting);
-    this.vrrp = new VrrpRequests(this.link, journal);
-    this.handOvers = new HandOvers({
-      ...{ journal, wall, config, lent: this.lent, closed: options.closed, folder: options.runtimeFolder },
+  }
+
+  #createHandOvers(options: PartsOptions, config: () => StoredConfig['config'] | null): HandOvers {
+    const { clock, journal } = options;
+    return new HandOvers({
+      journal,
+      wall: () => clock.wall(),
+      config,
+      lent: this.lent,
+      closed: options.closed,
+      folder: options.runtimeFolder,
       self: () => this.inForce.stored?.self ?? '',
       entries: () => this.balancing.view.entries,
       apply: (cause) => this.balancing.applyWithMarks(cause),
       hasMarks: () => this.balancing.hasMarks,
       instances: () => (this.link.isAlive ? this.link.instances : null),
-      send: (message) => void send(message),
+      send: (message) => void this.link.send(message),
     });
   }
 

@@ -51,7 +51,10 @@ export function relayMarkings(config: Config, instances: ReadonlySet<string>): r
     .filter(({ name, speakers }) => instances.has(name) && speakers.length > 1)
     .flatMap((instance) =>
       relayedListeners(config, instance).map(({ listener: { address, port } }) => ({
-        ...{ address, port, protocol: 'tcp' as const, mark: markFor(config, instance) },
+        address,
+        port,
+        protocol: 'tcp' as const,
+        mark: markFor(config, instance),
         midstream: true,
       })),
     );

@@ -116,8 +116,14 @@ function lookAt(read: ReadCluster, isMeant: Cluster['isMeant'] | null): Look {
 function planOf(reading: Reading, { shared }: ReadCluster): HostPlan {
   const { host, director } = reading.target.wanted;
   return {
-    ...{ host, role: director === null ? 'realserver' : 'director', steps: [], files: [], reasons: {} },
-    ...{ problems: [], warnings: [], unmanaged: false },
+    host,
+    role: director === null ? 'realserver' : 'director',
+    steps: [],
+    files: [],
+    reasons: {},
+    problems: [],
+    warnings: [],
+    unmanaged: false,
     changes: 'facts' in reading ? undoing(reading, shared) : [],
     failure: 'failure' in reading ? reading.failure : null,
   };
@@ -161,9 +167,13 @@ function outcomeOf(ended: 'done' | 'failed' | 'stopped'): Outcome {
 
 function documentOf({ config }: ReadCluster, plans: readonly HostPlan[], ended: string) {
   return {
-    ...{ schema: 1, cluster: config.cluster, ended },
+    schema: 1,
+    cluster: config.cluster,
+    ended,
     hosts: plans.map(({ host, role, changes, failure }) => ({
-      ...{ host, role, changes },
+      host,
+      role,
+      changes,
       unreadable: failure?.message ?? null,
     })),
   };

@@ -145,7 +145,11 @@ async function drained(
   interrupt.signal.addEventListener('abort', () => broken.abort());
   try {
     const result = await drain({
-      ...{ subjects, waitMs, directors: agents, owner: operator(), persistent: persistentIn(config) },
+      subjects,
+      waitMs,
+      directors: agents,
+      owner: operator(),
+      persistent: persistentIn(config),
       orders,
       doing: isLive(output) ? progress.doing : sparsely(progress.doing),
       stopping: interrupt.stopping,

@@ -73,7 +73,10 @@ function filterOf({ since, instance, service, realserver, level }: EventsOptions
   const ms = since === 'all' ? Number.POSITIVE_INFINITY : parseDuration(since);
   if (ms === undefined) throw new Failure(5, `--since ${since}: expected a duration such as 10m or 2d, or all`);
   return {
-    ...{ instance: instance ?? null, service: service ?? null, realserver: realserver ?? null, level },
+    instance: instance ?? null,
+    service: service ?? null,
+    realserver: realserver ?? null,
+    level,
     from: Date.now() - ms,
   };
 }

@@ -190,7 +190,12 @@ async function moveAll(
     const oldAddresses =
       config.directors.find(({ name }) => name === move.from)?.dips.map(({ address }) => address) ?? [];
     const result = await handOver({
-      ...{ move, directors: agents, oldAddresses, waitMs, mayLose, stopping },
+      move,
+      directors: agents,
+      oldAddresses,
+      waitMs,
+      mayLose,
+      stopping,
       doing: (director, what) => progress.doing(director, what),
     }).finally(() => progress.end());
     done.push({ move, result });

@@ -23,7 +23,8 @@ export function interruptible(onFirst: () => void): Interrupt {
   };
   process.on('SIGINT', onInterrupt).on('SIGTERM', onEnd).on('SIGHUP', onEnd);
   return {
-    ...{ first: first.signal, signal: second.signal },
+    first: first.signal,
+    signal: second.signal,
     stopping: () => first.signal.aborted,
     end: () => process.off('SIGINT', onInterrupt).off('SIGTERM', onEnd).off('SIGHUP', onEnd),
   };

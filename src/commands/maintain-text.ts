@@ -76,7 +76,10 @@ export function endDocument(
   drained: readonly OverrideState[],
 ) {
   return {
-    ...{ schema: 1, cluster, ended: stop === null ? 'done' : stop.kind, why: stop?.why ?? null },
+    schema: 1,
+    cluster,
+    ended: stop === null ? 'done' : stop.kind,
+    why: stop?.why ?? null,
     hosts: [
       ...hosts.map(({ host, outcome, seconds, failure }) => ({
         host,

@@ -46,7 +46,10 @@ export async function workFor(
   const around = { connect, localFile: localFiles(file), environment: process.env, ask: answering(output) };
   return playbookWork(
     {
-      ...{ playbook, hosts: whom.hosts, here: whom.here, extraVars: vars },
+      playbook,
+      hosts: whom.hosts,
+      here: whom.here,
+      extraVars: vars,
       options: { ...around, verbosity: output.verbosity },
     },
     lines,

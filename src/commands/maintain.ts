@@ -116,9 +116,18 @@ async function run(names: readonly string[], options: MaintainOptions): Promise<
     if (options.check) return check(cluster, inOrder(hosts, states), states, { ...wanted, what: work.what }, output);
     if (options.again) await work.forget(hosts.map(({ name }) => name));
     const end = await maintain({
-      ...{ config: cluster.config, hosts, crew, work, owner: operator(), time: REAL_TIME },
-      ...{ serial: wanted.serial, maxFail: wanted.maxFail, timeoutMs: wanted.timeoutMs },
-      ...{ tell: telling(output, progress), stopping: interrupt.stopping, signal: interrupt.signal },
+      config: cluster.config,
+      hosts,
+      crew,
+      work,
+      owner: operator(),
+      time: REAL_TIME,
+      serial: wanted.serial,
+      maxFail: wanted.maxFail,
+      timeoutMs: wanted.timeoutMs,
+      tell: telling(output, progress),
+      stopping: interrupt.stopping,
+      signal: interrupt.signal,
     });
     progress.end();
     const drained = markedDrains((await crew.views()).flatMap(({ state }) => state ?? []));

@@ -72,7 +72,9 @@ async function migrate(director: string, options: MigrateOptions): Promise<numbe
   const { shared } = before;
   const nowSeconds = Math.floor(Date.now() / 1000);
   const read = viewOf(cluster.config, options.back ? [...after, director] : after, before.readings, {
-    ...{ digest, releases: shared.releases, nowSeconds },
+    digest,
+    releases: shared.releases,
+    nowSeconds,
   });
   try {
     const failed = read.readings.find(({ target }) => target.wanted.host === director);
@@ -106,7 +108,12 @@ async function planFor(
   const unread = readings.flatMap((reading) => ('failure' in reading ? [reading.target.wanted.host] : []));
   const sides = present.map(({ target, facts }) => sideOf(config, target.wanted.host, facts));
   const migration = planMigration({
-    ...{ config, director, back, partial, sides, unread },
+    config,
+    director,
+    back,
+    partial,
+    sides,
+    unread,
     configHash: shared.configHash,
     isOnTheWay: (name, hash) => mixturesFor(config, name).some((one) => isOf(one, name, hash)),
   });

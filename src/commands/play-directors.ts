@@ -62,7 +62,13 @@ async function drained(
   if (check) return new Map(names.map((name) => [name, { changed: isNew(name) }]));
   for (const name of names.filter(isNew)) taken.add(name);
   const { realservers, failures } = await drain({
-    ...{ subjects, orders, directors: agents, owner: operator(), persistent: persistentIn(config), doing, stopping },
+    subjects,
+    orders,
+    directors: agents,
+    owner: operator(),
+    persistent: persistentIn(config),
+    doing,
+    stopping,
     waitMs: wait ? (timeoutMs ?? timeoutOf(config, subjects)) : null,
   });
   const [failure] = [...absent, ...failures];
@@ -194,7 +200,12 @@ async function moveRole(
   );
   const oldAddresses = config.directors.find(({ name }) => name === move.from)?.dips ?? [];
   const result = await handOver({
-    ...{ move, directors: new Map(agents), waitMs, doing, stopping, mayLose: async () => false },
+    move,
+    directors: new Map(agents),
+    waitMs,
+    doing,
+    stopping,
+    mayLose: async () => false,
     oldAddresses: oldAddresses.map(({ address }) => address),
   });
   if (result.outcome === 'failed') return result.message;

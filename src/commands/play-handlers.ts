@@ -18,7 +18,10 @@ export function handlerProblems({ sections, handlers }: Play): Problem[] {
       .map(String)
       .filter((name) => !isTemplated(name) && !known.includes(name))
       .map((name) => ({
-        ...{ ...place, ...error, path: 'notify', message: `there is no handler '${name}'` },
+        ...place,
+        ...error,
+        path: 'notify',
+        message: `there is no handler '${name}'`,
         suggestion: closest(name, known),
       })),
   );

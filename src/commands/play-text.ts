@@ -99,7 +99,12 @@ function heading(text: string): string {
 }
 
 const WORDS: Readonly<Record<Status, string>> = {
-  ...{ ok: 'ok', changed: 'changed', skipped: 'skipping', failed: 'fatal', ignored: 'fatal', unreachable: 'fatal' },
+  ok: 'ok',
+  changed: 'changed',
+  skipped: 'skipping',
+  failed: 'fatal',
+  ignored: 'fatal',
+  unreachable: 'fatal',
 };
 
 type Result = Extract<PlayEvent, { readonly type: 'result' }>;
@@ -155,7 +160,9 @@ function differenceLines({ before, after, name = '' }: Difference, style: Style)
   while (end < Math.min(old.length, now.length) - start && old.at(-1 - end) === now.at(-1 - end)) end += 1;
   const part = (lines: readonly string[]) => lines.slice(start, lines.length - end).map(printable);
   return [
-    ...[`--- before: ${name}`, `+++ after: ${name}`, `@@ line ${start + 1} @@`],
+    `--- before: ${name}`,
+    `+++ after: ${name}`,
+    `@@ line ${start + 1} @@`,
     ...(before === '' ? [] : part(old).map((line) => style.removed(`-${line}`))),
     ...part(now).map((line) => style.added(`+${line}`)),
   ];

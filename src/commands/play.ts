@@ -126,7 +126,9 @@ async function perform(playbook: Playbook, whom: Whom, asked: Asked, output: Out
     end = await runPlaybook(playbook, whom, {
       ...asked,
       connect: createConnect(asks ? { askPassphrase: (file) => askSecret(`Passphrase for ${file}: `) } : {}),
-      ...{ verbosity: output.verbosity, signal: interrupt.signal, stopping: interrupt.stopping },
+      verbosity: output.verbosity,
+      signal: interrupt.signal,
+      stopping: interrupt.stopping,
       emit: (event) => {
         journal?.tell(event);
         told.tell(event);

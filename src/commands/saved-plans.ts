@@ -23,7 +23,9 @@ export async function savePlan(file: string, planned: Planned, options: ChoiceOp
   const inventory = options.inventory ?? config.inventory;
   const salt = randomBytes(16).toString('hex');
   const plan: SavedPlan = {
-    ...{ lvsctl: 'plan', schema: 1, madeAt: new Date().toISOString() },
+    lvsctl: 'plan',
+    schema: 1,
+    madeAt: new Date().toISOString(),
     madeBy: `${userInfo().username}@${hostname()}`,
     cluster: config.cluster,
     topology: resolve(topologyPath(options)),

@@ -22,7 +22,9 @@ export function documentOf(cluster: string, views: readonly DirectorView[], rate
     directors: views.map(({ director, state, silence, foreign }) => {
       const rates = rated.get(director);
       return {
-        ...{ director, state, unreadable: silence },
+        director,
+        state,
+        unreadable: silence,
         speaks: foreign?.program ?? (state === null ? null : 'lvs-agent'),
         ...(rates === undefined ? {} : { rates: rates.map(plainRates) }),
       };

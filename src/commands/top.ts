@@ -72,8 +72,13 @@ async function top(options: TopOptions): Promise<number> {
   const theme = themeFor({ color: wantsColor(true, options.color ?? true, process.env), ascii: isAscii });
   const store = new Store(
     {
-      ...{ cluster: newCluster(config.cluster, names), ui: initialUi(kept), nowMs: now(), theme },
-      ...{ connections: null, runs: [], isReadonly: options.readonly ?? false },
+      cluster: newCluster(config.cluster, names),
+      ui: initialUi(kept),
+      nowMs: now(),
+      theme,
+      connections: null,
+      runs: [],
+      isReadonly: options.readonly ?? false,
     },
     now,
   );
@@ -92,7 +97,9 @@ async function top(options: TopOptions): Promise<number> {
   try {
     const { runTop } = await import('../tui/run-top.tsx');
     return await runTop({
-      ...{ store, isAscii, isSpoken: options.screenReader ?? process.env['INK_SCREEN_READER'] === 'true' },
+      store,
+      isAscii,
+      isSpoken: options.screenReader ?? process.env['INK_SCREEN_READER'] === 'true',
       refresh: () => connections.ask(),
       carryOut: (order) => carryOut(order, options, directors),
     });

@@ -59,7 +59,12 @@ function destinationWords(one: DestinationConfig, { mode, tunnel, mark }: Servic
       ? ['--tun-type', tunnel.type, ...gue, tunnel.checksum ? '--tun-csum' : '--tun-nocsum']
       : [];
   return [
-    ...['-r', endpoint(one.address, port), METHODS[mode], ...encapsulated, '-w', String(one.weight)],
+    '-r',
+    endpoint(one.address, port),
+    METHODS[mode],
+    ...encapsulated,
+    '-w',
+    String(one.weight),
     ...(one.upperThreshold === 0 ? [] : ['-x', String(one.upperThreshold)]),
     ...(one.lowerThreshold === 0 ? [] : ['-y', String(one.lowerThreshold)]),
   ].join(' ');

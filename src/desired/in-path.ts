@@ -19,7 +19,10 @@ export function inPathAnswers({ services }: Config): Inbound[] {
   const asked = inPathProbes(services).map(({ path: { family }, endpoint: { protocol } }) => ({ family, protocol }));
   const { first: port, last: lastPort } = PROBE_PORTS;
   return [...new Map(asked.map((one) => [`${one.family} ${one.protocol}`, one])).values()].map((one) => ({
-    ...{ ...one, port, lastPort, halfSeen: true as const },
+    ...one,
+    port,
+    lastPort,
+    halfSeen: true as const,
     purpose: 'answers to checks via: vip',
   }));
 }

@@ -61,7 +61,9 @@ export function closedConnection(line: string, listeners: ReadonlySet<string>): 
     line.trimStart().split(/\s+/);
   if (protocol !== 'TCP' || !listeners.has(virtual) || state === undefined || !CLOSED.test(state)) return undefined;
   return {
-    ...{ client: addressIn(client), virtual: addressIn(virtual), destination: addressIn(destination) },
+    client: addressIn(client),
+    virtual: addressIn(virtual),
+    destination: addressIn(destination),
     clientPort: Number.parseInt(clientPort, 16),
     virtualPort: Number.parseInt(virtualPort, 16),
     destinationPort: Number.parseInt(port, 16),

@@ -31,8 +31,12 @@ export function holdCommand({ instance, why, vips }: Held): Command {
 export function holdsFile(held: readonly Held[], now: Date): Command {
   const since = now.getTime();
   const holds = held.map(({ instance, why, vips }) => ({
-    ...{ instance, owner: HOLDER, reason: why.join(', '), whileServed: vips },
-    ...{ since, until: since + HOLD_MS },
+    instance,
+    owner: HOLDER,
+    reason: why.join(', '),
+    whileServed: vips,
+    since,
+    until: since + HOLD_MS,
   }));
   return { kind: 'write', path: AGENT.holds, mode: 0o600, content: `${JSON.stringify(holds)}\n` };
 }

@@ -65,7 +65,10 @@ export function viewOf(
   const configHash = digest(hashedText(config));
   const { length } = config.directors;
   const shared: Shared = {
-    ...{ digest, configHash, releases, firewall: config.firewall },
+    digest,
+    configHash,
+    releases,
+    firewall: config.firewall,
     generation: generationFor(readings, configHash, length, nowSeconds),
     exchange: exchangeKeyFor(readings, length),
     pins: pinsFor(

@@ -10,9 +10,19 @@ interface Named {
 /** @param localUser as whom lvsctl runs */
 export function thisMachine({ name, become, becomePassword }: Named, localUser: string): HostConnection {
   return {
-    ...{ name, address: '127.0.0.1', port: 22, user: localUser, isLocal: true },
-    ...{ identities: [], identitiesOnly: false, agentSocket: null, password: null, proxyCommand: null, jumps: [] },
-    ...{ knownHostsFiles: [], hostKeyName: name },
+    name,
+    address: '127.0.0.1',
+    port: 22,
+    user: localUser,
+    isLocal: true,
+    identities: [],
+    identitiesOnly: false,
+    agentSocket: null,
+    password: null,
+    proxyCommand: null,
+    jumps: [],
+    knownHostsFiles: [],
+    hostKeyName: name,
     hostKeyPolicy: 'strict',
     become: localUser === 'root' ? 'none' : (become ?? 'sudo'),
     becomePassword: becomePassword ?? null,

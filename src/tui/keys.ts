@@ -104,8 +104,16 @@ function moved(model: Model, key: Key, pageRows: number): Step[] | undefined {
   const now = selectedIndex(model, listing);
   const last = listing.count - 1;
   const places: Readonly<Record<Key, number>> = {
-    ...{ up: now - 1, k: now - 1, down: now + 1, j: now + 1 },
-    ...{ 'page-up': now - pageRows, 'page-down': now + pageRows, home: 0, g: 0, end: last, G: last },
+    up: now - 1,
+    k: now - 1,
+    down: now + 1,
+    j: now + 1,
+    'page-up': now - pageRows,
+    'page-down': now + pageRows,
+    home: 0,
+    g: 0,
+    end: last,
+    G: last,
   };
   const wanted = Object.hasOwn(places, key) ? places[key] : undefined;
   if (wanted === undefined) return undefined;

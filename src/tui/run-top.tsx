@@ -27,8 +27,11 @@ export async function runTop({ store, isAscii, isSpoken, refresh, carryOut }: To
     else void carryOut(wish.order).then((note) => store.act({ type: 'tell', note }));
   };
   const instance = render(<App store={store} isAscii={isAscii} fulfil={fulfil} />, {
-    ...{ exitOnCtrlC: false, patchConsole: false, interactive: true },
-    ...{ alternateScreen: !isSpoken, isScreenReaderEnabled: isSpoken },
+    exitOnCtrlC: false,
+    patchConsole: false,
+    interactive: true,
+    alternateScreen: !isSpoken,
+    isScreenReaderEnabled: isSpoken,
   });
   const end = (signal: NodeJS.Signals): void => {
     code = signal === 'SIGINT' ? 130 : 0;

@@ -95,8 +95,19 @@ function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
 
 export function initialUi({ view, looks, everyMs }: Kept): Ui {
   return {
-    ...{ place: { view, scope: null }, trail: [], looks, selections: {}, perspective: SERVING, marks: new Set() },
-    ...{ pane: 'list', scrolled: 0, prompt: null, dialog: null, frozen: null, everyMs, note: null },
+    place: { view, scope: null },
+    trail: [],
+    looks,
+    selections: {},
+    perspective: SERVING,
+    marks: new Set(),
+    pane: 'list',
+    scrolled: 0,
+    prompt: null,
+    dialog: null,
+    frozen: null,
+    everyMs,
+    note: null,
   };
 }
 

@@ -31,13 +31,35 @@ export interface Signs {
 }
 
 const UNICODE: Signs = {
-  ...{ master: '●', backup: '○', fault: '✗', unknown: '?', alarm: '▲', selected: '▶', marked: '✓' },
-  ...{ up: '▲', down: '▼', more: '…', to: '→', rule: '─', bars: [...'▁▂▃▄▅▆▇█'] },
+  master: '●',
+  backup: '○',
+  fault: '✗',
+  unknown: '?',
+  alarm: '▲',
+  selected: '▶',
+  marked: '✓',
+  up: '▲',
+  down: '▼',
+  more: '…',
+  to: '→',
+  rule: '─',
+  bars: [...'▁▂▃▄▅▆▇█'],
 };
 
 const ASCII: Signs = {
-  ...{ master: '*', backup: 'o', fault: 'x', unknown: '?', alarm: '!', selected: '>', marked: '+' },
-  ...{ up: '^', down: 'v', more: '~', to: '->', rule: '-', bars: [...'__..--^^'] },
+  master: '*',
+  backup: 'o',
+  fault: 'x',
+  unknown: '?',
+  alarm: '!',
+  selected: '>',
+  marked: '+',
+  up: '^',
+  down: 'v',
+  more: '~',
+  to: '->',
+  rule: '-',
+  bars: [...'__..--^^'],
 };
 
 /** Select Graphic Rendition (ECMA-48 8.3.117): on and off. */

@@ -50,8 +50,14 @@ export class AgentFixture {
     };
     const { ipvs, firewall, sysctls, closed, manager, streams } = this;
     const system = {
-      ...{ ipvs, firewall, sysctls, closed, manager, datagrams: systemDatagrams },
-      ...{ peerSockets: new FakePeerSockets(), streams },
+      ipvs,
+      firewall,
+      sysctls,
+      closed,
+      manager,
+      datagrams: systemDatagrams,
+      peerSockets: new FakePeerSockets(),
+      streams,
     };
     this.#stop = await runAgent(paths, system, (line) => this.lines.push(line));
   }

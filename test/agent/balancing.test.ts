@@ -21,7 +21,11 @@ function balancingWith(firewall: Firewall, more: Partial<BalancingOptions> = {})
     () => clock.wall(),
   );
   return new Balancing({
-    ...{ clock, ipvs: new FakeIpvs(), journal, firewall, random: () => 0.5 },
+    clock,
+    ipvs: new FakeIpvs(),
+    journal,
+    firewall,
+    random: () => 0.5,
     probeOf: () => () => new Promise(() => {}),
     overrides: new OverrideStore({ folder, journal, wall: () => clock.wall() }),
     ownershipPath: join(folder, 'ownership.json'),

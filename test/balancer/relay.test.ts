@@ -101,7 +101,11 @@ describe('the relay', () => {
     if (service === undefined) throw new Error('no service');
     const stats = { connections: 0, inPackets: 0, outPackets: 0, inBytes: 0, outBytes: 0 };
     const destinations = service.destinations.map((destination) => ({
-      ...{ destination, stats, active: 7, inactive: 3, persistent: 1 },
+      destination,
+      stats,
+      active: 7,
+      inactive: 3,
+      persistent: 1,
     }));
     const entries: ServiceEntry[] = [{ service: service.service, stats, destinations }];
     expect(relayedConnections(configOf(), FROM_LB1, entries)).toBe(7);

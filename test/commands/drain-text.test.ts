@@ -24,7 +24,11 @@ const LEFT = [
   { director: 'lb2', active: 0, inactive: 0, persistent: 0 },
 ];
 const one = (outcome: Drained['outcome']): Drained => ({
-  ...{ realserver: 'web1', services: ['http'], outcome, seconds: 12.3, left: LEFT },
+  realserver: 'web1',
+  services: ['http'],
+  outcome,
+  seconds: 12.3,
+  left: LEFT,
 });
 
 describe('what a drain says', () => {

@@ -147,7 +147,11 @@ describe('what hosts shall be', () => {
       { family: 6, protocol: 'tcp', port: 80, halfSeen: true, purpose: 'service http' },
       { family: 6, protocol: 'tcp', port: 8080, halfSeen: true, purpose: 'service app' },
       {
-        ...{ family: 6, protocol: 'tcp', port: 80, halfSeen: true, purpose: 'answers of service app' },
+        family: 6,
+        protocol: 'tcp',
+        port: 80,
+        halfSeen: true,
+        purpose: 'answers of service app',
         passing: { from: 'fd77:2::23', interfaces: ['eth1', 'eth2'] },
       },
       { family: 6, protocol: 'udp', port: 8848, purpose: 'connection sync' },
@@ -167,7 +171,10 @@ services:
     const loaded = loadTopology(text, 't');
     if ('problems' in loaded) throw new Error(JSON.stringify(loaded.problems));
     expect(host('lb1', loaded.config).inbound).toContainEqual({
-      ...{ family: 6, protocol: 'icmpv6', port: 135, purpose: 'neighbours of IPv6 VIPs' },
+      family: 6,
+      protocol: 'icmpv6',
+      port: 135,
+      purpose: 'neighbours of IPv6 VIPs',
     });
     const web1 = host('web1', loaded.config);
     expect(web1.placed).toEqual({
@@ -187,7 +194,9 @@ services:
       'nat 2001:db8::2',
     ]);
     expect(loaded.config.services.map(({ realservers: [one] }) => one?.address)).toEqual([
-      ...['10.0.0.2', '2001:db8::2', '2001:db8::2'],
+      '10.0.0.2',
+      '2001:db8::2',
+      '2001:db8::2',
     ]);
   });
 

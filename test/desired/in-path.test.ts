@@ -72,14 +72,12 @@ describe('what in-path probes need of a director', () => {
 
   it('is a way through the firewall for the answers', () => {
     const filter = {
-      ...{
-        hook: 'input' as const,
-        families: [4] as const,
-        program: 'nft',
-        table: 'inet filter',
-        base: 'input',
-        drops: true,
-      },
+      hook: 'input' as const,
+      families: [4] as const,
+      program: 'nft',
+      table: 'inet filter',
+      base: 'input',
+      drops: true,
       chains: {
         input: [
           { ...EVERYTHING, states: ['established', 'related'], verdict: 'accept' as const },

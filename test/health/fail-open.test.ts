@@ -39,7 +39,7 @@ describe('fail-open', () => {
       watched.at(2_000, 'ab'),
       watched.at(4_000, 'abc'),
       watched.at(5_000, 'abcd'),
-    ]).toEqual([...[null, null, null], 'abcd']);
+    ]).toEqual([null, null, null, 'abcd']);
     expect(watched.at(6_000, 'abcde')).toBe('abcde');
   });
 

@@ -7,8 +7,12 @@ const line = (state: string, virtual = '0A4D0164', protocol = 'TCP'): string =>
 
 it('finds what has ended of these listeners in lines of /proc/net/ip_vs_conn', () => {
   expect(closedConnection(line('FIN_WAIT'), LISTENERS)).toEqual({
-    ...{ client: '10.77.1.201', clientPort: 40_007, virtual: '10.77.1.100', virtualPort: 80 },
-    ...{ destination: '10.77.1.22', destinationPort: 80 },
+    client: '10.77.1.201',
+    clientPort: 40_007,
+    virtual: '10.77.1.100',
+    virtualPort: 80,
+    destination: '10.77.1.22',
+    destinationPort: 80,
   });
   const six =
     'TCP 2001:0db8:0000:0000:0000:0000:0000:00c9 9C47 2001:0db8:0000:0000:0000:0000:0000:0064 0050 2001:0db8:0000:0000:0000:0000:0000:0016 0050 TIME_WAIT       10';

@@ -23,7 +23,10 @@ FWM  00000005 rr${' '}
 `;
 
 const address = (text: string, port: number): ServiceId => ({
-  ...{ kind: 'address', protocol: 'tcp', address: text as Address, port },
+  kind: 'address',
+  protocol: 'tcp',
+  address: text as Address,
+  port,
 });
 
 it('a service is found in the listing by its name', () => {

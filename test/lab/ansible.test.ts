@@ -48,7 +48,9 @@ function inventoryOf(source: string): string {
       cpSync(join(source, part), join(at, part.replace('.ini', '')), { recursive: true });
   const { key, proxy, knownHosts } = lab().place;
   const vars = {
-    ...{ ansible_user: LOGIN_USER, ansible_become: true, ansible_private_key_file: key },
+    ansible_user: LOGIN_USER,
+    ansible_become: true,
+    ansible_private_key_file: key,
     ansible_ssh_common_args: `-o ProxyCommand="${proxy} %h %p" -o UserKnownHostsFile=${knownHosts}`,
     ansible_python_interpreter: '/usr/bin/python3',
   };
@@ -74,7 +76,10 @@ describe('lvsctl leaves what ansible-playbook leaves', { timeout: 900_000 }, () 
   it.each(CASES)('%s', async (_name, source) => {
     const words = [join(source, 'play.yml'), '-i', inventoryOf(source)];
     const env = {
-      ...{ ANSIBLE_PIPELINING: 'True', ANSIBLE_NOCOLOR: 'True', ANSIBLE_TIMEOUT: '60', LC_ALL: 'C.UTF-8' },
+      ANSIBLE_PIPELINING: 'True',
+      ANSIBLE_NOCOLOR: 'True',
+      ANSIBLE_TIMEOUT: '60',
+      LC_ALL: 'C.UTF-8',
       ANSIBLE_SSH_CONTROL_PATH_DIR: folder,
     };
     const ours = await leftBy(() => startBuilt(['play', ...words], { NO_COLOR: '1' }).ended);

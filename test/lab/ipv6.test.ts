@@ -71,7 +71,10 @@ async function neighbour(): Promise<string | undefined> {
 function load() {
   const requests = startRequests(lab(), DR, { timeoutMs: PATIENCE_MS, freshSource: true });
   const held = startHeld(lab(), DR, {
-    ...{ connections: 50, spacingMs: 40, downloads: 5, freshSource: true },
+    connections: 50,
+    spacingMs: 40,
+    downloads: 5,
+    freshSource: true,
     patienceMs: PATIENCE_MS,
   });
   return {
@@ -196,8 +199,12 @@ describe('IPv6 directors', () => {
     }
     expect(await redirectsSent(), await journals()).toEqual(redirects);
     expect(moves).toMatchObject([
-      ...[{ code: 0, to: other, outcome: 'done', left: 0 }, [other], [other]],
-      ...[{ code: 0, to: owner, outcome: 'done', left: 0 }, [owner], [owner]],
+      { code: 0, to: other, outcome: 'done', left: 0 },
+      [other],
+      [other],
+      { code: 0, to: owner, outcome: 'done', left: 0 },
+      [owner],
+      [owner],
     ]);
   });
 
@@ -205,7 +212,10 @@ describe('IPv6 directors', () => {
     const owner = await settled();
     const held = [DR, NAT].map((url) =>
       startHeld(lab(), url, {
-        ...{ connections: 20, everyMs: 500, spacingMs: 20, freshSource: true },
+        connections: 20,
+        everyMs: 500,
+        spacingMs: 20,
+        freshSource: true,
         patienceMs: PATIENCE_MS,
       }),
     );

@@ -74,16 +74,21 @@ it('has on its directors a kernel with IPVS and its schedulers, and nginx for a 
 
 it('is reached by a sudo user with nothing but the inventory, and host keys are checked', async () => {
   const args = (knownHosts: string) => [
-    ...[
-      '-i',
-      lab().place.key,
-      '-o',
-      `ProxyCommand=${lab().place.proxy} %h %p`,
-      '-o',
-      `UserKnownHostsFile=${knownHosts}`,
-    ],
-    ...['-o', 'GlobalKnownHostsFile=/dev/null', '-o', 'StrictHostKeyChecking=yes', '-F', 'none', 'ops@10.77.0.21'],
-    ...['--', 'sudo -n id -u; id -un'],
+    '-i',
+    lab().place.key,
+    '-o',
+    `ProxyCommand=${lab().place.proxy} %h %p`,
+    '-o',
+    `UserKnownHostsFile=${knownHosts}`,
+    '-o',
+    'GlobalKnownHostsFile=/dev/null',
+    '-o',
+    'StrictHostKeyChecking=yes',
+    '-F',
+    'none',
+    'ops@10.77.0.21',
+    '--',
+    'sudo -n id -u; id -un',
   ];
   expect((await execa('ssh', args(lab().place.knownHosts), { input: '' })).stdout).toBe('0\nops');
   const unknown = await execa('ssh', args('/dev/null'), { input: '', reject: false });

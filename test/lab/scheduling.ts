@@ -88,8 +88,13 @@ export function readTable(text: string): Table {
       /^ *-> ([\d.]+):(\d+) +\w+ +(\d+) +(\d+) +(\d+)/.exec(line) ?? [];
     if (address === undefined) continue;
     servers.push({
-      ...{ name: `web${Number(address.split('.')[3]) - 20}`, address, port: Number(port), weight: Number(weight) },
-      ...{ active: Number(active), inactive: Number(inactive), isOverloaded: false },
+      name: `web${Number(address.split('.')[3]) - 20}`,
+      address,
+      port: Number(port),
+      weight: Number(weight),
+      active: Number(active),
+      inactive: Number(inactive),
+      isOverloaded: false,
     });
   }
   return table;

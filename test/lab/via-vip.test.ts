@@ -95,7 +95,9 @@ const BOTH_WAYS = 'checks: [{ http: /index.html }, { http: /index.html, via: vip
 describe('direct routing', () => {
   beforeAll(async () => {
     await applied(
-      ...[DEFAULTS, REALSERVERS, PUBLIC],
+      DEFAULTS,
+      REALSERVERS,
+      PUBLIC,
       'services:',
       `  http: { listen: ${VIP}:80, mode: dr, scheduler: wrr, ${BOTH_WAYS} }`,
       `  echo: { listen: ${VIP}:9/udp, mode: dr, scheduler: rr, realservers: [web2], checks: [{ udp: ping, expect: ping, via: vip, timeout: 1s }] }`,
@@ -165,7 +167,9 @@ describe('direct routing', () => {
 
 it('a dead tunnel is found', async () => {
   await applied(
-    ...[DEFAULTS, REALSERVERS, PUBLIC],
+    DEFAULTS,
+    REALSERVERS,
+    PUBLIC,
     'services:',
     `  http: { listen: ${VIP}:80, mode: tun, scheduler: rr, ${BOTH_WAYS} }`,
   );
@@ -200,7 +204,9 @@ it('over IPv6 a missing VIP is found by direct routing, and NAT is probed there 
       'directors:',
       '  lb1: { dip: { eth1: "fd77:1::11", eth2: "fd77:2::11" } }',
       '  lb2: { dip: { eth1: "fd77:1::12", eth2: "fd77:2::12" } }',
-      ...[DEFAULTS, 'realservers:', ...realservers],
+      DEFAULTS,
+      'realservers:',
+      ...realservers,
       'vrrp:',
       '  public: { vrid: 51, vips: ["fd77:1::100"], extra_vips: [{ address: "fd77:2::1", interface: eth2 }], prefer: [lb1, lb2] }',
       'services:',
@@ -253,7 +259,11 @@ it(`of ${PROBES} probes none blames the wrong realserver`, async () => {
   const use = (name: string): string =>
     `      - { name: ${name}, checks: [{ http: /, body: "^${name}\\n", via: vip, interval: 100ms, retries: 0, rise: 1 }] }`;
   await applied(
-    ...[DEFAULTS, REALSERVERS, '  web3: { rip: 10.77.1.23 }', PUBLIC, 'services:'],
+    DEFAULTS,
+    REALSERVERS,
+    '  web3: { rip: 10.77.1.23 }',
+    PUBLIC,
+    'services:',
     `  http:\n    listen: ${VIP}:80\n    mode: dr\n    scheduler: rr\n    realservers:`,
     ...['web1', 'web2', 'web3'].map(use),
   );

@@ -57,8 +57,13 @@ it('gives SSH back within a minute', { timeout: 240_000 }, async () => {
     const placed = { ...NOTHING_PLACED, returnRoute: RETURN_ROUTE };
     const wanted: Wanted = { host: 'web1', cluster: 'a', director: null, sysctls: {}, placed, opens: false, ...lists };
     const own: HostRun = {
-      ...{ target: { wanted, connection: target }, connection, facts: freshFacts() },
-      ...{ ok: 0, changed: 0, failure: null, told: '' },
+      target: { wanted, connection: target },
+      connection,
+      facts: freshFacts(),
+      ok: 0,
+      changed: 0,
+      failure: null,
+      told: '',
     };
     const run = { hosts: [own], absent: [], emit: () => {}, stopping: () => false, connect };
     const began = performance.now();

@@ -20,7 +20,9 @@ async function complaints(text: string): Promise<string> {
   const path = join(folder, 'keepalived.conf');
   writeFileSync(path, text);
   const { all, exitCode, signal } = await execa('unshare', ['-n', 'sh', '-c', CHECK, 'sh', path], {
-    ...{ all: true, reject: false, timeout: 20_000 },
+    all: true,
+    reject: false,
+    timeout: 20_000,
   });
   const said = all.replace(/^Terminated$/m, '').trim();
   return said === '' && exitCode !== 0 && signal !== 'SIGTERM' ? `ended with ${exitCode ?? signal}` : said;

@@ -38,7 +38,12 @@ function imported(change: (text: string) => string): Config {
     file: { name, text: change(textOf(name)) },
   }));
   const { topology } = importKeepalived({
-    ...{ files, include: () => [], addresses: [], names: new Map(), cluster: 'shop', secrets: 'text' },
+    files,
+    include: () => [],
+    addresses: [],
+    names: new Map(),
+    cluster: 'shop',
+    secrets: 'text',
   });
   // IPVS and its sync are not in a namespace of every kernel; here it is about VRRP. lb1 runs keepalived.
   return mixedFor({ ...topology!.config, services: [] }, ['lb1']);

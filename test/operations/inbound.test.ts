@@ -97,7 +97,11 @@ describe('iptables in front of IPVS', () => {
 
   it('is asked for what passes through, too: answers of realservers behind NAT', () => {
     const answers: Inbound = {
-      ...{ family: 4, protocol: 'tcp', port: 8080, halfSeen: true, purpose: 'answers of service app' },
+      family: 4,
+      protocol: 'tcp',
+      port: 8080,
+      halfSeen: true,
+      purpose: 'answers of service app',
       passing: { from: '10.77.2.21' as Address, interfaces: ['eth1', 'eth2'] },
     };
     const through = (...lines: readonly string[]) => iptablesFilter('iptables', [DROP, ...lines], 'FORWARD')!;

@@ -14,10 +14,21 @@ const director = (change: Partial<AgentState>): HostFacts =>
 function service(change: Partial<ServiceState>, ...forward: ('dr' | 'tun')[]): AgentState['ipvs'] {
   const counts = { weight: 0, active: 0, inactive: 0, persistent: 0, connections: 0, inPackets: 0, outPackets: 0 };
   const one: ServiceState = {
-    ...{ name: 'http', protocol: 'tcp', address: '10.77.1.100', port: 80, mark: null, scheduler: 'wrr', flags: [] },
+    name: 'http',
+    protocol: 'tcp',
+    address: '10.77.1.100',
+    port: 80,
+    mark: null,
+    scheduler: 'wrr',
+    flags: [],
     persistenceMs: 0,
     destinations: forward.map((by) => ({
-      ...{ name: 'web2', address: '10.77.1.22', port: 80, forward: by, inBytes: 0, outBytes: 0 },
+      name: 'web2',
+      address: '10.77.1.22',
+      port: 80,
+      forward: by,
+      inBytes: 0,
+      outBytes: 0,
       ...counts,
     })),
     ...change,

@@ -11,12 +11,30 @@ const [HTTP] = CONFIG.services;
 /** What runs where these services have been applied, each on a port of its own. */
 function running(names: readonly string[], cluster = CONFIG.cluster): AgentState {
   const destination = {
-    ...{ name: 'web1', address: '10.77.1.21', port: 80, forward: 'dr' as const, weight: 1 },
-    ...{ active: 0, inactive: 0, persistent: 0, connections: 0, inPackets: 0, outPackets: 0, inBytes: 0, outBytes: 0 },
+    name: 'web1',
+    address: '10.77.1.21',
+    port: 80,
+    forward: 'dr' as const,
+    weight: 1,
+    active: 0,
+    inactive: 0,
+    persistent: 0,
+    connections: 0,
+    inPackets: 0,
+    outPackets: 0,
+    inBytes: 0,
+    outBytes: 0,
   };
   const services = names.map((name, index) => ({
-    ...{ name, protocol: 'tcp' as const, address: '10.77.1.100', port: 80 + index, mark: null },
-    ...{ scheduler: 'wlc', flags: [], persistenceMs: 0, destinations: [destination] },
+    name,
+    protocol: 'tcp' as const,
+    address: '10.77.1.100',
+    port: 80 + index,
+    mark: null,
+    scheduler: 'wlc',
+    flags: [],
+    persistenceMs: 0,
+    destinations: [destination],
   }));
   return agentState({ cluster, ipvs: { inSync: true, error: null, leaving: [], services } });
 }

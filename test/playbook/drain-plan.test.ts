@@ -132,7 +132,13 @@ it('waits as long as the services say, and for persistent clients where they say
 describe('what the agents are told', () => {
   const at = agentState().at;
   const known = (change: Partial<OverrideState> = {}): OverrideState => ({
-    ...{ realserver: 'web1', service: null, weight: 0, owner: 'bob', reason: 'disk', since: at - 5, until: at + 99 },
+    realserver: 'web1',
+    service: null,
+    weight: 0,
+    owner: 'bob',
+    reason: 'disk',
+    since: at - 5,
+    until: at + 99,
     ...change,
   });
   const state = (...overrides: OverrideState[]) => agentState({ overrides });

@@ -72,7 +72,11 @@ function cluster() {
   const said: string[] = [];
   const run = (more: Partial<DrainOptions> = {}) =>
     drain({
-      ...{ subjects: [WEB1], orders: [order('web1')], owner: 'ann@ops', persistent: new Set(), waitMs: 60_000 },
+      subjects: [WEB1],
+      orders: [order('web1')],
+      owner: 'ann@ops',
+      persistent: new Set(),
+      waitMs: 60_000,
       directors: new Map([lb1, lb2].map((agent) => [agent.name, agent])),
       doing: (realserver, what) => said.push(`${realserver}: ${what}`),
       stopping: () => false,

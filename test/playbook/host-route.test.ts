@@ -32,7 +32,12 @@ function runOf(connect: Run['connect']): { run: Run; host: HostRun; log: string[
   const log: string[] = [];
   const host: HostRun = {
     target: targetOf(new ModelHost('web1', [], () => {}), wanted),
-    ...{ connection: connection('first', log), facts: freshFacts(), ok: 0, changed: 0, failure: null, told: '' },
+    connection: connection('first', log),
+    facts: freshFacts(),
+    ok: 0,
+    changed: 0,
+    failure: null,
+    told: '',
   };
   const run = {
     hosts: [host],
@@ -52,8 +57,11 @@ it('is kept after a connection made meanwhile has had an answer, and not before 
   expect(await moveHostRoute(run, host)).toBe(true);
   expect(log).toEqual([
     'first: host route',
-    ...['new 1: begun', 'new 1: closed'],
-    ...['new 2: begun', 'new 2: confirm', 'new 2: closed'],
+    'new 1: begun',
+    'new 1: closed',
+    'new 2: begun',
+    'new 2: confirm',
+    'new 2: closed',
   ]);
   expect(host).toMatchObject({ changed: 1, failure: null });
 });

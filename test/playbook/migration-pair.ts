@@ -96,13 +96,20 @@ export class MigrationPair {
     const { digest: hashOf, releases } = before;
     const nowSeconds = this.cluster.seconds;
     const { readings, shared } = viewOf(this.config, back ? [...after, director] : after, read, {
-      ...{ digest: hashOf, releases, nowSeconds },
+      digest: hashOf,
+      releases,
+      nowSeconds,
     });
     const hosts = runs.map((one, index) => ({ ...one, target: readings[index]!.target }));
     const isOf = (config: Config, name: string, hash: string): boolean =>
       [config, raisedFor(config, name)].some((one) => digest(hashedText(one)) === hash);
     const migration = planMigration({
-      ...{ config: this.config, director, back, partial, unread: [], configHash: shared.configHash },
+      config: this.config,
+      director,
+      back,
+      partial,
+      unread: [],
+      configHash: shared.configHash,
       sides: hosts.map(({ target, facts }) => sideOf(this.config, target.wanted.host, facts)),
       isOnTheWay: (name, hash) => mixturesFor(this.config, name).some((one) => isOf(one, name, hash)),
     });

@@ -8,16 +8,31 @@ const CHANGE = { sign: '+', what: 'VIP 10.0.0.1/32 on lo', why: 'not there' } as
 
 function plan(change: Partial<HostPlan> = {}): HostPlan {
   return {
-    ...{ host: 'web1', role: 'realserver', reasons: {}, problems: [], warnings: [], unmanaged: false, failure: null },
-    ...{ changes: [CHANGE], files: [] },
+    host: 'web1',
+    role: 'realserver',
+    reasons: {},
+    problems: [],
+    warnings: [],
+    unmanaged: false,
+    failure: null,
+    changes: [CHANGE],
+    files: [],
     steps: [{ name: 'agent', commands: [{ kind: 'write', path: '/a', mode: 0o600, content: { secret: 'geheim' } }] }],
     ...change,
   };
 }
 
 const SAVED: SavedPlan = {
-  ...{ lvsctl: 'plan', schema: 1, madeAt: '2026-12-01T10:00:00.000Z', madeBy: 'ops@desk', cluster: 'shop' },
-  ...{ topology: '/t.yaml', inventory: null, limit: null, service: null, nowSeconds: 1 },
+  lvsctl: 'plan',
+  schema: 1,
+  madeAt: '2026-12-01T10:00:00.000Z',
+  madeBy: 'ops@desk',
+  cluster: 'shop',
+  topology: '/t.yaml',
+  inventory: null,
+  limit: null,
+  service: null,
+  nowSeconds: 1,
   seal: { salt: 'a'.repeat(32), hash: 'b'.repeat(64) },
   hosts: savedHosts([plan()], digest),
 };

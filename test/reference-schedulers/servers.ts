@@ -17,13 +17,17 @@ export function servers(...weights: readonly number[]): Server[] {
 /** So many packets of one client to one address. */
 export function packets(count: number): Packet[] {
   return Array.from({ length: count }, (_, index) => ({
-    ...{ source: '10.77.1.254', sourcePort: 40_000 + index, destination: '10.77.1.100' },
+    source: '10.77.1.254',
+    sourcePort: 40_000 + index,
+    destination: '10.77.1.100',
   }));
 }
 
 /** One packet from each of so many addresses. */
 export function clients(count: number): Packet[] {
   return Array.from({ length: count }, (_, index) => ({
-    ...{ source: `10.99.${index >> 8}.${index & 255}`, sourcePort: 40_000, destination: '10.77.1.100' },
+    source: `10.99.${index >> 8}.${index & 255}`,
+    sourcePort: 40_000,
+    destination: '10.77.1.100',
   }));
 }

@@ -66,7 +66,9 @@ describe.runIf(userInfo().uid === 0)('the same playbook', () => {
 async function byAnsible(name: string): Promise<Ran> {
   const { at, inventory } = placed(name);
   const { all } = await execa('ansible-playbook', ['-i', 'reached.yml', '-i', inventory, 'play.yml'], {
-    ...{ cwd: at, reject: false, all: true },
+    cwd: at,
+    reject: false,
+    all: true,
     env: { ANSIBLE_PIPELINING: 'True', ANSIBLE_NOCOLOR: 'True', LC_ALL: 'C.UTF-8' },
   });
   const counts = countsIn(all);
@@ -86,7 +88,9 @@ function placed(name: string): { readonly at: string; readonly inventory: string
 
 function reachedBy({ port, folder: keys }: OverlayHost['sshd']) {
   return {
-    ...{ ansible_host: '127.0.0.1', ansible_port: port, ansible_user: 'root' },
+    ansible_host: '127.0.0.1',
+    ansible_port: port,
+    ansible_user: 'root',
     ansible_python_interpreter: '/usr/bin/python3',
     ansible_ssh_private_key_file: `${keys}/id`,
     ansible_ssh_common_args: `-o UserKnownHostsFile=${keys}/known_hosts`,

@@ -68,7 +68,11 @@ async function run(directors: ReadonlyMap<string, DirectorAgent>, more: Partial<
   const states = await Promise.all([...directors.values()].map((one) => one.state()));
   const found = subjects('web1');
   return drain({
-    ...{ subjects: found, directors, owner: 'ann@ops', persistent: new Set(), waitMs: 60_000 },
+    subjects: found,
+    directors,
+    owner: 'ann@ops',
+    persistent: new Set(),
+    waitMs: 60_000,
     orders: ordersFor(states, found, { reason: 'disk', forMs: null }),
     doing: () => {},
     stopping: () => false,

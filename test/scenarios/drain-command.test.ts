@@ -41,7 +41,10 @@ beforeEach(async () => {
 
 function start(...args: string[]) {
   return execa(process.execPath, [resolve(ROOT, 'src/cli.ts'), ...args, ...files], {
-    ...{ cwd: '/', reject: false, stdin: 'ignore', timeout: 60_000 },
+    cwd: '/',
+    reject: false,
+    stdin: 'ignore',
+    timeout: 60_000,
     env: { NO_COLOR: '1', LVSCTL_TOPOLOGY: undefined },
   });
 }

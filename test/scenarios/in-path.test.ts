@@ -131,7 +131,8 @@ describe('checks by the VIP', () => {
     const vrrp = await agent.startVrrp();
     await eventually(() => vrrp.connections).toBe(1);
     const report = (lameDuckUntil?: number): FromVrrp => ({
-      ...{ type: 'report', latenessMs: { last: 0, worst: 0 } },
+      type: 'report',
+      latenessMs: { last: 0, worst: 0 },
       instances: [instanceReport({ lameDuckUntil })],
     });
     vrrp.send(report(Date.now() + 60_000));

@@ -30,14 +30,22 @@ const state = agentState({
   exchange: { key: 'k', peers: [{ director: 'lb2', address: '10.77.1.12', heardAt: 1, generation: 3, agrees: true }] },
   policies: [
     {
-      ...{ name: 'http', sorry: null, failOpen: null, rising: [] },
+      name: 'http',
+      sorry: null,
+      failOpen: null,
+      rising: [],
       quorum: { state: 'up', since: 1, alive: 3, undecided: 0, needed: 1, hysteresis: 0 },
     },
   ],
   overrides: [{ realserver: 'web2', service: null, weight: 0, owner: 'ann', reason: null, since: 1, until: null }],
   checks: [
     {
-      ...{ service: 'http', realserver: 'web1', check: 'tcp', verdict: 'up', since: 1, lastError: null },
+      service: 'http',
+      realserver: 'web1',
+      check: 'tcp',
+      verdict: 'up',
+      since: 1,
+      lastError: null,
       latencyMs: 1,
     },
   ],
@@ -125,7 +133,8 @@ it('each alert fires for its reason, and for nothing else', async () => {
     interval: '1m',
     input_series: cluster(change),
     promql_expr_test: rules.map(({ alert }) => ({
-      ...{ expr: firing(alert), eval_time: ['', 'LvsForgottenDrain'].includes(broken) ? '25h' : '1h' },
+      expr: firing(alert),
+      eval_time: ['', 'LvsForgottenDrain'].includes(broken) ? '25h' : '1h',
       exp_samples: [{ labels: '{}', value: alert === broken ? 1 : 0 }],
     })),
   }));

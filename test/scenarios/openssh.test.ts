@@ -35,9 +35,16 @@ afterAll(async () => {
 
 function hostWith(change: Partial<HostSettings> = {}): HostConnection {
   const settings: HostSettings = {
-    ...{ name: 'h1', address: '127.0.0.1', port: sshd.port, user, identity: join(folder, 'person') },
-    ...{ knownHostsFiles: [join(sshd.folder, 'known_hosts')], hostKeyPolicy: 'strict', identitiesOnly: true },
-    ...{ transport: 'openssh', become: 'none' },
+    name: 'h1',
+    address: '127.0.0.1',
+    port: sshd.port,
+    user,
+    identity: join(folder, 'person'),
+    knownHostsFiles: [join(sshd.folder, 'known_hosts')],
+    hostKeyPolicy: 'strict',
+    identitiesOnly: true,
+    transport: 'openssh',
+    become: 'none',
     ...change,
   };
   return resolveHost(settings, { sshConfig: sshConfigFrom(''), home: folder, localUser: user, agentSocket: null });

@@ -22,7 +22,10 @@ export interface Running {
 /** Runs from a folder that is not the project's. */
 export function startBuilt(args: readonly string[], env: Readonly<Record<string, string>> = {}): Running {
   const child = execa(LVSCTL, args, {
-    ...{ cwd: '/', reject: false, stdin: 'ignore', timeout: 900_000 },
+    cwd: '/',
+    reject: false,
+    stdin: 'ignore',
+    timeout: 900_000,
     env: { LVSCTL_TOPOLOGY: undefined, ...env },
   });
   let said = '';

@@ -16,15 +16,13 @@ function service(name: string | null, ...destinations: DestinationState[]): Serv
 
 const state = (...services: ServiceState[]) => agentState({ ipvs: { ...agentState().ipvs, services } });
 const override = (change: Partial<OverrideState> = {}): OverrideState => ({
-  ...{
-    realserver: 'web1',
-    service: null,
-    weight: 0,
-    owner: 'ann@ops',
-    reason: null,
-    since: 1_795_000_000_000,
-    until: null,
-  },
+  realserver: 'web1',
+  service: null,
+  weight: 0,
+  owner: 'ann@ops',
+  reason: null,
+  since: 1_795_000_000_000,
+  until: null,
   ...change,
 });
 

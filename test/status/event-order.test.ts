@@ -3,7 +3,13 @@ import type { AgentEvent } from '../../src/status/event.ts';
 import { EventQueue, isWanted, sorted } from '../../src/status/event-order.ts';
 
 const event = (director: string, seq: number, at: number, more: Partial<AgentEvent> = {}): AgentEvent => ({
-  ...{ director, seq, at, level: 'notice', kind: 'vrrp', message: `${director} ${seq}`, fields: {} },
+  director,
+  seq,
+  at,
+  level: 'notice',
+  kind: 'vrrp',
+  message: `${director} ${seq}`,
+  fields: {},
   ...more,
 });
 const names = (events: readonly AgentEvent[]): string => events.map(({ message }) => message).join(', ');

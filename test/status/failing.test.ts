@@ -5,8 +5,14 @@ import { agentState } from '../facts/agent-state.ts';
 
 const SINCE = Date.UTC(2026, 10, 21, 11, 0, 0);
 const check = (realserver: string, change: Partial<CheckState> = {}): CheckState => ({
-  ...{ service: 'http', realserver, check: `tcp ${realserver}:80`, verdict: 'up', since: SINCE, lastError: null },
-  ...{ latencyMs: null, ...change },
+  service: 'http',
+  realserver,
+  check: `tcp ${realserver}:80`,
+  verdict: 'up',
+  since: SINCE,
+  lastError: null,
+  latencyMs: null,
+  ...change,
 });
 const refused = { verdict: 'down', lastError: 'connection refused' } as const;
 

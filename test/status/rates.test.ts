@@ -3,13 +3,31 @@ import { ratesIn, ratesText } from '../../src/status/rates.ts';
 import type { DestinationState, ServiceState } from '../../src/status/state.ts';
 
 const destination = (address: string, connections: number, inBytes: number): DestinationState => ({
-  ...{ name: null, address, port: 80, forward: 'dr', weight: 1, active: 0, inactive: 0, persistent: 0 },
-  ...{ connections: 900, inPackets: 900, outPackets: 900, inBytes: 900, outBytes: 900 },
+  name: null,
+  address,
+  port: 80,
+  forward: 'dr',
+  weight: 1,
+  active: 0,
+  inactive: 0,
+  persistent: 0,
+  connections: 900,
+  inPackets: 900,
+  outPackets: 900,
+  inBytes: 900,
+  outBytes: 900,
   ...(connections > 0 && { rates: { connections, inPackets: 0, outPackets: 0, inBytes, outBytes: 0 } }),
 });
 const service = (...destinations: DestinationState[]): ServiceState => ({
-  ...{ name: 'http', protocol: 'tcp', address: '10.77.1.100', port: 80, mark: null, scheduler: 'wlc', flags: [] },
-  ...{ persistenceMs: 0, destinations },
+  name: 'http',
+  protocol: 'tcp',
+  address: '10.77.1.100',
+  port: 80,
+  mark: null,
+  scheduler: 'wlc',
+  flags: [],
+  persistenceMs: 0,
+  destinations,
 });
 
 it("tells the kernel's rates and their sum in the columns of ipvsadm", () => {

@@ -28,8 +28,13 @@ export function stateOf(director: string, { services, realservers }: Size, secon
     ipvs: { inSync: true, error: null, leaving: [], services: all },
     checks: all.flatMap(({ name, destinations }) =>
       destinations.map((one) => ({
-        ...{ service: name ?? '', realserver: one.name ?? '', check: `tcp ${one.address}:80`, verdict: 'up' as const },
-        ...{ since: AT - 60_000, lastError: null, latencyMs: 0.7 },
+        service: name ?? '',
+        realserver: one.name ?? '',
+        check: `tcp ${one.address}:80`,
+        verdict: 'up' as const,
+        since: AT - 60_000,
+        lastError: null,
+        latencyMs: 0.7,
       })),
     ),
   });
@@ -43,14 +48,14 @@ function serviceOf(index: number, realservers: number, second: number): ServiceS
   const destinations = Array.from({ length: realservers }, (_, place): DestinationState => {
     const connections = second * (place + 1);
     return {
-      ...{
-        name: `web${place + 1}`,
-        address: `10.77.${2 + (index >> 8)}.${place + 1}`,
-        port: 80,
-        forward: 'dr',
-        weight: 1,
-      },
-      ...{ active: place, inactive: 10 * place, persistent: 0 },
+      name: `web${place + 1}`,
+      address: `10.77.${2 + (index >> 8)}.${place + 1}`,
+      port: 80,
+      forward: 'dr',
+      weight: 1,
+      active: place,
+      inactive: 10 * place,
+      persistent: 0,
       ...trafficOf(connections),
       ...(second > 0 && { rates: trafficOf(place + 1) }),
     };
@@ -81,7 +86,12 @@ export function clusterOf(size: Size, seconds = 1): LiveCluster {
 export function modelOf(cluster: LiveCluster, change: Partial<Model> = {}, kept: Kept = FIRST): Model {
   const heardMs = Math.max(...cluster.directors.map((one) => one.heardMs));
   return {
-    ...{ cluster, ui: initialUi(kept), nowMs: heardMs, connections: null, runs: [], isReadonly: false },
+    cluster,
+    ui: initialUi(kept),
+    nowMs: heardMs,
+    connections: null,
+    runs: [],
+    isReadonly: false,
     theme: themeFor({ color: false, ascii: false }),
     ...change,
   };

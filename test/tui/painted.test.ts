@@ -64,7 +64,10 @@ function shown(store: Store, size: Size): Screen {
   const instance = render(createElement(App, { store, isAscii: false, fulfil: () => {} }), {
     stdout: screen as unknown as NodeJS.WriteStream,
     stdin: stdin as unknown as NodeJS.ReadStream,
-    ...{ interactive: true, alternateScreen: true, patchConsole: false, exitOnCtrlC: false },
+    interactive: true,
+    alternateScreen: true,
+    patchConsole: false,
+    exitOnCtrlC: false,
   });
   unmount = () => {
     instance.unmount();
@@ -82,30 +85,26 @@ function wanted(store: Store, size: Size): string[] {
 }
 
 const SIZES: readonly Size[] = [
-  ...[
-    [80, 24],
-    [60, 15],
-    [200, 50],
-    [61, 40],
-    [120, 16],
-    [40, 10],
-    [80, 24],
-    [300, 100],
-    [60, 15],
-    [100, 30],
-  ],
-  ...[
-    [99, 29],
-    [101, 31],
-    [1, 1],
-    [80, 24],
-    [81, 24],
-    [79, 24],
-    [79, 25],
-    [79, 23],
-    [160, 45],
-    [80, 24],
-  ],
+  [80, 24],
+  [60, 15],
+  [200, 50],
+  [61, 40],
+  [120, 16],
+  [40, 10],
+  [80, 24],
+  [300, 100],
+  [60, 15],
+  [100, 30],
+  [99, 29],
+  [101, 31],
+  [1, 1],
+  [80, 24],
+  [81, 24],
+  [79, 24],
+  [79, 25],
+  [79, 23],
+  [160, 45],
+  [80, 24],
 ].map(([columns = 0, rows = 0]) => ({ columns, rows }));
 
 it('has no wrong cell after any of 20 changes of its size, with names of wide characters', async () => {

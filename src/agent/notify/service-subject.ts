@@ -36,7 +36,9 @@ export function realserverName(service: string, realserver: string): string {
 function quorumSubject(service: ServiceConfig): ServiceSubject {
   const { up, down, onStop } = service.quorum;
   return {
-    ...{ type: 'QUORUM', name: service.name, realserver: null },
+    type: 'QUORUM',
+    name: service.name,
+    realserver: null,
     ...shared(service),
     commands: { up, down, stop: onStop === 'down' ? down : null },
   };
@@ -45,7 +47,9 @@ function quorumSubject(service: ServiceConfig): ServiceSubject {
 function realserverSubject(service: ServiceConfig, realserver: string): ServiceSubject {
   const { up, down } = service.notify;
   return {
-    ...{ type: 'REALSERVER', name: realserverName(service.name, realserver), realserver },
+    type: 'REALSERVER',
+    name: realserverName(service.name, realserver),
+    realserver,
     ...shared(service),
     commands: { up, down, stop: null },
   };

@@ -68,15 +68,29 @@ interface Reading {
 }
 
 export const CHECKERS = [
-  ...['TCP_CHECK', 'HTTP_GET', 'SSL_GET', 'MISC_CHECK', 'SMTP_CHECK', 'DNS_CHECK', 'PING_CHECK', 'UDP_CHECK'],
+  'TCP_CHECK',
+  'HTTP_GET',
+  'SSL_GET',
+  'MISC_CHECK',
+  'SMTP_CHECK',
+  'DNS_CHECK',
+  'PING_CHECK',
+  'UDP_CHECK',
 ] as const;
 
 /** One for each url of a HTTP_GET. */
 export function checksIn(statement: Statement, around: Surroundings, notes: Notes): Tree[] {
   const keyword = statement.words[0] ?? '';
   const read: Reading = {
-    ...{ timing: around.timing, virtualhost: around.virtualhost, port: around.port, connect: null, argument: null },
-    ...{ from: [], more: [], sni: false, urls: [] },
+    timing: around.timing,
+    virtualhost: around.virtualhost,
+    port: around.port,
+    connect: null,
+    argument: null,
+    from: [],
+    more: [],
+    sni: false,
+    urls: [],
   };
   readBlock(
     linesOf(statement),

@@ -99,7 +99,11 @@ export function instanceIn(
   const transport = read.isUnicast ? 'unicast' : 'multicast';
   const version = versionOf(read, family, defaults, notes);
   return {
-    ...{ name, at, vrid, family, transport },
+    name,
+    at,
+    vrid,
+    family,
+    transport,
     pass: version === 2 ? (read.pass ?? null) : null,
     signing: read.signing ?? null,
     interface: read.interface ?? null,

@@ -83,7 +83,8 @@ function globalHandlers(globals: Globals, notes: Notes): Handlers {
     vrrp_version: (one) => {
       globals.version = wholeIn(one, notes) === 3 ? 3 : 2;
     },
-    ...{ vrrp_mcast_group4: multicast(4), vrrp_mcast_group6: multicast(6) },
+    vrrp_mcast_group4: multicast(4),
+    vrrp_mcast_group6: multicast(6),
     script_user: (one) => {
       const named: { user: Part | null } = { user: null };
       takeUser(one, 1, named, notes);
@@ -105,7 +106,11 @@ function globalHandlers(globals: Globals, notes: Notes): Handlers {
 /** `lvs_sync_daemon INTERFACE [[inst] INSTANCE] [id N] …`; without an id it is the VRID of the instance, as lvsctl's. */
 function syncIn({ words, at }: Statement, notes: Notes): Part {
   const keys: Readonly<Record<string, 'number' | 'text'>> = {
-    ...{ id: 'number', maxlen: 'number', port: 'number', ttl: 'number', group: 'text' },
+    id: 'number',
+    maxlen: 'number',
+    port: 'number',
+    ttl: 'number',
+    group: 'text',
   };
   const parts: Part[] = [entry('interface', words[1] ?? '', at)];
   for (let index = 2; index < words.length; index++) {

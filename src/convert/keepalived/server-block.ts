@@ -65,8 +65,10 @@ export function destinationIn(
     ...timingHandlers(inherited, notes),
     ...Object.fromEntries(CHECKERS.map((keyword) => [keyword, (one: Statement) => void checkers.push(one)])),
     weight: number('weight'),
-    ...{ uthreshold: number('upper_threshold'), lthreshold: number('lower_threshold') },
-    ...{ notify_up: command('up'), notify_down: command('down') },
+    uthreshold: number('upper_threshold'),
+    lthreshold: number('lower_threshold'),
+    notify_up: command('up'),
+    notify_down: command('down'),
     virtualhost: (one) => {
       inherited.virtualhost = entry('host', literal(one.words[1] ?? ''), one.at);
     },

@@ -51,16 +51,16 @@ export function serviceIn(
   notes: Notes,
 ): KeepalivedService[] {
   const read: Reading = {
-    ...{ parts: new Map(), quorum: new Map(), notified: { up: null, down: null, user: null } },
-    ...{
-      servers: [],
-      flags: new Set<string>(),
-      timing: {},
-      virtualhost: null,
-      protocol: 'tcp',
-      mode: 'nat',
-      sorry: [],
-    },
+    parts: new Map(),
+    quorum: new Map(),
+    notified: { up: null, down: null, user: null },
+    servers: [],
+    flags: new Set<string>(),
+    timing: {},
+    virtualhost: null,
+    protocol: 'tcp',
+    mode: 'nat',
+    sorry: [],
   };
   readBlock(linesOf(statement), handlersFor(read, notes), SERVICE_PASSED, notes);
   const listeners = listenersOf(statement, groups, notes);
@@ -152,13 +152,14 @@ function handlersFor(read: Reading, notes: Notes): Handlers {
   const flag = (name: string) => () => void read.flags.add(name);
   return {
     ...timingHandlers(read, notes),
-    ...{ lb_algo: scheduler, lvs_sched: scheduler, lb_kind: method, lvs_method: method },
-    ...{
-      'sh-port': flag('port'),
-      'mh-port': flag('port'),
-      'sh-fallback': flag('fallback'),
-      'mh-fallback': flag('fallback'),
-    },
+    lb_algo: scheduler,
+    lvs_sched: scheduler,
+    lb_kind: method,
+    lvs_method: method,
+    'sh-port': flag('port'),
+    'mh-port': flag('port'),
+    'sh-fallback': flag('fallback'),
+    'mh-fallback': flag('fallback'),
     ops: (one) => put('one_packet', true, one.at),
     protocol: (one) => {
       read.protocol = (one.words[1] ?? 'tcp').toLowerCase();

@@ -3,16 +3,22 @@ import type { Listener } from './listener.ts';
 import type { Statement } from './statement.ts';
 
 const WELL_KNOWN: Readonly<Record<string, string>> = {
-  ...{ '21/tcp': 'ftp', '22/tcp': 'ssh', '25/tcp': 'smtp', '53/udp': 'dns', '53/tcp': 'dns-tcp', '80/tcp': 'http' },
-  ...{
-    '123/udp': 'ntp',
-    '143/tcp': 'imap',
-    '389/tcp': 'ldap',
-    '443/tcp': 'https',
-    '443/udp': 'quic',
-    '514/udp': 'syslog',
-  },
-  ...{ '3306/tcp': 'mysql', '5432/tcp': 'postgresql', '6379/tcp': 'redis', '8080/tcp': 'http-alt' },
+  '21/tcp': 'ftp',
+  '22/tcp': 'ssh',
+  '25/tcp': 'smtp',
+  '53/udp': 'dns',
+  '53/tcp': 'dns-tcp',
+  '80/tcp': 'http',
+  '123/udp': 'ntp',
+  '143/tcp': 'imap',
+  '389/tcp': 'ldap',
+  '443/tcp': 'https',
+  '443/udp': 'quic',
+  '514/udp': 'syslog',
+  '3306/tcp': 'mysql',
+  '5432/tcp': 'postgresql',
+  '6379/tcp': 'redis',
+  '8080/tcp': 'http-alt',
 };
 
 export function nameOf(

@@ -27,5 +27,9 @@ export function vipIn(line: Statement, notes: Notes): { draft: Tree; address: Ad
 }
 
 const VIP_KEYS: Readonly<Record<string, string>> = {
-  ...{ dev: 'interface', label: 'label', scope: 'scope', brd: 'broadcast', broadcast: 'broadcast' },
+  dev: 'interface',
+  label: 'label',
+  scope: 'scope',
+  brd: 'broadcast',
+  broadcast: 'broadcast',
 };

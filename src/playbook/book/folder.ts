@@ -92,7 +92,10 @@ export function wroteBelow(printed: StepResult): ModuleResult | null {
   if (dest === undefined) return null;
   const names = facts.get('wrote') ?? '';
   return {
-    ...{ changed: facts.has('changed'), dest, path: dest, ...failure(printed) },
+    changed: facts.has('changed'),
+    dest,
+    path: dest,
+    ...failure(printed),
     ...(names === '' ? {} : { diff: { before: '', after: names, name: dest } }),
   };
 }

@@ -39,7 +39,9 @@ export function takingBack(states: readonly AgentState[], subject: Subject, reas
     return { subject, services: subject.isWhole ? null : [], isRefused: !subject.isWhole, stays: null };
   const other = said.find((one) => one.weight === 0 && !own.includes(one));
   return {
-    ...{ subject, services: [...new Set(own.map(({ service }) => service))], isRefused: false },
+    subject,
+    services: [...new Set(own.map(({ service }) => service))],
+    isRefused: false,
     stays: other === undefined ? null : `stays drained by ${other.owner}: ${other.reason ?? 'no reason given'}`,
   };
 }

@@ -16,8 +16,16 @@ const TOKEN =
   /\\([\s\S])|\[(\^?)(\]?(?:\\[\s\S]|[^\]\\])*)\]|\(\?P<(\w+)>|(\(\?:)|(\(\??)|([*+?]|\{\d+(?:,\d*)?\}|\{,\d+\})(\??)|([\s\S])/g;
 
 const CLASSES: Readonly<Record<string, string>> = {
-  ...{ d: '[0-9]', D: '[^0-9]', s: '[[:space:]]', S: '[^[:space:]]', w: '[[:alnum:]_]', W: '[^[:alnum:]_]' },
-  ...{ b: '\\b', A: '^', Z: '$', t: '\t' },
+  d: '[0-9]',
+  D: '[^0-9]',
+  s: '[[:space:]]',
+  S: '[^[:space:]]',
+  w: '[[:alnum:]_]',
+  W: '[^[:alnum:]_]',
+  b: '\\b',
+  A: '^',
+  Z: '$',
+  t: '\t',
 };
 const INSIDE: Readonly<Record<string, string>> = { d: '0-9', s: '[:space:]', w: '[:alnum:]_', t: '\t' };
 

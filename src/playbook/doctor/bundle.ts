@@ -10,10 +10,16 @@ const MASK = '***';
 /** @param topology - the file as it is written */
 export function bundleText(seen: Seen, findings: readonly Finding[], topology: string, version: string): string {
   const document = {
-    ...{ schema: 1, version, made: new Date().toISOString(), topology, findings, names: seen.names },
+    schema: 1,
+    version,
+    made: new Date().toISOString(),
+    topology,
+    findings,
+    names: seen.names,
     answers: seen.answers,
     hosts: seen.hosts.map(({ host, plan, read }) => ({
-      ...{ host, plan },
+      host,
+      plan,
       // the texts of managed files hold keys, and say nothing that the plan does not
       read: read === null ? null : { ...read, differences: undefined, facts: { ...read.facts, files: undefined } },
     })),

@@ -6,8 +6,15 @@ import { answerFindings, checkFindings, listeningFindings, reversePathFindings }
 import type { Seen } from './seen.ts';
 
 const RULES = [
-  ...[nameFindings, ownerFindings, arpFindings, tableFindings],
-  ...[checkFindings, listeningFindings, reversePathFindings, hostFindings, answerFindings],
+  nameFindings,
+  ownerFindings,
+  arpFindings,
+  tableFindings,
+  checkFindings,
+  listeningFindings,
+  reversePathFindings,
+  hostFindings,
+  answerFindings,
 ];
 
 /** @param service - null: all; what concerns no service by itself is told anyway */

@@ -41,14 +41,18 @@ export function ownerFindings(seen: Seen): Finding[] {
     if (masters.length === 0)
       return [
         {
-          ...{ ...base, what: `nobody has the addresses of ${instance.name}`, seen: told || 'no agent tells of it' },
+          ...base,
+          what: `nobody has the addresses of ${instance.name}`,
+          seen: told || 'no agent tells of it',
           mend: [`lvsctl events --instance ${instance.name}`, 'lvsctl apply'],
         },
       ];
     if (masters.length > 1)
       return [
         {
-          ...{ ...base, what: `${masters.join(' and ')} both have the addresses of ${instance.name}`, seen: told },
+          ...base,
+          what: `${masters.join(' and ')} both have the addresses of ${instance.name}`,
+          seen: told,
           mend: ['let VRRP (IP protocol 112) pass between the directors: network and firewalls'],
         },
       ];
@@ -135,15 +139,18 @@ export function tableFindings(seen: Seen): Finding[] {
         ? []
         : [
             {
-              ...{ ...base, what: `the IPVS table of ${host} is not what it should be` },
-              ...{ seen: ipvs.error ?? 'its agent says so', mend: [`ssh ${host} journalctl -u lvs-agent -n 20`] },
+              ...base,
+              what: `the IPVS table of ${host} is not what it should be`,
+              seen: ipvs.error ?? 'its agent says so',
+              mend: [`ssh ${host} journalctl -u lvs-agent -n 20`],
             },
           ]),
       ...(meddled === undefined
         ? []
         : [
             {
-              ...{ ...base, what: `another program changes the IPVS table of ${host}; lvs-agent has put it right` },
+              ...base,
+              what: `another program changes the IPVS table of ${host}; lvs-agent has put it right`,
               seen: `${new Date(meddled.at).toISOString().slice(11, 19)} UTC: ${meddled.message}`,
               mend: ['stop what runs ipvsadm there: a script, a cron job, ldirectord'],
             },

@@ -73,15 +73,18 @@ function fullFindings({ host, wanted, read }: HostSeen): Finding[] {
     ...(tracked !== null && tracked.count > tracked.most * NEARLY_FULL
       ? [
           {
-            ...{ ...base, what: `the firewall of ${host} tracks nearly as many connections as it may` },
+            ...base,
+            what: `the firewall of ${host} tracks nearly as many connections as it may`,
             seen: `nf_conntrack_count is ${tracked.count} of ${tracked.most}`,
             mend: [`ssh ${host} sysctl -w net.netfilter.nf_conntrack_max=${tracked.most * 2}`],
           },
         ]
       : []),
     ...joined.map(([name]) => ({
-      ...{ ...base, what: `${name} of ${host} joins packets that are too large to be forwarded then` },
-      ...{ seen: 'ethtool -k: large-receive-offload is on', mend: [`ssh ${host} ethtool -K ${name} lro off`] },
+      ...base,
+      what: `${name} of ${host} joins packets that are too large to be forwarded then`,
+      seen: 'ethtool -k: large-receive-offload is on',
+      mend: [`ssh ${host} ethtool -K ${name} lro off`],
     })),
     ...bucketFinding(host, read),
   ];
@@ -97,10 +100,8 @@ function bucketFinding(host: string, { facts }: NonNullable<HostSeen['read']>): 
     {
       ...({ step: 'host', severity: 'remark', host, service: null } as const),
       what: `the connection table of ${host} has ${entries} entries in ${2 ** bits} buckets`,
-      ...{
-        seen: 'conn_tab_bits, and the counters of IPVS',
-        mend: ['set ipvs.connection_table_bits, and reboot the directors in turn'],
-      },
+      seen: 'conn_tab_bits, and the counters of IPVS',
+      mend: ['set ipvs.connection_table_bits, and reboot the directors in turn'],
     },
   ];
 }

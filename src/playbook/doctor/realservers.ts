@@ -127,7 +127,8 @@ export function answerFindings({ answers }: Seen): Finding[] {
           {
             ...({ step: 'answer', severity: 'remark', host: null, service } as const),
             what: `${listener} does not answer this machine, which may have no way there`,
-            ...{ seen: error, mend: [`from a client: curl -v http://${listener}/`] },
+            seen: error,
+            mend: [`from a client: curl -v http://${listener}/`],
           },
         ],
   );

@@ -31,7 +31,11 @@ export async function handAway(away: HandingAway): Promise<{ why: string; hints:
       for (const move of moves) {
         const oldAddresses = config.directors.find(({ name }) => name === move.from)?.dips ?? [];
         const result = await handOver({
-          ...{ move, directors: crew.agents(), time, doing: away.doing, stopping: away.stopping },
+          move,
+          directors: crew.agents(),
+          time,
+          doing: away.doing,
+          stopping: away.stopping,
           oldAddresses: oldAddresses.map(({ address }) => address),
           waitMs: KNOWN_WITHIN_MS,
           mayLose: async () => false,

@@ -128,8 +128,11 @@ async function oneBatch(run: Maintenance, waiting: readonly MaintainedHost[], si
   const ends = await run.work.perform(
     hosts.map(({ name }) => name),
     {
-      ...{ timeoutMs: run.timeoutMs ?? WORK_MS, signal: run.signal, time: run.time },
-      ...{ doing: run.tell.doing, said: run.tell.said },
+      timeoutMs: run.timeoutMs ?? WORK_MS,
+      signal: run.signal,
+      time: run.time,
+      doing: run.tell.doing,
+      said: run.tell.said,
     },
   );
   const after = await Promise.all(hosts.map((host) => bringBack(run, host, ends.get(host.name))));

@@ -37,8 +37,15 @@ export function playbookWork({ playbook, extraVars, options, ...known }: Playboo
         { ...known, limit: names },
         {
           ...options,
-          ...{ extraVars, check: false, diff: false, tags: null, skipTags: [], cluster: null },
-          ...{ signal, stopping: () => signal.aborted, emit: teller(around) },
+          extraVars,
+          check: false,
+          diff: false,
+          tags: null,
+          skipTags: [],
+          cluster: null,
+          signal,
+          stopping: () => signal.aborted,
+          emit: teller(around),
         },
       );
       const ends = new Map(names.map((name) => [name, endOf(name, end, limit.aborted)]));

@@ -38,9 +38,15 @@ export async function takeOut(taking: Taking, subjects: readonly Subject[]): Pro
       return services.length === 0 ? [] : { ...subject, services, isWhole: false };
     });
     const { realservers, failures } = await drain({
-      ...{ subjects, directors: crew.agents(), owner: taking.owner, persistent: persistentIn(config) },
+      subjects,
+      directors: crew.agents(),
+      owner: taking.owner,
+      persistent: persistentIn(config),
       orders: ordersFor(states, own, { reason: markedReason(what), forMs: null }),
-      ...{ waitMs: Math.max(0, until - time.now()), doing: taking.doing, stopping: taking.stopping, time },
+      waitMs: Math.max(0, until - time.now()),
+      doing: taking.doing,
+      stopping: taking.stopping,
+      time,
     });
     const full = realservers.find(({ outcome }) => outcome !== 'empty');
     // What a director that failed meanwhile still sends is not known: it is asked again.

@@ -109,8 +109,12 @@ export function parseLook(printed: string): Seen | null {
     /^(\S+) (-|\d+) (runs|ended) (up|down) (\d+)\n([\s\S]*)$/.exec(printed) ?? [];
   if (bootId === '') return null;
   return {
-    ...{ bootId, status: status === '-' ? null : Number(status) },
-    ...{ isRunning: runs === 'runs', isGoingDown: going === 'down', output, position: Number(position) },
+    bootId,
+    status: status === '-' ? null : Number(status),
+    isRunning: runs === 'runs',
+    isGoingDown: going === 'down',
+    output,
+    position: Number(position),
   };
 }
 

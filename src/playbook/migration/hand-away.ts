@@ -22,7 +22,8 @@ export async function handAway({ config, run, host }: Work, taker: HostRun): Pro
     const { moves } = planFailover(config, hosts.map(viewOf), { instance: null, to: nameOf(taker), back: false });
     for (const move of moves) {
       const result = await handOver({
-        ...{ move: { ...move, others: [] }, oldAddresses: dips.map(({ address }) => address) },
+        move: { ...move, others: [] },
+        oldAddresses: dips.map(({ address }) => address),
         directors: new Map(agents.map((agent) => [agent.name, agent])),
         waitMs: KNOWN_WITHIN_MS,
         // It was said beforehand.

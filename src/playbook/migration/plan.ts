@@ -55,7 +55,12 @@ export function planMigration(question: Question): Migration {
   const done = own !== undefined && isDone(question, own);
   const refusals = done ? [] : refusalsOf(question, own, way);
   return {
-    ...{ director, back, way, moving, done, refusals },
+    director,
+    back,
+    way,
+    moving,
+    done,
+    refusals,
     taker: taker?.director ?? null,
     warnings: done ? [] : warningsOf(question, way, taker, moving),
     steps: done || refusals.length > 0 ? [] : stepsOf(question, way, taker, moving),

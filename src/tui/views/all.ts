@@ -10,8 +10,13 @@ import { vrrpView } from './vrrp.ts';
 
 /** `1` is the first. */
 export const VIEWS: readonly View[] = [
-  ...[servicesView, ratesView, realserversView, vrrpView],
-  ...[connectionsView, eventsView, runsView],
+  servicesView,
+  ratesView,
+  realserversView,
+  vrrpView,
+  connectionsView,
+  eventsView,
+  runsView,
 ];
 
 export function viewNamed(name: string): View {

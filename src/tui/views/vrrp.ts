@@ -122,7 +122,9 @@ function rowsOf({ cluster: { directors }, scope }: Seen): Row[] {
     .filter((name) => scope === null || scope === name)
     .flatMap((name) =>
       directors.map((director) => ({
-        ...{ key: `${name} ${director.name}`, name, director },
+        key: `${name} ${director.name}`,
+        name,
+        director,
         instance: director.state?.vrrp.instances.find((one) => one.name === name),
       })),
     );

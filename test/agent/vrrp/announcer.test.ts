@@ -17,8 +17,12 @@ describe('the queue of announcements', () => {
     const queue = new AnnouncementQueue();
     queue.add(vips(3), 2, 0);
     expect(queue.take(0).map((one) => one.address)).toEqual([
-      ...['10.9.0.0', '10.9.0.1', '10.9.0.2'],
-      ...['10.9.0.0', '10.9.0.1', '10.9.0.2'],
+      '10.9.0.0',
+      '10.9.0.1',
+      '10.9.0.2',
+      '10.9.0.0',
+      '10.9.0.1',
+      '10.9.0.2',
     ]);
     expect(queue.nextAtMs()).toBeNull();
   });

@@ -265,8 +265,17 @@ const FOUND: readonly Scenario[] = [
   // one gives its role away and does not hear that it is taken; the other gives it away, too
   ...[false, true].map(
     (isGroup): Scenario => ({
-      ...{ count: 2, ranks: 'unequal', version: 2, intervalMs: 100, transport: 'unicast', preempt: false },
-      ...{ preemptDelayMs: 0, linkUpMs: 0, isGroup, noise: { lost: 0, doubled: 0, delayMs: 0 }, noiseSeed: 0 },
+      count: 2,
+      ranks: 'unequal',
+      version: 2,
+      intervalMs: 100,
+      transport: 'unicast',
+      preempt: false,
+      preemptDelayMs: 0,
+      linkUpMs: 0,
+      isGroup,
+      noise: { lost: 0, doubled: 0, delayMs: 0 },
+      noiseSeed: 0,
       faults: [
         { afterMs: 820, on: 'a', kind: 'crash', forMs: 0 },
         { afterMs: 4732, on: 'a', kind: 'deaf to all', forMs: 0 },
@@ -278,8 +287,17 @@ const FOUND: readonly Scenario[] = [
   ),
   {
     // one gives its role away, and first hears the stronger of two that take it
-    ...{ count: 3, ranks: 'owner', version: 2, intervalMs: 100, transport: 'unicast', preempt: false },
-    ...{ preemptDelayMs: 0, linkUpMs: 0, isGroup: false, noise: { lost: 0, doubled: 0, delayMs: 0 }, noiseSeed: 0 },
+    count: 3,
+    ranks: 'owner',
+    version: 2,
+    intervalMs: 100,
+    transport: 'unicast',
+    preempt: false,
+    preemptDelayMs: 0,
+    linkUpMs: 0,
+    isGroup: false,
+    noise: { lost: 0, doubled: 0, delayMs: 0 },
+    noiseSeed: 0,
     faults: [
       ...[1158, 3931, 891, 3350].map((afterMs) => ({ afterMs, on: 'a', kind: 'cut', forMs: 0 }) as const),
       { afterMs: 1670, on: 'b', kind: 'yield', forMs: 0 },
@@ -288,8 +306,17 @@ const FOUND: readonly Scenario[] = [
   },
   {
     // both directors have a fault in one member of the group, one just after the other, and both are mended at once
-    ...{ count: 2, ranks: 'unequal', version: 2, intervalMs: 100, transport: 'unicast', preempt: false },
-    ...{ preemptDelayMs: 0, linkUpMs: 0, isGroup: true, noise: { lost: 0, doubled: 0, delayMs: 0 }, noiseSeed: 0 },
+    count: 2,
+    ranks: 'unequal',
+    version: 2,
+    intervalMs: 100,
+    transport: 'unicast',
+    preempt: false,
+    preemptDelayMs: 0,
+    linkUpMs: 0,
+    isGroup: true,
+    noise: { lost: 0, doubled: 0, delayMs: 0 },
+    noiseSeed: 0,
     faults: [
       { afterMs: 2646, on: 'a', kind: 'cut', forMs: 0 },
       { afterMs: 3996, on: 'a', kind: 'cut', forMs: 0 },

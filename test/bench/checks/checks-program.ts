@@ -77,7 +77,10 @@ async function round(peer: Peer, kind: Kind): Promise<CheckRound> {
     const [after, elapsedMs, countAfter] = [usageOf(child.pid ?? 0), performance.now() - from, await accepted()];
     const late = await watch.end();
     return {
-      ...{ peer, kind, elapsedMs, late },
+      peer,
+      kind,
+      elapsedMs,
+      late,
       // the second count came by a connection of its own
       checks: countAfter - countBefore - 1,
       cpuMs: after.cpuMs - before.cpuMs,

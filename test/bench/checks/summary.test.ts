@@ -12,8 +12,13 @@ function round(change: Partial<CheckRound> = {}): CheckRound {
 }
 
 const RATE: RateRound = {
-  ...{ wanted: 10_000, checks: 100_000, failed: 0, elapsedMs: 10_000, cpuMs: 7_000 },
-  ...{ lateQuiet: late(2), late: late(3) },
+  wanted: 10_000,
+  checks: 100_000,
+  failed: 0,
+  elapsedMs: 10_000,
+  cpuMs: 7_000,
+  lateQuiet: late(2),
+  late: late(3),
 };
 const met = (change: Partial<RateRound>) => goalsOf({ ...RATE, ...change }).map((goal) => goal.met);
 
@@ -33,8 +38,14 @@ describe('rounds of the benchmark of checks', () => {
       'http lvs-agent',
     ]);
     expect(rows[0]).toEqual({
-      ...{ kind: 'tcp', peer: 'lvs-agent', rounds: 3, checksASecond: 500, microsecondsACheck: 100, memoryMb: 80 },
-      ...{ lateMedianMs: 0.5, lateWorstMs: 7 },
+      kind: 'tcp',
+      peer: 'lvs-agent',
+      rounds: 3,
+      checksASecond: 500,
+      microsecondsACheck: 100,
+      memoryMb: 80,
+      lateMedianMs: 0.5,
+      lateWorstMs: 7,
     });
   });
 
@@ -60,8 +71,12 @@ describe('the keepalived.conf of the benchmark', () => {
   it('has every realserver once, each with its check', () => {
     const text = keepalivedText('http', 2, 3);
     expect(text.match(/real_server 127\.1\.0\.\d \d+/g)).toEqual([
-      ...['real_server 127.1.0.0 1000', 'real_server 127.1.0.1 1000', 'real_server 127.1.0.2 1000'],
-      ...['real_server 127.1.0.3 1001', 'real_server 127.1.0.4 1001', 'real_server 127.1.0.5 1001'],
+      'real_server 127.1.0.0 1000',
+      'real_server 127.1.0.1 1000',
+      'real_server 127.1.0.2 1000',
+      'real_server 127.1.0.3 1001',
+      'real_server 127.1.0.4 1001',
+      'real_server 127.1.0.5 1001',
     ]);
     expect(text.match(/HTTP_GET/g)).toHaveLength(6);
     expect(keepalivedText('tcp', 1, 1)).toContain('TCP_CHECK');

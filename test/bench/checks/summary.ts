@@ -30,7 +30,9 @@ function rowOf(rounds: readonly CheckRound[], kind: Kind, peer: Peer): CheckRow[
   const of = (value: (round: CheckRound) => number) => median(mine.map(value));
   return [
     {
-      ...{ kind, peer, rounds: mine.length },
+      kind,
+      peer,
+      rounds: mine.length,
       checksASecond: of(({ checks, elapsedMs }) => (checks / elapsedMs) * 1000),
       microsecondsACheck: of(({ checks, cpuMs }) => (cpuMs / checks) * 1000),
       memoryMb: of(({ memoryMb }) => memoryMb),

@@ -42,9 +42,24 @@ describe('rows', () => {
     ];
     expect(rowsOf(rounds)).toEqual([
       {
-        ...{ peer: 'lvsctl', mode: 'dr', advertMs: 100, rate: 500, fault: 'crash', runs: 2, broken: 1 },
-        ...{ medianGapMs: 345, worstGapMs: 400, failed: 60, sent: 2000, connections: 100, connectionsLost: 2 },
-        ...{ downloads: 20, downloadsLost: 0, moves: 3, ownLatenessMs: 3, repeated: 2 },
+        peer: 'lvsctl',
+        mode: 'dr',
+        advertMs: 100,
+        rate: 500,
+        fault: 'crash',
+        runs: 2,
+        broken: 1,
+        medianGapMs: 345,
+        worstGapMs: 400,
+        failed: 60,
+        sent: 2000,
+        connections: 100,
+        connectionsLost: 2,
+        downloads: 20,
+        downloadsLost: 0,
+        moves: 3,
+        ownLatenessMs: 3,
+        repeated: 2,
       },
     ]);
   });

@@ -42,7 +42,11 @@ export function rowsOf(rounds: readonly Round[]): Row[] {
     const sum = (of: (one: (typeof measured)[number]) => number) => measured.reduce((total, one) => total + of(one), 0);
     return [
       {
-        ...{ peer: first.peer, mode: first.mode, advertMs: first.advertMs, rate: first.rate, fault: first.fault },
+        peer: first.peer,
+        mode: first.mode,
+        advertMs: first.advertMs,
+        rate: first.rate,
+        fault: first.fault,
         runs: measured.length,
         broken: group.length - measured.length,
         medianGapMs: median(measured.map(({ gapMs }) => gapMs)),

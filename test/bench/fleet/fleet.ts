@@ -90,8 +90,13 @@ function theirs(fleet: Fleet, hosts: number): Promise<Row> {
 
 function textOf(rows: readonly Row[], most: number): string {
   const cells = rows.map(({ what, hosts, first, again }) => [
-    ...[what, String(hosts), figure(first.seconds), figure(again.seconds), figure(perHostMs(again.seconds, hosts))],
-    ...[figure(perHostMs(again.cpuSeconds, hosts)), figure(Math.max(first.memoryMb, again.memoryMb))],
+    what,
+    String(hosts),
+    figure(first.seconds),
+    figure(again.seconds),
+    figure(perHostMs(again.seconds, hosts)),
+    figure(perHostMs(again.cpuSeconds, hosts)),
+    figure(Math.max(first.memoryMb, again.memoryMb)),
   ]);
   const head = ['', 'hosts', 'first, s', 'again, s', 'ms a host', 'of it here', 'memory, MB'];
   const lines = [head, ...cells].map(([what = '', ...rest]) =>

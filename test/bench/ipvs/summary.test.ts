@@ -13,12 +13,20 @@ function round(change: Partial<IpvsRound> = {}): IpvsRound {
 
 const late = (worstMs: number) => ({ samples: 100, medianMs: 0.5, worstMs });
 const SERVED: Served = {
-  ...{ startMs: 900, mendMs: 700, cpuMsASecond: 120, memoryMb: 90 },
-  ...{ lateQuiet: late(2), lateProgramming: late(3), lateSteady: late(4), lateMending: late(5) },
+  startMs: 900,
+  mendMs: 700,
+  cpuMsASecond: 120,
+  memoryMb: 90,
+  lateQuiet: late(2),
+  lateProgramming: late(3),
+  lateSteady: late(4),
+  lateMending: late(5),
 };
 
 const figuresOf = (change: Partial<IpvsFigures> = {}): IpvsFigures => ({
-  ...{ rounds: [round()], big: null, served: null },
+  rounds: [round()],
+  big: null,
+  served: null,
   ...change,
 });
 const met = (change: Partial<IpvsFigures>) => goalsOf(figuresOf(change)).map((goal) => goal.met);

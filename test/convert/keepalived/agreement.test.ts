@@ -13,7 +13,12 @@ const include = () => 'there is no such file';
 function configOf(): Config {
   const files = ['lb1', 'lb2'].map((name) => ({ director: name, file: { name, text: text(name) } }));
   const { topology } = importKeepalived({
-    ...{ files, include, addresses: [], names: new Map(), cluster: 'shop', secrets: 'text' },
+    files,
+    include,
+    addresses: [],
+    names: new Map(),
+    cluster: 'shop',
+    secrets: 'text',
   });
   return topology!.config;
 }

@@ -67,13 +67,17 @@ function seen(changes: Readonly<Record<string, Changes>> = {}, more: Partial<See
       }),
     });
     const facts = changed({
-      ...{ ...before, network: { ...before.network, addresses } },
+      ...before,
+      network: { ...before.network, addresses },
       agent: wanted.director === null ? null : agent,
     });
     const base = {
       host,
       role: wanted.director === null ? 'realserver' : 'director',
-      ...{ changes: [], steps: [], files: [], reasons: {} },
+      changes: [],
+      steps: [],
+      files: [],
+      reasons: {},
     } as const;
     const plan = {
       ...base,
@@ -83,9 +87,13 @@ function seen(changes: Readonly<Record<string, Changes>> = {}, more: Partial<See
       problems: problemsOf(wanted, facts, 'check'),
     };
     return {
-      ...{ host, wanted, plan: { ...plan, problems: wanted.director === null ? plan.problems : [] } },
+      host,
+      wanted,
+      plan: { ...plan, problems: wanted.director === null ? plan.problems : [] },
       read: {
-        ...{ facts, events, vitals: vitals(vitalsFact.parse(VITALS.replace('NN', `0${index}`))) },
+        facts,
+        events,
+        vitals: vitals(vitalsFact.parse(VITALS.replace('NN', `0${index}`))),
         differences: wanted.director === null ? differencesOf(wanted, facts, CONTEXT) : [],
       },
     };
@@ -103,7 +111,12 @@ const without = (part: string) => (facts: HostFacts) => ({
 });
 const EIGHTY: FilterRule = { ...EVERYTHING, protocols: ['tcp'], ports: [[80, 80]], verdict: 'drop' };
 const DROPS: PacketFilter = {
-  ...{ hook: 'input', families: [4], program: 'iptables-legacy', table: 'filter', base: 'INPUT', drops: false },
+  hook: 'input',
+  families: [4],
+  program: 'iptables-legacy',
+  table: 'filter',
+  base: 'INPUT',
+  drops: false,
   chains: { INPUT: [EIGHTY] },
 };
 
@@ -136,7 +149,12 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
       lb1: {
         events: [
           {
-            ...{ seq: 1, at: 1_795_253_965_000, director: 'lb1', level: 'info', kind: 'ipvs', fields: {} },
+            seq: 1,
+            at: 1_795_253_965_000,
+            director: 'lb1',
+            level: 'info',
+            kind: 'ipvs',
+            fields: {},
             message: 'IPVS: realserver added (something else has changed the table)',
           },
         ],
@@ -166,7 +184,11 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
         state: {
           checks: [
             {
-              ...{ service: 'http', realserver: 'web1', check: 'http …', verdict: 'down', since: 1 },
+              service: 'http',
+              realserver: 'web1',
+              check: 'http …',
+              verdict: 'down',
+              since: 1,
               lastError: 'status 500',
               latencyMs: null,
             },
@@ -191,7 +213,8 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
     {
       web1: {
         vitals: (one) => ({
-          ...{ ...one, defaultDevice: 'eth0' },
+          ...one,
+          defaultDevice: 'eth0',
           interfaces: { eth1: { ...one.interfaces['eth1']!, reversePathFilter: 1 } },
         }),
       },

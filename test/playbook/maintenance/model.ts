@@ -45,8 +45,15 @@ export class ModelCluster {
 
   async maintain(names: readonly string[], more: Partial<Maintenance> = {}) {
     return await maintain({
-      ...{ config: CONFIG, hosts: hostsToMaintain(CONFIG, names, null), crew: this.crew, work: this.work },
-      ...{ owner: 'ann@ops', serial: [{ count: 1 }], maxFail: 0, timeoutMs: null, time: this.time },
+      config: CONFIG,
+      hosts: hostsToMaintain(CONFIG, names, null),
+      crew: this.crew,
+      work: this.work,
+      owner: 'ann@ops',
+      serial: [{ count: 1 }],
+      maxFail: 0,
+      timeoutMs: null,
+      time: this.time,
       tell: { doing: () => {}, done: () => {}, line: (text) => this.log.push(text), said: () => {} },
       stopping: () => this.isStopping,
       signal: this.broken.signal,
@@ -112,7 +119,8 @@ export class ModelCluster {
       {
         at: START + this.nowMs,
         vrrp: { ...agentState().vrrp, instances: [instanceState({ state })] },
-        ...{ checks, overrides: this.overrides },
+        checks,
+        overrides: this.overrides,
       },
     );
   }

@@ -32,8 +32,10 @@ function workOf(tasks: string, extraVars: Readonly<Record<string, unknown>> = {}
 
 const said: string[] = [];
 const around: Around = {
-  ...{ timeoutMs: 60_000, signal: new AbortController().signal },
-  ...{ doing: () => {}, said: (name, line) => said.push(`${name}| ${line}`) },
+  timeoutMs: 60_000,
+  signal: new AbortController().signal,
+  doing: () => {},
+  said: (name, line) => said.push(`${name}| ${line}`),
   time: { now: () => performance.now(), pause: async () => {} },
 };
 

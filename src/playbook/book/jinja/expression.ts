@@ -30,8 +30,13 @@ const LEVELS: readonly (readonly string[])[] = [['or'], ['and']];
 const SUMS: readonly (readonly string[])[] = [['+', '-'], ['~'], ['*', '/', '//', '%']];
 const COMPARISONS = ['==', '!=', '<', '>', '<=', '>=', 'in'];
 const CONSTANTS: Readonly<Record<string, boolean | null>> = {
-  ...{ true: true, True: true, false: false, False: false },
-  ...{ none: null, None: null, null: null },
+  true: true,
+  True: true,
+  false: false,
+  False: false,
+  none: null,
+  None: null,
+  null: null,
 };
 /** Deeper than anybody writes; keeps recursion far from the stack's end. */
 const DEEPEST = 100;

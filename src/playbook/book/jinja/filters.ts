@@ -53,5 +53,8 @@ export const FILTERS: Filters = {
   ...PLAIN,
   d: PLAIN['default'] as Filter,
   map: mapped,
-  ...{ select: chosen(true), reject: chosen(false), selectattr: chosenBy(true), rejectattr: chosenBy(false) },
+  select: chosen(true),
+  reject: chosen(false),
+  selectattr: chosenBy(true),
+  rejectattr: chosenBy(false),
 };

@@ -99,8 +99,13 @@ function looped({ names, of, when, body, otherwise }: Of<'for'>, frame: Frame): 
 function loopOf(items: readonly unknown[], index: number): object {
   const { length } = items;
   return {
-    ...{ index: index + 1, index0: index, revindex: length - index, revindex0: length - index - 1, length },
-    ...{ first: index === 0, last: index === length - 1 },
+    index: index + 1,
+    index0: index,
+    revindex: length - index,
+    revindex0: length - index - 1,
+    length,
+    first: index === 0,
+    last: index === length - 1,
     ...(index > 0 ? { previtem: items[index - 1] } : {}),
     ...(index < length - 1 ? { nextitem: items[index + 1] } : {}),
   };

@@ -22,10 +22,20 @@ function matches(value: unknown, from: Passed, wrap: (pattern: string) => string
 }
 
 const SIGNS: Readonly<Record<string, (order: number) => boolean>> = {
-  ...{ '==': (one) => one === 0, eq: (one) => one === 0, '=': (one) => one === 0 },
-  ...{ '!=': (one) => one !== 0, ne: (one) => one !== 0, '<>': (one) => one !== 0 },
-  ...{ '<': (one) => one < 0, lt: (one) => one < 0, '<=': (one) => one <= 0, le: (one) => one <= 0 },
-  ...{ '>': (one) => one > 0, gt: (one) => one > 0, '>=': (one) => one >= 0, ge: (one) => one >= 0 },
+  '==': (one) => one === 0,
+  eq: (one) => one === 0,
+  '=': (one) => one === 0,
+  '!=': (one) => one !== 0,
+  ne: (one) => one !== 0,
+  '<>': (one) => one !== 0,
+  '<': (one) => one < 0,
+  lt: (one) => one < 0,
+  '<=': (one) => one <= 0,
+  le: (one) => one <= 0,
+  '>': (one) => one > 0,
+  gt: (one) => one > 0,
+  '>=': (one) => one >= 0,
+  ge: (one) => one >= 0,
 };
 
 const ordered =
@@ -61,8 +71,16 @@ export const TESTS: Filters = {
   superset: (value, { args }) => itemsOf(args[0]).every((one) => isIn(one, value)),
   any: (value) => itemsOf(value).some(truth),
   all: (value) => itemsOf(value).every(truth),
-  ...{ eq: equal, equalto: equal, sameas: equal, '==': equal, ne: (value, from) => !equal(value, from) },
-  ...{ lt: ordered('<'), lessthan: ordered('<'), le: ordered('<='), gt: ordered('>'), greaterthan: ordered('>') },
+  eq: equal,
+  equalto: equal,
+  sameas: equal,
+  '==': equal,
+  ne: (value, from) => !equal(value, from),
+  lt: ordered('<'),
+  lessthan: ordered('<'),
+  le: ordered('<='),
+  gt: ordered('>'),
+  greaterthan: ordered('>'),
   ge: ordered('>='),
   match: (value, from) => matches(value, from, (pattern) => `\\A(?:${pattern})`),
   search: (value, from) => matches(value, from, (pattern) => pattern),
@@ -71,14 +89,16 @@ export const TESTS: Filters = {
     const sign = SIGNS[passedText(from, 1, 'operator', '==')];
     return sign?.(compareVersions(textOf(value), passedText(from, 0, 'version'))) ?? false;
   },
-  ...{ failed: isFailed, failure: isFailed, skipped: isSkipped, skip: isSkipped },
-  ...{
-    changed: is('changed'),
-    change: is('changed'),
-    unreachable: is('unreachable'),
-    reachable: (value) => !is('unreachable')(value),
-  },
-  ...{ succeeded: (value) => !isFailed(value), success: (value) => !isFailed(value) },
+  failed: isFailed,
+  failure: isFailed,
+  skipped: isSkipped,
+  skip: isSkipped,
+  changed: is('changed'),
+  change: is('changed'),
+  unreachable: is('unreachable'),
+  reachable: (value) => !is('unreachable')(value),
+  succeeded: (value) => !isFailed(value),
+  success: (value) => !isFailed(value),
   successful: (value) => !isFailed(value),
   abs: (value) => textOf(value).startsWith('/'),
 };

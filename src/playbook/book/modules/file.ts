@@ -26,8 +26,14 @@ export const file = hostModule({
     if (args.recurse && state !== 'directory' && state !== 'any') return 'recurse is for state: directory';
     const keeps = [args.modification_time, args.access_time].map((time) => time === 'preserve');
     const values = {
-      ...{ src, state: args.recurse ? 'directory' : state, mode: args.mode, owner: args.owner, group: args.group },
-      ...{ force: args.force, follow: args.follow, recurse: args.recurse },
+      src,
+      state: args.recurse ? 'directory' : state,
+      mode: args.mode,
+      owner: args.owner,
+      group: args.group,
+      force: args.force,
+      follow: args.follow,
+      recurse: args.recurse,
       touch: keeps[0] ? (keeps[1] ? 'keep' : '-a') : keeps[1] ? '-m' : '-c',
     };
     return lines(variables(values), sh`dest=${hostPath(path)}`, WORK);

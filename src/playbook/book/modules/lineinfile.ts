@@ -44,8 +44,17 @@ export const lineinfile = hostModule({
       beside === 'BOF' ? 'begin' : beside === 'EOF' ? 'end' : insertbefore === undefined ? 'after' : 'before';
     return lines(
       variables({
-        ...{ options, pattern, search: search_string, line, side, besideOptions, besidePattern, sed: by.sed },
-        ...{ state: args.state, firstmatch: args.firstmatch, create: args.create },
+        options,
+        pattern,
+        search: search_string,
+        line,
+        side,
+        besideOptions,
+        besidePattern,
+        sed: by.sed,
+        state: args.state,
+        firstmatch: args.firstmatch,
+        create: args.create,
       }),
       sh`dest=${hostPath(path)}`,
       WORK,

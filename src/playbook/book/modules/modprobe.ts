@@ -17,7 +17,9 @@ export const modprobe = hostModule({
   step: ({ name, state, params, persistent }) =>
     lines(variables({ name, state, params, persistent, loaded: `/sys/module/${name.replaceAll('-', '_')}` }), WORK),
   result: (printed, { name, state }) => ({
-    ...{ changed: said(printed.stdout).has('changed'), name, state },
+    changed: said(printed.stdout).has('changed'),
+    name,
+    state,
     ...failure(printed),
   }),
 });

@@ -38,7 +38,13 @@ export const stat = hostModule({
 });
 
 const KINDS: Readonly<Record<number, string>> = {
-  ...{ 1: 'isfifo', 2: 'ischr', 4: 'isdir', 6: 'isblk', 8: 'isreg', 10: 'islnk', 12: 'issock' },
+  1: 'isfifo',
+  2: 'ischr',
+  4: 'isdir',
+  6: 'isblk',
+  8: 'isreg',
+  10: 'islnk',
+  12: 'issock',
 };
 const RIGHTS = ['rusr', 'wusr', 'xusr', 'rgrp', 'wgrp', 'xgrp', 'roth', 'woth', 'xoth'];
 
@@ -49,11 +55,16 @@ function statOf({ stdout }: StepResult, path: string): Readonly<Record<string, u
   const bits = Number.parseInt(raw, 16);
   const numbers = { uid, gid, size, inode, nlink, atime, mtime, ctime };
   return {
-    ...{ exists: true, path, mode: `0${(bits & 0o7777).toString(8).padStart(3, '0')}`, pw_name: user, gr_name: group },
+    exists: true,
+    path,
+    mode: `0${(bits & 0o7777).toString(8).padStart(3, '0')}`,
+    pw_name: user,
+    gr_name: group,
     ...Object.fromEntries(Object.entries(numbers).map(([key, value]) => [key, Number(value)])),
     ...Object.fromEntries(Object.entries(KINDS).map(([kind, name]) => [name, bits >> 12 === Number(kind)])),
     ...Object.fromEntries(RIGHTS.map((name, at) => [name, (bits & (0o400 >> at)) !== 0])),
-    ...{ isuid: (bits & 0o4000) !== 0, isgid: (bits & 0o2000) !== 0 },
+    isuid: (bits & 0o4000) !== 0,
+    isgid: (bits & 0o2000) !== 0,
     ...Object.fromEntries(['readable', 'writeable', 'executable'].map((key) => [key, facts.has(key)])),
     ...Object.fromEntries([...facts].filter(([key]) => /^(?:lnk_|checksum)/.test(key))),
   };

@@ -120,12 +120,10 @@ function answerOf(printed: StepResult, isWanted: boolean, expected: readonly str
   const why = status === -1 ? failure(printed).msg : `Status code was ${status} and not [${expected.join(', ')}]`;
   return {
     ...headers,
-    ...{
-      changed: facts.has('changed'),
-      status,
-      url: facts.get('url') ?? '',
-      redirected: (facts.get('redirects') ?? '0') !== '0',
-    },
+    changed: facts.has('changed'),
+    status,
+    url: facts.get('url') ?? '',
+    redirected: (facts.get('redirects') ?? '0') !== '0',
     ...(isWanted || printed.exitCode !== 0 ? { content } : {}),
     ...(isJson ? { json: parsed(content) } : {}),
     ...(printed.exitCode === 0

@@ -35,8 +35,12 @@ export const waitFor = hostModule({
     return lines(variables({ ...args, isgone: isGone, options, pattern, msg: text }), WORK);
   },
   result: (printed, { state, port, path }) => ({
-    ...{ changed: false, elapsed: Number(said(printed.stdout).get('elapsed') ?? 0), state },
-    ...{ port: port ?? null, path: path ?? null, ...failure(printed) },
+    changed: false,
+    elapsed: Number(said(printed.stdout).get('elapsed') ?? 0),
+    state,
+    port: port ?? null,
+    path: path ?? null,
+    ...failure(printed),
   }),
   timeoutMs: ({ delay, timeout, connect_timeout }) => (delay + timeout + connect_timeout + 60) * 1000,
 });

@@ -136,9 +136,20 @@ export function settingsOf(fields: Fields, above: Settings): Settings {
 }
 
 export const NO_SETTINGS: Settings = {
-  ...{ when: [], tags: [], vars: [], environment: [], become: undefined, becomeUser: undefined, ignoreErrors: false },
-  ...{ ignoreUnreachable: false, noLog: false, checkMode: undefined, diff: undefined, delegateTo: undefined },
-  ...{ runOnce: false, anyErrorsFatal: false },
+  when: [],
+  tags: [],
+  vars: [],
+  environment: [],
+  become: undefined,
+  becomeUser: undefined,
+  ignoreErrors: false,
+  ignoreUnreachable: false,
+  noLog: false,
+  checkMode: undefined,
+  diff: undefined,
+  delegateTo: undefined,
+  runOnce: false,
+  anyErrorsFatal: false,
 };
 
 function loopOf(fields: Fields): Loop | null {

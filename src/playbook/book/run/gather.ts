@@ -72,8 +72,17 @@ const FAMILIES: readonly (readonly [RegExp, string])[] = [
 ];
 
 const NAMES: Readonly<Record<string, string>> = {
-  ...{ debian: 'Debian', ubuntu: 'Ubuntu', fedora: 'Fedora', centos: 'CentOS', rhel: 'RedHat', alpine: 'Alpine' },
-  ...{ rocky: 'Rocky', almalinux: 'AlmaLinux', arch: 'Archlinux', sles: 'SLES', 'opensuse-leap': 'openSUSE Leap' },
+  debian: 'Debian',
+  ubuntu: 'Ubuntu',
+  fedora: 'Fedora',
+  centos: 'CentOS',
+  rhel: 'RedHat',
+  alpine: 'Alpine',
+  rocky: 'Rocky',
+  almalinux: 'AlmaLinux',
+  arch: 'Archlinux',
+  sles: 'SLES',
+  'opensuse-leap': 'openSUSE Leap',
 };
 
 export function parseFacts(printed: string): Variables {

@@ -46,8 +46,17 @@ export interface HostState {
 
 export function hostState(host: PlayHost): HostState {
   return {
-    ...{ host, connection: null, facts: null, known: new Map(), frames: [], pending: new Set(), status: 'ok' },
-    ...{ isHalted: false, failure: null, notified: new Set(), leftover: new Set() },
+    host,
+    connection: null,
+    facts: null,
+    known: new Map(),
+    frames: [],
+    pending: new Set(),
+    status: 'ok',
+    isHalted: false,
+    failure: null,
+    notified: new Set(),
+    leftover: new Set(),
     counts: { ok: 0, changed: 0, unreachable: 0, failed: 0, skipped: 0, rescued: 0, ignored: 0 },
   };
 }

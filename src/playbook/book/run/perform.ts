@@ -165,7 +165,9 @@ async function once({ stage, state }: Work, piece: Piece): Promise<ModuleResult>
   if (module.kind === 'access') return accessResult(options, piece.at, piece);
   const context = {
     ...piece.context,
-    ...{ host: state.host.name, verbosity: options.verbosity, ask: options.ask },
+    host: state.host.name,
+    verbosity: options.verbosity,
+    ask: options.ask,
     judge: (expression: string) => evaluated(expression, piece.scope),
     pause: async (ms: number) => void (await pause(ms, undefined, { signal: options.signal })),
   };

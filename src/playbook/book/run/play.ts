@@ -74,7 +74,8 @@ export async function runPlaybook(
   }
   const left = ended === 'done' ? [] : targets.filter((state) => !wasPart(state));
   return {
-    ...{ ended, notBegun: left.map(({ host }) => host.name) },
+    ended,
+    notBegun: left.map(({ host }) => host.name),
     hosts: [...states.values()].filter(wasPart).map(endOf),
   };
 }

@@ -122,7 +122,9 @@ function emptyPiece(stage: Stage, at: HostState, task: Task, { scope, own, label
   const checks = settings.checkMode === undefined ? options.check : flagOf(settings.checkMode, scope);
   const diff = settings.diff === undefined ? options.diff : flagOf(settings.diff, scope);
   const context: TaskContext = {
-    ...{ check: checks, diff, others: {} },
+    check: checks,
+    diff,
+    others: {},
     evaluate: (expression) => {
       const value = evaluated(expression, scope);
       return isMissing(value) ? 'VARIABLE IS NOT DEFINED!' : value;
@@ -203,7 +205,9 @@ function stepOf(
   if (odd !== undefined) throw new TaskError(placed(task.place, `environment: '${odd}' is no name of a variable`));
   const setting = {
     name: task.name ?? task.moduleName,
-    ...{ check: checks, diff: context.diff, user: userOf(task.settings, at, scope) },
+    check: checks,
+    diff: context.diff,
+    user: userOf(task.settings, at, scope),
     // It would call the handler there.
     note: task.settings.delegateTo === undefined ? noteOf(task, scope) : null,
     environment: Object.fromEntries(

@@ -31,7 +31,8 @@ export async function send(
   const before = opened.has(connection) ? [] : OPENING;
   opened.add(connection);
   const { steps: results } = await connection.runScript([...before, ...steps], {
-    ...{ signal, timeoutMs },
+    signal,
+    timeoutMs,
     onStep: (result, index) => {
       if (index >= before.length) onStep?.(result, index - before.length);
       else if (before[index] === NOTES_STEP) for (const name of linesOf(result.stdout)) state.leftover.add(name);

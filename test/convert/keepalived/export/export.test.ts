@@ -67,7 +67,9 @@ describe('a topology that is exported and imported', () => {
     expect(paths).toEqual(
       expect.arrayContaining(
         ['alerts.smtp', 'vrrp.public.hmac', 'vrrp.legacy.authentication', 'vrrp.plain.checksum'].concat(
-          ...['services.http.slow_start', 'services.web.fwmark', 'services.http.sorry.checks'],
+          'services.http.slow_start',
+          'services.web.fwmark',
+          'services.http.sorry.checks',
         ),
       ),
     );

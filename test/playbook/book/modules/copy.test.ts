@@ -86,13 +86,13 @@ describe.each([[['dash']], [['bash', '--posix']]])('copy, run by %s', (shell) =>
     const whole = { name: `${into.dest}/site`, before: '', after: files.join('\n') };
     expect(runModule('copy', into, { shell })).toMatchObject({ changed: true, dest: whole.name, diff: whole });
     expect(treeOf(whole.name)).toEqual({
-      ...{
-        css: '700',
-        'css/.hidden': '700',
-        'css/.hidden/empty': '700',
-        'css/.hidden/run': '644 23212f62696e2f73680a',
-      },
-      ...{ "css/it's.css": '644 00ff', 'index.html': '644 68656c6c6f0a', 'link.html': '644 68656c6c6f0a' },
+      css: '700',
+      'css/.hidden': '700',
+      'css/.hidden/empty': '700',
+      'css/.hidden/run': '644 23212f62696e2f73680a',
+      "css/it's.css": '644 00ff',
+      'index.html': '644 68656c6c6f0a',
+      'link.html': '644 68656c6c6f0a',
     });
     expect(runModule('copy', into, { shell })).toEqual({ changed: false, dest: whole.name, path: whole.name });
 

@@ -65,7 +65,14 @@ describe('stat', () => {
     writeFileSync(path, 'hi', { mode: 0o640 });
     expect(runModule('stat', { path: join(folder, 'none') })).toEqual({ changed: false, stat: { exists: false } });
     expect(runModule('stat', { path })['stat']).toMatchObject({
-      ...{ exists: true, isreg: true, isdir: false, size: 2, mode: '0640', rgrp: true, wgrp: false, readable: true },
+      exists: true,
+      isreg: true,
+      isdir: false,
+      size: 2,
+      mode: '0640',
+      rgrp: true,
+      wgrp: false,
+      readable: true,
       checksum: 'c22b5f9178342609428d6f51b2c5af4c0bde6a42',
     });
     symlinkSync('x', join(folder, 'l'));
