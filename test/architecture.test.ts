@@ -36,7 +36,7 @@ const ROOMS: Readonly<Record<string, Room>> = {
   'cli.ts': { may: ['commands', 'output'], io: true, packages: ['commander'] },
   'agent.ts': { may: [...AGENT_FOLDERS, 'agent'], io: true },
   'vrrp-process.ts': { may: [...AGENT_FOLDERS, 'agent'], io: true },
-  wire: { may: [], packages: ['ipaddr.js'] },
+  wire: { may: [], packages: ['ipaddr.js', 'netlink', 'dns-packet'] },
   config: { may: ['wire/address.ts'], packages: ['yaml', 'zod'] },
   status: { may: ['wire/address.ts'], packages: ['zod'] },
   vrrp: { may: ['wire', 'config'] },
