@@ -9,7 +9,7 @@ import { resolve } from 'node:path';
 import { execa } from 'execa';
 
 const ROOT = resolve(import.meta.dirname, '..');
-const SOURCES = resolve(ROOT, 'src/native');
+const SOURCES = resolve(ROOT, 'src/agent/native');
 
 interface Target {
   readonly arch: 'x64' | 'arm64';

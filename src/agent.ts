@@ -3,17 +3,17 @@
  * SIGTERM and SIGINT end it; IPVS goes on without it. `node agent.mjs ctl …` asks one that runs.
  */
 import { parseArgs } from 'node:util';
-import { control } from './agent/ctl.ts';
-import { runAgent } from './agent/run-agent.ts';
-import { systemClosedConnections } from './kernel/closed-connections.ts';
-import { systemDatagrams } from './kernel/datagrams.ts';
-import { openIpvs } from './kernel/netlink-ipvs.ts';
-import { openServiceManager } from './kernel/notify.ts';
-import { openPeerSockets } from './kernel/peer-sockets.ts';
-import { loadRawio } from './kernel/rawio.ts';
-import { openStreams } from './kernel/streams.ts';
-import { systemSysctls } from './kernel/sysctls.ts';
-import { openFirewall } from './kernel/system-firewall.ts';
+import { control } from './agent/api/ctl-command.ts';
+import { systemClosedConnections } from './agent/kernel/closed-connections.ts';
+import { systemDatagrams } from './agent/kernel/datagrams.ts';
+import { openIpvs } from './agent/kernel/netlink-ipvs.ts';
+import { openPeerSockets } from './agent/kernel/probe-sockets.ts';
+import { loadRawio } from './agent/kernel/rawio.ts';
+import { systemSysctls } from './agent/kernel/sysctls.ts';
+import { openFirewall } from './agent/kernel/system-firewall.ts';
+import { openServiceManager } from './agent/kernel/systemd-notify.ts';
+import { openStreams } from './agent/kernel/tcp-connector.ts';
+import { runAgent } from './agent/main.ts';
 
 const CONTROL_SOCKET = '/run/lvs-agent/control.sock';
 

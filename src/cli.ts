@@ -1,7 +1,7 @@
 /** lvsctl: reads the command line and hands over to one command, whose module is loaded only then. */
 import { Command, CommanderError, Option } from 'commander';
-import { CATALOGUE } from './commands/catalogue.ts';
-import { reportFailure } from './output/report.ts';
+import { CATALOGUE } from './controller/commands/catalogue.ts';
+import { reportFailure } from './controller/output/report-error.ts';
 
 const EXAMPLES = `
 Examples:

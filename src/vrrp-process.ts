@@ -1,26 +1,26 @@
 /**
  * The VRRP process of a director:
  * `node vrrp.mjs [--config FILE] [--socket PATH] [--handover FILE] [--protections FILE] [--clocks FILE] [--record] [--in-turn]`.
- * With --in-turn it is one of two (src/native/twin.c) and waits for its turn on standard input before it touches anything.
+ * With --in-turn it is one of two (src/agent/native/twin.c) and waits for its turn on standard input before it touches anything.
  * SIGTERM and SIGINT end it: with the hand-over mark there, its roles are handed over first, which takes 5 s at most; without, the
  * next process adopts them.
  * With --record it records from the first moment on, in recordings/ beside the configuration.
  */
 import { Socket } from 'node:net';
 import { parseArgs } from 'node:util';
-import { ownRelease } from './agent/own-release.ts';
-import { keptClocks } from './agent/vrrp/kept-clocks.ts';
-import { type Fields, type Level, logLine } from './agent/vrrp/log.ts';
-import { isHandover, serve } from './agent/vrrp/serve.ts';
-import { ourTurn } from './agent/vrrp/turn.ts';
-import { systemClock as clock } from './kernel/clock.ts';
-import { openServiceManager } from './kernel/notify.ts';
-import { openFrameSender } from './kernel/packet-frame-sender.ts';
-import { openClaimListener } from './kernel/raw-claims.ts';
-import { openVrrpNetwork } from './kernel/raw-vrrp-socket.ts';
-import { loadRawio } from './kernel/rawio.ts';
-import { openAddresses } from './kernel/rtnetlink-addresses.ts';
-import { openMacvlans } from './kernel/rtnetlink-macvlans.ts';
+import { systemClock as clock } from './agent/kernel/clock.ts';
+import { openFrameSender } from './agent/kernel/packet-frame-sender.ts';
+import { openClaimListener } from './agent/kernel/raw-claim-listener.ts';
+import { openVrrpNetwork } from './agent/kernel/raw-vrrp-socket.ts';
+import { loadRawio } from './agent/kernel/rawio.ts';
+import { openAddresses } from './agent/kernel/rtnetlink-addresses.ts';
+import { openMacvlans } from './agent/kernel/rtnetlink-macvlans.ts';
+import { openServiceManager } from './agent/kernel/systemd-notify.ts';
+import { ownRelease } from './agent/runtime/running-release.ts';
+import { keptClocks } from './agent/vrrp/process/clock-offset-store.ts';
+import { type Fields, type Level, logLine } from './agent/vrrp/process/journal-log.ts';
+import { isHandover, serve } from './agent/vrrp/process/main.ts';
+import { ourTurn } from './agent/vrrp/process/standby-activation.ts';
 
 const { values } = parseArgs({
   options: {

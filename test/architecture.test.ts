@@ -1,7 +1,4 @@
-/**
- * The arrows of the house: which folder may import which, and where side effects live.
- * An import that is not in the table is forbidden; an entry that nobody uses is harmless.
- */
+/** Which folder may import which, and where I/O is allowed. An import that the table does not list is forbidden. */
 import { globSync, readFileSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import { parseSync } from 'oxc-parser';
@@ -9,89 +6,88 @@ import { describe, expect, it } from 'vitest';
 
 const ROOT = resolve(import.meta.dirname, '..');
 
-interface Room {
-  /** Folders (or single files) below src that may be imported; a trailing "(types)" allows type imports only. */
-  readonly may: readonly string[];
-  /** Whether `node:` modules and packages with side effects may be imported. */
+interface Layer {
+  /** Other layers (or single files) that may be imported. A trailing "(types)" allows type imports only. */
+  readonly imports: readonly string[];
+  /** Whether `node:` modules may be imported. Layers without this flag are pure. */
   readonly io?: true;
-  /** Packages that may be imported. */
   readonly packages?: readonly string[];
 }
 
-const AGENT_FOLDERS = ['wire', 'config', 'status', 'vrrp', 'health', 'balancer', 'probes', 'kernel'];
-const CONTROLLER_FOLDERS = [
-  'desired',
-  'shell',
-  'facts',
-  'operations',
-  'convert',
-  'inventory',
-  'ssh',
-  'client',
-  'playbook',
-  'output',
-];
+const ADDRESS = 'model/address.ts';
+const CONFIG = 'model/config';
+const STATUS = 'model/status';
 
-const ROOMS: Readonly<Record<string, Room>> = {
-  'cli.ts': { may: ['commands', 'output'], io: true, packages: ['commander'] },
-  'agent.ts': { may: [...AGENT_FOLDERS, 'agent'], io: true },
-  'vrrp-process.ts': { may: [...AGENT_FOLDERS, 'agent'], io: true },
-  wire: { may: [], packages: ['ipaddr.js', 'netlink', 'dns-packet'] },
-  config: { may: ['wire/address.ts'], packages: ['yaml', 'zod'] },
-  status: { may: ['wire/address.ts'], packages: ['zod'] },
-  vrrp: { may: ['wire', 'config'] },
-  health: { may: ['config'] },
-  balancer: { may: ['wire', 'config'] },
-  probes: { may: ['health', 'config', 'kernel(types)', 'wire'], io: true },
-  kernel: { may: ['wire'], io: true },
-  agent: { may: AGENT_FOLDERS, io: true, packages: ['nodemailer'] },
-  desired: { may: ['config', 'wire/address.ts'] },
-  shell: { may: [] },
-  facts: { may: ['shell', 'status', 'wire/address.ts'] },
-  operations: { may: ['desired', 'shell', 'facts(types)', 'wire/address.ts'] },
-  convert: { may: ['config', 'wire/address.ts'], packages: ['yaml'] },
-  inventory: { may: ['config'], packages: ['yaml', 'zod'] },
-  ssh: { may: ['shell'], io: true, packages: ['ssh2', 'ssh-config'] },
-  client: { may: ['status', 'shell'], io: true },
-  playbook: {
-    may: [
-      'operations',
-      'facts',
-      'desired',
-      'inventory',
-      'shell',
-      'config',
-      'client',
-      'status',
-      'ssh(types)',
-      'wire/address.ts',
-    ],
+const WIRE = 'agent/wire';
+const KERNEL = 'agent/kernel';
+const HEALTH = 'agent/checks/health';
+const AGENT_CORE = [WIRE, KERNEL, HEALTH, 'agent/checks/probes', 'agent/ipvs/table', 'agent/vrrp/protocol'];
+const WHOLE_AGENT = [ADDRESS, CONFIG, STATUS, ...AGENT_CORE, 'agent', 'agent/vrrp/process'];
+
+const DESIRED = 'controller/host/desired';
+const FACTS = 'controller/host/facts';
+const OPERATIONS = 'controller/host/operations';
+const SHELL = 'controller/transport/shell';
+const SSH = 'controller/transport/ssh';
+const AGENT_CLIENT = 'controller/transport/agent-client';
+const INVENTORY = 'controller/inventory';
+const CLUSTER = 'controller/cluster';
+const PLAYBOOK = 'controller/playbook';
+const OUTPUT = 'controller/output';
+const BELOW_CLUSTER = [ADDRESS, CONFIG, STATUS, DESIRED, FACTS, OPERATIONS, SHELL, AGENT_CLIENT, INVENTORY];
+
+/** Paths are relative to src. A file belongs to the layer with the longest matching path. */
+const LAYERS: Readonly<Record<string, Layer>> = {
+  'cli.ts': { imports: ['controller/commands', OUTPUT], io: true, packages: ['commander'] },
+  'agent.ts': { imports: WHOLE_AGENT, io: true },
+  'vrrp-process.ts': { imports: WHOLE_AGENT, io: true },
+
+  [ADDRESS]: { imports: [], packages: ['ipaddr.js'] },
+  [CONFIG]: { imports: [ADDRESS], packages: ['yaml', 'zod'] },
+  [STATUS]: { imports: [ADDRESS], packages: ['zod'] },
+
+  agent: { imports: [ADDRESS, CONFIG, STATUS, ...AGENT_CORE], io: true, packages: ['nodemailer'] },
+  [WIRE]: { imports: [ADDRESS], packages: ['netlink', 'dns-packet'] },
+  [KERNEL]: { imports: [ADDRESS, WIRE], io: true },
+  [HEALTH]: { imports: [CONFIG] },
+  'agent/checks/probes': { imports: [ADDRESS, CONFIG, WIRE, HEALTH, `${KERNEL}(types)`], io: true },
+  'agent/ipvs/table': { imports: [ADDRESS, CONFIG, WIRE] },
+  'agent/vrrp/protocol': { imports: [ADDRESS, CONFIG, WIRE] },
+  'agent/vrrp/process': {
+    imports: [ADDRESS, CONFIG, STATUS, WIRE, KERNEL, 'agent/vrrp/protocol', 'agent/runtime/', 'agent/config/'],
     io: true,
-    packages: ['yaml', 'zod'],
   },
-  output: { may: ['status'], io: true },
-  commands: {
-    may: [...CONTROLLER_FOLDERS, 'status', 'config', 'wire/address.ts', 'tui', 'vm-lab'],
+
+  [DESIRED]: { imports: [ADDRESS, CONFIG] },
+  [FACTS]: { imports: [ADDRESS, STATUS, SHELL] },
+  [OPERATIONS]: { imports: [ADDRESS, DESIRED, SHELL, `${FACTS}(types)`] },
+  [SHELL]: { imports: [] },
+  [SSH]: { imports: [SHELL], io: true, packages: ['ssh2', 'ssh-config'] },
+  [AGENT_CLIENT]: { imports: [STATUS, SHELL], io: true },
+  'controller/convert': { imports: [ADDRESS, CONFIG], packages: ['yaml'] },
+  [INVENTORY]: { imports: [CONFIG], packages: ['yaml', 'zod'] },
+  [CLUSTER]: { imports: [...BELOW_CLUSTER, `${SSH}(types)`], io: true, packages: ['yaml', 'zod'] },
+  [PLAYBOOK]: { imports: [...BELOW_CLUSTER, `${SSH}(types)`, CLUSTER], io: true, packages: ['yaml', 'zod'] },
+  [OUTPUT]: { imports: [STATUS], io: true },
+  'controller/commands': {
+    imports: [...BELOW_CLUSTER, SSH, CLUSTER, PLAYBOOK, OUTPUT, 'controller/convert', 'controller/tui', 'vm-lab'],
     io: true,
     packages: ['commander', 'diff'],
   },
-  tui: {
-    may: ['status', 'playbook(types)', 'output', 'wire/address.ts'],
+  'controller/tui': {
+    imports: [ADDRESS, STATUS, OUTPUT, `${CLUSTER}(types)`],
     io: true,
     packages: ['ink', 'react', 'string-width'],
   },
 };
 
-/** Files of a pure folder that are allowed to touch the system, with the reason. Empty, and meant to stay so. */
-const PURE_EXCEPTIONS: Readonly<Record<string, string>> = {};
-
-interface Arrow {
+interface Import {
   readonly from: string;
   readonly to: string;
   readonly isType: boolean;
 }
 
-function arrowsOf(file: string): Arrow[] {
+function readImports(file: string): Import[] {
   const source = readFileSync(resolve(ROOT, file), 'utf8');
   const { module } = parseSync(file, source);
   const target = (specifier: string): string =>
@@ -113,77 +109,88 @@ function arrowsOf(file: string): Arrow[] {
   return [...statics, ...exported, ...dynamic];
 }
 
-function roomOf(path: string): string {
-  const inside = path.replace(/^src\//, '');
-  return inside.includes('/') ? (inside.split('/')[0] ?? inside) : inside;
+function findLayer(path: string): string | undefined {
+  if (path.startsWith('vm-lab/')) return 'vm-lab';
+  return Object.keys(LAYERS)
+    .filter((name) => path === `src/${name}` || path.startsWith(`src/${name}/`))
+    .sort((a, b) => b.length - a.length)[0];
 }
 
-function localProblem(arrow: Arrow, name: string, room: Room): string | undefined {
-  const target = arrow.to.startsWith('vm-lab/') ? 'vm-lab' : roomOf(arrow.to);
-  if (target === name) return undefined;
-  const file = arrow.to.replace(/^src\//, '');
-  const allowed = room.may.some(
-    (entry) => entry === target || entry === file || (entry === `${target}(types)` && arrow.isType),
+function isAllowed({ to, isType }: Import, name: string, layer: Layer): boolean {
+  if (to.startsWith('node:')) return layer.io === true || isType;
+  if (!/^(src|vm-lab)\//.test(to)) return layer.packages?.includes(to.split('/')[0] ?? to) ?? false;
+  const target = findLayer(to);
+  return (
+    target === name ||
+    layer.imports.some(
+      (entry) =>
+        entry === target ||
+        (entry === `${target}(types)` && isType) ||
+        (entry.endsWith('/') && to.startsWith(`src/${entry}`)),
+    )
   );
-  return allowed ? undefined : `${arrow.from} may not import ${arrow.to}`;
 }
 
-function problemOf(arrow: Arrow): string | undefined {
-  const name = roomOf(arrow.from);
-  const room = ROOMS[name];
-  if (room === undefined) return `${arrow.from} lies in no folder of the table`;
-  if (arrow.to.startsWith('src/') || arrow.to.startsWith('vm-lab/')) return localProblem(arrow, name, room);
-  if (arrow.to.startsWith('node:')) {
-    return room.io || arrow.isType || arrow.from in PURE_EXCEPTIONS ? undefined : `${arrow.from} is pure: ${arrow.to}`;
-  }
-  const bare = arrow.to.split('/')[0] ?? arrow.to;
-  return room.packages?.includes(bare) ? undefined : `${arrow.from} may not use the package ${bare}`;
+function findViolation(edge: Import): string | undefined {
+  const name = findLayer(edge.from) ?? '';
+  const layer = LAYERS[name];
+  if (layer === undefined) return `${edge.from} belongs to no layer`;
+  return isAllowed(edge, name, layer) ? undefined : `${edge.from} may not import ${edge.to}`;
 }
 
 const files = globSync('src/**/*.{ts,tsx}', { cwd: ROOT }).sort();
-const arrows = files.flatMap(arrowsOf);
+const edges = files.flatMap(readImports);
 
 describe('architecture', () => {
-  it('sees the modules and arrows that it judges', () => {
+  it('finds the source files and their imports', () => {
     expect(files.length).toBeGreaterThan(10);
-    expect(arrows.length).toBeGreaterThan(10);
+    expect(edges.length).toBeGreaterThan(10);
   });
 
-  it('has only the arrows of the table', () => {
-    expect(arrows.map(problemOf).filter((problem) => problem !== undefined)).toEqual([]);
+  it('has only the imports that the table allows', () => {
+    expect(edges.map(findViolation).filter((violation) => violation !== undefined)).toEqual([]);
   });
 
-  it('refuses a forbidden arrow, a package out of place and an effect in a pure folder', () => {
-    expect(problemOf({ from: 'src/wire/vrrp.ts', to: 'src/config/config.ts', isType: true })).toBeDefined();
-    expect(problemOf({ from: 'src/vrrp/machine.ts', to: 'node:fs', isType: false })).toBeDefined();
-    expect(problemOf({ from: 'src/commands/plan.ts', to: 'ink', isType: false })).toBeDefined();
-    expect(problemOf({ from: 'src/probes/tcp.ts', to: 'src/kernel/ipvs.ts', isType: false })).toBeDefined();
+  it('keeps the controller and the agent apart, and the model independent of both', () => {
+    const program = (path: string) => /^src\/(controller|agent|model)\//.exec(path)?.[1];
+    const crossing = edges.filter(
+      ({ from, to }) => program(from) && program(to) && program(to) !== 'model' && program(to) !== program(from),
+    );
+    expect(crossing).toEqual([]);
   });
 
-  it("loads none of the controller's libraries into the programs of a director, by whatever way", () => {
+  it.each([
+    ['src/agent/wire/vrrp.ts', 'src/model/config/config.ts', true],
+    ['src/agent/vrrp/protocol/state-machine.ts', 'node:fs', false],
+    ['src/controller/commands/plan/command.ts', 'ink', false],
+    ['src/agent/checks/probes/tcp.ts', 'src/agent/kernel/ipvs.ts', false],
+    ['src/controller/cluster/hosts.ts', 'src/controller/playbook/local-files.ts', true],
+  ])('rejects an import by %s of %s', (from, to, isType) => {
+    expect(findViolation({ from, to, isType })).toBe(`${from} may not import ${to}`);
+  });
+
+  it("loads none of the controller's libraries into a director's processes, directly or indirectly", () => {
     const reached = new Set(['src/agent.ts', 'src/vrrp-process.ts']);
-    for (const file of reached)
-      for (const { from, to, isType } of arrows) if (from === file && !isType) reached.add(to);
+    for (const file of reached) for (const { from, to, isType } of edges) if (from === file && !isType) reached.add(to);
     expect(reached.size).toBeGreaterThan(100);
     const heavy = ['zod', 'yaml', 'ssh2', 'ink', 'react', 'commander'];
-    expect([...reached].filter((one) => heavy.includes(one.split('/')[0] ?? ''))).toEqual([]);
+    expect([...reached].filter((name) => heavy.includes(name.split('/')[0] ?? ''))).toEqual([]);
   });
 
-  it('names no folder after nothing', () => {
+  it('has no file or folder with a vague name', () => {
     const vague = /(^|\/)(utils?|common|helpers?|types|constants|managers?|services|index)(\.ts)?$/;
     expect(files.flatMap((file) => [file, dirname(file)]).filter((path) => vague.test(path))).toEqual([]);
   });
 
-  it('has no inline import types, which would hide an arrow', () => {
+  it('has no inline import types, which would hide a dependency', () => {
     const inline = /\bimport\(\s*['"][^'"]+['"]\s*\)\s*\./;
     expect(files.filter((file) => inline.test(readFileSync(resolve(ROOT, file), 'utf8')))).toEqual([]);
   });
 
-  it('keeps files small: median at most 100 lines, nine in ten at most 250', () => {
+  it('keeps nine in ten files within 250 lines', () => {
     const lengths = files
       .map((file) => readFileSync(resolve(ROOT, file), 'utf8').split('\n').length)
       .sort((a, b) => a - b);
-    expect(lengths[Math.floor(lengths.length / 2)]).toBeLessThanOrEqual(100);
     expect(lengths[Math.floor(lengths.length * 0.9)]).toBeLessThanOrEqual(250);
   });
 

@@ -3,16 +3,16 @@
  * whose work the addresses are; from its start to its end. The control socket speaks to this.
  */
 import { existsSync } from 'node:fs';
-import type { AgentState } from '../status/state.ts';
-import type { ToVrrp } from '../vrrp/link.ts';
-import type { StoredConfig } from './config-shape.ts';
-import type { Drains } from './drains.ts';
-import type { HandOvers } from './hand-overs.ts';
-import { Parts, type PartsOptions } from './parts.ts';
-import type { Standby } from './standby.ts';
-import { type Release, StateReading } from './state-reading.ts';
-import { type StateStreamOptions, streamState } from './state-stream.ts';
-import type { VrrpRequests } from './vrrp-requests.ts';
+import type { AgentState } from '../model/status/agent-state.ts';
+import { type Release, StateReading } from './api/state-collector.ts';
+import { type StateStreamOptions, streamState } from './api/state-stream.ts';
+import type { VrrpRequests } from './api/vrrp-requests.ts';
+import { Parts, type PartsOptions } from './components.ts';
+import type { StoredConfig } from './config/config-schema.ts';
+import type { HandOvers } from './failover/hand-over-manager.ts';
+import type { Standby } from './failover/hold-manager.ts';
+import type { Drains } from './overrides/override-manager.ts';
+import type { ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
 
 /** How long the VRRP process's last word is waited for when both are stopped: it hands its roles over in 5 s at most. */
 const FAREWELL_MS = 7_000;

@@ -5,18 +5,18 @@ import { createServer as createHttpServer, type Server as HttpServer, request as
 import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runAgent } from '../../src/agent/run-agent.ts';
-import { systemDatagrams } from '../../src/kernel/datagrams.ts';
-import { FakeClosedConnections } from '../../src/kernel/fake-closed-connections.ts';
-import { FakeFirewall } from '../../src/kernel/fake-firewall.ts';
-import { FakeIpvs } from '../../src/kernel/fake-ipvs.ts';
-import { FakeServiceManager } from '../../src/kernel/fake-notify.ts';
-import { FakePeerSockets } from '../../src/kernel/fake-peer-sockets.ts';
-import { FakeStreams } from '../../src/kernel/fake-streams.ts';
-import { FakeSysctls } from '../../src/kernel/fake-sysctls.ts';
-import { agentState } from '../../src/status/state.ts';
-import type { FromVrrp, ToVrrp } from '../../src/vrrp/link.ts';
-import { destinationKey, serviceKey } from '../../src/wire/ipvs.ts';
+import { systemDatagrams } from '../../src/agent/kernel/datagrams.ts';
+import { runAgent } from '../../src/agent/main.ts';
+import type { FromVrrp, ToVrrp } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
+import { destinationKey, serviceKey } from '../../src/agent/wire/ipvs.ts';
+import { agentState } from '../../src/model/status/agent-state.ts';
+import { FakeClosedConnections } from './kernel/fakes/fake-closed-connections.ts';
+import { FakeFirewall } from './kernel/fakes/fake-firewall.ts';
+import { FakeIpvs } from './kernel/fakes/fake-ipvs.ts';
+import { FakePeerSockets } from './kernel/fakes/fake-probe-sockets.ts';
+import { FakeServiceManager } from './kernel/fakes/fake-service-manager.ts';
+import { FakeSysctls } from './kernel/fakes/fake-sysctls.ts';
+import { FakeStreams } from './kernel/fakes/fake-tcp-connector.ts';
 
 export interface Answer {
   readonly status: number;

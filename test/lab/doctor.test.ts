@@ -1,9 +1,9 @@
 /** What tells of a cluster, on a real one: doctor names what is broken, one thing after another; events, metrics and schemas hold. */
 import { expect, it } from 'vitest';
-import { documentSchema } from '../../src/status/json-schema.ts';
+import { documentSchema } from '../../src/model/status/json-schema.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
-import { fits } from '../config/json-schema-validator.ts';
-import { parseExposition } from '../status/exposition.ts';
+import { fits } from '../model/config/json-schema-validator.ts';
+import { parseExposition } from '../model/status/prometheus-parser.ts';
 import { apply, lvsctl, sh, topology } from './cluster.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 

@@ -16,7 +16,7 @@ import { startLvsctl } from './running.ts';
 /** The MASTER's turn and the way back take three minutes more: the quick run ends with a pair of one keepalived and one agent. */
 const IS_WHOLE = inject('soak');
 const lab = labForTests({ fresh: true });
-const CONF = resolve(import.meta.dirname, '../convert/keepalived/cases/pair');
+const CONF = resolve(import.meta.dirname, '../controller/convert/keepalived/cases/pair');
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const ENV = { VRRP_PASS_SHOP: 's3cret' };

@@ -7,7 +7,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { type AgentState, agentState, type InstanceState } from '../../src/status/state.ts';
+import { type AgentState, agentState, type InstanceState } from '../../src/model/status/agent-state.ts';
 import { cut, heal } from '../../vm-lab/faults.ts';
 import { type Machine, macOf } from '../../vm-lab/layout.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';

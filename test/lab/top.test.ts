@@ -1,8 +1,8 @@
 /** lvsctl top at a real cluster: what happens there is on the screen a second and the interval later, with the kernel's own figures. */
 import { resolve } from 'node:path';
 import { afterEach, beforeAll, beforeEach, expect, it, onTestFailed } from 'vitest';
-import type { StatusDocument } from '../../src/status/document.ts';
-import type { AgentState } from '../../src/status/state.ts';
+import type { AgentState } from '../../src/model/status/agent-state.ts';
+import type { StatusDocument } from '../../src/model/status/status-document.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';

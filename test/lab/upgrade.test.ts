@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { agentState } from '../../src/status/state.ts';
+import { agentState } from '../../src/model/status/agent-state.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { apply, sh, topology, vrrpPid } from './cluster.ts';

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { agentState } from '../../src/status/state.ts';
+import { agentState } from '../../src/model/status/agent-state.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { holders, lvsctl, sh } from './cluster.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';

@@ -6,16 +6,16 @@ import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import { TRIAL_SECONDS } from '../../src/desired/host-route.ts';
-import { PATHS } from '../../src/desired/managed.ts';
-import { realserverScriptBody } from '../../src/desired/realserver-script.ts';
-import { NOTHING_PLACED, type Wanted } from '../../src/desired/wanted.ts';
-import { moveHostRoute } from '../../src/playbook/host-route.ts';
-import type { HostRun, Run } from '../../src/playbook/run.ts';
-import { createConnect } from '../../src/ssh/connect.ts';
-import type { Address } from '../../src/wire/address.ts';
-import { freshFacts } from '../operations/facts.ts';
-import { startSshd } from '../ssh/sshd.ts';
+import { moveHostRoute } from '../../src/controller/cluster/apply/default-route.ts';
+import type { HostRun, Run } from '../../src/controller/cluster/apply/run.ts';
+import { TRIAL_SECONDS } from '../../src/controller/host/desired/default-route-script.ts';
+import { NOTHING_PLACED, type Wanted } from '../../src/controller/host/desired/desired-host.ts';
+import { PATHS } from '../../src/controller/host/desired/managed-file.ts';
+import { realserverScriptBody } from '../../src/controller/host/desired/realserver-boot-script.ts';
+import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
+import type { Address } from '../../src/model/address.ts';
+import { freshFacts } from '../controller/host/operations/host-facts-fixture.ts';
+import { startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
 const RETURN_ROUTE = { rip: '10.9.0.2' as Address, via: '10.9.0.99' as Address, direct: [], hostWide: true as const };
 

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
-import { loadTopology } from '../../src/config/load.ts';
-import { exportKeepalived } from '../../src/convert/keepalived/export/export.ts';
+import { exportKeepalived } from '../../src/controller/convert/keepalived/export/export-keepalived.ts';
+import { loadTopology } from '../../src/model/config/load-topology.ts';
 
 const TOPOLOGIES = resolve(import.meta.dirname, '../../inventory/topologies');
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-export-'));

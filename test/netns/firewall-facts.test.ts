@@ -4,14 +4,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { firewallScriptBody } from '../../src/desired/firewall-script.ts';
-import { wantedHosts } from '../../src/desired/hosts.ts';
-import type { Inbound } from '../../src/desired/wanted.ts';
-import { firewallFact } from '../../src/facts/firewall.ts';
-import { blockedBy, blockedWords, openingCommands } from '../../src/operations/inbound.ts';
-import { openingsOf } from '../../src/operations/openings.ts';
-import { topology } from '../desired/topology.ts';
-import { freshFacts } from '../operations/facts.ts';
+import { wantedHosts } from '../../src/controller/host/desired/build-hosts.ts';
+import type { Inbound } from '../../src/controller/host/desired/desired-host.ts';
+import { firewallScriptBody } from '../../src/controller/host/desired/firewall-script.ts';
+import { firewallFact } from '../../src/controller/host/facts/firewall.ts';
+import { openingsOf } from '../../src/controller/host/operations/firewall-accept-rules.ts';
+import { blockedBy, blockedWords, openingCommands } from '../../src/controller/host/operations/firewall-analysis.ts';
+import { topology } from '../controller/host/desired/example-topologies.ts';
+import { freshFacts } from '../controller/host/operations/host-facts-fixture.ts';
 
 const NEEDS: readonly Inbound[] = [
   { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' },

@@ -7,10 +7,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { PATHS } from '../../src/desired/managed.ts';
-import { realserverScriptBody } from '../../src/desired/realserver-script.ts';
-import { NOTHING_PLACED } from '../../src/desired/wanted.ts';
-import type { Address } from '../../src/wire/address.ts';
+import { NOTHING_PLACED } from '../../src/controller/host/desired/desired-host.ts';
+import { PATHS } from '../../src/controller/host/desired/managed-file.ts';
+import { realserverScriptBody } from '../../src/controller/host/desired/realserver-boot-script.ts';
+import type { Address } from '../../src/model/address.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'host-route-'));
 afterAll(() => rmSync(folder, { recursive: true }));

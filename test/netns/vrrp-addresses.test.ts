@@ -1,7 +1,7 @@
 /** Virtual addresses of both families as the kernel has them: where they are, what they are not used for, and how they come back. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { InstanceConfig } from '../../src/config/instance.ts';
-import { address, configuration, instance, instance6, vip } from '../vrrp/configuration.ts';
+import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
+import { address, configuration, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import { until } from './vrrp/until.ts';

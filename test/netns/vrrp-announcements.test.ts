@@ -1,7 +1,7 @@
 /** Gratuitous ARP and neighbour advertisements on the wire: how many, how far apart, when again, and never for what is not ours. */
 import { afterEach, beforeEach, describe, expect, inject, it } from 'vitest';
-import type { GarpConfig, InstanceConfig } from '../../src/config/instance.ts';
-import { configuration, GARP, instance, instance6, vip } from '../vrrp/configuration.ts';
+import type { GarpConfig, InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
+import { configuration, GARP, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import type { SeenAnnouncement } from './vrrp/frames.ts';
 import { VrrpLan } from './vrrp/lan.ts';

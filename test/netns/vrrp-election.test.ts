@@ -1,9 +1,9 @@
 /** VRRP processes of ours on a segment: who is MASTER, and how the role moves. The witness is tcpdump, not our own log. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Config } from '../../src/config/config.ts';
-import type { InstanceConfig } from '../../src/config/instance.ts';
-import { masterDownMs } from '../../src/vrrp/intervals.ts';
-import { address, configuration, instance, vip } from '../vrrp/configuration.ts';
+import { masterDownMs } from '../../src/agent/vrrp/protocol/timer-intervals.ts';
+import type { Config } from '../../src/model/config/config.ts';
+import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
+import { address, configuration, instance, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import { until } from './vrrp/until.ts';

@@ -1,13 +1,13 @@
 /** `node vrrp-flood-program.ts SOURCE TARGET`: 40,000 VRRP packets that TARGET must not believe, the same ones every time, half of them by multicast. */
-import { systemClock as clock } from '../../src/kernel/clock.ts';
-import { openVrrpNetwork } from '../../src/kernel/raw-vrrp-socket.ts';
-import { loadRawio } from '../../src/kernel/rawio.ts';
-import { openAddresses } from '../../src/kernel/rtnetlink-addresses.ts';
-import type { Address } from '../../src/wire/address.ts';
-import { mayBeBelieved } from '../vrrp/acceptance-oracle.ts';
-import { instanceSetup } from '../vrrp/configuration.ts';
-import { hostilePacket } from '../vrrp/hostile-packets.ts';
-import { seededRandom } from '../vrrp/random.ts';
+import { systemClock as clock } from '../../src/agent/kernel/clock.ts';
+import { openVrrpNetwork } from '../../src/agent/kernel/raw-vrrp-socket.ts';
+import { loadRawio } from '../../src/agent/kernel/rawio.ts';
+import { openAddresses } from '../../src/agent/kernel/rtnetlink-addresses.ts';
+import type { Address } from '../../src/model/address.ts';
+import { instanceSetup } from '../agent/vrrp/protocol/config-fixtures.ts';
+import { hostilePacket } from '../agent/vrrp/protocol/fuzz-packets.ts';
+import { mayBeBelieved } from '../agent/vrrp/protocol/reference-validator.ts';
+import { seededRandom } from '../agent/vrrp/protocol/seeded-random.ts';
 
 const [source, target] = process.argv.slice(2) as Address[];
 if (source === undefined || target === undefined) throw new Error('usage: vrrp-flood-program.ts SOURCE TARGET');

@@ -1,9 +1,9 @@
 /** Who else has a VIP, asked with real packets (RFC 5227, RFC 4862 section 5.4), and who else speaks for our VRID. */
 import { resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Config } from '../../src/config/config.ts';
-import type { InstanceConfig } from '../../src/config/instance.ts';
-import { configuration, instance, instance6 } from '../vrrp/configuration.ts';
+import type { Config } from '../../src/model/config/config.ts';
+import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
+import { configuration, instance, instance6 } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { keepalived } from './interop/keepalived.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';

@@ -1,7 +1,7 @@
 /** `node vrrp-frames-program.ts INTERFACE FILE`: sends frames, one a line in hex, as they stand there, whoever they say they are of. */
 import { readFileSync } from 'node:fs';
-import { openFrameSender } from '../../src/kernel/packet-frame-sender.ts';
-import { loadRawio } from '../../src/kernel/rawio.ts';
+import { openFrameSender } from '../../src/agent/kernel/packet-frame-sender.ts';
+import { loadRawio } from '../../src/agent/kernel/rawio.ts';
 
 const [on, file] = process.argv.slice(2);
 if (on === undefined || file === undefined) throw new Error('usage: vrrp-frames-program.ts INTERFACE FILE');

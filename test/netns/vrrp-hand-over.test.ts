@@ -1,8 +1,8 @@
 /** The planned hand-over between our VRRP processes: the kernel tells the order of things, a third host what clients notice. */
 import type { ChildProcess } from 'node:child_process';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { InstanceConfig } from '../../src/config/instance.ts';
-import { configuration, instance } from '../vrrp/configuration.ts';
+import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
+import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import { until } from './vrrp/until.ts';

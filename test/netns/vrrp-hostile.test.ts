@@ -1,7 +1,7 @@
 /** What must not stop the VRRP process, nor move a role: packets, link messages and configurations that are wrong. */
 import { resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { address, configuration, instance, vip } from '../vrrp/configuration.ts';
+import { address, configuration, instance, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import { until } from './vrrp/until.ts';

@@ -1,7 +1,7 @@
 /** Changes that directors do not understand of each other, rolled as an apply rolls them: never two MASTERs, no ping lost. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { InstanceConfig } from '../../src/config/instance.ts';
-import { configuration, instance } from '../vrrp/configuration.ts';
+import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
+import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import { until } from './vrrp/until.ts';

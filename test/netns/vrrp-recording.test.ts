@@ -1,8 +1,8 @@
 /** Recordings of a real election, a failover and a yield: played again through the pure router, the same comes out, bit for bit. */
 import { readFileSync, statSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { configuration, instance } from '../vrrp/configuration.ts';
-import { firstDifference, type Recording, readRecording } from '../vrrp/replay.ts';
+import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';
+import { firstDifference, type Recording, readRecording } from '../agent/vrrp/protocol/replay-recording.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import { until } from './vrrp/until.ts';

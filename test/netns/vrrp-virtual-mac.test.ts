@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { InstanceConfig } from '../../src/config/instance.ts';
-import { baseSysctls } from '../../src/desired/virtual-mac.ts';
-import { configuration, instance, instance6, vip } from '../vrrp/configuration.ts';
+import { baseSysctls } from '../../src/controller/host/desired/virtual-mac.ts';
+import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
+import { configuration, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import { until } from './vrrp/until.ts';

@@ -1,11 +1,11 @@
 /** `lvs-agent ctl`: what an operator has on the director itself. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { control } from '../../src/agent/ctl.ts';
-import type { InstanceState } from '../../src/status/state.ts';
-import type { InstanceReport } from '../../src/vrrp/link.ts';
+import { control } from '../../src/agent/api/ctl-command.ts';
+import type { InstanceReport } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
+import type { InstanceState } from '../../src/model/status/agent-state.ts';
 import { AgentFixture } from '../agent/agent-fixture.ts';
-import { storedConfig, webTopology } from '../agent/config.ts';
-import { instanceState } from '../facts/agent-state.ts';
+import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
+import { instanceState } from '../controller/host/facts/agent-state-fixture.ts';
 
 let agent: AgentFixture;
 beforeEach(async () => {

@@ -2,12 +2,12 @@
 import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { FakeIpvs } from '../../src/kernel/fake-ipvs.ts';
-import type { InstanceReport } from '../../src/vrrp/link.ts';
-import { parseAddress } from '../../src/wire/address.ts';
+import type { InstanceReport } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
+import { parseAddress } from '../../src/model/address.ts';
 import { AgentFixture } from '../agent/agent-fixture.ts';
-import { storedConfig, type WebOptions, webTopology } from '../agent/config.ts';
-import { instanceReport } from '../agent/instance-report.ts';
+import { instanceReport } from '../agent/instance-report-fixture.ts';
+import { FakeIpvs } from '../agent/kernel/fakes/fake-ipvs.ts';
+import { storedConfig, type WebOptions, webTopology } from '../agent/stored-config-fixture.ts';
 
 let agent: AgentFixture;
 beforeEach(() => {

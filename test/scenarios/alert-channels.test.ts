@@ -5,11 +5,11 @@ import { createServer as createHttps } from 'node:https';
 import { connect } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { mailChannel } from '../../src/agent/alerts/mail.ts';
-import { webhookChannel } from '../../src/agent/alerts/webhook.ts';
-import type { AlertsConfig } from '../../src/config/config.ts';
-import { alert as alertSchema } from '../../src/status/alert.ts';
-import { alert } from '../agent/alerts/alert.ts';
+import { mailChannel } from '../../src/agent/notify/alerts/mail-channel.ts';
+import { webhookChannel } from '../../src/agent/notify/alerts/webhook-channel.ts';
+import type { AlertsConfig } from '../../src/model/config/config.ts';
+import { alert as alertSchema } from '../../src/model/status/alert.ts';
+import { alert } from '../agent/notify/alerts/alert-fixture.ts';
 import { type Certificate, SmtpServer, selfSigned } from './smtp-server.ts';
 
 const never = new AbortController().signal;

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer } from 'node:tls';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import type { ProbeResult } from '../../src/health/verdict.ts';
-import { Servers } from '../probes/servers.ts';
-import { checkOf, probeOf, specOf } from '../probes/spec.ts';
+import type { ProbeResult } from '../../src/agent/checks/health/check-state.ts';
+import { Servers } from '../agent/checks/probes/loopback-servers.ts';
+import { checkOf, probeOf, specOf } from '../agent/checks/probes/probe-builders.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'certificates-'));
 const before = process.env['SSL_CERT_FILE'];

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
 import { AgentFixture } from '../agent/agent-fixture.ts';
-import { storedConfig } from '../agent/config.ts';
+import { storedConfig } from '../agent/stored-config-fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'checks-'));
 const at = (name: string): string => join(folder, name);

@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
-import { webTopology } from '../agent/config.ts';
+import { webTopology } from '../agent/stored-config-fixture.ts';
 import { Director, filesFor } from './ssh-director.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { InstanceReport } from '../../src/vrrp/link.ts';
+import type { InstanceReport } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import type { AgentFixture, Realserver } from '../agent/agent-fixture.ts';
-import { storedConfig } from '../agent/config.ts';
-import { KEY } from '../agent/exchange/directors.ts';
-import { instanceReport } from '../agent/instance-report.ts';
-import { instanceState } from '../facts/agent-state.ts';
+import { instanceReport } from '../agent/instance-report-fixture.ts';
+import { KEY } from '../agent/peer-sync/directors-fixture.ts';
+import { storedConfig } from '../agent/stored-config-fixture.ts';
+import { instanceState } from '../controller/host/facts/agent-state-fixture.ts';
 import { HOST, startTwoAgents } from './two-agents.ts';
 
 let lb1: AgentFixture;

@@ -8,9 +8,9 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { takeLock } from '../../src/playbook/lock.ts';
-import { createConnect } from '../../src/ssh/connect.ts';
-import { type Sshd, startSshd } from '../ssh/sshd.ts';
+import { takeLock } from '../../src/controller/cluster/lock.ts';
+import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
+import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 import { lvsctlIn, ROOT } from './lvsctl.ts';
 
 let sshd: Sshd;

@@ -1,7 +1,7 @@
 /** A realserver that comes and goes, through the whole agent. */
 import { expect, it, onTestFinished } from 'vitest';
 import { AgentFixture } from '../agent/agent-fixture.ts';
-import { storedConfig, webTopology } from '../agent/config.ts';
+import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
 
 const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 10_000, interval: 10 });
 

@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ringsShape } from '../../src/agent/protection-shape.ts';
-import { accept } from '../../src/agent/shape.ts';
-import { signingKey } from '../../src/vrrp/protection.ts';
+import { ringsShape } from '../../src/agent/config/hmac-schema.ts';
+import { accept } from '../../src/agent/runtime/validator.ts';
+import { signingKey } from '../../src/agent/vrrp/protocol/key-rotation.ts';
 import type { AgentFixture } from '../agent/agent-fixture.ts';
-import { storedConfig } from '../agent/config.ts';
+import { storedConfig } from '../agent/stored-config-fixture.ts';
 import { startTwoAgents } from './two-agents.ts';
 
 let lb1: AgentFixture;

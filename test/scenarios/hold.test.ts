@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { AgentFixture } from '../agent/agent-fixture.ts';
-import { storedConfig, webTopology } from '../agent/config.ts';
+import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
 
 let agent: AgentFixture;
 beforeEach(async () => {

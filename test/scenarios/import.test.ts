@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { lvsctlIn, ROOT } from './lvsctl.ts';
 
-const CASES = resolve(ROOT, 'test/convert/keepalived/cases');
+const CASES = resolve(ROOT, 'test/controller/convert/keepalived/cases');
 const FOLDER = mkdtempSync(join(tmpdir(), 'lvsctl-'));
 afterAll(() => rmSync(FOLDER, { recursive: true }));
 

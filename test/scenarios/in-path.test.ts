@@ -1,12 +1,12 @@
 /** Checks with `via: vip` through the whole agent, on a kernel that is faked: what is marked goes where the table says. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { FakeStreams } from '../../src/kernel/fake-streams.ts';
-import type { StreamTarget } from '../../src/kernel/streams.ts';
-import type { FromVrrp } from '../../src/vrrp/link.ts';
-import { destinationKey, serviceKey } from '../../src/wire/ipvs.ts';
+import type { StreamTarget } from '../../src/agent/kernel/tcp-connector.ts';
+import type { FromVrrp } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
+import { destinationKey, serviceKey } from '../../src/agent/wire/ipvs.ts';
 import { AgentFixture, type Realserver } from '../agent/agent-fixture.ts';
-import { storedConfig } from '../agent/config.ts';
-import { instanceReport } from '../agent/instance-report.ts';
+import { instanceReport } from '../agent/instance-report-fixture.ts';
+import { FakeStreams } from '../agent/kernel/fakes/fake-tcp-connector.ts';
+import { storedConfig } from '../agent/stored-config-fixture.ts';
 
 let agent: AgentFixture;
 let servers: Realserver[];

@@ -4,9 +4,9 @@ import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { readRuns } from '../../src/output/run-log.ts';
-import { hostsOf } from '../../src/tui/run-log.ts';
-import { type Sshd, startSshd } from '../ssh/sshd.ts';
+import { readRuns } from '../../src/controller/output/run-log.ts';
+import { hostsOf } from '../../src/controller/tui/data/run-progress.ts';
+import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 import { ROOT } from './lvsctl.ts';
 import { Terminal } from './terminal.ts';
 

@@ -5,9 +5,9 @@ import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { clusterMetrics, metricsText } from '../../src/status/metrics.ts';
-import { agentState } from '../facts/agent-state.ts';
-import { stateOf } from '../tui/cluster.ts';
+import { clusterMetrics, metricsText } from '../../src/model/status/metrics.ts';
+import { agentState } from '../controller/host/facts/agent-state-fixture.ts';
+import { stateOf } from '../controller/tui/cluster-fixture.ts';
 import { ROOT } from './lvsctl.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-monitoring-'));

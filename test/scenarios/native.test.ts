@@ -7,7 +7,7 @@ import { Worker } from 'node:worker_threads';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
-import { loadRawio } from '../../src/kernel/rawio.ts';
+import { loadRawio } from '../../src/agent/kernel/rawio.ts';
 
 const DIST = resolve(import.meta.dirname, '../../dist/native');
 const own = (name: string): string => join(DIST, process.arch, name);

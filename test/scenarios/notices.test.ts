@@ -6,12 +6,12 @@ import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { Alert } from '../../src/status/alert.ts';
-import type { AgentEvent } from '../../src/status/event.ts';
-import type { InstanceReport } from '../../src/vrrp/link.ts';
+import type { InstanceReport } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
+import type { Alert } from '../../src/model/status/alert.ts';
+import type { AgentEvent } from '../../src/model/status/event.ts';
 import { AgentFixture, type FakeVrrp, type Realserver } from '../agent/agent-fixture.ts';
-import { storedConfig, webTopology } from '../agent/config.ts';
-import { instanceState } from '../facts/agent-state.ts';
+import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
+import { instanceState } from '../controller/host/facts/agent-state-fixture.ts';
 import { SmtpServer } from './smtp-server.ts';
 
 /** Mails gather for 2 s; a busy machine may need as long again for each step. */

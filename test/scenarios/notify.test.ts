@@ -2,9 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { openServiceManager } from '../../src/kernel/notify.ts';
-import { loadRawio } from '../../src/kernel/rawio.ts';
-import { unixSockaddr } from '../../src/kernel/socket-address.ts';
+import { loadRawio } from '../../src/agent/kernel/rawio.ts';
+import { unixSockaddr } from '../../src/agent/kernel/socket-address.ts';
+import { openServiceManager } from '../../src/agent/kernel/systemd-notify.ts';
 
 const rawio = loadRawio();
 const [AF_UNIX, SOCK_DGRAM] = [1, 2];

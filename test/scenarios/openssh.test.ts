@@ -4,11 +4,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createConnect } from '../../src/ssh/connect.ts';
-import type { HostConnection } from '../../src/ssh/connection.ts';
-import { type HostSettings, resolveHost } from '../../src/ssh/resolve-host.ts';
-import { sshConfigFrom } from '../../src/ssh/ssh-config.ts';
-import { keygen, type Sshd, startSshd } from '../ssh/sshd.ts';
+import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
+import type { HostConnection } from '../../src/controller/transport/ssh/connection.ts';
+import { type HostSettings, resolveHost } from '../../src/controller/transport/ssh/resolve-host.ts';
+import { sshConfigFrom } from '../../src/controller/transport/ssh/ssh-config.ts';
+import { keygen, type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-certificate-'));
 const user = userInfo().username;

@@ -15,7 +15,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Sshd, startSshd } from '../ssh/sshd.ts';
+import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
 export interface OverlayHost {
   readonly sshd: Sshd;

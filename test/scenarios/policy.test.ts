@@ -2,11 +2,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { KernelError } from '../../src/kernel/kernel-error.ts';
-import type { FromVrrp, InstanceReport } from '../../src/vrrp/link.ts';
+import { KernelError } from '../../src/agent/kernel/kernel-error.ts';
+import type { FromVrrp, InstanceReport } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import { AgentFixture, type Realserver } from '../agent/agent-fixture.ts';
-import { storedConfig, webTopology } from '../agent/config.ts';
-import { instanceReport } from '../agent/instance-report.ts';
+import { instanceReport } from '../agent/instance-report-fixture.ts';
+import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
 
 let agent: AgentFixture;
 beforeEach(() => {

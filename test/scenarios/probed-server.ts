@@ -5,12 +5,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { CheckConfig } from '../../src/config/service.ts';
-import { openPeerSockets } from '../../src/kernel/peer-sockets.ts';
-import { loadRawio } from '../../src/kernel/rawio.ts';
-import { openStreams } from '../../src/kernel/streams.ts';
-import { probeMaker } from '../../src/probes/probe.ts';
-import { specOf } from '../probes/spec.ts';
+import { probeMaker } from '../../src/agent/checks/probes/probe-factory.ts';
+import { openPeerSockets } from '../../src/agent/kernel/probe-sockets.ts';
+import { loadRawio } from '../../src/agent/kernel/rawio.ts';
+import { openStreams } from '../../src/agent/kernel/tcp-connector.ts';
+import type { CheckConfig } from '../../src/model/config/virtual-service.ts';
+import { specOf } from '../agent/checks/probes/probe-builders.ts';
 
 /** 'passed', or why not; asked once, on loopback. */
 export async function ask(check: CheckConfig, port: number): Promise<string> {

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
-import type { CheckConfig } from '../../src/config/service.ts';
-import { checkOf } from '../probes/spec.ts';
+import type { CheckConfig } from '../../src/model/config/virtual-service.ts';
+import { checkOf } from '../agent/checks/probes/probe-builders.ts';
 import { ask, ProbedServer } from './probed-server.ts';
 
 beforeAll(() => buildNative(), 60_000);

@@ -2,9 +2,9 @@
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { AgentFixture } from '../agent/agent-fixture.ts';
-import { storedConfig } from '../agent/config.ts';
-import { KEY, keyText } from '../agent/exchange/directors.ts';
-import { type Sshd, startSshd } from '../ssh/sshd.ts';
+import { KEY, keyText } from '../agent/peer-sync/directors-fixture.ts';
+import { storedConfig } from '../agent/stored-config-fixture.ts';
+import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 

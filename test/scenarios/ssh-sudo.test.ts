@@ -8,10 +8,10 @@ import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, 
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { createConnect } from '../../src/ssh/connect.ts';
-import type { HostConnection } from '../../src/ssh/connection.ts';
-import { ConnectionFailure } from '../../src/ssh/failure.ts';
-import { type Sshd, startSshd } from '../ssh/sshd.ts';
+import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
+import type { HostConnection } from '../../src/controller/transport/ssh/connection.ts';
+import { ConnectionFailure } from '../../src/controller/transport/ssh/connection-failure.ts';
+import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
 const PASSWORD = "it's $ecret \\";
 /** Each may do something else by sudo. */

@@ -15,12 +15,12 @@ import { createServer, connect as dial, type Server, type Socket } from 'node:ne
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { createAgentClient } from '../../src/client/agent.ts';
-import { createConnect } from '../../src/ssh/connect.ts';
-import type { Connection, HostConnection } from '../../src/ssh/connection.ts';
-import { ConnectionFailure } from '../../src/ssh/failure.ts';
-import { inParallel } from '../../src/ssh/gate.ts';
-import { freePort, keygen, type Sshd, startSshd } from '../ssh/sshd.ts';
+import { createAgentClient } from '../../src/controller/transport/agent-client/client.ts';
+import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
+import type { Connection, HostConnection } from '../../src/controller/transport/ssh/connection.ts';
+import { ConnectionFailure } from '../../src/controller/transport/ssh/connection-failure.ts';
+import { inParallel } from '../../src/controller/transport/ssh/semaphore.ts';
+import { freePort, keygen, type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
 const isRoot = userInfo().uid === 0;
 

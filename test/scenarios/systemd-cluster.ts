@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createConnect } from '../../src/ssh/connect.ts';
-import type { Connection } from '../../src/ssh/connection.ts';
+import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
+import type { Connection } from '../../src/controller/transport/ssh/connection.ts';
 import type { OverlayHost } from './overlay-host.ts';
 import { type Running, startBuilt } from './running.ts';
 import { startSystemdHost } from './systemd-host.ts';

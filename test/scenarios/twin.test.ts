@@ -1,4 +1,4 @@
-/** Two processes of one program, one working and one waiting (src/native/twin.c): who has its turn when. */
+/** Two processes of one program, one working and one waiting (src/agent/native/twin.c): who has its turn when. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

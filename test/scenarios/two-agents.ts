@@ -3,8 +3,8 @@ import { randomInt } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AgentFixture } from '../agent/agent-fixture.ts';
-import { webTopology } from '../agent/config.ts';
-import { KEY, keyText } from '../agent/exchange/directors.ts';
+import { KEY, keyText } from '../agent/peer-sync/directors-fixture.ts';
+import { webTopology } from '../agent/stored-config-fixture.ts';
 
 export interface TwoAgents {
   readonly lb1: AgentFixture;

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { createServer, connect as dial, type Socket } from 'node:net';
 import { join } from 'node:path';
-import type { Sshd } from '../ssh/sshd.ts';
+import type { Sshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
 export interface Way {
   /** A line of an inventory's `hosts`. */

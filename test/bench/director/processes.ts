@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { VRRP_NODE_OPTIONS } from '../../../src/desired/agent-units.ts';
+import { VRRP_NODE_OPTIONS } from '../../../src/controller/host/desired/agent-units.ts';
 
 const DIST = resolve(import.meta.dirname, '../../../dist');
 /** sysconf(_SC_CLK_TCK) on every Linux that we run on: /proc counts in it. */

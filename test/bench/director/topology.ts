@@ -1,6 +1,6 @@
 /** A director's configuration of any size, as the topology loader makes it. */
-import type { StoredConfig } from '../../../src/agent/config-shape.ts';
-import { loadTopology } from '../../../src/config/load.ts';
+import type { StoredConfig } from '../../../src/agent/config/config-schema.ts';
+import { loadTopology } from '../../../src/model/config/load-topology.ts';
 
 export interface Size {
   readonly services: number;

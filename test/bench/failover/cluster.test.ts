@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { loadTopology } from '../../../src/config/load.ts';
+import { loadTopology } from '../../../src/model/config/load-topology.ts';
 import { keepalivedText, topologyText } from './cluster.ts';
 import { MODES, PRIORITIES } from './plan.ts';
 

@@ -2,8 +2,8 @@
  * A director for the benchmark of `lvsctl top`: `director-program.ts NAME SERVICES REALSERVERS BUSY`. The agent itself, on a fake
  * kernel in whose table every BUSYth realserver gets new connections twice a second, behind an sshd. Prints how it is reached.
  */
-import { serviceKey } from '../../../src/wire/ipvs.ts';
-import { instanceReport } from '../../agent/instance-report.ts';
+import { serviceKey } from '../../../src/agent/wire/ipvs.ts';
+import { instanceReport } from '../../agent/instance-report-fixture.ts';
 import { Director } from '../../scenarios/ssh-director.ts';
 import { topologyText } from '../director/topology.ts';
 

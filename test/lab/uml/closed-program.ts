@@ -2,10 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { systemClosedConnections } from '../../../src/kernel/closed-connections.ts';
-import { openIpvs } from '../../../src/kernel/netlink-ipvs.ts';
-import { loadRawio } from '../../../src/kernel/rawio.ts';
-import type { Address } from '../../../src/wire/address.ts';
+import { systemClosedConnections } from '../../../src/agent/kernel/closed-connections.ts';
+import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
+import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
+import type { Address } from '../../../src/model/address.ts';
 
 const ip = (text: string): Address => text as Address;
 const VIPS = ['10.9.9.100', '10.9.9.101', '[fd77::100]'] as const;

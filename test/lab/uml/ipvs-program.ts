@@ -1,13 +1,13 @@
 /** Runs inside User-Mode Linux: drives the kernel's IPVS through our code and asks ipvsadm what it sees. Prints one RESULT line. */
 import { execFileSync } from 'node:child_process';
-import { FakeIpvs } from '../../../src/kernel/fake-ipvs.ts';
-import { ListingReader, listedName } from '../../../src/kernel/ipvs-listing.ts';
-import { openIpvs } from '../../../src/kernel/netlink-ipvs.ts';
-import { loadRawio } from '../../../src/kernel/rawio.ts';
-import { openFirewall } from '../../../src/kernel/system-firewall.ts';
-import type { Address } from '../../../src/wire/address.ts';
-import type { IpvsChange, ServiceId } from '../../../src/wire/ipvs.ts';
-import { destinationOf, serviceOf } from '../../wire/ipvs-values.ts';
+import { ListingReader, listedName } from '../../../src/agent/kernel/ipvs-proc-listing.ts';
+import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
+import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
+import { openFirewall } from '../../../src/agent/kernel/system-firewall.ts';
+import type { IpvsChange, ServiceId } from '../../../src/agent/wire/ipvs.ts';
+import type { Address } from '../../../src/model/address.ts';
+import { FakeIpvs } from '../../agent/kernel/fakes/fake-ipvs.ts';
+import { destinationOf, serviceOf } from '../../agent/wire/ipvs-builders.ts';
 
 const ip = (text: string): Address => text as Address;
 const sh = (command: string): string[] =>

@@ -2,11 +2,11 @@
 import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { openIpvs } from '../../../src/kernel/netlink-ipvs.ts';
-import { loadRawio } from '../../../src/kernel/rawio.ts';
-import type { Address } from '../../../src/wire/address.ts';
-import type { DestinationId, ServiceId } from '../../../src/wire/ipvs.ts';
-import { destinationOf } from '../../wire/ipvs-values.ts';
+import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
+import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
+import type { DestinationId, ServiceId } from '../../../src/agent/wire/ipvs.ts';
+import type { Address } from '../../../src/model/address.ts';
+import { destinationOf } from '../../agent/wire/ipvs-builders.ts';
 
 const VIP = '10.9.9.100';
 const PORT = 9;

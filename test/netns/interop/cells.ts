@@ -1,5 +1,5 @@
 /** The matrix as data: every combination of the axes, with the reason where there is no such thing. */
-import type { Family } from '../../../src/wire/address.ts';
+import type { Family } from '../../../src/model/address.ts';
 
 export const AXES = {
   peer: ['keepalived', 'FRR'],

@@ -1,5 +1,5 @@
-import type { Config } from '../../../src/config/config.ts';
-import { address, configuration, instance, vip } from '../../vrrp/configuration.ts';
+import type { Config } from '../../../src/model/config/config.ts';
+import { address, configuration, instance, vip } from '../../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from '../vrrp/agent.ts';
 import { until } from '../vrrp/until.ts';
 import { type MakeSpeaker, ownAddress, type SpeakerConf, sourceOf } from './speaker.ts';

@@ -110,7 +110,7 @@ async function preemption(stage: Stage): Promise<void> {
   await yielded(stage, takeover.atMs);
 }
 
-/** RFC 9568 section 6.4.3: a higher priority wins, without a word; ours is one last advertisement of its own (src/vrrp/master.ts). */
+/** RFC 9568 section 6.4.3: a higher priority wins, without a word; ours is one last advertisement of its own (src/agent/vrrp/protocol/master-state.ts). */
 async function yielded(stage: Stage, takeoverMs: number): Promise<void> {
   const { witness, first, second } = stage;
   await announced(stage, second, takeoverMs - lostFirst(stage, second) - second.conf.intervalMs);

@@ -1,5 +1,5 @@
 /** One router of a virtual router pair, whoever wrote it: started, changed and ended the same way by the scenarios. */
-import type { Family } from '../../../src/wire/address.ts';
+import type { Family } from '../../../src/model/address.ts';
 import type { VrrpLan } from '../vrrp/lan.ts';
 
 export interface SpeakerConf {

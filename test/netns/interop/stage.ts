@@ -1,5 +1,5 @@
 /** A segment with us and a peer on it, one of them MASTER, and a witness at the peer's side. */
-import { masterDownMs, skewMs } from '../../../src/vrrp/intervals.ts';
+import { masterDownMs, skewMs } from '../../../src/agent/vrrp/protocol/timer-intervals.ts';
 import { VrrpLan } from '../vrrp/lan.ts';
 import type { Witness } from '../vrrp/witness.ts';
 import type { Cell } from './cells.ts';

@@ -1,16 +1,16 @@
 /** Links, addresses, lifetimes and events, on the kernel that runs this; alone in a network namespace. */
 import { execFileSync } from 'node:child_process';
-import type { AddressRequest } from '../../../src/kernel/addresses.ts';
-import { systemClock } from '../../../src/kernel/clock.ts';
-import { NETLINK_ROUTE } from '../../../src/kernel/linux-abi.ts';
-import { openIpvs } from '../../../src/kernel/netlink-ipvs.ts';
-import { messagesOf, NetlinkSocket } from '../../../src/kernel/netlink-socket.ts';
-import { openFrameSender } from '../../../src/kernel/packet-frame-sender.ts';
-import { loadRawio } from '../../../src/kernel/rawio.ts';
-import { openAddresses } from '../../../src/kernel/rtnetlink-addresses.ts';
-import { openFirewall } from '../../../src/kernel/system-firewall.ts';
-import type { Address } from '../../../src/wire/address.ts';
-import { decodeLocalRoute, encodeLocalRouteDump, RTM_GETROUTE } from '../../../src/wire/rtnetlink-route.ts';
+import type { AddressRequest } from '../../../src/agent/kernel/addresses.ts';
+import { systemClock } from '../../../src/agent/kernel/clock.ts';
+import { NETLINK_ROUTE } from '../../../src/agent/kernel/linux-abi.ts';
+import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
+import { messagesOf, NetlinkSocket } from '../../../src/agent/kernel/netlink-socket.ts';
+import { openFrameSender } from '../../../src/agent/kernel/packet-frame-sender.ts';
+import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
+import { openAddresses } from '../../../src/agent/kernel/rtnetlink-addresses.ts';
+import { openFirewall } from '../../../src/agent/kernel/system-firewall.ts';
+import { decodeLocalRoute, encodeLocalRouteDump, RTM_GETROUTE } from '../../../src/agent/wire/rtnetlink-route.ts';
+import type { Address } from '../../../src/model/address.ts';
 import { ip, report, until } from './namespace.ts';
 
 const result: Record<string, unknown> = {};

@@ -1,7 +1,7 @@
 /** More events than a socket holds, while nobody reads: the loss is told, and events go on. */
 import { execFileSync } from 'node:child_process';
-import { loadRawio } from '../../../src/kernel/rawio.ts';
-import { openAddresses } from '../../../src/kernel/rtnetlink-addresses.ts';
+import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
+import { openAddresses } from '../../../src/agent/kernel/rtnetlink-addresses.ts';
 import { ip, report, until } from './namespace.ts';
 
 const COUNT = 8000;

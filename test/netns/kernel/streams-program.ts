@@ -4,12 +4,12 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CheckConfig } from '../../../src/config/service.ts';
-import { openPeerSockets } from '../../../src/kernel/peer-sockets.ts';
-import { loadRawio } from '../../../src/kernel/rawio.ts';
-import { openStreams } from '../../../src/kernel/streams.ts';
-import { probeMaker } from '../../../src/probes/probe.ts';
-import { checkOf, specOf } from '../../probes/spec.ts';
+import { probeMaker } from '../../../src/agent/checks/probes/probe-factory.ts';
+import { openPeerSockets } from '../../../src/agent/kernel/probe-sockets.ts';
+import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
+import { openStreams } from '../../../src/agent/kernel/tcp-connector.ts';
+import type { CheckConfig } from '../../../src/model/config/virtual-service.ts';
+import { checkOf, specOf } from '../../agent/checks/probes/probe-builders.ts';
 import { ip, openSockets, report } from './namespace.ts';
 
 const probeOf = probeMaker({

@@ -3,11 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { openPeerSockets } from '../../../src/kernel/peer-sockets.ts';
-import { loadRawio } from '../../../src/kernel/rawio.ts';
-import { openStreams } from '../../../src/kernel/streams.ts';
-import { probeMaker } from '../../../src/probes/probe.ts';
-import { checkOf, specOf } from '../../probes/spec.ts';
+import { probeMaker } from '../../../src/agent/checks/probes/probe-factory.ts';
+import { openPeerSockets } from '../../../src/agent/kernel/probe-sockets.ts';
+import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
+import { openStreams } from '../../../src/agent/kernel/tcp-connector.ts';
+import { checkOf, specOf } from '../../agent/checks/probes/probe-builders.ts';
 import { ip, openSockets, report } from './namespace.ts';
 
 const MANY = 500;

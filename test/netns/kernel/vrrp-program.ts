@@ -5,13 +5,13 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { systemClock } from '../../../src/kernel/clock.ts';
-import { openFrameSender } from '../../../src/kernel/packet-frame-sender.ts';
-import { openVrrpNetwork } from '../../../src/kernel/raw-vrrp-socket.ts';
-import { loadRawio } from '../../../src/kernel/rawio.ts';
-import { openAddresses } from '../../../src/kernel/rtnetlink-addresses.ts';
-import type { VrrpPacket, VrrpSocketOptions } from '../../../src/kernel/vrrp-socket.ts';
-import type { Address } from '../../../src/wire/address.ts';
+import { systemClock } from '../../../src/agent/kernel/clock.ts';
+import { openFrameSender } from '../../../src/agent/kernel/packet-frame-sender.ts';
+import { openVrrpNetwork } from '../../../src/agent/kernel/raw-vrrp-socket.ts';
+import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
+import { openAddresses } from '../../../src/agent/kernel/rtnetlink-addresses.ts';
+import type { VrrpPacket, VrrpSocketOptions } from '../../../src/agent/kernel/vrrp-socket.ts';
+import type { Address } from '../../../src/model/address.ts';
 import { ip, report, until } from './namespace.ts';
 
 const address = (text: string): Address => text as Address;

@@ -3,8 +3,8 @@ import type { ChildProcess } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { createConnection, type Socket } from 'node:net';
 import { join, resolve } from 'node:path';
-import type { Config } from '../../../src/config/config.ts';
-import type { FromVrrp, InstanceReport, ToVrrp } from '../../../src/vrrp/link.ts';
+import type { FromVrrp, InstanceReport, ToVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
+import type { Config } from '../../../src/model/config/config.ts';
 import type { VrrpLan } from './lan.ts';
 import { until } from './until.ts';
 

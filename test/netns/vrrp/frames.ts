@@ -1,6 +1,6 @@
 /**
  * Ethernet frames as a witness reads them: VRRP advertisements, gratuitous ARP and neighbour advertisements. Written from the
- * RFCs anew and apart from src/wire, so that one mistake does not hide the other.
+ * RFCs anew and apart from src/agent/wire, so that one mistake does not hide the other.
  */
 import ipaddr from 'ipaddr.js';
 

@@ -1,7 +1,7 @@
 /** Answers every ARP request on eth1, as a router with proxy ARP for its whole network does; also probes, which Linux's own leaves alone. */
-import { ETH_P_ARP } from '../../../src/kernel/linux-abi.ts';
-import { loadRawio } from '../../../src/kernel/rawio.ts';
-import { packetSockaddr } from '../../../src/kernel/socket-address.ts';
+import { ETH_P_ARP } from '../../../src/agent/kernel/linux-abi.ts';
+import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
+import { packetSockaddr } from '../../../src/agent/kernel/socket-address.ts';
 
 /** AF_PACKET, SOCK_RAW. */
 const [FAMILY, RAW] = [17, 3];

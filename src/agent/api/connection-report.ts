@@ -1,0 +1,60 @@
+/** The kernel's connection table by clients (/proc/net/ip_vs_conn, ip_vs_conn.c), read as far as a bound allows. */
+import { open } from 'node:fs/promises';
+import { addressFromBytes, parseAddress } from '../../model/address.ts';
+import type { ConnectionGroup, ConnectionReport } from '../../model/status/connection-report.ts';
+
+/** Entries; reading more would keep the supervisor busy for longer than a probe may wait. */
+const MOST_READ = 100_000;
+const MOST_GROUPS = 200;
+
+export const CONNECTION_TABLE = '/proc/net/ip_vs_conn';
+
+/** Without IPVS there is no table, and nobody is connected. */
+export async function reportConnections(path: string, atMs: number, most = MOST_READ): Promise<ConnectionReport> {
+  const groups = new Map<string, { count: number; states: Record<string, number> }>();
+  const states: Record<string, number> = {};
+  let read = 0;
+  let isWhole = true;
+  const file = await open(path).catch(() => null);
+  for await (const line of file?.readLines() ?? []) {
+    const [protocol = '', client, , listener, port, realserver, realPort, state = ''] = line.split(/ +/, 8);
+    if (protocol === 'Pro' || state === '') continue;
+    if (read >= most) {
+      isWhole = false;
+      break;
+    }
+    read += 1;
+    const key = `${protocol} ${client} ${listener} ${port} ${realserver} ${realPort}`;
+    const group = groups.get(key) ?? { count: 0, states: {} };
+    groups.set(key, group);
+    group.count += 1;
+    group.states[state] = (group.states[state] ?? 0) + 1;
+    states[state] = (states[state] ?? 0) + 1;
+  }
+  await file?.close().catch(() => undefined);
+  const busiest = [...groups].toSorted(([, a], [, b]) => b.count - a.count).slice(0, MOST_GROUPS);
+  return { schema: 1, at: atMs, read, isWhole, states, groups: busiest.map(([key, group]) => groupOf(key, group)) };
+}
+
+function groupOf(key: string, { count, states }: { count: number; states: Record<string, number> }): ConnectionGroup {
+  const [protocol = '', client = '', listener = '', port = '', realserver = '', realPort = ''] = key.split(' ');
+  return {
+    protocol: protocol.toLowerCase(),
+    client: addressOf(client),
+    listener: endpoint(listener, port),
+    realserver: endpoint(realserver, realPort),
+    connections: count,
+    states,
+  };
+}
+
+/** `0A4D0164` or `2001:0db8:…`. */
+function addressOf(kernel: string): string {
+  if (/^[0-9A-F]{8}$/.test(kernel)) return addressFromBytes(Buffer.from(kernel, 'hex'));
+  return parseAddress(kernel) ?? kernel;
+}
+
+function endpoint(kernel: string, port: string): string {
+  const address = addressOf(kernel);
+  return `${address.includes(':') ? `[${address}]` : address}:${Number.parseInt(port, 16)}`;
+}

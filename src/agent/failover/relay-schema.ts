@@ -1,0 +1,14 @@
+/** The shape of the relays that are kept on disk. */
+
+import { type Address, parseAddress } from '../../model/address.ts';
+import type { RelayOrder } from '../ipvs/table/relay.ts';
+import { decimal, list, matching, object, type Shape, text } from '../runtime/validator.ts';
+
+export const relayOrdersShape: Shape<readonly RelayOrder[]> = list(
+  object({
+    instance: text,
+    director: text,
+    to: matching<Address>((value) => parseAddress(value) === value, 'an IP address in canonical form'),
+    since: decimal(0, Number.MAX_SAFE_INTEGER),
+  }),
+);

@@ -1,0 +1,27 @@
+/** UDP that goes on to a destination that was deleted is dropped for minutes, until the kernel forgets to whom it went. Pure. */
+import { destinationKey, type IpvsChange, type ServiceEntry, serviceKey } from '../../wire/ipvs.ts';
+import type { DesiredService } from './desired-table.ts';
+
+/** Whether the changes delete a destination that has flows of UDP, or has a weight and so may get one meanwhile. */
+export function strandsUdp(
+  changes: readonly IpvsChange[],
+  desired: readonly DesiredService[],
+  kernel: readonly ServiceEntry[],
+): boolean {
+  const deleted = new Set(
+    changes.flatMap((one) =>
+      one.op === 'delete-destination' ? [`${serviceKey(one.id)} ${destinationKey(one.destination)}`] : [],
+    ),
+  );
+  if (deleted.size === 0) return false;
+  const marked = new Set(desired.filter(({ marksUdp }) => marksUdp).map(({ service }) => serviceKey(service.id)));
+  return kernel.some(({ service: { id, onePacket }, destinations }) => {
+    const key = serviceKey(id);
+    const isUdp = id.kind === 'address' ? id.protocol === 'udp' : marked.has(key);
+    if (!isUdp || onePacket) return false;
+    return destinations.some(
+      ({ destination, active, inactive }) =>
+        destination.weight + active + inactive > 0 && deleted.has(`${key} ${destinationKey(destination)}`),
+    );
+  });
+}

@@ -1,0 +1,227 @@
+/**
+ * A netlink socket for commands. The kernel queues its answer before sendmsg returns, so requests are synchronous: send, then
+ * read until the acknowledgement. Events never come here (they get a socket of their own, netlink-events.ts).
+ */
+import { align, getU16, getU32, putU32 } from '../wire/host-byte-order.ts';
+import {
+  type Acknowledgement,
+  decodeAcknowledgement,
+  decodeMessages,
+  encodeMessages,
+  type NetlinkMessage,
+  NLM_F_ACK,
+  NLM_F_DUMP,
+  NLM_F_DUMP_INTR,
+  NLM_F_MULTI,
+  NLM_F_REQUEST,
+  NLMSG_DONE,
+  NLMSG_ERROR,
+  NLMSG_HEADER,
+} from '../wire/netlink.ts';
+import { KernelError } from './kernel-error.ts';
+import {
+  AF_NETLINK,
+  EAGAIN,
+  EINTR,
+  NETLINK_CAP_ACK,
+  NETLINK_EXT_ACK,
+  NETLINK_GET_STRICT_CHK,
+  SO_RCVBUFFORCE,
+  SOCK_RAW,
+  SOL_NETLINK,
+  SOL_SOCKET,
+} from './linux-abi.ts';
+import type { Rawio } from './rawio.ts';
+
+/** The kernel fills pages of a dump up to 32 KiB; nothing else is longer. */
+const RECEIVE_BYTES = 65_536;
+/** Answers to one batch; each is at most some 100 bytes, in a socket buffer that counts about 1 KiB. */
+const RECEIVE_BUFFER_BYTES = 8 * 1024 * 1024;
+/** A dump that the table changed under is read again this often. */
+const DUMP_TRIES = 5;
+/** Numbers start again before they leave 31 bits, never within a batch. */
+const LAST_SEQUENCE = 0x7fff_ffff;
+
+export interface NetlinkRequest {
+  readonly type: number;
+  readonly flags: number;
+  readonly payload: Uint8Array;
+}
+
+/** Facts of an error that the socket cannot know. */
+export interface Asked {
+  readonly operation: string;
+  readonly target: string;
+}
+
+/** An answer as it came, but for the sequence numbers. */
+export interface Dump {
+  readonly datagrams: readonly Uint8Array[];
+}
+
+/** In their order, with views of their payloads. @throws MalformedError */
+export function messagesOf({ datagrams }: Dump): NetlinkMessage[] {
+  return datagrams.flatMap((datagram) => decodeMessages(datagram).filter(({ type }) => type !== NLMSG_DONE));
+}
+
+export class NetlinkSocket {
+  readonly #rawio: Rawio;
+  readonly #fd: number;
+  readonly #into = new Uint8Array(RECEIVE_BYTES);
+  #sequence = 0;
+
+  /** @throws KernelError */
+  constructor(rawio: Rawio, protocol: number) {
+    this.#rawio = rawio;
+    this.#fd = rawio.socket(AF_NETLINK, SOCK_RAW, protocol);
+    if (this.#fd < 0) {
+      throw new KernelError({ operation: 'open netlink socket', target: '', errno: -this.#fd });
+    }
+    const on = Uint8Array.of(1, 0, 0, 0);
+    for (const option of [NETLINK_EXT_ACK, NETLINK_CAP_ACK, NETLINK_GET_STRICT_CHK]) {
+      rawio.setsockopt(this.#fd, SOL_NETLINK, option, on);
+    }
+    const size = new Uint8Array(Uint32Array.of(RECEIVE_BUFFER_BYTES).buffer);
+    rawio.setsockopt(this.#fd, SOL_SOCKET, SO_RCVBUFFORCE, size);
+  }
+
+  /** One request with an acknowledgement, and the answer before it if the kernel gives one. @throws KernelError */
+  request(request: NetlinkRequest, asked: Asked): NetlinkMessage | undefined {
+    const sequence = this.#send([{ ...request, flags: request.flags | NLM_F_REQUEST | NLM_F_ACK }], asked);
+    let answer: NetlinkMessage | undefined;
+    for (const message of this.#answers(asked)) {
+      if (message.sequence !== sequence) continue;
+      if (message.type === NLMSG_ERROR) {
+        refuse(decodeAcknowledgement(message), asked);
+        break;
+      }
+      answer = { ...message, payload: message.payload.slice() };
+    }
+    return answer;
+  }
+
+  /**
+   * @param before what the same request was answered the last time
+   * @returns `before` itself when the answer is the same to the byte. @throws KernelError, also when the table kept changing (EINTR).
+   */
+  dump(request: NetlinkRequest, asked: Asked, before?: Dump): Dump {
+    for (let tries = 1; ; tries++) {
+      const dumped = this.#dumpOnce(request, asked, before);
+      if (dumped !== null) return dumped;
+      if (tries === DUMP_TRIES) throw new KernelError({ ...asked, errno: EINTR, detail: 'it kept changing' });
+    }
+  }
+
+  /**
+   * Sends many requests in one system call; only the last asks for an acknowledgement, but the kernel reports every failure and
+   * goes on with the next.
+   * @returns one acknowledgement a request, errno 0 when done. @throws KernelError when the socket itself failed.
+   */
+  batch(requests: readonly NetlinkRequest[], asked: Asked): Acknowledgement[] {
+    const results = requests.map((): Acknowledgement => ({ errno: 0, text: undefined }));
+    if (requests.length === 0) return results;
+    const marked = requests.map((request, index) => ({
+      ...request,
+      flags: request.flags | NLM_F_REQUEST | (index === requests.length - 1 ? NLM_F_ACK : 0),
+    }));
+    const last = this.#send(marked, asked);
+    for (const message of this.#answers(asked)) {
+      const index = message.sequence - (last - requests.length + 1);
+      if (message.type !== NLMSG_ERROR || !(index in results)) continue;
+      results[index] = decodeAcknowledgement(message);
+      if (message.sequence === last) break;
+    }
+    return results;
+  }
+
+  close(): void {
+    this.#rawio.close(this.#fd);
+  }
+
+  /** null: the table changed meanwhile. */
+  #dumpOnce(request: NetlinkRequest, asked: Asked, before: Dump | undefined): Dump | null {
+    const sequence = this.#send([{ ...request, flags: request.flags | NLM_F_REQUEST | NLM_F_DUMP }], asked);
+    const datagrams: Uint8Array[] = [];
+    let interrupted = false;
+    for (;;) {
+      const datagram = this.#receive(asked);
+      const end = endOfDump(datagram, sequence);
+      if (end === null) continue;
+      interrupted ||= end.interrupted;
+      const known = before?.datagrams[datagrams.length];
+      datagrams.push(known !== undefined && isSame(known, datagram) ? known : datagram.slice());
+      if (!end.last) continue;
+      refuse(end.acknowledgement, asked);
+      if (interrupted) return null;
+      const isKnown =
+        before?.datagrams.length === datagrams.length && datagrams.every((one, at) => one === before.datagrams[at]);
+      return isKnown ? before : { datagrams };
+    }
+  }
+
+  /** @returns the sequence number of the last request; those before count up to it. */
+  #send(requests: readonly NetlinkRequest[], asked: Asked): number {
+    if (this.#sequence + requests.length >= LAST_SEQUENCE) this.#sequence = 0;
+    const messages = requests.map(({ type, flags, payload }) => {
+      this.#sequence += 1;
+      return { type, flags, sequence: this.#sequence, payload };
+    });
+    const sent = this.#rawio.sendmsg(this.#fd, encodeMessages(messages), null, null, 0);
+    if (sent < 0) throw new KernelError({ ...asked, errno: -sent });
+    return this.#sequence;
+  }
+
+  /** Views of the receive buffer: one is overwritten when the datagram after its own is read. */
+  *#answers(asked: Asked): Generator<NetlinkMessage, void> {
+    for (;;) yield* decodeMessages(this.#receive(asked));
+  }
+
+  #receive(asked: Asked): Uint8Array {
+    const length = this.#rawio.recvmsg(this.#fd, this.#into, null, null, 0);
+    if (length < 0) {
+      const detail = length === -EAGAIN ? 'the kernel did not answer' : undefined;
+      throw new KernelError({ ...asked, errno: -length, detail });
+    }
+    return this.#into.subarray(0, length);
+  }
+}
+
+function refuse({ errno, text }: Acknowledgement, asked: Asked): void {
+  if (errno !== 0) throw new KernelError({ ...asked, errno, detail: text });
+}
+
+interface EndOfDump {
+  readonly last: boolean;
+  readonly interrupted: boolean;
+  readonly acknowledgement: Acknowledgement;
+}
+
+/**
+ * Takes the sequence numbers off a datagram, so that it can be compared with an earlier one, and tells whether it is the last.
+ * null: it answers something else.
+ */
+function endOfDump(datagram: Uint8Array, sequence: number): EndOfDump | null {
+  let interrupted = false;
+  for (let at = 0; at + NLMSG_HEADER <= datagram.length; at += align(Math.max(getU32(datagram, at), NLMSG_HEADER))) {
+    if (getU32(datagram, at + 8) !== sequence) return null;
+    putU32(datagram, at + 8, 0);
+    const [type, flags] = [getU16(datagram, at + 4), getU16(datagram, at + 6)];
+    if ((flags & NLM_F_DUMP_INTR) !== 0) interrupted = true;
+    if (type === NLMSG_ERROR || type === NLMSG_DONE) {
+      const [message] = decodeMessages(datagram.subarray(at));
+      return {
+        last: true,
+        interrupted,
+        acknowledgement: message === undefined ? DONE : decodeAcknowledgement(message),
+      };
+    }
+    if ((flags & NLM_F_MULTI) === 0) return { last: true, interrupted, acknowledgement: DONE };
+  }
+  return { last: false, interrupted, acknowledgement: DONE };
+}
+
+const DONE: Acknowledgement = { errno: 0, text: undefined };
+
+function isSame(known: Uint8Array, datagram: Uint8Array): boolean {
+  return known.length === datagram.length && Buffer.compare(known, datagram) === 0;
+}

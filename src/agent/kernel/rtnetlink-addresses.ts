@@ -1,0 +1,163 @@
+/** {@link Addresses} on the real kernel, by rtnetlink. */
+import { familyOf } from '../../model/address.ts';
+import { MalformedError } from '../wire/byte-cursor.ts';
+import { type NetlinkMessage, NLM_F_CREATE, NLM_F_REPLACE } from '../wire/netlink.ts';
+import {
+  type AddressMessage,
+  decodeAddress,
+  encodeAddress,
+  encodeAddressDump,
+  RTM_DELADDR,
+  RTM_GETADDR,
+  RTM_NEWADDR,
+} from '../wire/rtnetlink-address.ts';
+import { decodeLink, encodeLinkDump, RTM_DELLINK, RTM_GETLINK, RTM_NEWLINK } from '../wire/rtnetlink-link.ts';
+import { decodeLocalRoute, encodeLocalRouteDump, RTM_GETROUTE } from '../wire/rtnetlink-route.ts';
+import type { AddressEvents, Addresses, AddressRequest, KernelAddress, Link } from './addresses.ts';
+import { KernelError } from './kernel-error.ts';
+import { EADDRNOTAVAIL, ENODEV, NETLINK_ROUTE } from './linux-abi.ts';
+import { watchRtnetlink } from './netlink-events.ts';
+import { type Asked, messagesOf, NetlinkSocket } from './netlink-socket.ts';
+import type { Rawio } from './rawio.ts';
+
+/** @throws KernelError */
+export function openAddresses(rawio: Rawio): Addresses {
+  const socket = new NetlinkSocket(rawio, NETLINK_ROUTE);
+  const watches = new Set<() => void>();
+  return {
+    links: () =>
+      messagesOf(
+        socket.dump(
+          { type: RTM_GETLINK, flags: 0, payload: encodeLinkDump() },
+          { operation: 'list interfaces', target: '' },
+        ),
+      )
+        .filter(({ type }) => type === RTM_NEWLINK)
+        .map(({ payload }) => decodeLink(payload)),
+    addresses: () => list(socket),
+    add: (request) => add(rawio, socket, request),
+    awaitUsable: (added) => awaitUsable(socket, added),
+    remove: (target) => remove(rawio, socket, target),
+    watch: (events) => {
+      const stop = watchRtnetlink(rawio, {
+        onMessage: (message) => dispatch(message, events),
+        onLost: () => events.onLost(),
+      });
+      watches.add(stop);
+      return () => {
+        watches.delete(stop);
+        stop();
+      };
+    },
+    close: () => {
+      for (const stop of watches) stop();
+      watches.clear();
+      socket.close();
+    },
+  };
+}
+
+function list(socket: NetlinkSocket): KernelAddress[] {
+  return messagesOf(
+    socket.dump(
+      { type: RTM_GETADDR, flags: 0, payload: encodeAddressDump() },
+      { operation: 'list addresses', target: '' },
+    ),
+  )
+    .filter(({ type }) => type === RTM_NEWADDR)
+    .map(({ payload }) => kernelAddress(decodeAddress(payload)));
+}
+
+/** Counted, not timed: while a virtual machine stands still its clock runs on, and the kernel's work queue does not. */
+const MOST_NAPS = 50;
+const NAP_MS = 1;
+/** Nobody wakes who waits on it. */
+const NAP = new Int32Array(new SharedArrayBuffer(4));
+
+function awaitUsable(socket: NetlinkSocket, added: readonly Pick<AddressRequest, 'address'>[]): boolean {
+  const awaited = new Set(added.map(({ address }) => address).filter((address) => familyOf(address) === 6));
+  if (awaited.size === 0) return true;
+  try {
+    const there = list(socket).filter(({ address }) => awaited.has(address));
+    for (let naps = 0; !areLocal(socket, there); naps += 1) {
+      if (naps === MOST_NAPS) return false;
+      Atomics.wait(NAP, 0, 0, NAP_MS);
+    }
+    return true;
+  } catch (error) {
+    if (error instanceof KernelError) return false;
+    throw error;
+  }
+}
+
+/** The address itself does not tell: without duplicate address detection it is never tentative. */
+function areLocal(socket: NetlinkSocket, addresses: readonly KernelAddress[]): boolean {
+  const request = { type: RTM_GETROUTE, flags: 0, payload: encodeLocalRouteDump() };
+  const dump = socket.dump(request, { operation: 'list local routes', target: '' });
+  const routes = messagesOf(dump).flatMap(({ payload }) => decodeLocalRoute(payload) ?? []);
+  return addresses.every((one) =>
+    routes.some(({ address, ifindex }) => address === one.address && ifindex === one.ifindex),
+  );
+}
+
+/** The kernel's stamps count jiffies since boot, which CLOCK_MONOTONIC does, too. */
+function kernelAddress({ createdCs, updatedCs, ...rest }: AddressMessage): KernelAddress {
+  return { ...rest, createdAtMs: createdCs * 10, refreshedAtMs: updatedCs * 10 };
+}
+
+function add(rawio: Rawio, socket: NetlinkSocket, request: AddressRequest): KernelError | undefined {
+  const payload = (ifindex: number): Uint8Array => encodeAddress({ ...request, ifindex });
+  const flags = NLM_F_CREATE | NLM_F_REPLACE;
+  return attempt(rawio, socket, request, 'add address', { type: RTM_NEWADDR, flags, payload });
+}
+
+function remove(
+  rawio: Rawio,
+  socket: NetlinkSocket,
+  target: Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>,
+): KernelError | undefined {
+  const payload = (ifindex: number): Uint8Array =>
+    encodeAddress({ ...target, ifindex, scope: 'global', label: null, broadcast: null, validSeconds: null });
+  const error = attempt(rawio, socket, target, 'remove address', { type: RTM_DELADDR, flags: 0, payload });
+  return error?.errno === EADDRNOTAVAIL || error?.errno === ENODEV ? undefined : error;
+}
+
+interface AddressOrder {
+  readonly type: number;
+  readonly flags: number;
+  readonly payload: (ifindex: number) => Uint8Array;
+}
+
+function attempt(
+  rawio: Rawio,
+  socket: NetlinkSocket,
+  what: Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>,
+  operation: string,
+  order: AddressOrder,
+): KernelError | undefined {
+  const asked: Asked = { operation, target: `${what.address}/${what.prefixLength} dev ${what.interface}` };
+  const ifindex = rawio.ifIndex(what.interface);
+  if (ifindex < 0) return new KernelError({ ...asked, errno: -ifindex, detail: 'no such interface' });
+  try {
+    socket.request({ type: order.type, flags: order.flags, payload: order.payload(ifindex) }, asked);
+    return undefined;
+  } catch (error) {
+    if (error instanceof KernelError) return error;
+    throw error;
+  }
+}
+
+function dispatch({ type, payload }: NetlinkMessage, events: AddressEvents): void {
+  try {
+    if (type === RTM_NEWLINK || type === RTM_DELLINK) {
+      const link: Link = decodeLink(payload);
+      events.onLink(link, type === RTM_NEWLINK ? 'new' : 'deleted');
+    } else if (type === RTM_NEWADDR || type === RTM_DELADDR) {
+      const address = kernelAddress(decodeAddress(payload));
+      events.onAddress(address, type === RTM_NEWADDR ? 'new' : 'deleted');
+    }
+  } catch (error) {
+    if (!(error instanceof MalformedError)) throw error;
+    events.onLost();
+  }
+}

@@ -1,0 +1,56 @@
+/**
+ * Messages of IPVS's connection sync, version 1 (struct ip_vs_sync_mesg and ip_vs_sync_v4/v6 in net/netfilter/ipvs/ip_vs_sync.c),
+ * as far as they say of connections that they have ended.
+ *
+ * ```
+ *  0 | id | size (16) | connections | 1 | 0 (16)
+ *  type | protocol | size (16) | flags (32) | state (16) | ports: client, virtual, destination (16 each) |
+ *  mark (32) | timeout in seconds (32) | addresses: client, virtual, destination
+ * ```
+ */
+import { type Address, addressBytes, familyOf } from '../../model/address.ts';
+import { Writer } from './byte-cursor.ts';
+
+export interface SyncedConnection {
+  readonly client: Address;
+  readonly clientPort: number;
+  readonly virtual: Address;
+  readonly virtualPort: number;
+  readonly destination: Address;
+  readonly destinationPort: number;
+}
+
+const VERSION = 1;
+const HEADER_LENGTH = 8;
+const [TYPE_4, TYPE_6] = [0, 1];
+const TCP = 6;
+/** IP_VS_TCP_S_CLOSE */
+const CLOSED = 6;
+/** IP_VS_CONN_F_INACTIVE, _NOOUTPUT and _DROUTE. With the first a connection that has another destination by now is left alone. */
+const FLAGS = 0x0100 | 0x0080 | 0x0003;
+/** The least there is: none means the state's usual time. */
+const TIMEOUT_SECONDS = 1;
+/** Every daemon that listens takes so much, however short the messages are that it is to send (start_sync_thread, min_mtu). */
+const MOST_BYTES = 1024;
+
+/** @returns messages that have a kernel forget these TCP connections after a second; one or more for each family */
+export function endingMessages(syncId: number, connections: readonly SyncedConnection[]): Uint8Array[] {
+  return [4, 6].flatMap((family) => {
+    const [size, type] = family === 4 ? [36, TYPE_4] : [72, TYPE_6];
+    const most = Math.floor((MOST_BYTES - HEADER_LENGTH) / size);
+    const own = connections.filter(({ virtual }) => familyOf(virtual) === family);
+    return Array.from({ length: Math.ceil(own.length / most) }, (_, index) => {
+      const some = own.slice(index * most, (index + 1) * most);
+      const length = HEADER_LENGTH + some.length * size;
+      const writer = new Writer(length).u8(0).u8(syncId).u16(length).u8(some.length).u8(VERSION).u16(0);
+      for (const one of some) connection(writer, type, size, one);
+      return writer.done();
+    });
+  });
+}
+
+function connection(writer: Writer, type: number, size: number, one: SyncedConnection): void {
+  writer.u8(type).u8(TCP).u16(size).u32(FLAGS).u16(CLOSED);
+  writer.u16(one.clientPort).u16(one.virtualPort).u16(one.destinationPort).u32(0).u32(TIMEOUT_SECONDS);
+  for (const address of [one.client, one.virtual, one.destination]) writer.bytes(addressBytes(address));
+}

@@ -1,0 +1,161 @@
+/** The first half of the way: the name, who has the address, who answers for it, and the table on the directors. Pure. */
+
+import type { Address } from '../../../model/address.ts';
+import type { AgentEvent } from '../../../model/status/event.ts';
+import type { HostSeen, Seen } from './evidence.ts';
+import type { Finding } from './finding.ts';
+
+export function nameFindings({ config, names }: Seen): Finding[] {
+  return Object.entries(config.dns).flatMap(([name, wanted]) => {
+    const found = names[name] ?? 'it was not asked';
+    const missing = typeof found === 'string' ? wanted : wanted.filter((one) => !found.includes(one));
+    if (missing.length === 0) return [];
+    const seen = typeof found === 'string' ? found : `a resolver gives ${found.join(', ')} here`;
+    return [
+      {
+        ...({ step: 'dns', severity: 'problem', host: null, service: null, seen } as const),
+        what: `${name} does not lead to ${missing.join(', ')}`,
+        mend: ['lvsctl export dns   # prints the records that the zone needs'],
+      },
+    ];
+  });
+}
+
+type Read = HostSeen & { readonly read: NonNullable<HostSeen['read']> };
+
+function directorsOf({ hosts }: Seen): Read[] {
+  return hosts.filter((one): one is Read => one.wanted.director !== null && one.read !== null);
+}
+
+/** Each address of an instance is on one director: the one that is MASTER. */
+export function ownerFindings(seen: Seen): Finding[] {
+  const directors = directorsOf(seen);
+  if (directors.length === 0) return [];
+  return seen.config.instances.flatMap((instance) => {
+    const states = directors.flatMap(({ host, read }) => {
+      const own = read.facts.agent?.state?.vrrp.instances.find(({ name }) => name === instance.name);
+      return own === undefined ? [] : [{ host, ...own }];
+    });
+    const masters = states.filter(({ state }) => state === 'MASTER').map(({ host }) => host);
+    const told = states.map(({ host, state, cause }) => `${host} is ${state} (${cause})`).join('; ');
+    const base = { step: 'owner', severity: 'problem', host: null, service: null } as const;
+    if (masters.length === 0)
+      return [
+        {
+          ...base,
+          what: `nobody has the addresses of ${instance.name}`,
+          seen: told || 'no agent tells of it',
+          mend: [`lvsctl events --instance ${instance.name}`, 'lvsctl apply'],
+        },
+      ];
+    if (masters.length > 1)
+      return [
+        {
+          ...base,
+          what: `${masters.join(' and ')} both have the addresses of ${instance.name}`,
+          seen: told,
+          mend: ['let VRRP (IP protocol 112) pass between the directors: network and firewalls'],
+        },
+      ];
+    return missingAddresses(instance.name, masters[0] ?? '', directors);
+  });
+}
+
+function missingAddresses(instance: string, master: string, directors: readonly Read[]): Finding[] {
+  const { read, wanted } = directors.find(({ host }) => host === master) ?? {};
+  const vips = wanted?.director?.instances.find(({ name }) => name === instance)?.vips ?? [];
+  const there = read?.facts.network.addresses.map(({ address }) => address) ?? [];
+  return vips
+    .filter((vip) => !there.includes(vip))
+    .map((vip) => ({
+      ...({ step: 'owner', severity: 'problem', host: master, service: null } as const),
+      what: `${vip} is not on ${master}, although it is MASTER of ${instance}`,
+      seen: 'ip address show',
+      mend: [`ssh ${master} systemctl restart lvs-vrrp`],
+    }));
+}
+
+/** Whoever answers for a VIP on the network is the director that has it. */
+export function arpFindings(seen: Seen): Finding[] {
+  const directors = directorsOf(seen);
+  const macs = new Map(
+    seen.hosts.flatMap(({ host, read }) =>
+      Object.values(read?.vitals.interfaces ?? {}).map(({ mac }) => [mac, host] as const),
+    ),
+  );
+  return directors.flatMap(({ host, read }) =>
+    Object.entries(read.vitals.neighbours).flatMap(([vip, mac]) => {
+      const owners = directors.filter((one) => hasAddress(one, vip as Address)).map((one) => one.host);
+      const whose = macs.get(mac);
+      if (owners.length === 0 || (whose !== undefined && owners.includes(whose)) || isVirtual(mac)) return [];
+      return [
+        {
+          ...({ step: 'arp', severity: 'problem', host: whose ?? null, service: null } as const),
+          what: `${whose ?? 'a host that the topology does not know'} answers ARP for ${vip}, which is ${owners.join(', ')}'s`,
+          seen: `${host} got ${mac} for it`,
+          mend:
+            whose === undefined
+              ? [`find the host with ${mac} and take ${vip} off it`]
+              : [`ssh ${whose} sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2`],
+        },
+      ];
+    }),
+  );
+}
+
+/** RFC 9568 section 7.3. */
+function isVirtual(mac: string): boolean {
+  return mac.startsWith('00:00:5e:00:0');
+}
+
+export function hasAddress({ read }: HostSeen, address: Address): boolean {
+  return read?.facts.network.addresses.some((one) => one.address === address && one.device !== 'lo') ?? false;
+}
+
+/** Events of release 0.1.0 have no code, so only this text identifies them. */
+const LEGACY_EXTERNAL_CHANGE_TEXT = 'something else has changed the table';
+
+function isExternalChange({ kind, code, message }: AgentEvent): boolean {
+  if (code !== undefined) return code === 'ipvs.external_change';
+  return kind === 'ipvs' && message.includes(LEGACY_EXTERNAL_CHANGE_TEXT);
+}
+
+/** What the agents say of the kernel's table, and who else has touched it. */
+export function tableFindings(seen: Seen): Finding[] {
+  if (seen.config.services.length === 0) return [];
+  return directorsOf(seen).flatMap(({ host, read }): Finding[] => {
+    const base = { step: 'ipvs', severity: 'problem', host, service: null } as const;
+    const { agent } = read.facts;
+    if (!agent?.state) {
+      const why = agent?.silence ?? 'there is none';
+      const mend = [`ssh ${host} systemctl restart lvs-agent`, 'lvsctl apply   # where there is none yet'];
+      return [
+        { ...base, what: `the agent of ${host} does not answer: nobody checks realservers there`, seen: why, mend },
+      ];
+    }
+    const { ipvs } = agent.state;
+    const meddled = read.events.findLast(isExternalChange);
+    return [
+      ...(ipvs.inSync && ipvs.error === null
+        ? []
+        : [
+            {
+              ...base,
+              what: `the IPVS table of ${host} is not what it should be`,
+              seen: ipvs.error ?? 'its agent says so',
+              mend: [`ssh ${host} journalctl -u lvs-agent -n 20`],
+            },
+          ]),
+      ...(meddled === undefined
+        ? []
+        : [
+            {
+              ...base,
+              what: `another program changes the IPVS table of ${host}; lvs-agent has put it right`,
+              seen: `${new Date(meddled.at).toISOString().slice(11, 19)} UTC: ${meddled.message}`,
+              mend: ['stop what runs ipvsadm there: a script, a cron job, ldirectord'],
+            },
+          ]),
+    ];
+  });
+}

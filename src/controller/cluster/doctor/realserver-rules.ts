@@ -1,0 +1,136 @@
+/** The second half of the way: checks, what a realserver needs to take a request, and the answer. Pure. */
+
+import { familyOf } from '../../../model/address.ts';
+import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { AgentState, CheckState } from '../../../model/status/agent-state.ts';
+import type { Served } from '../../host/desired/desired-host.ts';
+import type { HostSeen, Seen } from './evidence.ts';
+import type { Finding } from './finding.ts';
+
+/** Checks that fail, and who gets no connection although all is well with it. */
+export function checkFindings({ config, hosts }: Seen): Finding[] {
+  const told = hosts.flatMap(({ host, read }) => {
+    const state = read?.facts.agent?.state;
+    return state ? [{ host, state }] : [];
+  });
+  return config.services.flatMap((service) =>
+    service.realservers.flatMap(({ name }) => {
+      const failing = told.flatMap(({ host, state }) =>
+        state.checks
+          .filter((one) => one.service === service.name && one.realserver === name && one.verdict === 'down')
+          .map((check) => ({ host, check })),
+      );
+      const [first] = failing;
+      return first === undefined
+        ? drainedFinding(service, name, told)
+        : [
+            failedFinding(
+              first.check,
+              failing.map(({ host }) => host),
+            ),
+          ];
+    }),
+  );
+}
+
+function failedFinding({ service, realserver, check, lastError }: CheckState, seenBy: readonly string[]): Finding {
+  return {
+    ...({ step: 'checks', severity: 'problem', host: realserver, service } as const),
+    what: `${realserver} fails its check for ${service}: ${lastError ?? 'it does not pass'}`,
+    seen: `${check}, asked by ${[...new Set(seenBy)].join(', ')}`,
+    mend: [`lvsctl events --realserver ${realserver}`],
+  };
+}
+
+function drainedFinding(
+  { name: service }: ServiceConfig,
+  realserver: string,
+  told: readonly { readonly state: AgentState }[],
+): Finding[] {
+  const override = told
+    .flatMap(({ state }) => state.overrides)
+    .find((one) => one.realserver === realserver && one.weight === 0 && (one.service ?? service) === service);
+  if (override === undefined) return [];
+  return [
+    {
+      ...({ step: 'checks', severity: 'remark', host: realserver, service } as const),
+      what: `${realserver} is drained, and gets no new connection`,
+      seen: `by ${override.owner}${override.reason === null ? '' : `: ${override.reason}`}`,
+      mend: [`lvsctl undrain ${realserver}`],
+    },
+  ];
+}
+
+/** Nothing listens where requests arrive: on the VIP with DR and tunnels, on the RIP with NAT. */
+export function listeningFindings({ config, hosts }: Seen): Finding[] {
+  return hosts.flatMap((one) => one.wanted.serves.flatMap((served) => listeningFinding(one, served, config.services)));
+}
+
+function listeningFinding({ host, read }: HostSeen, served: Served, services: readonly ServiceConfig[]): Finding[] {
+  const service = services.find(({ name }) => name === served.service);
+  const own = service?.realservers.find(({ name }) => name === host);
+  if (read === null || service === undefined) return [];
+  const at = served.forward === 'nat' ? served.rip : served.address;
+  return service.listen
+    .filter(({ address, protocol }) => address === served.address && protocol !== 'sctp')
+    .flatMap(({ port: listened, protocol }): Finding[] => {
+      const port = served.forward === 'nat' ? own?.port || listened : listened;
+      const isHeard = read.vitals.listening.some(
+        (one) =>
+          one.port === port &&
+          one.protocol === protocol &&
+          (one.address === at || one.address === '::' || (one.address === '0.0.0.0' && familyOf(at) === 4)),
+      );
+      if (port === 0 || isHeard) return [];
+      const elsewhere = read.vitals.listening.filter((one) => one.port === port && one.protocol === protocol);
+      const where = elsewhere.map(({ address }) => address).join(', ');
+      return [
+        {
+          ...({ step: 'realserver', severity: 'problem', host, service: service.name } as const),
+          what: `nothing listens on ${at} port ${port} of ${host}`,
+          seen:
+            where === '' ? `no socket there has ${protocol} port ${port}` : `who has the port listens on ${where} only`,
+          mend: [`ssh ${host} systemctl --failed   # start the program that serves ${service.name}`],
+        },
+      ];
+    });
+}
+
+/** Requests come in by one interface and the way back to clients leads out of another: a strict filter drops them unseen. */
+export function reversePathFindings({ hosts }: Seen): Finding[] {
+  return hosts.flatMap(({ host, wanted, read }): Finding[] => {
+    const rip = wanted.serves.find(({ forward }) => forward === 'dr')?.rip;
+    const on = read?.facts.network.addresses.find(({ address }) => address === rip)?.device;
+    const { interfaces = {}, defaultDevice = null } = read?.vitals ?? {};
+    const strict = Math.max(
+      interfaces[on ?? '']?.reversePathFilter ?? 0,
+      Number(read?.facts.sysctls['net.ipv4.conf.all.rp_filter'] ?? 0),
+    );
+    if (rip === undefined || on === undefined || strict !== 1 || defaultDevice === null || defaultDevice === on)
+      return [];
+    return [
+      {
+        ...({ step: 'realserver', severity: 'problem', host, service: null } as const),
+        what: `${host} drops requests of clients that it would answer by ${defaultDevice}, for they come in by ${on}`,
+        seen: `rp_filter is 1 (strict) on ${on}, and the default route leads to ${defaultDevice}`,
+        mend: [`ssh ${host} sysctl -w net.ipv4.conf.${on}.rp_filter=2   # and so in realservers.${host}.sysctl`],
+      },
+    ];
+  });
+}
+
+/** A machine that is no client may have no way to the VIP: that alone is a remark. */
+export function answerFindings({ answers }: Seen): Finding[] {
+  return answers.flatMap(({ service, listener, error }): Finding[] =>
+    error === null
+      ? []
+      : [
+          {
+            ...({ step: 'answer', severity: 'remark', host: null, service } as const),
+            what: `${listener} does not answer this machine, which may have no way there`,
+            seen: error,
+            mend: [`from a client: curl -v http://${listener}/`],
+          },
+        ],
+  );
+}

@@ -1,0 +1,112 @@
+/**
+ * What runs did, on the machine that they were started from: a file a run, a JSON value a line, the newest two hundred. Written as
+ * it happens, so that a run that was killed can be read up to its last word. Nobody's run fails because it cannot be written.
+ */
+import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import type { RunEvent } from './apply/run.ts';
+
+const KEPT = 200;
+/** File systems take 255 bytes. */
+const LONGEST_NAME = 100;
+const FILE = /^\d{8}T\d{9}Z-.*\.ndjson$/;
+
+export interface Begun {
+  /** Or what else it is about: a playbook. */
+  readonly cluster: string;
+  /** `apply of shop`. */
+  readonly why: string;
+  /** user@machine. */
+  readonly who: string;
+  readonly hosts: readonly string[];
+}
+
+export interface Journal {
+  write(event: RunEvent | { readonly type: 'end'; readonly ended: string }): void;
+  close(): void;
+}
+
+/** XDG Base Directory Specification: state that is worth keeping, and no more than that. */
+export function journalFolder(env: Readonly<Record<string, string | undefined>> = process.env): string {
+  const state = env['XDG_STATE_HOME'];
+  return join(state?.startsWith('/') ? state : join(homedir(), '.local/state'), 'lvsctl/runs');
+}
+
+export function openJournal(begun: Begun, folder = journalFolder(), now: () => Date = () => new Date()): Journal {
+  let file: number | null = null;
+  const write = (entry: object): void => {
+    if (file === null) return;
+    try {
+      writeSync(file, `${JSON.stringify({ at: now().toISOString(), ...entry })}\n`);
+    } catch {
+      file = null; // A full disk: what was written stands.
+    }
+  };
+  try {
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    prune(folder);
+    const at = now().toISOString().replaceAll(/[-:.]/g, '');
+    file = openSync(
+      join(folder, `${at}-${process.pid}-${begun.cluster.replaceAll(/[^\w.-]/g, '_').slice(-LONGEST_NAME)}.ndjson`),
+      'a',
+      0o600,
+    );
+  } catch {
+    // A home that is read-only, or none at all.
+  }
+  write({ type: 'begin', schema: 1, ...begun });
+  return {
+    write,
+    close() {
+      if (file !== null) closeSync(file);
+      file = null;
+    },
+  };
+}
+
+function prune(folder: string): void {
+  const files = readdirSync(folder).filter((name) => FILE.test(name));
+  for (const name of files.sort().slice(0, Math.max(0, files.length - KEPT + 1)))
+    rmSync(join(folder, name), { force: true });
+}
+
+/** Hosts that failed in the newest run of a cluster, or were at work when it was killed; null: no run is known. */
+export async function failedLastTime(cluster: string, folder = journalFolder()): Promise<string[] | null> {
+  const files = (await readdir(folder).catch(() => [])).filter((name) => FILE.test(name)).sort();
+  for (const name of files.reverse()) {
+    const entries = (await readFile(join(folder, name), 'utf8').catch(() => '')).split('\n').flatMap(entryOf);
+    if (entries[0]?.type === 'begin' && entries[0].cluster === cluster) return failedIn(entries);
+  }
+  return null;
+}
+
+interface Entry {
+  readonly type?: unknown;
+  readonly cluster?: unknown;
+  readonly host?: unknown;
+}
+
+/** A line that was cut off is none. */
+function entryOf(line: string): Entry[] {
+  try {
+    const value: unknown = JSON.parse(line);
+    return typeof value === 'object' && value !== null ? [value] : [];
+  } catch {
+    return [];
+  }
+}
+
+function failedIn(entries: readonly Entry[]): string[] {
+  const failed = new Set<string>();
+  const busy = new Set<string>();
+  for (const { type, host } of entries) {
+    if (type === 'end') busy.clear();
+    if (typeof host !== 'string') continue;
+    if (type === 'failed') failed.add(host);
+    if (type === 'doing') busy.add(host);
+    if (type === 'changed') busy.delete(host);
+  }
+  return [...new Set([...failed, ...busy])];
+}

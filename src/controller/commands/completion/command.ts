@@ -1,0 +1,80 @@
+/** `lvsctl completion`: a few lines for the shell, which ask lvsctl itself what could stand at the cursor. */
+import { Argument, Command } from 'commander';
+import { createOutput, type GlobalOptions } from '../../output/output.ts';
+import { loadTopologyFile } from '../context/topology.ts';
+import { candidatesFor, type Names } from './candidates.ts';
+
+const SCRIPTS = {
+  bash: `_lvsctl() {
+  local IFS=$'\\n'
+  COMPREPLY=($(lvsctl completion words -- "\${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null))
+  [ \${#COMPREPLY[@]} -gt 0 ] || compopt -o default 2>/dev/null
+}
+complete -F _lvsctl lvsctl`,
+  zsh: `#compdef lvsctl
+_lvsctl() {
+  local -a found
+  found=("\${(@f)$(lvsctl completion words -- "\${(@)words[2,CURRENT]}" 2>/dev/null)}")
+  if [[ -n "$found[1]" ]]; then compadd -- "\${found[@]}"; else _files; fi
+}
+(( $+functions[compdef] )) && compdef _lvsctl lvsctl`,
+  fish: `function __lvsctl_words
+  set -l before (commandline -opc)
+  lvsctl completion words -- $before[2..] (commandline -ct) 2>/dev/null
+end
+complete -c lvsctl -a '(__lvsctl_words)'`,
+} as const;
+
+const EXAMPLES = `
+Completed are commands, options, and names from the topology: that of -t, $LVSCTL_TOPOLOGY or ./topology.yaml.
+
+Examples:
+  echo 'source <(lvsctl completion bash)' >> ~/.bashrc
+  lvsctl completion zsh > ~/.zfunc/_lvsctl          # a folder of $fpath
+  lvsctl completion fish > ~/.config/fish/completions/lvsctl.fish`;
+
+interface Entry {
+  readonly name: string;
+  readonly load: () => Promise<Command>;
+}
+
+export function completionCommand(catalogue: readonly Entry[]): Command {
+  return new Command('completion')
+    .description('Prints what makes a shell complete commands, options and names.')
+    .addArgument(new Argument('<shell>').choices([...Object.keys(SCRIPTS), 'words']).argOptional())
+    .argument('[words...]', 'for `words`: what has been typed, the last one unfinished')
+    .addHelpText('after', EXAMPLES)
+    .action(async (shell: string | undefined, words: string[], _options, command: Command) => {
+      const output = createOutput({ ...command.optsWithGlobals<GlobalOptions>(), json: false });
+      if (shell === 'words') {
+        const found = await wordsFor(words, catalogue);
+        if (found.length > 0) output.text(found.join('\n'));
+      } else output.text(SCRIPTS[(shell ?? 'bash') as keyof typeof SCRIPTS]);
+    });
+}
+
+async function wordsFor(typed: readonly string[], catalogue: readonly Entry[]): Promise<string[]> {
+  const name = typed.slice(0, -1).find((word) => catalogue.some((entry) => entry.name === word));
+  const command = await catalogue.find((entry) => entry.name === name)?.load();
+  const at = typed.findIndex((word) => word === '-t' || word === '--topology');
+  return candidatesFor(typed, {
+    commands: catalogue.map((entry) => entry.name),
+    command: command ?? null,
+    names: () => namesIn(at === -1 ? undefined : typed[at + 1]),
+  });
+}
+
+/** None where there is no topology, or it is being written. */
+async function namesIn(topology: string | undefined): Promise<Names> {
+  const loaded = await loadTopologyFile({ topology }).catch(() => null);
+  if (loaded === null || 'problems' in loaded) return { directors: [], realservers: [], services: [], instances: [] };
+  const { directors, realservers, services, instances } = loaded.config;
+  const groups = realservers.flatMap((one) => one.groups);
+  const of = (all: readonly { readonly name: string }[]): string[] => all.map(({ name }) => name);
+  return {
+    directors: of(directors),
+    realservers: [...new Set([...of(realservers), ...groups])],
+    services: of(services),
+    instances: of(instances),
+  };
+}

@@ -1,0 +1,141 @@
+/** `lvsctl export`: the way out. A topology in the words of other programs; touches no host. */
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Command } from 'commander';
+import type { Config } from '../../model/config/config.ts';
+import { ansibleText } from '../convert/ansible-inventory.ts';
+import { zoneText } from '../convert/dns-zone.ts';
+import { ipvsadmText } from '../convert/ipvsadm-rules.ts';
+import { exportKeepalived } from '../convert/keepalived/export/export-keepalived.ts';
+import { exitCodeOf } from '../output/exit-code.ts';
+import { Failure } from '../output/failure.ts';
+import { createOutput } from '../output/output.ts';
+import { withSecrets } from './context/secrets.ts';
+import { readTopology, reasonOf, type TopologyOptions } from './context/topology.ts';
+
+interface ExportOptions extends TopologyOptions {
+  readonly director?: string;
+  readonly out?: string;
+  readonly secrets?: boolean;
+  readonly ttl?: string;
+}
+
+const EXAMPLES = `
+Examples:
+  lvsctl export keepalived topology.yaml --director lb1 > keepalived.conf
+  lvsctl export ipvsadm topology.yaml | ssh lb1 ipvsadm -R
+  lvsctl export dns topology.yaml >> example.com.zone
+  lvsctl export ansible topology.yaml > inventory.yaml`;
+
+export function exportCommand(): Command {
+  return new Command('export')
+    .description('Writes a topology in the words of other programs. Touches no host.')
+    .addCommand(keepalivedCommand())
+    .addCommand(
+      plain(
+        'ipvsadm',
+        'The IPVS table that it asks for, every realserver alive, as `ipvsadm -R` reads it.',
+        ipvsadmText,
+      ),
+    )
+    .addCommand(dnsCommand())
+    .addCommand(plain('ansible', 'Its hosts as an Ansible YAML inventory.', ansibleText))
+    .addHelpText('after', EXAMPLES);
+}
+
+const TOPOLOGY = ['[topology]', 'short for -t'] as const;
+
+function plain(name: string, description: string, textOf: (config: Config) => string): Command {
+  return new Command(name)
+    .description(description)
+    .argument(...TOPOLOGY)
+    .addHelpText('after', `\nExample:\n${exampleOf(name)}`)
+    .action(async (topology: string | undefined, _options, command: Command) => {
+      const options = optionsOf(topology, command);
+      print(textOf(await readTopology(options)), options);
+    });
+}
+
+function exampleOf(name: string): string {
+  return EXAMPLES.split('\n')
+    .filter((line) => line.includes(`export ${name} `))
+    .join('\n');
+}
+
+function optionsOf(topology: string | undefined, command: Command): ExportOptions {
+  const globals = command.optsWithGlobals<ExportOptions>();
+  return { ...globals, topology: topology ?? globals.topology };
+}
+
+function print(text: string, options: ExportOptions): void {
+  const output = createOutput(options);
+  output.text(text.trimEnd());
+  output.document({ schema: 1, text });
+}
+
+function dnsCommand(): Command {
+  return new Command('dns')
+    .description('Its `dns` as lines of a zone file.')
+    .argument(...TOPOLOGY)
+    .option('--ttl <seconds>', 'how long resolvers may keep them', '300')
+    .addHelpText('after', `\nExample:\n${exampleOf('dns')}`)
+    .action(async (topology: string | undefined, _options, command: Command) => {
+      const options = optionsOf(topology, command);
+      const ttl = options.ttl ?? '300';
+      if (!/^\d{1,9}$/.test(ttl)) throw new Failure(5, `--ttl '${ttl}' is no number of seconds`, ['write --ttl 300']);
+      const config = await readTopology(options);
+      if (Object.keys(config.dns).length === 0)
+        throw new Failure(5, 'the topology has no `dns`', ['write dns: { www.example.com: [192.0.2.100] }']);
+      print(zoneText(config, Number(ttl)), options);
+    });
+}
+
+function keepalivedCommand(): Command {
+  return new Command('keepalived')
+    .description(
+      'Its directors as keepalived.conf (2.2 and later). What keepalived cannot say is told on stderr: exit code 2.',
+    )
+    .argument(...TOPOLOGY)
+    .option('--director <name>', 'only this one; needed on stdout where there are several')
+    .option('-o, --out <folder>', 'writes NAME.conf for each director into it')
+    .option('--secrets', 'with passwords, which are left out otherwise')
+    .addHelpText(
+      'after',
+      `\nExamples:\n${exampleOf('keepalived')}\n  lvsctl export keepalived topology.yaml -o conf --secrets`,
+    )
+    .action(async (topology: string | undefined, _options, command: Command) => {
+      process.exitCode = await exportFiles(optionsOf(topology, command));
+    });
+}
+
+async function exportFiles(options: ExportOptions): Promise<number> {
+  const output = createOutput(options);
+  const config = await readTopology(options);
+  const whole = options.secrets ? await withSecrets(config) : config;
+  const { files, untold } = exportKeepalived(whole, options.secrets ? 'shown' : 'left out');
+  const wanted = files.filter(({ director }) => options.director === undefined || director === options.director);
+  const names = files.map(({ director }) => director).join(', ');
+  const [first, ...others] = wanted;
+  if (first === undefined)
+    throw new Failure(5, `the topology has no director ${options.director}`, [`it has ${names}`]);
+  if (options.out !== undefined) await writeFiles(options.out, wanted);
+  else if (others.length > 0 && !output.json)
+    throw new Failure(5, `there are several directors: ${names}`, ['choose one with --director, or a folder with -o']);
+  else output.text(first.text.trimEnd());
+  output.document({ schema: 1, files: wanted, untold });
+  if (untold.length > 0)
+    output.note(['keepalived cannot say:', ...untold.map(({ path, why }) => `  ${path}: ${why}`)].join('\n'));
+  return exitCodeOf([untold.length > 0 ? 'differences' : 'done']);
+}
+
+/** With passwords in them they are nobody else's. */
+async function writeFiles(folder: string, files: readonly { director: string; text: string }[]): Promise<void> {
+  try {
+    await mkdir(folder, { recursive: true });
+    for (const { director, text } of files) await writeFile(join(folder, `${director}.conf`), text, { mode: 0o600 });
+  } catch (error) {
+    throw new Failure(5, `${folder} cannot be written to: ${reasonOf(error as NodeJS.ErrnoException)}`, [], {
+      cause: error,
+    });
+  }
+}

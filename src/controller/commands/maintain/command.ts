@@ -1,0 +1,188 @@
+/** `lvsctl maintain`: hosts out of service in turn, something done to them, and back, without a client noticing. */
+import { randomUUID } from 'node:crypto';
+import { Command } from 'commander';
+import { parseDuration } from '../../../model/config/duration.ts';
+import { UnknownNames } from '../../cluster/drain/drain-plan.ts';
+import { markedDrains } from '../../cluster/drain/ownership.ts';
+import { REAL_TIME } from '../../cluster/failover/failover.ts';
+import { parseSerial, type Size } from '../../cluster/maintenance/batch-size.ts';
+import { foresee, hostsToMaintain, inOrder, type MaintainedHost } from '../../cluster/maintenance/batches.ts';
+import { allStates, ConnectedCrew } from '../../cluster/maintenance/director-connections.ts';
+import { maintain, type Telling } from '../../cluster/maintenance/maintain.ts';
+import { exitCodeOf } from '../../output/exit-code.ts';
+import { Failure } from '../../output/failure.ts';
+import { createOutput, type Output } from '../../output/output.ts';
+import { createProgress, isLive } from '../../output/progress.ts';
+import { newsOnly } from '../../output/progress-throttle.ts';
+import { hostsProgress } from '../../tui/hosts-progress.ts';
+import { type Cluster, openCluster } from '../context/cluster.ts';
+import { operator } from '../context/director-session.ts';
+import { interruptible } from '../context/interrupt.ts';
+import { lockFailure } from '../context/lock-failure.ts';
+import { collected } from '../drain/drain-command.ts';
+import { checkText, endDocument, outcomesOf, tellEnd, tellLeftovers } from './render.ts';
+import { type WorkOptions, workFor } from './work-options.ts';
+
+interface MaintainOptions extends WorkOptions {
+  readonly serial: string;
+  readonly maxFail: string;
+  readonly timeout?: string;
+  readonly service?: string[];
+  readonly again?: boolean;
+  readonly check?: boolean;
+}
+
+const EXAMPLES = `
+HOST is a realserver, a director, a group, or an Ansible pattern such as 'web*:!web3'. Each batch is drained at every director
+and waited for until no connection is left; then the command runs there as root, and may reboot the host; when every
+director's checks have passed again, it gets its weight back, and the next batch begins. Directors go last and one at a time:
+their roles are handed over first, and they come back as BACKUP. Never more are out at once than each service's quorum allows.
+
+Nothing new is begun once more than --max-fail of all hosts have failed, for whatever reason. A host whose work has failed stays
+drained, and you are told so. At ^C the batch that is worked on is finished and given back; a second ^C waits for nothing.
+
+The command goes on when lvsctl or its connection dies, and the same lvsctl maintain goes on from there: what was done is not done
+again (--again does it), what still runs is waited for, what was left drained gets its weight back. status shows it, too.
+
+Examples:
+  lvsctl maintain web1 web2 web3 --run 'apt-get -y upgrade && systemctl reboot'
+  lvsctl maintain 'web*' --serial 1,25% --run 'systemctl restart app'   one first, then a quarter at a time
+  lvsctl maintain lb1 lb2 --run 'systemctl reboot'
+  lvsctl maintain 'web*' --playbook upgrade.yaml                        tasks instead of a command; it may have \`reboot:\`
+  lvsctl maintain 'web*' --run reboot --check                           who would go out when
+
+Exit codes: 0 done; 2 the work failed on a host; 3 stopped: not empty in time, not healthy afterwards, quorum, --max-fail; 4 a
+host is unreachable; 5 bad input; 6 lock held; 7 host key or authentication refused; 130 interrupted.`;
+
+export function maintainCommand(): Command {
+  return new Command('maintain')
+    .description(
+      'Rolling maintenance: drains hosts in turn, runs a command there, and gives them back when they are healthy.',
+    )
+    .argument('<host...>', 'realservers, groups, patterns, or directors')
+    .option('--run <command>', 'run there by sh as root; may reboot the host')
+    .option('--playbook <file>', 'or this playbook, for the hosts that are out')
+    .option('-e, --extra-vars <vars>', 'for the playbook: key=value, JSON, or @file (may be repeated)', collected)
+    .option('--serial <sizes>', 'how many at once: 2, 25%, or a ramp such as 1,2,50%', '1')
+    .option('--max-fail <hosts>', 'how many may fail before nothing new is begun', '0')
+    .option('--timeout <duration>', 'for each wait (default: drain.timeout, 30m for the work, 5m until healthy)')
+    .option('--service <name>', 'drain only in this service (may be repeated)', collected)
+    .option('--again', 'also where an interrupted run has done it already')
+    .option('--check', 'only tell what would be done')
+    .addHelpText('after', EXAMPLES)
+    .action(async (names: string[], _options, command: Command) => {
+      process.exitCode = await run(names, command.optsWithGlobals<MaintainOptions>());
+    });
+}
+
+interface Wanted {
+  readonly serial: readonly Size[];
+  readonly maxFail: number;
+  readonly timeoutMs: number | null;
+}
+
+function wantedOf({ serial, maxFail, timeout }: MaintainOptions): Wanted {
+  const sizes = parseSerial(serial);
+  if (sizes === null) throw new Failure(5, `--serial ${serial}: expected 2, 25%, or a ramp such as 1,2,50%`);
+  if (!/^\d{1,6}$/.test(maxFail)) throw new Failure(5, `--max-fail ${maxFail}: expected a number of hosts`);
+  const timeoutMs = timeout === undefined ? null : parseDuration(timeout);
+  if (timeoutMs === undefined || timeoutMs === 0)
+    throw new Failure(5, `--timeout ${timeout}: expected a duration such as 30s or 10m`);
+  return { serial: sizes, maxFail: Number(maxFail), timeoutMs };
+}
+
+async function run(names: readonly string[], options: MaintainOptions): Promise<number> {
+  const output = createOutput(options);
+  const wanted = wantedOf(options);
+  const cluster = await openCluster(options);
+  const hosts = known(() => hostsToMaintain(cluster.config, names, options.service ?? null));
+  const work = await workFor(
+    options,
+    hosts.map(({ name }) => name),
+    cluster,
+    output,
+  );
+  const directors = cluster.targets.filter((one) => one.wanted.director !== null);
+  const crew = new ConnectedCrew(directors, cluster.connect);
+  const progress = createProgress(output, { live: hostsProgress });
+  const interrupt = interruptible(() => progress.line('stopping when this batch is back; ^C again waits for nothing'));
+  try {
+    const why = `maintenance of ${hosts.map(({ name }) => name).join(', ')}`;
+    await crew.open();
+    if (!options.check) await lock(crew, why, interrupt.first, progress.doing);
+    const states = await allStates(crew, REAL_TIME);
+    const left = markedDrains(states);
+    tellLeftovers(output, left, hosts);
+    if (options.check) return check(cluster, inOrder(hosts, states), states, { ...wanted, what: work.what }, output);
+    if (options.again) await work.forget(hosts.map(({ name }) => name));
+    const end = await maintain({
+      config: cluster.config,
+      hosts,
+      crew,
+      work,
+      owner: operator(),
+      time: REAL_TIME,
+      serial: wanted.serial,
+      maxFail: wanted.maxFail,
+      timeoutMs: wanted.timeoutMs,
+      tell: telling(output, progress),
+      stopping: interrupt.stopping,
+      signal: interrupt.signal,
+    });
+    progress.end();
+    const drained = markedDrains((await crew.views()).flatMap(({ state }) => state ?? []));
+    tellEnd(output, end, drained);
+    output.document(endDocument(cluster.config.cluster, end, drained));
+    return exitCodeOf(outcomesOf(end));
+  } finally {
+    progress.end();
+    interrupt.end();
+    await crew.close();
+  }
+}
+
+function known<Result>(find: () => Result): Result {
+  try {
+    return find();
+  } catch (error) {
+    if (!(error instanceof UnknownNames)) throw error;
+    throw new Failure(5, error.message, error.hints, { cause: error });
+  }
+}
+
+async function lock(
+  crew: ConnectedCrew,
+  why: string,
+  signal: AbortSignal,
+  onWait: (host: string, why: string) => void,
+) {
+  const holder = { token: randomUUID(), who: operator(), since: new Date().toISOString(), why };
+  await crew.lock(holder, { signal, onWait }).catch((error: unknown) => {
+    throw lockFailure(error, signal);
+  });
+}
+
+/** What a command says is shown as it comes with -v; otherwise its last words when it fails. */
+function telling(output: Output, progress: ReturnType<typeof createProgress>): Telling {
+  return {
+    doing: isLive(output) ? progress.doing : newsOnly(progress.doing),
+    done: progress.done,
+    line: progress.line,
+    said: (host, line) => {
+      if (output.verbosity > 0) progress.line(`${host}| ${line}`);
+    },
+  };
+}
+
+function check(
+  { config }: Cluster,
+  hosts: readonly MaintainedHost[],
+  states: Awaited<ReturnType<typeof allStates>>,
+  { what, serial }: Wanted & { readonly what: string },
+  output: Output,
+): number {
+  const foreseen = foresee(config, states, hosts, serial);
+  output.text(checkText(foreseen, what));
+  output.document({ schema: 1, cluster: config.cluster, run: what, ...foreseen });
+  return foreseen.objections.length === 0 ? 0 : 3;
+}

@@ -1,0 +1,52 @@
+/** `lvsctl metrics`: what the agents count, in the text format of Prometheus. */
+import { Command } from 'commander';
+import { clusterMetrics } from '../../model/status/metrics.ts';
+import { promptConnect } from '../cluster/connect-deadline.ts';
+import { closeDirectors, openDirectors, watch } from '../cluster/poll-directors.ts';
+import { exitCodeOf } from '../output/exit-code.ts';
+import { Failure } from '../output/failure.ts';
+import { createOutput } from '../output/output.ts';
+import { type ClusterOptions, openCluster } from './context/cluster.ts';
+
+const EXAMPLES = `
+Every series has the label \`director\`; lvs_director_up is 0 for one that does not answer.
+
+Examples:
+  lvsctl metrics                       of all directors of ./topology.yaml
+  lvsctl metrics lb1 -t topology.yaml | grep lvs_vrrp_state
+  lvsctl metrics > /var/lib/prometheus/node-exporter/lvs.prom.new && mv /var/lib/prometheus/node-exporter/lvs.prom{.new,}
+
+The agents can write that file themselves, or answer Prometheus: \`lvsctl explain metrics\`.
+Exit codes: 0; 4 no director can be reached.`;
+
+export function metricsCommand(): Command {
+  return new Command('metrics')
+    .description('Prints the metrics of the directors, in the text format of Prometheus.')
+    .argument('[directors...]', 'only these')
+    .addHelpText('after', EXAMPLES)
+    .action(async (names: string[], _options, command: Command) => {
+      process.exitCode = await run(names, command.optsWithGlobals<ClusterOptions>());
+    });
+}
+
+async function run(names: readonly string[], options: ClusterOptions): Promise<number> {
+  const output = createOutput(options);
+  const { targets, connect } = await openCluster(options);
+  const directors = targets.filter(({ wanted }) => wanted.director !== null);
+  const known = directors.map(({ wanted }) => wanted.host);
+  const unknown = names.filter((name) => !known.includes(name));
+  if (unknown.length > 0)
+    throw new Failure(5, `the topology has no director ${unknown.join(', ')}`, [`it has ${known.join(', ')}`]);
+  const asked = directors.filter(({ wanted }) => names.length === 0 || names.includes(wanted.host));
+  const watched = await openDirectors(asked, promptConnect(connect));
+  try {
+    const views = await watch(watched);
+    output.text(clusterMetrics(views).trimEnd());
+    output.document({ schema: 1, text: clusterMetrics(views) });
+    for (const { silence } of views) if (silence !== null) output.warn(silence);
+    if (views.some(({ state }) => state !== null)) return 0;
+    return exitCodeOf(watched.map(({ failure }) => failure?.kind ?? 'failed'));
+  } finally {
+    await closeDirectors(watched);
+  }
+}

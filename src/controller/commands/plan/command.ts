@@ -1,0 +1,97 @@
+/** `lvsctl plan`: what apply would change, host by host; reads, never writes, never locks. */
+import { Command } from 'commander';
+import { closeAll } from '../../cluster/hosts.ts';
+import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
+import { exitCodeOf, type Outcome } from '../../output/exit-code.ts';
+import { createOutput, type Output } from '../../output/output.ts';
+import { openCluster, readCluster } from '../context/cluster.ts';
+import { largeRemovals } from '../context/removal-guards.ts';
+import { type ChoiceOptions, listHosts, withLimit } from '../context/shared-options.ts';
+import { contentChanges } from './diff.ts';
+import { savePlan } from './plan-file.ts';
+import { planDocument, planText } from './render.ts';
+
+interface PlanOptions extends ChoiceOptions {
+  readonly out?: string;
+  readonly diff?: boolean;
+}
+
+const SIGNS = `
+Signs:
+  +  added   ~  changed   -  removed
+  !  VRRP changes so that directors do not understand each other before all have changed: the BACKUP is pinned meanwhile,
+     that is held as BACKUP whatever it hears; the MASTER serves on, and changes last; there is never a second MASTER
+`;
+
+const EXAMPLES = `
+Examples:
+  lvsctl plan topology.yaml                    exit 0: nothing to change; 2: changes
+  lvsctl plan topology.yaml --diff             also what changes inside files, secrets masked
+  lvsctl plan topology.yaml -o tonight.plan    to be done later: lvsctl apply tonight.plan
+  lvsctl plan topology.yaml --service shop     what that one service needs, and nothing else
+  lvsctl plan topology.yaml --limit 'web*,!web3'
+  lvsctl plan topology.yaml -i inventory.yaml  connection settings from an Ansible inventory
+  lvsctl plan topology.yaml --json | jq .      for scripts
+  0 6 * * *  lvsctl plan -q -t /etc/lvs/topology.yaml >/run/drift || mail …    drift, told by cron`;
+
+export function planCommand(): Command {
+  const command = new Command('plan')
+    .description(
+      'Shows what apply would change on each host. Exit codes: 0 nothing, 2 changes, 4 hosts not reached, 7 not let in.',
+    )
+    .argument('[topology]', 'short for -t')
+    .option('-o, --out <file>', 'keep the plan: `lvsctl apply FILE` does exactly this, or refuses')
+    .option('--diff', 'also what changes inside files (as with -v)')
+    .option('--service <name>', 'only what this service needs');
+  return withLimit(command)
+    .addHelpText('after', SIGNS + EXAMPLES)
+    .action(async (topology: string | undefined, _options, own: Command) => {
+      const globals = own.optsWithGlobals<PlanOptions>();
+      process.exitCode = await plan({ ...globals, topology: topology ?? globals.topology });
+    });
+}
+
+async function plan(options: PlanOptions): Promise<number> {
+  const output = createOutput(options);
+  const cluster = await openCluster(options);
+  if (options.listHosts) return listHosts(cluster, output);
+  const nowSeconds = Math.floor(Date.now() / 1000);
+  const read = await readCluster(cluster, { service: options.service, nowSeconds });
+  const { readings, shared } = read;
+  try {
+    const plans = planHosts(readings, shared);
+    const contents = await contentChanges(readings, plans, options);
+    output.document(planDocument(cluster.config.cluster, plans, contents));
+    output.text(planText(plans, output.style, output.verbosity > 0, contents));
+    tellObstacles(plans, output);
+    const removals = largeRemovals(read);
+    if (removals.length > 0)
+      output.note(`it removes ${removals.join(', ')}: apply will want --allow-removals ${removals.length}`);
+    const outcomes = plans.map(outcomeOfPlan);
+    const isWhole = outcomes.every((one) => one === 'done' || one === 'differences');
+    if (options.out !== undefined && isWhole) {
+      await savePlan(options.out, { cluster, plans, configHash: shared.configHash, nowSeconds }, options);
+      output.note(`saved; lvsctl apply ${options.out} does exactly this`);
+    } else if (options.out !== undefined)
+      output.error(`${options.out} was not written: a plan can be kept when nothing stands in its way`);
+    return exitCodeOf(outcomes);
+  } finally {
+    await closeAll(readings);
+  }
+}
+
+/** On stderr, a host a message: what keeps a plan from being applied there, with the next steps, and what to beware of. */
+export function tellObstacles(plans: readonly HostPlan[], output: Output): void {
+  for (const { host, failure, problems, warnings } of plans) {
+    for (const warning of warnings) output.warn(`${host}: ${warning}`);
+    if (failure) output.error([failure.message, ...failure.hints].join('\n  '));
+    for (const problem of problems) output.error(`${host}: ${problem}`);
+  }
+}
+
+/** What a host's plan means for the exit code; a problem stops an apply as a failure of that host would. */
+export function outcomeOfPlan({ failure, problems, changes }: HostPlan): Outcome {
+  if (failure) return failure.kind;
+  if (problems.length > 0) return 'failed';
+  return changes.length > 0 ? 'differences' : 'done';
+}

@@ -1,0 +1,44 @@
+/** `-e`: `key=value …`, JSON or YAML, or a file of it (`@vars.yml`). */
+import { readFileSync } from 'node:fs';
+import { readDocument } from '../../../model/config/parser/yaml-document.ts';
+import { problemLine } from '../../../model/config/problem.ts';
+import { Failure } from '../../output/failure.ts';
+import type { Variables } from '../../playbook/definition/playbook.ts';
+import { splitWords } from '../../playbook/definition/split-command-line.ts';
+import { plain } from '../../playbook/parse/source-file.ts';
+
+/** The last one wins. @throws Failure 5 */
+export function extraVars(given: readonly string[]): Variables {
+  return Object.assign({}, ...given.map(one));
+}
+
+function one(text: string): Variables {
+  if (text.startsWith('@')) return mapping(read(text.slice(1)), text.slice(1));
+  if (/^\s*[{[]/.test(text)) return mapping(text, '-e');
+  const words = splitWords(text);
+  if (words === null) throw new Failure(5, `-e ${text}: a quote is not closed`);
+  return Object.fromEntries(
+    words.map((word) => {
+      const [, key, value] = /^([A-Za-z_]\w*)=([\s\S]*)$/.exec(word) ?? [];
+      if (key === undefined) throw new Failure(5, `-e ${word}: expected key=value, JSON, or @file`);
+      return [key, value];
+    }),
+  );
+}
+
+function read(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    throw new Failure(5, `-e @${file}: the file cannot be read`);
+  }
+}
+
+function mapping(text: string, file: string): Variables {
+  const { root, findings } = readDocument(text, 'ansible');
+  const [first] = findings;
+  if (first !== undefined) throw new Failure(5, problemLine({ file, ...first }));
+  const value = root === null ? {} : plain(root);
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Variables;
+  throw new Failure(5, `${file}: expected a mapping from names to values`);
+}

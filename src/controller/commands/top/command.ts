@@ -1,0 +1,121 @@
+/** `lvsctl top`: the cluster on one screen, live, and the hand on it. */
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { Command } from 'commander';
+import { LiveDirector } from '../../cluster/live-director.ts';
+import { Failure } from '../../output/failure.ts';
+import { readRuns } from '../../output/run-log.ts';
+import { speaksUtf8, wantsColor } from '../../output/style.ts';
+import { newCluster } from '../../tui/data/live-cluster.ts';
+import { themeFor } from '../../tui/layout/theme.ts';
+import { Store } from '../../tui/state/store.ts';
+import { initialUi, keptOf } from '../../tui/state/ui-state.ts';
+import { type ClusterOptions, openCluster } from '../context/cluster.ts';
+import { askConnections } from './connection-poller.ts';
+import { carryOut } from './execute-operation.ts';
+import { keptPath, readKept, writeKept } from './preferences-file.ts';
+
+interface TopOptions extends ClusterOptions {
+  readonly ascii?: boolean;
+  readonly readonly?: boolean;
+  readonly screenReader?: boolean;
+}
+
+const EXAMPLES = `
+Views: 1 services, 2 rates, 3 realservers, 4 vrrp, 5 connections, 6 events, 7 runs. ? shows the keys of the one in front.
+
+Examples:
+  lvsctl top topology.yaml
+  lvsctl top --readonly              nothing can be changed from there
+  lvsctl top --ascii --no-color      for a serial console
+  lvsctl status --watch              the same for a pipe`;
+
+export function topCommand(): Command {
+  return new Command('top')
+    .description('Shows services, rates, checks, VRRP, connections, events and runs of a cluster, live.')
+    .argument('[topology]', 'short for -t')
+    .option('--readonly', 'no drain, undrain, weight or failover from the screen')
+    .option('--ascii', 'no signs beyond ASCII')
+    .option('--screen-reader', 'lines to be read aloud in the place of a screen (also INK_SCREEN_READER=true)')
+    .addHelpText('after', EXAMPLES)
+    .action(async (topology: string | undefined, _options, command: Command) => {
+      const globals = command.optsWithGlobals<TopOptions>();
+      process.exitCode = await top({ ...globals, topology: topology ?? globals.topology });
+    });
+}
+
+/** Half a second more than once a second is asked for costs nobody anything. */
+const RUNS_MS = 1_000;
+
+/** Of what is alive, so much garbage may come on top before it is collected. */
+const GARBAGE_PERCENT = 150;
+
+/**
+ * V8 collects the next time when the heap has grown by a share of what was alive the last time: that was while a big topology was being
+ * read, ten times what is kept for hours. The last resort also gives back to the system what is free.
+ */
+function collectGarbage(): void {
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as (how: Readonly<Record<string, string>>) => void;
+  collect({ type: 'major', execution: 'sync', flavor: 'last-resort' });
+}
+
+async function top(options: TopOptions): Promise<number> {
+  checkTerminal();
+  setFlagsFromString(`--heap-growing-percent=${GARBAGE_PERCENT}`);
+  const { config, targets, connect } = await openCluster(options);
+  const names = config.directors.map(({ name }) => name);
+  const path = keptPath(config.cluster);
+  const kept = readKept(path);
+  const now = (): number => performance.now();
+  const isAscii = options.ascii ?? !speaksUtf8(process.env);
+  const theme = themeFor({ color: wantsColor(true, options.color ?? true, process.env), ascii: isAscii });
+  const store = new Store(
+    {
+      cluster: newCluster(config.cluster, names),
+      ui: initialUi(kept),
+      nowMs: now(),
+      theme,
+      connections: null,
+      runs: [],
+      isReadonly: options.readonly ?? false,
+    },
+    now,
+  );
+  const directors = targets
+    .filter(({ wanted }) => wanted.director !== null)
+    .map((target) => new LiveDirector(target, connect, { everyMs: kept.everyMs, onNews: (news) => store.hear(news) }));
+  collectGarbage();
+  for (const director of directors) void director.follow();
+  const unsubscribe = store.subscribe(() => {
+    for (const director of directors) director.pace(store.model().ui.everyMs);
+  });
+  const connections = askConnections(store, directors);
+  const runs = setInterval(() => {
+    if (store.model().ui.place.view === 'runs') store.set({ runs: readRuns() });
+  }, RUNS_MS);
+  try {
+    const { runTop } = await import('../../tui/run-top.tsx');
+    return await runTop({
+      store,
+      isAscii,
+      isSpoken: options.screenReader ?? process.env['INK_SCREEN_READER'] === 'true',
+      refresh: () => connections.ask(),
+      carryOut: (order) => carryOut(order, options, directors),
+    });
+  } finally {
+    unsubscribe();
+    connections.end();
+    clearInterval(runs);
+    writeKept(path, keptOf(store.model().ui));
+    await Promise.all(directors.map((one) => one.end()));
+  }
+}
+
+/** @throws Failure 5 where there is nothing to draw on */
+function checkTerminal(): void {
+  const isDumb = process.env['TERM'] === 'dumb';
+  if (process.stdout.isTTY && process.stdin.isTTY && !isDumb) return;
+  const why = isDumb ? 'TERM is dumb, which cannot be drawn on' : 'this is no terminal';
+  throw new Failure(5, `lvsctl top needs a terminal: ${why}`, ['`lvsctl status --watch` tells the same in lines']);
+}

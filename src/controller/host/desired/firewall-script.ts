@@ -1,0 +1,96 @@
+/**
+ * The script that opens a host's firewall for the cluster. An accept in a table of our own would not keep another table from
+ * dropping, so there is a chain of ours in each table that drops, and the chain that drops looks there first. All rules of a table
+ * are changed at once: nothing is closed meanwhile.
+ */
+
+import type { Opening } from './desired-host.ts';
+import { RECORD_MARK } from './managed-file.ts';
+
+/** The chain of ours that `base` jumps to. */
+export function openingChain(base: string): string {
+  return `lvsctl-${base}`;
+}
+
+export function firewallScriptBody(openings: readonly Opening[]): string {
+  const filters = [...Map.groupBy(openings, ({ program, table, base }) => `${program}|${table}|${base}`).values()];
+  return `#!/bin/sh
+# Lets in what the cluster needs: \`start\` at boot and when the firewall was loaded anew, \`stop\` takes exactly that back.
+${openings.map(recordOf).join('\n')}
+PATH=/usr/sbin:/usr/bin:/sbin:/bin
+
+${FUNCTIONS}
+start() {
+${filters.map(openLines).join('\n')}
+}
+
+stop() {
+${filters.map(([one]) => (one === undefined ? '' : `  close_${callOf(one)}`)).join('\n')}
+  return 0
+}
+
+case \${1:-} in
+  start | stop) "$1" ;;
+  close) "close_$2" "$3" "$4" ;;
+  *)
+    echo "usage: $0 start|stop|close tables|nftables TABLE CHAIN" >&2
+    exit 64
+    ;;
+esac
+`;
+}
+
+function recordOf({ program, table, base, rule }: Opening): string {
+  return `${RECORD_MARK} opened ${program}|${table}|${base}|${rule}`;
+}
+
+/** Takes away all that is ours in that chain, while the script goes on for others. */
+export function closingArguments({ program, table, base }: Opening): string[] {
+  return program === 'nft' ? ['nftables', table, base] : ['tables', program, base];
+}
+
+function callOf(opening: Opening): string {
+  const [what, ...names] = closingArguments(opening);
+  return [what, ...names.map((name) => `'${name}'`)].join(' ');
+}
+
+function openLines(openings: readonly Opening[]): string {
+  const [first] = openings;
+  if (first === undefined) return '';
+  return `  open_${callOf(first)} <<'RULES' || return 1\n${openings.map(({ rule }) => rule).join('\n')}\nRULES`;
+}
+
+/**
+ * A chain that is named to iptables-restore --noflush is emptied, or made (iptables-restore.c). The legacy one holds the tables' lock
+ * from its first line to COMMIT: an iptables that feeds it would wait for ever, and every other one on the host with it.
+ */
+const FUNCTIONS = `open_tables() { # PROGRAM CHAIN; our rules come in by stdin
+  jump=
+  ! "$1" -C "$2" -j "lvsctl-$2" 2>/dev/null || jump=there
+  {
+    printf '*filter\\n:lvsctl-%s - [0:0]\\n' "$2"
+    sed "s/^/-A lvsctl-$2 /"
+    [ -z "$jump" ] || echo "-D $2 -j lvsctl-$2"
+    printf -- '-I %s -j lvsctl-%s\\nCOMMIT\\n' "$2" "$2"
+  } | "$1-restore" --noflush
+}
+close_tables() {
+  while "$1" -D "$2" -j "lvsctl-$2" 2>/dev/null; do :; done
+  "$1" -F "lvsctl-$2" 2>/dev/null && "$1" -X "lvsctl-$2"
+}
+jumps() { # TABLE CHAIN
+  # shellcheck disable=SC2086
+  nft -a list chain $1 "$2" 2>/dev/null | sed -n "s/.*jump lvsctl-$2 .*# handle \\([0-9]*\\)\\$/delete rule $1 $2 handle \\1/p"
+}
+open_nftables() { # TABLE CHAIN; our rules come in by stdin
+  {
+    printf 'add chain %s lvsctl-%s\\nflush chain %s lvsctl-%s\\n' "$1" "$2" "$1" "$2"
+    sed "s/^/add rule $1 lvsctl-$2 /"
+    jumps "$1" "$2"
+    echo "insert rule $1 $2 jump lvsctl-$2"
+  } | nft -f /dev/stdin
+}
+close_nftables() {
+  { jumps "$1" "$2"; echo "delete chain $1 lvsctl-$2"; } | nft -f /dev/stdin 2>/dev/null
+}
+`;

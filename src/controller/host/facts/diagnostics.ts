@@ -1,0 +1,101 @@
+/**
+ * What only a diagnosis wants to know: who listens, how full things are, what interfaces are like, and who answers for a VIP. Prints
+ * facts and changes nothing but the neighbour table, by a ping to each VIP asked for.
+ */
+
+import { type Address, addressFromBytes, parseAddress } from '../../../model/address.ts';
+import { quote } from '../../transport/shell/quote.ts';
+import { type Fact, linesOf } from './fact.ts';
+
+export interface Listening {
+  readonly protocol: 'tcp' | 'udp';
+  /** 0.0.0.0 or ::, or one of the host's own. */
+  readonly address: Address;
+  readonly port: number;
+}
+
+export interface InterfaceVitals {
+  readonly mac: string;
+  readonly mtu: number;
+  /** net.ipv4.conf.*.rp_filter: 1 is strict. */
+  readonly reversePathFilter: number;
+  /** Large receive offload, which joins packets that IPVS would forward; null: nobody tells. */
+  readonly largeReceive: boolean | null;
+}
+
+export interface Vitals {
+  readonly listening: readonly Listening[];
+  readonly interfaces: Readonly<Record<string, InterfaceVitals>>;
+  /** null: there is no connection tracking. */
+  readonly tracked: { readonly count: number; readonly most: number } | null;
+  /** VIP → MAC of whoever answered for it. */
+  readonly neighbours: Readonly<Record<string, string>>;
+  /** Device of the IPv4 default route. */
+  readonly defaultDevice: string | null;
+}
+
+export interface VitalsQuestion {
+  /** Asked for by ARP and neighbour discovery; none on hosts that have them themselves. */
+  readonly vips: readonly Address[];
+}
+
+/** A socket of TCP that listens has state 0A, one of UDP 07 (include/net/tcp_states.h). */
+export const vitalsFact: Fact<VitalsQuestion, Vitals> = {
+  name: 'vitals',
+  script: ({ vips }) => `for n in tcp tcp6; do
+  grep ' 0A ' "/proc/net/$n" 2>/dev/null | while read -r a b c; do echo "listens tcp $b"; done
+done
+for n in udp udp6; do
+  grep ' 07 ' "/proc/net/$n" 2>/dev/null | while read -r a b c; do echo "listens udp $b"; done
+done
+for f in /sys/class/net/*/address; do
+  d=\${f%/address}; i=\${d##*/}; m= t= r=0 o=unknown
+  read -r m <"$f"; read -r t <"$d/mtu"
+  [ ! -r "/proc/sys/net/ipv4/conf/$i/rp_filter" ] || read -r r <"/proc/sys/net/ipv4/conf/$i/rp_filter"
+  if [ -e "$d/device" ] && command -v ethtool >/dev/null; then
+    case $(ethtool -k "$i" 2>/dev/null) in *'large-receive-offload: on'*) o=on ;; *'large-receive-offload: off'*) o=off ;; esac
+  fi
+  echo "interface $i $m $t $r $o"
+done
+c=/proc/sys/net/netfilter/nf_conntrack
+[ ! -r "\${c}_count" ] || { read -r a <"\${c}_count" && read -r b <"\${c}_max" && echo "tracked $a $b"; }
+ip -4 route show default 2>/dev/null | while read -r a b; do echo "route $b"; done
+for a in ${vips.map((vip) => quote(vip)).join(' ')}; do ping -c 1 -W 1 "$a" >/dev/null 2>&1 & done
+wait
+for a in ${vips.map((vip) => quote(vip)).join(' ')}; do ip neigh show to "$a" 2>/dev/null; done | while read -r a b; do echo "neighbour $a $b"; done
+:`,
+  parse(printed) {
+    const lines = linesOf(printed);
+    const [, count, most] = /^tracked (\d+) (\d+)$/m.exec(printed) ?? [];
+    return {
+      listening: lines.flatMap(listeningOf),
+      interfaces: Object.fromEntries(lines.flatMap(interfaceOf)),
+      tracked: count === undefined ? null : { count: Number(count), most: Number(most) },
+      neighbours: Object.fromEntries(
+        lines.flatMap((line) => {
+          const [, address, mac] = /^neighbour (\S+) .*lladdr (\S+)/.exec(line) ?? [];
+          return address === undefined || mac === undefined ? [] : [[address, mac.toLowerCase()]];
+        }),
+      ),
+      defaultDevice: /^route .*\bdev (\S+)/m.exec(printed)?.[1] ?? null,
+    };
+  },
+};
+
+function interfaceOf(line: string): [string, InterfaceVitals][] {
+  const [word, name, mac = '', mtu, filter, receive] = line.split(' ');
+  if (word !== 'interface' || name === undefined) return [];
+  const largeReceive = receive === 'unknown' || receive === undefined ? null : receive === 'on';
+  return [[name, { mac: mac.toLowerCase(), mtu: Number(mtu), reversePathFilter: Number(filter), largeReceive }]];
+}
+
+/** proc_net(5): the address in words of 32 bits as the processor has them, little-endian on all that we run on. */
+function listeningOf(line: string): Listening[] {
+  const [, protocol, digits = '', port = ''] =
+    /^listens (tcp|udp) ((?:[0-9A-F]{8}){1,4}):([0-9A-F]{4})$/.exec(line) ?? [];
+  if ((protocol !== 'tcp' && protocol !== 'udp') || (digits.length !== 8 && digits.length !== 32)) return [];
+  const words = digits.match(/.{8}/g) ?? [];
+  const bytes = words.flatMap((word) => (word.match(/../g) ?? []).reverse().map((byte) => Number.parseInt(byte, 16)));
+  const address = parseAddress(addressFromBytes(Uint8Array.from(bytes)));
+  return address === undefined ? [] : [{ protocol, address, port: Number.parseInt(port, 16) }];
+}

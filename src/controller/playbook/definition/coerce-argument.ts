@@ -1,0 +1,79 @@
+/** A value → the type that a module wants, as Ansible converts it: `"yes"` is true, `"8080"` a number, `a,b` a list. */
+
+import { repr } from '../jinja/python-values.ts';
+import type { Argument } from './module-argument.ts';
+import { posixRegex } from './posix-regex.ts';
+
+export type Coerced = { readonly value: unknown } | { readonly expected: string };
+
+export function coerce(argument: Argument, value: unknown): Coerced {
+  const { choices } = argument;
+  const result = ofType(argument.type, value);
+  if ('expected' in result || choices === undefined) return result;
+  return choices.includes(String(result.value)) ? result : { expected: `one of ${choices.join(', ')}` };
+}
+
+function ofType(type: Argument['type'], value: unknown): Coerced {
+  return TYPES[type](value);
+}
+
+const TYPES: Readonly<Record<Argument['type'], (value: unknown) => Coerced>> = {
+  str: (value) => (typeof value === 'object' && value !== null ? { expected: 'a text' } : { value: textOf(value) }),
+  bool: flag,
+  int: (value) => number(value, Number.isInteger, 'a whole number'),
+  float: (value) => number(value, Number.isFinite, 'a number'),
+  list(value) {
+    if (typeof value === 'string') return { value: value === '' ? [] : value.split(',').map((one) => one.trim()) };
+    return { value: (Array.isArray(value) ? value : [value]).map(textOf) };
+  },
+  dict: (value) =>
+    typeof value === 'object' && value !== null && !Array.isArray(value) ? { value } : { expected: 'a mapping' },
+  mode,
+  copiedMode: (value) => (value === 'preserve' ? { value } : mode(value)),
+  regex,
+  expressions: (value) => ({ value: (Array.isArray(value) ? value : [value]).map(textOf) }),
+  raw: (value) => ({ value }),
+};
+
+function number(value: unknown, fits: (value: unknown) => boolean, expected: string): Coerced {
+  const result = typeof value === 'string' && value.trim() !== '' ? Number(value) : value;
+  return fits(result) ? { value: result } : { expected };
+}
+
+function textOf(value: unknown): string {
+  return typeof value === 'string' ? value : value === null ? '' : repr(value);
+}
+
+function flag(value: unknown): Coerced {
+  if (typeof value === 'boolean') return { value };
+  const text = String(value).toLowerCase();
+  if (['yes', 'on', 'true', '1', 'y', 't'].includes(text)) return { value: true };
+  if (['no', 'off', 'false', '0', 'n', 'f'].includes(text)) return { value: false };
+  return { expected: 'true or false' };
+}
+
+function regex(value: unknown): Coerced {
+  if (typeof value === 'object' && value !== null) return { expected: 'a regular expression' };
+  const read = posixRegex(textOf(value));
+  return typeof read === 'string'
+    ? { expected: `a regular expression that grep knows, too: ${read}` }
+    : { value: textOf(value) };
+}
+
+/** YAML has made a number of `0644` already, which is octal there; of `644` it has made what nobody means. */
+function mode(value: unknown): Coerced {
+  const expected = "a mode such as '0644' or u=rw,g=r";
+  if (typeof value === 'number') {
+    return Number.isInteger(value) && value >= 0 && value <= 0o7777
+      ? { value: `0${value.toString(8).padStart(3, '0')}` }
+      : { expected };
+  }
+  if (typeof value !== 'string') return { expected };
+  if (/^[0-7]{1,5}$/.test(value)) return { value: value.padStart(4, '0') };
+  return /^[ugoa]*(?:[-+=][rwxXstugo]*)+(?:,[ugoa]*(?:[-+=][rwxXstugo]*)+)*$/.test(value) ? { value } : { expected };
+}
+
+/** `644`: decimal, and nobody means that. */
+export function isSuspiciousMode(source: string): boolean {
+  return /^[1-7][0-7]{2}$/.test(source);
+}

@@ -1,0 +1,109 @@
+/** Folders, as `copy` puts them on a host: file by file, each only where it differs; what else is there stays. */
+import { lines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
+import type { StepResult } from '../../transport/shell/step.ts';
+import type { LocalFile, ModuleResult } from '../definition/module.ts';
+import { said } from './shell-functions.ts';
+import {
+  contentOf,
+  type FileArguments,
+  type FolderArguments,
+  failure,
+  howToPut,
+  octal,
+  variables,
+} from './write-file.ts';
+
+/** `$from` is a folder of the host with all this in it, until the step ends. */
+export function unpackFolder(below: ReadonlyMap<string, LocalFile>): ShellText {
+  const entries = [...below].map(([name, file]) => ({ path: sh`"$from"/${name}`, file }));
+  const folders = entries.filter(({ file }) => file.below !== undefined);
+  const programs = entries.filter(({ file }) => file.below === undefined);
+  return lines(
+    sh`from=$(mktemp -d) || exit`,
+    sh`trap 'rm -rf -- "$from_sent"' EXIT; from_sent=$from`,
+    ...folders.map(({ path }) => sh`mkdir -- ${path} || exit`),
+    ...programs.map(({ path, file }) => sh`{ ${contentOf(file)}; } >${path} || exit`),
+    ...[...Map.groupBy(programs, ({ file }) => file.mode)].map(
+      ([mode, alike]) => sh`chmod ${octal(mode)} ${{ shell: alike.map(({ path }) => path.shell).join(' ') }} || exit`,
+    ),
+  );
+}
+
+type Wanted = Omit<FileArguments, 'mode'> &
+  FolderArguments & {
+    readonly mode?: string | undefined;
+    /** Modes and links are as in the source: so Ansible does with folders of the host itself. */
+    readonly keeps?: true;
+  };
+
+/** Brings what is in the folder `$from` to `$dest`: below its own name, or with a slash at the end of `src` right into it. */
+export function copyFolder(src: string, { keeps, ...args }: Wanted): ShellText {
+  const { mode = keeps ? 'preserve' : '', directory_mode, owner, group, force } = args;
+  const name = src.endsWith('/') ? '' : (src.split('/').at(-1) ?? '');
+  return lines(
+    variables({ name, mode, directory_mode, owner, group, force: force ?? true, keeps: keeps ?? false }),
+    howToPut(args),
+    COPY,
+  );
+}
+
+const COPY: ShellText = {
+  shell: `
+# copy_below FROM TO
+copy_below() {
+  folder_mode=$directory_mode
+  [ "$keeps$directory_mode" = 1 ] && folder_mode=$(stat -Lc %a -- "$1")
+  make_folder "$2" "$folder_mode" "$owner" "$group"
+  for from in "$1"/* "$1"/.[!.]* "$1"/..?*; do
+    to=$2/\${from##*/}
+    if [ "$keeps" = 1 ] && [ -L "$from" ]; then copy_link
+    elif [ -d "$from" ]; then
+      [ -d "$to" ] && own_attributes "$to" "$directory_mode" "$owner" "$group"
+      copy_below "$from" "$to"
+    elif [ -e "$from" ]; then copy_file
+    fi
+  done
+}
+
+copy_link() {
+  [ "$(readlink -- "$from")" = "$(readlink -- "$to")" ] && return
+  changed
+  checking || ln -sfn -- "$(readlink -- "$from")" "$to" || fail "$to cannot be made"
+}
+
+copy_file() {
+  if [ "$force" = 0 ] && [ -e "$to" ]; then return; fi
+  case $mode in preserve) file_mode=$(stat -Lc %a -- "$from") ;; *) file_mode=$mode ;; esac
+  if ! cmp -s -- "$from" "$to"; then
+    names="$names|\${to#"$top"/}
+"
+    put_file "$to" "$file_mode" <"$from"
+  fi
+  own_attributes "$to" "$file_mode" "$owner" "$group"
+}
+
+dest=\${dest%/}/$name
+top=\${dest%/}
+names=''
+say dest "$dest"
+lvs_diff=0
+copy_below "$from" "$top"
+say below "$dest"
+say wrote ''
+printf '%s' "$names"`,
+};
+
+/** What {@link copyFolder} has done; null: it was no folder. For the difference there are the names of the files that are new. */
+export function wroteBelow(printed: StepResult): ModuleResult | null {
+  const facts = said(printed.stdout);
+  const dest = facts.get('below');
+  if (dest === undefined) return null;
+  const names = facts.get('wrote') ?? '';
+  return {
+    changed: facts.has('changed'),
+    dest,
+    path: dest,
+    ...failure(printed),
+    ...(names === '' ? {} : { diff: { before: '', after: names, name: dest } }),
+  };
+}

@@ -1,0 +1,305 @@
+/**
+ * Jinja's expressions → a tree, by its grammar (jinja2/parser.py): `if … else`, or, and, not, comparisons, `+ -`, `~`,
+ * `* / // %`, signs, `**`, then attributes, calls, filters and tests, which bind closest.
+ */
+
+import type { Token } from './expression-lexer.ts';
+import { TemplateError } from './template-error.ts';
+
+export interface Call {
+  readonly args: readonly Expression[];
+  readonly named: readonly (readonly [string, Expression])[];
+}
+
+type Kinds =
+  | { readonly kind: 'value'; readonly value: string | number | boolean | null }
+  | { readonly kind: 'name'; readonly name: string }
+  | { readonly kind: 'list'; readonly items: readonly Expression[] }
+  | { readonly kind: 'dict'; readonly pairs: readonly (readonly [Expression, Expression])[] }
+  | { readonly kind: 'not' | 'minus'; readonly of: Expression }
+  | { readonly kind: 'binary'; readonly sign: string; readonly left: Expression; readonly right: Expression }
+  | { readonly kind: 'if'; readonly when: Expression; readonly yes: Expression; readonly otherwise: Expression | null }
+  | { readonly kind: 'item'; readonly of: Expression; readonly key: Expression }
+  | { readonly kind: 'slice'; readonly of: Expression; readonly parts: readonly (Expression | null)[] }
+  | ({ readonly kind: 'call'; readonly of: Expression } & Call)
+  | ({ readonly kind: 'filter' | 'test'; readonly name: string; readonly of: Expression } & Call);
+
+/** `offset` is where it begins in the template. */
+export type Expression = Kinds & { readonly offset: number };
+
+const LEVELS: readonly (readonly string[])[] = [['or'], ['and']];
+const SUMS: readonly (readonly string[])[] = [['+', '-'], ['~'], ['*', '/', '//', '%']];
+const COMPARISONS = ['==', '!=', '<', '>', '<=', '>=', 'in'];
+const CONSTANTS: Readonly<Record<string, boolean | null>> = {
+  true: true,
+  True: true,
+  false: false,
+  False: false,
+  none: null,
+  None: null,
+  null: null,
+};
+/** Deeper than anybody writes; keeps recursion far from the stack's end. */
+const DEEPEST = 100;
+
+export class ExpressionParser {
+  readonly #tokens: readonly Token[];
+  #at = 0;
+  #depth = 0;
+
+  constructor(tokens: readonly Token[]) {
+    this.#tokens = tokens;
+  }
+
+  get next(): Token {
+    return this.#tokens[Math.min(this.#at, this.#tokens.length - 1)] as Token;
+  }
+
+  /** Takes the next token if it is this sign or word. */
+  take(text: string): boolean {
+    const { kind, text: found } = this.next;
+    if (found !== text || kind === 'string' || kind === 'end') return false;
+    this.#at += 1;
+    return true;
+  }
+
+  expect(text: string): void {
+    if (!this.take(text)) this.#unexpected(`'${text}'`);
+  }
+
+  name(): string {
+    const { kind, text } = this.next;
+    if (kind !== 'name') this.#unexpected('a name');
+    this.#at += 1;
+    return text;
+  }
+
+  end(): void {
+    if (this.next.kind !== 'end') this.#unexpected('the end of the expression');
+  }
+
+  /** Several with commas between are a list. */
+  tuple(): Expression {
+    const { offset } = this.next;
+    const first = this.expression();
+    if (this.next.text !== ',' || this.next.kind !== 'sign') return first;
+    const items = [first];
+    while (this.take(',') && !this.#atEnd()) items.push(this.expression());
+    return { kind: 'list', items, offset };
+  }
+
+  expression(): Expression {
+    this.#depth += 1;
+    if (this.#depth > DEEPEST) throw new TemplateError('the expression is nested too deeply', this.next.offset);
+    const { offset } = this.next;
+    let left = this.#level(0);
+    while (this.take('if')) {
+      const when = this.#level(0);
+      left = { kind: 'if', when, yes: left, otherwise: this.take('else') ? this.expression() : null, offset };
+    }
+    this.#depth -= 1;
+    return left;
+  }
+
+  /** Without `if`, which belongs to the loop: `for x in y if z`. */
+  withoutCondition(): Expression {
+    return this.#level(0);
+  }
+
+  #level(level: number): Expression {
+    const words = LEVELS[level];
+    if (words === undefined) return this.#not();
+    return this.#joined(words, () => this.#level(level + 1));
+  }
+
+  #joined(signs: readonly string[], part: () => Expression): Expression {
+    const { offset } = this.next;
+    let left = part();
+    for (;;) {
+      const sign = signs.find((one) => this.take(one));
+      if (sign === undefined) return left;
+      left = { kind: 'binary', sign, left, right: part(), offset };
+    }
+  }
+
+  #not(): Expression {
+    const { offset } = this.next;
+    if (!this.take('not')) return this.#comparison();
+    return { kind: 'not', of: this.#not(), offset };
+  }
+
+  /** `a < b < c` is `a < b and b < c`. */
+  #comparison(): Expression {
+    const { offset } = this.next;
+    let left = this.#sum(0);
+    let whole: Expression | null = null;
+    for (;;) {
+      const isNot = this.next.text === 'not' && this.#tokens[this.#at + 1]?.text === 'in' && this.take('not');
+      const sign = COMPARISONS.find((one) => this.take(one));
+      if (sign === undefined) return whole ?? left;
+      const right = this.#sum(0);
+      const plain: Expression = { kind: 'binary', sign, left, right, offset };
+      const one: Expression = isNot ? { kind: 'not', of: plain, offset } : plain;
+      whole = whole === null ? one : { kind: 'binary', sign: 'and', left: whole, right: one, offset };
+      left = right;
+    }
+  }
+
+  #sum(level: number): Expression {
+    const signs = SUMS[level];
+    if (signs === undefined) return this.#signed();
+    return this.#joined(signs, () => this.#sum(level + 1));
+  }
+
+  #signed(): Expression {
+    const { offset } = this.next;
+    if (this.take('-')) return { kind: 'minus', of: this.#signed(), offset };
+    if (this.take('+')) return this.#signed();
+    const base = this.#postfix(this.#primary());
+    return this.take('**') ? { kind: 'binary', sign: '**', left: base, right: this.#signed(), offset } : base;
+  }
+
+  #primary(): Expression {
+    const { kind, text, offset } = this.next;
+    if (kind === 'string') return this.#strings();
+    if (kind === 'number') return this.#constant(Number(text), offset);
+    if (kind === 'name') {
+      if (Object.hasOwn(CONSTANTS, text)) return this.#constant(CONSTANTS[text] ?? null, offset);
+      if (['and', 'or', 'if', 'else', 'in', 'is', 'not'].includes(text)) this.#unexpected('a value');
+      return { kind: 'name', name: this.name(), offset };
+    }
+    if (this.take('(')) {
+      const inner = this.next.text === ')' ? { kind: 'list' as const, items: [], offset } : this.tuple();
+      this.expect(')');
+      return inner;
+    }
+    if (this.take('[')) return { kind: 'list', items: this.#items(']'), offset };
+    if (this.take('{')) return { kind: 'dict', pairs: this.#pairs(), offset };
+    return this.#unexpected('a value');
+  }
+
+  #constant(value: string | number | boolean | null, offset: number): Expression {
+    this.#at += 1;
+    return { kind: 'value', value, offset };
+  }
+
+  /** Strings side by side are one. */
+  #strings(): Expression {
+    const { offset } = this.next;
+    let value = '';
+    for (; this.next.kind === 'string'; this.#at += 1) value += this.next.text;
+    return { kind: 'value', value, offset };
+  }
+
+  #items(end: string): Expression[] {
+    const items: Expression[] = [];
+    while (!this.take(end)) {
+      items.push(this.expression());
+      if (!this.take(',') && this.next.text !== end) this.#unexpected(`',' or '${end}'`);
+    }
+    return items;
+  }
+
+  #pairs(): [Expression, Expression][] {
+    const pairs: [Expression, Expression][] = [];
+    while (!this.take('}')) {
+      const key = this.expression();
+      this.expect(':');
+      pairs.push([key, this.expression()]);
+      if (!this.take(',') && this.next.text !== '}') this.#unexpected("',' or '}'");
+    }
+    return pairs;
+  }
+
+  #postfix(first: Expression): Expression {
+    let of = first;
+    for (;;) {
+      const { offset } = this.next;
+      if (this.take('.')) of = { kind: 'item', of, key: this.#attribute(), offset };
+      else if (this.take('[')) of = this.#subscript(of, offset);
+      else if (this.take('(')) of = { kind: 'call', of, ...this.#call(), offset };
+      else if (this.take('|')) of = { kind: 'filter', name: this.#dotted(), of, ...this.#callIfAny(), offset };
+      else if (this.take('is')) of = this.#test(of, offset);
+      else return of;
+    }
+  }
+
+  /** `a.b`, and `a.0` for the first of a list. */
+  #attribute(): Expression {
+    const { kind, text, offset } = this.next;
+    if (kind === 'number' && /^\d+$/.test(text)) return this.#constant(Number(text), offset);
+    return { kind: 'value', value: this.name(), offset };
+  }
+
+  /** Filters and tests are known by the names of their collections, too: `ansible.builtin.b64encode`. */
+  #dotted(): string {
+    let name = this.name();
+    while (this.take('.')) name += `.${this.name()}`;
+    return name.replace(/^ansible\.builtin\./, '');
+  }
+
+  #subscript(of: Expression, offset: number): Expression {
+    const parts: (Expression | null)[] = [null];
+    while (!this.take(']')) {
+      if (this.take(':')) parts.push(null);
+      else if (parts.at(-1) === null) parts[parts.length - 1] = this.expression();
+      else this.#unexpected("']'");
+    }
+    const [key = null, ...more] = parts;
+    if (more.length > 0) return { kind: 'slice', of, parts, offset };
+    return key === null ? this.#unexpected('a key') : { kind: 'item', of, key, offset };
+  }
+
+  #call(): Call {
+    const args: Expression[] = [];
+    const named: [string, Expression][] = [];
+    while (!this.take(')')) {
+      const after = this.#tokens[this.#at + 1];
+      if (this.next.kind === 'name' && after?.text === '=' && after.kind === 'sign') {
+        const name = this.name();
+        this.expect('=');
+        named.push([name, this.expression()]);
+      } else args.push(this.expression());
+      if (!this.take(',') && this.next.text !== ')') this.#unexpected("',' or ')'");
+    }
+    return { args, named };
+  }
+
+  #callIfAny(): Call {
+    return this.take('(') ? this.#call() : { args: [], named: [] };
+  }
+
+  /** `x is divisibleby 3` and `x is in y` take one value without brackets. */
+  #test(of: Expression, offset: number): Expression {
+    const isNot = this.take('not');
+    const name = this.#dotted();
+    const { kind, text } = this.next;
+    const isBare =
+      (kind === 'name' && !['else', 'or', 'and', 'is', 'if', 'in', 'not'].includes(text)) ||
+      ['string', 'number'].includes(kind) ||
+      (kind === 'sign' && ['[', '{'].includes(text));
+    const call = isBare ? { args: [this.#postfixOnly()], named: [] } : this.#callIfAny();
+    const test: Expression = { kind: 'test', name, of, ...call, offset };
+    return isNot ? { kind: 'not', of: test, offset } : test;
+  }
+
+  #postfixOnly(): Expression {
+    let of = this.#primary();
+    for (;;) {
+      const { offset } = this.next;
+      if (this.take('.')) of = { kind: 'item', of, key: this.#attribute(), offset };
+      else if (this.take('[')) of = this.#subscript(of, offset);
+      else return of;
+    }
+  }
+
+  #atEnd(): boolean {
+    return this.next.kind === 'end' || [')', '='].includes(this.next.text);
+  }
+
+  #unexpected(expected: string): never {
+    const { kind, text, offset } = this.next;
+    const found = kind === 'end' ? 'it ends' : `there is ${kind === 'string' ? 'a string' : `'${text}'`}`;
+    throw new TemplateError(`${found} where ${expected} was expected`, offset);
+  }
+}

@@ -1,0 +1,147 @@
+/** Values as Python has them: what is true, what is equal, and how they read as text. */
+import { TemplateError } from './template-error.ts';
+
+/** A name or key that is not there: an error as soon as it is used, but for `default` and `is defined`. */
+export class Undefined {
+  readonly name: string;
+  /** What a missing `else` comes to: nothing when it is printed, and false. */
+  readonly isBlank: boolean;
+
+  constructor(name: string, isBlank = false) {
+    this.name = name;
+    this.isBlank = isBlank;
+  }
+}
+
+/** A mapping whose values are made when they are asked for: hostvars. */
+export interface Lazy {
+  readonly lazyKeys: () => readonly string[];
+  readonly lazyGet: (key: string) => unknown;
+}
+
+export type Dict = Readonly<Record<string, unknown>>;
+
+export function isDict(value: unknown): value is Dict {
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Undefined);
+}
+
+export function isLazy(value: unknown): value is Lazy {
+  return isDict(value) && typeof value['lazyGet'] === 'function';
+}
+
+/** @throws TemplateError for what is not there */
+export function given(value: unknown): unknown {
+  if (value instanceof Undefined) throw new TemplateError(`${value.name} is not defined`);
+  return value;
+}
+
+export function isBlank(value: unknown): boolean {
+  return value instanceof Undefined && value.isBlank;
+}
+
+export function truth(value: unknown): boolean {
+  if (isBlank(value)) return false;
+  given(value);
+  if (Array.isArray(value)) return value.length > 0;
+  if (isLazy(value)) return value.lazyKeys().length > 0;
+  return isDict(value) ? Object.keys(value).length > 0 : Boolean(value);
+}
+
+/** `str()`: what stands in the text where a value is printed; nothing for none, as in Ansible. */
+export function textOf(value: unknown): string {
+  if (value === null || isBlank(value)) return '';
+  given(value);
+  return typeof value === 'string' ? value : repr(value);
+}
+
+/** `repr()`: how a value reads inside of a list. */
+export function repr(value: unknown): string {
+  given(value);
+  if (value === null) return 'None';
+  if (typeof value === 'boolean') return value ? 'True' : 'False';
+  if (typeof value === 'string') return quoted(value);
+  if (Array.isArray(value)) return `[${value.map(repr).join(', ')}]`;
+  if (isDict(value)) {
+    return `{${entriesOf(value)
+      .map(([key, one]) => `${quoted(key)}: ${repr(one)}`)
+      .join(', ')}}`;
+  }
+  return String(value);
+}
+
+function quoted(text: string): string {
+  const mark = text.includes("'") && !text.includes('"') ? '"' : "'";
+  const escaped = text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('\t', '\\t').replaceAll('\r', '\\r');
+  return `${mark}${mark === "'" ? escaped.replaceAll("'", "\\'") : escaped}${mark}`;
+}
+
+export function entriesOf(value: Dict | Lazy): [string, unknown][] {
+  return isLazy(value) ? value.lazyKeys().map((key) => [key, value.lazyGet(key)]) : Object.entries(value);
+}
+
+/** What a loop goes through, and what `in`, `list` and `length` see. */
+export function itemsOf(value: unknown): readonly unknown[] {
+  given(value);
+  if (Array.isArray(value)) return value;
+  if (typeof value === 'string') return [...value];
+  if (isDict(value)) return entriesOf(value).map(([key]) => key);
+  throw new TemplateError(`${repr(value)} is no list`);
+}
+
+export function isEqual(left: unknown, right: unknown): boolean {
+  if (left === right) return true;
+  if (Array.isArray(left) && Array.isArray(right)) {
+    return left.length === right.length && left.every((one, index) => isEqual(one, right[index]));
+  }
+  if (isDict(left) && isDict(right)) {
+    const keys = Object.keys(left);
+    return (
+      keys.length === Object.keys(right).length &&
+      keys.every((key) => Object.hasOwn(right, key) && isEqual(left[key], right[key]))
+    );
+  }
+  // True == 1, as in Python.
+  return typeof left !== typeof right && isNumeric(left) && isNumeric(right) && Number(left) === Number(right);
+}
+
+/** `in`: of a list, of the keys of a mapping, or a part of a text. */
+export function isIn(item: unknown, whole: unknown): boolean {
+  if (typeof whole === 'string') return whole.includes(textOf(item));
+  return itemsOf(whole).some((one) => isEqual(one, item));
+}
+
+function isNumeric(value: unknown): boolean {
+  return typeof value === 'number' || typeof value === 'boolean';
+}
+
+/** Negative, zero or positive; texts with texts, numbers with numbers, lists item by item. */
+export function compare(left: unknown, right: unknown): number {
+  given(left);
+  given(right);
+  if (isNumeric(left) && isNumeric(right)) return Number(left) - Number(right);
+  if (typeof left === 'string' && typeof right === 'string') return left < right ? -1 : left > right ? 1 : 0;
+  if (Array.isArray(left) && Array.isArray(right)) {
+    const at = left.findIndex((one, index) => index >= right.length || !isEqual(one, right[index]));
+    if (at === -1) return left.length - right.length;
+    return at >= right.length ? 1 : compare(left[at], right[at]);
+  }
+  throw new TemplateError(`${repr(left)} and ${repr(right)} cannot be compared`);
+}
+
+/** One key of a mapping, one item of a list, one character of a text; {@link Undefined} where there is none. */
+export function itemOf(value: unknown, key: unknown): unknown {
+  // What lies in something that is not there is not there either, so that `a.b.c | default(…)` works, as in Ansible.
+  if (value instanceof Undefined) return value;
+  if (Array.isArray(value) || typeof value === 'string') {
+    const index = typeof key === 'number' ? key : /^-?\d+$/.test(String(key)) ? Number(key) : Number.NaN;
+    return (typeof value === 'string' ? [...value] : value).at(index) ?? missing(value, key, index);
+  }
+  if (isLazy(value)) return value.lazyGet(String(key)) ?? new Undefined(`'${key}'`);
+  const name = String(key);
+  return isDict(value) && Object.hasOwn(value, name) ? value[name] : new Undefined(`'${name}'`);
+}
+
+function missing(value: string | readonly unknown[], key: unknown, index: number): unknown {
+  const isThere = Array.isArray(value) && Number.isInteger(index) && index < value.length && index >= -value.length;
+  return isThere ? null : new Undefined(`item ${repr(key)}`);
+}

@@ -1,0 +1,114 @@
+/**
+ * A template's text cut into text, `{{ }}` and `{% %}`; comments are gone, and what `{% raw %}` holds is text. As in Ansible a
+ * newline behind a statement belongs to it (trim_blocks); `-` takes all blanks on its side away.
+ */
+import { TemplateError } from './template-error.ts';
+
+export interface TemplateOptions {
+  /** Whether a newline behind a statement belongs to it. @default true */
+  readonly trimBlocks?: boolean;
+  /** Whether blanks before a statement that begins its line belong to it. @default false */
+  readonly lstripBlocks?: boolean;
+}
+
+export interface Piece {
+  readonly kind: 'text' | 'output' | 'statement';
+  readonly text: string;
+  readonly offset: number;
+}
+
+const OPEN = /\{\{|\{%|\{#/g;
+const CLOSE: Readonly<Record<string, string>> = { '{{': '}}', '{%': '%}', '{#': '#}' };
+
+/** Where `close` stands; in an expression not inside of a text or a mapping. -1: nowhere. */
+function closeOf(text: string, from: number, close: string): number {
+  if (close === '#}') return text.indexOf(close, from);
+  let depth = 0;
+  for (let at = from; at < text.length; at += 1) {
+    const one = text[at];
+    if (one === "'" || one === '"') {
+      at = endOfText(text, at, one);
+      if (at === -1) return -1;
+    } else if (one === '{') depth += 1;
+    else if (one === '}' && depth > 0) depth -= 1;
+    else if (text.startsWith(close, at)) return at;
+  }
+  return -1;
+}
+
+function endOfText(text: string, from: number, quote: string): number {
+  for (let at = from + 1; at < text.length; at += 1) {
+    if (text[at] === '\\') at += 1;
+    else if (text[at] === quote) return at;
+  }
+  return -1;
+}
+
+/** One `{{ }}`, `{% %}` or `{# #}`. */
+interface Mark {
+  readonly kind: string;
+  /** `-` or `+` behind the opening and before the closing sign; empty: none. */
+  readonly before: string;
+  readonly after: string;
+  readonly from: number;
+  readonly body: string;
+  readonly bodyFrom: number;
+  readonly to: number;
+}
+
+function nextMark(text: string, at: number): Mark | null {
+  OPEN.lastIndex = at;
+  const open = OPEN.exec(text);
+  if (open === null) return null;
+  const [kind] = open;
+  const signs = kind === '{{' ? '-' : '-+';
+  const start = open.index + 2;
+  const before = signs.includes(text[start] ?? ' ') ? (text[start] ?? '') : '';
+  const bodyFrom = start + before.length;
+  const close = closeOf(text, bodyFrom, CLOSE[kind] ?? '');
+  if (close === -1) throw new TemplateError(`'${kind}' is not closed`, open.index);
+  const last = text[close - 1] ?? ' ';
+  const after = close > bodyFrom && signs.includes(last) ? last : '';
+  const body = text.slice(bodyFrom, close - after.length);
+  return { kind, before, after, from: open.index, body, bodyFrom, to: close + 2 };
+}
+
+/** @throws TemplateError */
+export function piecesOf(text: string, { trimBlocks = true, lstripBlocks = false }: TemplateOptions): Piece[] {
+  const pieces: Piece[] = [];
+  const push = (from: number, until: number, sign: string, isBlock: boolean): void => {
+    const part = text.slice(from, until);
+    const line = text.slice(text.lastIndexOf('\n', until - 1) + 1, until);
+    const isAlone = lstripBlocks && isBlock && sign !== '+' && /^[ \t]*$/.test(line);
+    const kept = sign === '-' ? part.trimEnd() : isAlone ? part.replace(/[ \t]*$/, '') : part;
+    if (kept !== '') pieces.push({ kind: 'text', text: kept, offset: from });
+  };
+  const behind = (to: number, sign: string, isBlock: boolean): number => {
+    if (sign === '-') return to + (text.length - to - text.slice(to).trimStart().length);
+    return isBlock && trimBlocks && sign !== '+' && text[to] === '\n' ? to + 1 : to;
+  };
+  let at = 0;
+  let isRaw = false;
+  let mark = nextMark(text, at);
+  for (let from = 0; mark !== null; mark = isRaw ? rawEnd(text, from) : nextMark(text, from)) {
+    const isBlock = mark.kind !== '{{';
+    push(at, mark.from, mark.before, isBlock);
+    from = at = behind(mark.to, mark.after, isBlock);
+    const word = mark.kind === '{%' ? mark.body.trim() : '';
+    if (word === 'raw' || isRaw) isRaw = !isRaw;
+    else if (mark.kind !== '{#')
+      pieces.push({ kind: isBlock ? 'statement' : 'output', text: mark.body, offset: mark.bodyFrom });
+  }
+  push(at, text.length, '', false);
+  return pieces;
+}
+
+const RAW_END = /\{%([-+]?)\s*endraw\s*([-+]?)%\}/g;
+
+function rawEnd(text: string, from: number): Mark {
+  RAW_END.lastIndex = from;
+  const end = RAW_END.exec(text);
+  if (end === null) throw new TemplateError('{% raw %} is not closed', from);
+  const [, before = '', after = ''] = end;
+  return { kind: '{%', before, after, from: end.index, body: 'endraw', bodyFrom: end.index, to: RAW_END.lastIndex };
+}

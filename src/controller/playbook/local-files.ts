@@ -1,0 +1,71 @@
+/** The files of this machine that playbooks name. */
+import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
+import type { LocalFile } from './definition/module.ts';
+import type { Files } from './parse/source-file.ts';
+
+export const DISK: Files = {
+  read(path) {
+    try {
+      return readFileSync(path, 'utf8');
+    } catch {
+      return null;
+    }
+  },
+  list(folder) {
+    try {
+      return readdirSync(folder).sort();
+    } catch {
+      return [];
+    }
+  },
+};
+
+/** Looks for a file as Ansible does: in `files/` or `templates/` beside the playbook, then beside it. */
+export function localFiles(playbook: string): (name: string, folders: readonly string[]) => LocalFile {
+  const beside = dirname(resolve(playbook));
+  return (name, folders) => {
+    const places = isAbsolute(name) ? [name] : [...folders, '.'].map((folder) => join(beside, folder, name));
+    for (const path of places) {
+      const file = read(path);
+      if (file !== null) return file;
+    }
+    throw new Error(`there is no file ${name} on this machine (looked for ${places.join(', ')})`);
+  };
+}
+
+/** @param above the folders that it is in, as they are without links */
+function read(path: string, above: readonly string[] = []): LocalFile | null {
+  try {
+    const { mode, isFolder } = kindOf(path);
+    if (isFolder) return { path, text: null, base64: '', mode, below: new Map(inFolder(path, above)) };
+    const bytes = readFileSync(path);
+    const text = bytes.toString();
+    const isText = !bytes.includes(0) && Buffer.from(text).equals(bytes);
+    return { path, text: isText ? text : null, base64: bytes.toString('base64'), mode };
+  } catch (error) {
+    if (error instanceof FolderError) throw error;
+    return null;
+  }
+}
+
+function kindOf(path: string) {
+  const stats = statSync(path);
+  // Nobody would write into it while it is read.
+  if (stats.isFIFO()) throw new Error(`${path} is a pipe`);
+  return { mode: stats.mode & 0o777, isFolder: stats.isDirectory() };
+}
+
+/** A folder is sent whole or not at all. */
+class FolderError extends Error {}
+
+function* inFolder(folder: string, above: readonly string[]): Generator<readonly [string, LocalFile]> {
+  const real = realpathSync(folder);
+  if (above.includes(real)) throw new FolderError(`${folder} leads back to a folder that it is in`);
+  for (const name of readdirSync(folder).sort()) {
+    const file = read(join(folder, name), [...above, real]);
+    if (file === null) throw new FolderError(`${join(folder, name)} cannot be read`);
+    yield [name, file];
+    for (const [path, one] of file.below ?? []) yield [`${name}/${path}`, one];
+  }
+}

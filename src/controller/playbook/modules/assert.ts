@@ -1,0 +1,20 @@
+/** Fails unless every expression holds. */
+
+import { controllerModule } from '../definition/module.ts';
+import { truth } from '../jinja/python-values.ts';
+
+export const assert = controllerModule({
+  name: 'assert',
+  arguments: {
+    that: { type: 'expressions', required: true },
+    fail_msg: { type: 'str', aliases: ['msg'] },
+    success_msg: { type: 'str', default: 'All assertions passed' },
+    quiet: { type: 'bool', default: false },
+  },
+  run({ that, fail_msg, success_msg }, { judge }) {
+    const assertion = that.find((expression) => !truth(judge(expression)));
+    if (assertion === undefined) return { changed: false, msg: success_msg };
+    const msg = fail_msg ?? `Assertion failed: ${assertion}`;
+    return { changed: false, failed: true, assertion, evaluated_to: false, msg };
+  },
+});

@@ -1,0 +1,142 @@
+/** Sees to one line of a file. It is found as Ansible finds it: by a regular expression or a text, the last match unless told otherwise. */
+import { lines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
+import { hostModule } from '../definition/module.ts';
+import { grepped, replacement } from '../definition/posix-regex.ts';
+import { said } from '../host-scripts/shell-functions.ts';
+import { fileResult, hostPath, putFile, variables } from '../host-scripts/write-file.ts';
+
+export const lineinfile = hostModule({
+  name: 'lineinfile',
+  apart: true,
+  arguments: {
+    path: { type: 'str', required: true, aliases: ['dest', 'destfile', 'name'] },
+    regexp: { type: 'regex', aliases: ['regex'] },
+    search_string: { type: 'str' },
+    line: { type: 'str', aliases: ['value'] },
+    state: { type: 'str', choices: ['present', 'absent'], default: 'present' },
+    backrefs: { type: 'bool', default: false },
+    insertafter: { type: 'regex' },
+    insertbefore: { type: 'regex' },
+    firstmatch: { type: 'bool', default: false },
+    create: { type: 'bool', default: false },
+    owner: { type: 'str' },
+    group: { type: 'str' },
+    mode: { type: 'mode' },
+    backup: { type: 'bool', default: false },
+    validate: { type: 'str' },
+  },
+  conflict(written) {
+    if (written.has('insertafter') && written.has('insertbefore')) return 'takes insertafter or insertbefore, not both';
+    if (written.has('regexp') && written.has('search_string')) return 'takes regexp or search_string, not both';
+    if (written.has('backrefs') && !written.has('regexp')) return 'needs regexp for backrefs';
+    return ['regexp', 'search_string', 'line'].some((key) => written.has(key))
+      ? null
+      : 'needs line, regexp or search_string';
+  },
+  step({ path, regexp, search_string, line, insertafter, insertbefore, ...args }) {
+    if (args.state === 'present' && line === undefined) return 'state: present needs line';
+    const [options = '', pattern = ''] = regexp === undefined ? [] : grepped(regexp);
+    const beside = insertbefore ?? insertafter ?? 'EOF';
+    const [besideOptions, besidePattern] = grepped(beside);
+    const by = args.backrefs && regexp !== undefined ? replacement(regexp, line ?? '') : { sed: '' };
+    if ('problem' in by) return by.problem;
+    const side =
+      beside === 'BOF' ? 'begin' : beside === 'EOF' ? 'end' : insertbefore === undefined ? 'after' : 'before';
+    return lines(
+      variables({
+        options,
+        pattern,
+        search: search_string,
+        line,
+        side,
+        besideOptions,
+        besidePattern,
+        sed: by.sed,
+        state: args.state,
+        firstmatch: args.firstmatch,
+        create: args.create,
+      }),
+      sh`dest=${hostPath(path)}`,
+      WORK,
+      putFile(sh`edited`, args),
+    );
+  },
+  result(printed) {
+    const facts = said(printed.stdout);
+    const result = fileResult(printed, facts.get('after') ?? null);
+    return result.changed && !result.failed ? { ...result, msg: facts.get('did') ?? '' } : result;
+  },
+});
+
+const WORK: ShellText = {
+  shell: `
+from=$dest
+if ! [ -e "$dest" ]; then
+  [ "$state" = absent ] && exit 0
+  [ "$create" = 1 ] || fail "$dest is not there; create: true makes it"
+  from=/dev/null
+  checking || [ -d "\${dest%/*}/" ] || mkdir -p -- "\${dest%/*}" || fail "\${dest%/*} cannot be made"
+fi
+# numbers GREP-OPTION...: of the lines that it finds
+numbers() { grep -n "$@" -- "$from" | cut -d : -f 1; }
+one() { if [ "$firstmatch" = 1 ]; then head -n 1; else tail -n 1; fi; }
+wanted() {
+  if [ -n "$pattern" ]; then numbers -E$options -e "$pattern"
+  elif [ -n "$search" ]; then numbers -F -e "$search"
+  elif [ "$1" = exact ]; then numbers -xF -e "$line"
+  fi
+}
+if [ "$state" = absent ]; then
+  at=$(wanted exact)
+  do=drop
+  # shellcheck disable=SC2086
+  count() { echo $#; }
+  did="$(count $at) line(s) removed"
+else
+  at=$(wanted | one)
+  do=replace
+  did='line replaced'
+  if [ -n "$at" ] && [ -n "$sed" ]; then
+    line=$(sed -n "\${at}p" "$from" | sed -E -e "$sed" -e 's/^[^\\n]*\\n//' -e 's/\\n[^\\n]*$//')
+  elif [ -z "$at" ] && [ -n "$sed" ]; then
+    do=nothing
+  elif [ -z "$at" ]; then
+    at=$(numbers -xF -e "$line" | tail -n 1)
+    if [ -z "$at" ]; then
+      did='line added'
+      do=$side
+      case $side in before | after)
+        at=$(numbers -E$besideOptions -e "$besidePattern" | one)
+        [ -n "$at" ] || do=end
+        ;;
+      esac
+    fi
+  fi
+fi
+say did "$did"
+# A last line without its newline stays like that unless it is ours.
+ended=0
+[ -z "$(tail -c 1 "$from")" ] && ended=1
+at=$(printf ' %s ' $at)
+edited() {
+  line=$line ended=$ended at=$at awk -v what="$do" '
+    function put(text, own) { if (count++) printf "\\n"; printf "%s", text; isours = own; last = NR }
+    BEGIN { line = ENVIRON["line"]; at = ENVIRON["at"]; ended = ENVIRON["ended"] }
+    NR == 1 && what == "begin" { put(line, 1) }
+    { here = index(at, " " NR " ") }
+    here && what == "drop" { next }
+    here && what == "before" { put(line, 1) }
+    here && what == "replace" { put(line, 1); next }
+    { put($0, 0) }
+    here && what == "after" { put(line, 1) }
+    END {
+      if (what == "end" || (what == "begin" && NR == 0)) put(line, 1)
+      if (count && (isours || ended == 1 || last < NR)) printf "\\n"
+    }' "$from"
+}
+if [ "$lvs_diff" = 1 ]; then
+  say after ''
+  edited | head -c 65536 | sed 's/^/|/'
+  printf '\\n'
+fi`,
+};

@@ -1,0 +1,89 @@
+/** Packages, by whichever package manager the host has. */
+import { lines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
+import { hostModule } from '../definition/module.ts';
+import { said } from '../host-scripts/shell-functions.ts';
+import { failure, variables } from '../host-scripts/write-file.ts';
+
+export const packages = hostModule({
+  name: 'package',
+  arguments: {
+    name: { type: 'list', required: true, aliases: ['pkg'] },
+    state: { type: 'str', choices: ['present', 'installed', 'latest', 'absent', 'removed'], default: 'present' },
+    update_cache: { type: 'bool', default: false },
+  },
+  step({ name, state, update_cache }) {
+    const wanted = { installed: 'present', removed: 'absent' }[String(state)] ?? state;
+    return lines(variables({ state: wanted, update_cache }), sh`set -- ${name}`, WORK);
+  },
+  result: (printed) => ({ changed: said(printed.stdout).has('changed'), ...failure(printed) }),
+});
+
+const WORK: ShellText = {
+  shell: `
+for lvs_manager in apt-get dnf yum zypper apk pacman none; do command -v "$lvs_manager" >/dev/null && break; done
+export DEBIAN_FRONTEND=noninteractive
+# version NAME[=VERSION]: what is there of it; nothing: it is not
+version() {
+  case $lvs_manager in
+    apt-get) dpkg-query -W -f '\${db:Status-Status} \${Version}\\n' -- "\${1%%=*}" 2>/dev/null | sed -n 's/^installed //p' ;;
+    dnf | yum | zypper) rpm -q --whatprovides -- "$1" 2>/dev/null | grep -v ' ' ;;
+    apk) apk info -e -- "\${1%%[=<>~]*}" 2>/dev/null && apk version -- "\${1%%[=<>~]*}" ;;
+    pacman) pacman -Q -- "$1" 2>/dev/null ;;
+  esac
+}
+versions() { for lvs_name; do version "$lvs_name"; done; }
+apt() { apt-get -q -y -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@"; }
+bring() {
+  case $lvs_manager in
+    apt-get) apt install -- "$@" ;;
+    zypper) zypper -n install -- "$@" ;;
+    apk) apk add -u -- "$@" ;;
+    pacman) pacman --noconfirm -S -- "$@" ;;
+    *) if [ "$state" = latest ] && versions "$@" | grep -q .; then "$lvs_manager" -y upgrade -- "$@"; fi && "$lvs_manager" -y install -- "$@" ;;
+  esac
+}
+remove() {
+  case $lvs_manager in
+    apt-get) apt remove -- "$@" ;;
+    zypper) zypper -n remove -- "$@" ;;
+    apk) apk del -- "$@" ;;
+    pacman) pacman --noconfirm -R -- "$@" ;;
+    *) "$lvs_manager" -y remove -- "$@" ;;
+  esac
+}
+refresh() {
+  case $lvs_manager in
+    apt-get) apt-get -q update ;;
+    zypper) zypper -n refresh ;;
+    apk) apk update ;;
+    pacman) pacman --noconfirm -Sy ;;
+    *) "$lvs_manager" makecache ;;
+  esac
+}
+[ "$lvs_manager" = none ] && fail 'no package manager is known here'
+if [ "$update_cache" = 1 ] && ! checking; then refresh >&2 || fail 'the lists of packages cannot be brought up to date'; fi
+# Those that are not as they should be.
+all=$#
+for lvs_name; do
+  lvs_now=$(version "$lvs_name")
+  case $state$lvs_now in
+    present | latest*) set -- "$@" "$lvs_name" ;;
+    absent) ;;
+    absent*) set -- "$@" "$lvs_name" ;;
+    *) case $lvs_manager$lvs_name in
+      apt-get*=*) [ "$lvs_now" = "\${lvs_name#*=}" ] || set -- "$@" "$lvs_name" ;;
+    esac ;;
+  esac
+done
+shift "$all"
+[ $# = 0 ] && exit 0
+if checking; then
+  if [ "$state" = latest ] && [ "$lvs_manager" = apt-get ]; then apt-get -s install -- "$@" 2>/dev/null | grep -q '^Inst ' || exit 0; fi
+  changed
+  exit 0
+fi
+before=$(versions "$@")
+if [ "$state" = absent ]; then remove "$@" >&2 || fail "$* cannot be removed"; else bring "$@" >&2 || fail "$* cannot be installed"; fi
+[ "$(versions "$@")" = "$before" ] || changed
+:`,
+};

@@ -1,0 +1,25 @@
+/** Waits for some time, or until somebody has answered: once for all hosts. */
+import { controllerModule } from '../definition/module.ts';
+
+export const pause = controllerModule({
+  name: 'pause',
+  once: true,
+  arguments: {
+    seconds: { type: 'float' },
+    minutes: { type: 'float' },
+    prompt: { type: 'str' },
+    echo: { type: 'bool', default: true },
+  },
+  conflict: (written) =>
+    written.has('seconds') && written.has('minutes') ? 'takes seconds or minutes, not both' : null,
+  async run({ seconds, minutes, prompt, echo }, { ask, check, pause: wait }) {
+    const time = seconds ?? (minutes === undefined ? undefined : minutes * 60);
+    if (check) return { changed: false };
+    if (time === undefined) {
+      const answer = await ask(prompt ?? 'Press enter to continue, ^C to stop', !echo);
+      return { changed: false, user_input: answer ?? '' };
+    }
+    await wait(time * 1000);
+    return { changed: false, delta: time, ...(prompt === undefined ? {} : { shown: prompt }) };
+  },
+});

@@ -1,0 +1,48 @@
+/** Reboots the host and waits until it is back: until it says another boot id, not only until it answers. */
+import { sh } from '../../transport/shell/sh-template.ts';
+import { accessModule, type HostAccess } from '../definition/module.ts';
+
+export const reboot = accessModule({
+  name: 'reboot',
+  arguments: {
+    connect_timeout: { type: 'int', default: 5 },
+    pre_reboot_delay: { type: 'int', default: 0 },
+    post_reboot_delay: { type: 'int', default: 0 },
+    reboot_timeout: { type: 'int', default: 600 },
+    reboot_command: { type: 'str', default: 'systemctl reboot || reboot' },
+    test_command: { type: 'str', default: 'true' },
+    msg: { type: 'str' },
+  },
+  async run(args, host) {
+    if (host.check) return { changed: true, rebooted: true, elapsed: 0 };
+    const before = await bootId(host);
+    const from = host.nowMs();
+    const elapsed = () => Math.floor((host.nowMs() - from) / 1000);
+    // Behind our back, so that this shell ends in peace.
+    const work = `sleep ${1 + args.pre_reboot_delay}; ${args.reboot_command}`;
+    await host.run(sh`setsid sh -c ${work} >/dev/null 2>&1 </dev/null &`);
+    host.say('reboots');
+    await host.pause((2 + args.pre_reboot_delay) * 1000);
+    for (let last = ''; ; await host.pause(1000)) {
+      try {
+        await host.reconnect({ timeoutMs: args.connect_timeout * 1000 });
+        last = 'it has not gone down yet';
+        if ((await bootId(host)) !== before) break;
+      } catch (error) {
+        last = error instanceof Error ? error.message : String(error);
+      }
+      if (elapsed() > args.reboot_timeout)
+        return { changed: true, failed: true, elapsed: elapsed(), msg: `not back after ${elapsed()} s: ${last}` };
+    }
+    await host.pause(args.post_reboot_delay * 1000);
+    const { exitCode, stderr } = await host.run(sh`sh -c ${args.test_command}`);
+    const result = { changed: true, rebooted: true, elapsed: elapsed() };
+    return exitCode === 0
+      ? result
+      : { ...result, failed: true, msg: `${args.test_command} fails after the reboot: ${stderr}` };
+  },
+});
+
+async function bootId({ run }: HostAccess): Promise<string> {
+  return (await run(sh`cat /proc/sys/kernel/random/boot_id`, { timeoutMs: 15_000 })).stdout.trim();
+}

@@ -1,0 +1,99 @@
+/** Services of systemd: whether they run now, and whether they do after a boot. */
+import { lines, type ShellText } from '../../transport/shell/sh-template.ts';
+import type { StepResult } from '../../transport/shell/step.ts';
+import { hostModule, type ModuleResult } from '../definition/module.ts';
+import { said } from '../host-scripts/shell-functions.ts';
+import { failure, variables } from '../host-scripts/write-file.ts';
+
+const STATES = ['started', 'stopped', 'restarted', 'reloaded'] as const;
+
+export const service = hostModule({
+  name: 'service',
+  arguments: {
+    name: { type: 'str', required: true },
+    state: { type: 'str', choices: STATES },
+    enabled: { type: 'bool' },
+  },
+  conflict: (written) => (written.has('state') || written.has('enabled') ? null : 'needs state or enabled'),
+  step: ({ name, state, enabled }) =>
+    lines(variables({ name, state, enabled, masked: '', daemon_reload: false, wait: true }), WORK),
+  result: serviceResult,
+});
+
+export const systemd = hostModule({
+  name: 'systemd',
+  aliases: ['systemd_service', 'ansible.builtin.systemd_service'],
+  arguments: {
+    name: { type: 'str', aliases: ['service', 'unit'] },
+    state: { type: 'str', choices: STATES },
+    enabled: { type: 'bool' },
+    masked: { type: 'bool' },
+    daemon_reload: { type: 'bool', default: false, aliases: ['daemon-reload'] },
+    no_block: { type: 'bool', default: false },
+  },
+  conflict(written) {
+    if (written.has('name')) return null;
+    return ['state', 'enabled', 'masked'].some((key) => written.has(key)) ? 'needs name' : null;
+  },
+  step: ({ name, state, enabled, masked, daemon_reload, no_block }) =>
+    lines(variables({ name, state, enabled, masked, daemon_reload, wait: !no_block }), WORK),
+  result: serviceResult,
+});
+
+interface Asked {
+  readonly name: string | undefined;
+  readonly state: string | undefined;
+  readonly enabled: boolean | undefined;
+}
+
+function serviceResult(printed: StepResult, { name, state, enabled }: Asked): ModuleResult {
+  const is = state === 'stopped' ? 'stopped' : 'started';
+  return {
+    changed: said(printed.stdout).has('changed'),
+    ...(name === undefined ? {} : { name }),
+    ...(state === undefined ? {} : { state: is }),
+    ...(enabled === undefined ? {} : { enabled }),
+    ...failure(printed),
+  };
+}
+
+const WORK: ShellText = {
+  shell: `
+command -v systemctl >/dev/null || fail 'there is no systemd here'
+if [ "$daemon_reload" = 1 ] && ! checking; then systemctl daemon-reload >&2 || fail 'systemd does not read its units again'; fi
+[ -n "$name" ] || exit 0
+load= active= unit=
+while IFS== read -r lvs_key lvs_value; do
+  case $lvs_key in LoadState) load=$lvs_value ;; ActiveState) active=$lvs_value ;; UnitFileState) unit=$lvs_value ;; esac
+done <<EOF
+$(systemctl show -p LoadState -p ActiveState -p UnitFileState -- "$name")
+EOF
+[ "$load" = not-found ] && fail "there is no service $name"
+# tell VERB: what it comes to is seen by the caller
+tell() {
+  changed
+  checking && return 0
+  if [ "$wait" = 1 ]; then systemctl "$1" -- "$name" >&2; else systemctl --no-block "$1" -- "$name" >&2; fi || fail "$name: $1 has failed"
+}
+case $masked$load in
+  1masked | 0loaded) ;;
+  1*) tell mask ;;
+  0masked) tell unmask ;;
+esac
+if [ -n "$enabled" ]; then
+  case $unit in enabled | enabled-runtime | disabled) ;; *) unit=$(systemctl is-enabled -- "$name" 2>/dev/null) ;; esac
+  case $enabled$unit in
+    1enabled | 1static | 1alias | 1indirect | 0disabled | 0static | 0masked | 0indirect) ;;
+    1*) tell enable ;;
+    0*) tell disable ;;
+  esac
+fi
+case $active in active | activating | reloading) runs=1 ;; *) runs=0 ;; esac
+case $state$runs in
+  started0 | reloaded0) tell start ;;
+  stopped1) tell stop ;;
+  restarted*) tell restart ;;
+  reloaded1) tell reload ;;
+esac
+:`,
+};

@@ -1,0 +1,92 @@
+/** Settings of the kernel, in a file for every boot and in the running kernel. */
+import { lines, type ShellText } from '../../transport/shell/sh-template.ts';
+import { hostModule } from '../definition/module.ts';
+import { said } from '../host-scripts/shell-functions.ts';
+import { failure, variables } from '../host-scripts/write-file.ts';
+
+export const sysctl = hostModule({
+  name: 'sysctl',
+  aliases: ['ansible.posix.sysctl'],
+  apart: true,
+  arguments: {
+    name: { type: 'str', required: true, aliases: ['key'] },
+    value: { type: 'str', aliases: ['val'] },
+    state: { type: 'str', choices: ['present', 'absent'], default: 'present' },
+    sysctl_file: { type: 'str', default: '/etc/sysctl.conf' },
+    sysctl_set: { type: 'bool', default: false },
+    reload: { type: 'bool', default: true },
+    ignoreerrors: { type: 'bool', default: false },
+  },
+  step({ name, value, sysctl_file, ...args }) {
+    if (args.state === 'present' && value === undefined) return 'state: present needs value';
+    const flags = { sysctl_set: args.sysctl_set, reload: args.reload, ignoreerrors: args.ignoreerrors };
+    return lines(
+      variables({
+        name,
+        value: setting(value ?? ''),
+        state: args.state,
+        file: sysctl_file,
+        ...flags,
+        live: live(name),
+      }),
+      WORK,
+    );
+  },
+  result: (printed) => ({ changed: said(printed.stdout).has('changed'), ...failure(printed) }),
+});
+
+function setting(value: string): string {
+  if (/^(?:true|yes|on)$/i.test(value)) return '1';
+  return /^(?:false|no|off)$/i.test(value) ? '0' : value.trim();
+}
+
+/** `net.ipv4.ip_forward`, or with slashes where a name of a network interface has a point. */
+function live(name: string): string {
+  const swapped = name.replace(/[./]/g, (one) => (one === '.' ? '/' : '.'));
+  return `/proc/sys/${/^[^./]*\//.test(name) ? name : swapped}`;
+}
+
+/** The file comes out as Ansible writes it: \`key=value\`, other lines as they are. */
+const WORK: ShellText = {
+  shell: `
+each_line() {
+  name=$name value=$value state=$state awk -v show="$1" '
+    { line = $0; sub(/^[ \\t]+/, "", line); at = index(line, "=") }
+    line ~ /^[#;]/ || at == 0 { if (!show) print; next }
+    { key = substr(line, 1, at - 1); text = substr(line, at + 1)
+      gsub(/^[ \\t]+|[ \\t]+$/, "", key); gsub(/^[ \\t]+|[ \\t]+$/, "", text) }
+    key == ENVIRON["name"] && show { print text; found = 1; exit }
+    show || seen[key]++ { next }
+    key != ENVIRON["name"] { print key "=" text; next }
+    ENVIRON["state"] == "present" { print key "=" ENVIRON["value"] }
+    END { if (!show && !seen[ENVIRON["name"]] && ENVIRON["state"] == "present") print ENVIRON["name"] "=" ENVIRON["value"]
+      exit show && !found }' "$2"
+}
+from=$file
+[ -e "$from" ] || from=/dev/null
+differs=0
+if written=$(each_line 1 "$from"); then
+  if [ "$state" = absent ] || [ "$written" != "$value" ]; then differs=1; fi
+elif [ "$state" = present ]; then
+  differs=1
+fi
+now=
+if [ -r "$live" ]; then now=$(cat "$live"); fi
+# shellcheck disable=SC2086
+plain() { set -f; set -- $1; printf %s "$*"; }
+isnow=0
+[ "$state" = absent ] || [ "$(plain "$now")" = "$(plain "$value")" ] && isnow=1
+if [ "$differs" = 1 ]; then
+  each_line '' "$from" | put_file "$file" || exit 1
+elif [ "$isnow" = 0 ] && [ "$reload$sysctl_set" != 00 ]; then
+  changed
+else
+  exit 0
+fi
+checking && exit 0
+if [ "$sysctl_set" = 1 ] && [ "$isnow" = 0 ]; then
+  sysctl -w "$name=$value" >&2 || [ "$ignoreerrors" = 1 ] || fail "$name cannot be set"
+fi
+if [ "$reload" = 1 ]; then sysctl -p "$file" >&2 || [ "$ignoreerrors" = 1 ] || fail "$file cannot be loaded"; fi
+:`,
+};

@@ -1,0 +1,141 @@
+/** Asks a web server from the host, by curl; what is sent goes in by stdin, since argv can be read by everybody there. */
+import { lines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
+import type { StepResult } from '../../transport/shell/step.ts';
+import { hostModule } from '../definition/module.ts';
+import { said } from '../host-scripts/shell-functions.ts';
+import { failure, hostPath, variables } from '../host-scripts/write-file.ts';
+import { textOf } from '../jinja/python-values.ts';
+
+export const uri = hostModule({
+  name: 'uri',
+  arguments: {
+    url: { type: 'str', required: true },
+    method: { type: 'str', default: 'GET' },
+    status_code: { type: 'list', default: ['200'] },
+    headers: { type: 'dict', default: {} },
+    body: { type: 'raw' },
+    body_format: { type: 'str', choices: ['raw', 'json', 'form-urlencoded'], default: 'raw' },
+    return_content: { type: 'bool', default: false },
+    timeout: { type: 'int', default: 30 },
+    validate_certs: { type: 'bool', default: true },
+    url_username: { type: 'str', aliases: ['user'] },
+    url_password: { type: 'str', aliases: ['password'] },
+    force_basic_auth: { type: 'bool', default: false },
+    follow_redirects: { type: 'str', choices: ['all', 'yes', 'safe', 'none', 'no'], default: 'safe' },
+    unix_socket: { type: 'str' },
+    dest: { type: 'str' },
+  },
+  step(args, { check }) {
+    if (check) return { shell: ':' };
+    return lines(
+      variables({ status_code: ` ${args.status_code.join(' ')} `, config: configOf(args) }),
+      sh`dest=${args.dest === undefined ? '' : hostPath(args.dest)}`,
+      WORK,
+    );
+  },
+  result: (printed, { return_content, status_code }) => answerOf(printed, return_content, status_code),
+  timeoutMs: ({ timeout }) => (timeout + 60) * 1000,
+});
+
+interface Request {
+  readonly url: string;
+  readonly method: string;
+  readonly headers: Readonly<Record<string, unknown>>;
+  readonly body?: unknown;
+  readonly body_format: string;
+  readonly timeout: number;
+  readonly validate_certs: boolean;
+  readonly url_username: string | undefined;
+  readonly url_password: string | undefined;
+  readonly follow_redirects: string;
+  readonly unix_socket: string | undefined;
+}
+
+/** Lines of `curl --config`. */
+function configOf(request: Request): string {
+  const { method, headers, follow_redirects, url_username, url_password, unix_socket } = request;
+  const follows = /all|yes/.test(follow_redirects) || (follow_redirects === 'safe' && /^(?:GET|HEAD)$/i.test(method));
+  const [body, type] = bodyOf(request);
+  const hasType = Object.keys(headers).some((name) => name.toLowerCase() === 'content-type');
+  const options: [string, string | number][] = [
+    ['url', request.url],
+    ...(/^head$/i.test(method) ? [['head', ''] as [string, string]] : [['request', method] as [string, string]]),
+    ['max-time', request.timeout],
+    ...Object.entries(headers).map(([name, value]): [string, string] => ['header', `${name}: ${textOf(value)}`]),
+    ...(type === null || hasType ? [] : [['header', `Content-Type: ${type}`] as [string, string]]),
+    ...(body === null ? [] : [['data-raw', body] as [string, string]]),
+    ...(url_username === undefined ? [] : [['user', `${url_username}:${url_password ?? ''}`] as [string, string]]),
+    ...(unix_socket === undefined ? [] : [['unix-socket', unix_socket] as [string, string]]),
+    ...(follows ? [['location', ''] as [string, string]] : []),
+    ...(request.validate_certs ? [] : [['insecure', ''] as [string, string]]),
+  ];
+  return options.map(([name, value]) => (value === '' ? name : `${name} = "${escaped(String(value))}"`)).join('\n');
+}
+
+function escaped(text: string): string {
+  return text.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r').replaceAll('\t', '\\t');
+}
+
+function bodyOf({ body, body_format }: Request): readonly [string | null, string | null] {
+  if (body === undefined || body === null) return [null, null];
+  if (body_format === 'json') return [typeof body === 'string' ? body : JSON.stringify(body), 'application/json'];
+  if (body_format === 'raw' || typeof body !== 'object') return [textOf(body), null];
+  const pairs = Object.entries(body).map(([name, value]): [string, string] => [name, textOf(value)]);
+  return [new URLSearchParams(pairs).toString(), 'application/x-www-form-urlencoded'];
+}
+
+const WORK: ShellText = {
+  shell: `
+command -v curl >/dev/null || fail 'uri needs curl on the host'
+folder=$(mktemp -d) || exit
+trap 'rm -rf -- "$folder"' EXIT
+: >"$folder/body"
+printf %s "$config" | curl -q -sS -K - -D "$folder/head" -o "$folder/body" -w '%{http_code} %{num_redirects} %{url_effective}' >"$folder/told" 2>"$folder/why" ||
+  fail "$(cat "$folder/why")"
+read -r status redirects url <"$folder/told" || :
+say status "$status"
+say redirects "$redirects"
+say url "$url"
+say head ''
+tr -d '\\r' <"$folder/head" | sed 's/^/|/'
+say content ''
+head -c 1000000 "$folder/body" | sed 's/^/|/'
+printf '\\n'
+case $status_code in *" $status "*) ;; *) exit 1 ;; esac
+[ -z "$dest" ] || put_file "$dest" <"$folder/body"`,
+};
+
+function answerOf(printed: StepResult, isWanted: boolean, expected: readonly string[]) {
+  const facts = said(printed.stdout);
+  const status = Number(facts.get('status') ?? -1);
+  const content = facts.get('content') ?? '';
+  const last = (facts.get('head') ?? '').split(/\n\n(?=HTTP\/)/).at(-1) ?? '';
+  const headers = Object.fromEntries(
+    [...last.matchAll(/^([\w-]+): *(.*)$/gm)].map(([, name = '', value]) => [
+      name.toLowerCase().replaceAll('-', '_'),
+      value,
+    ]),
+  );
+  const isJson = /\bjson\b/.test(headers['content_type'] ?? '');
+  const why = status === -1 ? failure(printed).msg : `Status code was ${status} and not [${expected.join(', ')}]`;
+  return {
+    ...headers,
+    changed: facts.has('changed'),
+    status,
+    url: facts.get('url') ?? '',
+    redirected: (facts.get('redirects') ?? '0') !== '0',
+    ...(isWanted || printed.exitCode !== 0 ? { content } : {}),
+    ...(isJson ? { json: parsed(content) } : {}),
+    ...(printed.exitCode === 0
+      ? { msg: `OK (${headers['content_length'] ?? 'unknown'} bytes)` }
+      : { failed: true, msg: why }),
+  };
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,80 @@
+/** Waits on the host until a port answers, a file is there or says something, or until that is over; or until nobody is connected. */
+import { lines, type ShellText } from '../../transport/shell/sh-template.ts';
+import { hostModule } from '../definition/module.ts';
+import { grepped } from '../definition/posix-regex.ts';
+import { said } from '../host-scripts/shell-functions.ts';
+import { failure, variables } from '../host-scripts/write-file.ts';
+
+export const waitFor = hostModule({
+  name: 'wait_for',
+  arguments: {
+    host: { type: 'str', default: '127.0.0.1' },
+    port: { type: 'int' },
+    path: { type: 'str' },
+    search_regex: { type: 'regex' },
+    state: { type: 'str', choices: ['started', 'present', 'stopped', 'absent', 'drained'], default: 'started' },
+    delay: { type: 'int', default: 0 },
+    sleep: { type: 'int', default: 1 },
+    timeout: { type: 'int', default: 300 },
+    connect_timeout: { type: 'int', default: 5 },
+    msg: { type: 'str' },
+  },
+  conflict(written) {
+    if (written.has('port') && written.has('path')) return 'takes port or path, not both';
+    return written.has('search_regex') && !written.has('path')
+      ? 'looks for search_regex in a file: it needs path'
+      : null;
+  },
+  step({ search_regex, msg, ...args }, { check }) {
+    if (check) return { shell: 'say elapsed 0' };
+    const [options = '', pattern = ''] = search_regex === undefined ? [] : grepped(search_regex);
+    const what = args.path ?? `${args.host}:${args.port}`;
+    if (args.state === 'drained' && args.port === undefined) return 'state: drained needs port';
+    const isGone = args.state === 'stopped' || args.state === 'absent' || args.state === 'drained';
+    const text = msg ?? `Timeout when waiting for ${what}${isGone ? ' to be gone' : ''}`;
+    return lines(variables({ ...args, isgone: isGone, options, pattern, msg: text }), WORK);
+  },
+  result: (printed, { state, port, path }) => ({
+    changed: false,
+    elapsed: Number(said(printed.stdout).get('elapsed') ?? 0),
+    state,
+    port: port ?? null,
+    path: path ?? null,
+    ...failure(printed),
+  }),
+  timeoutMs: ({ delay, timeout, connect_timeout }) => (delay + timeout + connect_timeout + 60) * 1000,
+});
+
+const WORK: ShellText = {
+  shell: `
+if [ -z "$port$path" ]; then
+  sleep "$((delay + timeout))"
+  say elapsed "$((delay + timeout))"
+  exit 0
+fi
+command -v bash >/dev/null || command -v nc >/dev/null || [ -n "$path" ] || fail 'neither bash nor nc is there to try a port with'
+[ "$state" != drained ] || command -v ss >/dev/null || fail 'ss is not there to see connections by'
+of=''
+case $host in 0.0.0.0 | ::) ;; *) of=" and src $host" ;; esac
+answers() {
+  if [ "$state" = drained ]; then [ -n "$(ss -Htn state connected "( sport = :$port$of )")" ]
+  elif [ -n "$pattern" ]; then grep -qE$options -e "$pattern" -- "$path" 2>/dev/null
+  elif [ -n "$path" ]; then [ -e "$path" ]
+  elif command -v bash >/dev/null; then
+    timeout "$connect_timeout" bash -c ': <>"/dev/tcp/$1/$2"' bash "$host" "$port" 2>/dev/null
+  else nc -z -w "$connect_timeout" "$host" "$port" >/dev/null 2>&1
+  fi
+}
+began=$(date +%s)
+sleep "$delay"
+while :; do
+  answers
+  lvs_rc=$?
+  now=$(($(date +%s) - began))
+  say elapsed "$now"
+  if [ "$isgone" = 1 ] && [ "$lvs_rc" != 0 ]; then exit 0; fi
+  if [ "$isgone" = 0 ] && [ "$lvs_rc" = 0 ]; then exit 0; fi
+  [ "$now" -lt "$((delay + timeout))" ] || fail "$msg"
+  sleep "$sleep"
+done`,
+};

@@ -1,0 +1,53 @@
+/** Scripts to hosts: the first over a connection brings the functions along, and what an earlier run has left to do. */
+import type { Step, StepResult } from '../../transport/shell/step.ts';
+import type { Connection } from '../../transport/ssh/connection.ts';
+import { FUNCTIONS_STEP } from '../host-scripts/task-step.ts';
+import type { HostState } from './host-state.ts';
+import { NOTES_STEP } from './pending-handlers.ts';
+import type { PlayOptions } from './run-context.ts';
+
+/** For a package upgrade over a slow line; a connection that is lost is noticed by itself, after 25 s. */
+export const STEP_TIMEOUT_MS = 1_800_000;
+const OPENING = [FUNCTIONS_STEP, NOTES_STEP];
+
+const opened = new WeakSet<Connection>();
+
+type Needs = Pick<PlayOptions, 'connect' | 'signal'>;
+
+export interface SendOptions {
+  readonly timeoutMs?: number;
+  readonly onStep?: (result: StepResult, index: number) => void;
+}
+
+/** Steps in one round trip, up to the first that fails. @throws ConnectionFailure */
+export async function send(
+  { connect, signal }: Needs,
+  state: HostState,
+  steps: readonly Step[],
+  { timeoutMs = STEP_TIMEOUT_MS, onStep }: SendOptions = {},
+): Promise<readonly StepResult[]> {
+  state.connection ??= connect(state.host.connection, { signal });
+  const connection = await state.connection;
+  const before = opened.has(connection) ? [] : OPENING;
+  opened.add(connection);
+  const { steps: results } = await connection.runScript([...before, ...steps], {
+    signal,
+    timeoutMs,
+    onStep: (result, index) => {
+      if (index >= before.length) onStep?.(result, index - before.length);
+      else if (before[index] === NOTES_STEP) for (const name of linesOf(result.stdout)) state.leftover.add(name);
+    },
+  });
+  return results.slice(before.length);
+}
+
+function linesOf(text: string): string[] {
+  return text.split('\n').filter((line) => line !== '');
+}
+
+/** Ends the connection; the next script makes a new one. */
+export async function hangUp(state: HostState): Promise<void> {
+  const { connection } = state;
+  state.connection = null;
+  await connection?.then((one) => one.close()).catch(() => undefined);
+}

@@ -1,0 +1,16 @@
+/** --tags and --skip-tags against the tags of a task. */
+import type { PlayOptions } from './run-context.ts';
+
+/** `always` runs unless it is skipped by name; `never` only when one of its tags is asked for. */
+export function isWanted(
+  tags: readonly string[],
+  { tags: asked, skipTags }: Pick<PlayOptions, 'tags' | 'skipTags'>,
+): boolean {
+  const has = (tag: string): boolean =>
+    tags.includes(tag) || (tag === 'tagged' && tags.length > 0) || (tag === 'untagged' && tags.length === 0);
+  if (skipTags.some((tag) => has(tag) || (tag === 'all' && !tags.includes('always')))) return false;
+  if (tags.includes('always') && !tags.includes('never')) return true;
+  const isNamed = (asked ?? []).some((tag) => tag !== 'all' && has(tag));
+  if (tags.includes('never')) return isNamed;
+  return asked === null || asked.includes('all') || isNamed;
+}

@@ -1,0 +1,72 @@
+/** A module's result → the task's: with changed_when, failed_when, and what `register` keeps. Pure. */
+import type { ModuleResult } from '../definition/module.ts';
+import type { Task } from '../definition/playbook.ts';
+import { areMet, failed, type Piece } from './prepare-task.ts';
+import { TaskError } from './task-error.ts';
+
+/** @throws nothing: a condition that cannot be judged is a failure of the task. */
+export function judged({ task, scope }: Pick<Piece, 'task' | 'scope'>, raw: ModuleResult): ModuleResult {
+  const result = withLines(raw);
+  if (result.skipped) return result;
+  const name = task.register;
+  const own = (key: string): unknown => (key === name || (name === null && key === 'result') ? result : scope(key));
+  try {
+    const hasFailed = task.failedWhen === null ? result.failed : areMet(task.failedWhen, own);
+    const changed = task.changedWhen === null ? result.changed : areMet(task.changedWhen, own);
+    return {
+      ...result,
+      changed,
+      failed: hasFailed ?? false,
+      ...(task.failedWhen ? { failed_when_result: hasFailed } : {}),
+    };
+  } catch (error) {
+    if (error instanceof TaskError) return { ...result, ...failed(error.message) };
+    throw error;
+  }
+}
+
+export function isDone({ task, scope }: Pick<Piece, 'task' | 'scope'>, result: ModuleResult): boolean {
+  if (task.until === null || result.skipped) return true;
+  const own = (key: string): unknown => (key === task.register ? result : scope(key));
+  try {
+    return areMet(task.until, own);
+  } catch (error) {
+    if (error instanceof TaskError) return false;
+    throw error;
+  }
+}
+
+function withLines(result: ModuleResult): ModuleResult {
+  const lines = (text: unknown) => (typeof text !== 'string' ? undefined : text === '' ? [] : text.split('\n'));
+  const [out, err] = [lines(result.stdout), lines(result.stderr)];
+  return {
+    ...result,
+    failed: result.failed ?? false,
+    ...(out ? { stdout_lines: out } : {}),
+    ...(err ? { stderr_lines: err } : {}),
+  };
+}
+
+/** What a loop's task comes to. */
+export function wholeOf(task: Task, results: readonly (readonly [Piece, ModuleResult])[]): ModuleResult {
+  const all = results.map(([, result]) => result);
+  if (task.loop === null && all[0] !== undefined) return all[0];
+  const isFailed = all.some((one) => one.failed);
+  const variable = task.loop?.variable ?? 'item';
+  return {
+    changed: all.some((one) => one.changed),
+    failed: isFailed,
+    ...(all.every((one) => one.skipped) ? { skipped: true } : {}),
+    msg: isFailed ? 'One or more items failed' : all.length === 0 ? 'No items in the list' : 'All items completed',
+    results: results.map(([piece, result]) => ({
+      ...registered(result),
+      [variable]: piece.item,
+      ansible_loop_var: variable,
+    })),
+  };
+}
+
+/** Without what is only for people's eyes. */
+export function registered({ shown: _shown, ...result }: ModuleResult): ModuleResult {
+  return result;
+}

@@ -1,0 +1,94 @@
+/** View 5: who is connected, the busiest first. Asked for while it is open, for that costs a director more than the rest. */
+import type { ConnectionGroup } from '../../../model/status/connection-report.ts';
+import { listingOf, type Sheet } from '../layout/listing.ts';
+import { countText } from '../layout/value-format.ts';
+import { NOTHING, type Seen, type View } from './view.ts';
+
+interface Row extends ConnectionGroup {
+  readonly key: string;
+  readonly director: string;
+}
+
+export const connectionsView: View = {
+  name: 'connections',
+  about: 'clients by their connections, and in which states these are; asked for while it is open',
+  list: (seen, look) => listingOf(sheetOf(seen), look),
+  subject: (seen, key) => {
+    const row = rowsOf(seen).find((one) => one.key === key);
+    if (row === undefined) return null;
+    const states = Object.entries(row.states).map(([state, count]): [string, string] => [state, String(count)]);
+    const facts: [string, string][] = [
+      ['Client', row.client],
+      ['Asked for', `${row.protocol} ${row.listener}`],
+      ['Served by', row.realserver],
+      ['Told by', row.director],
+      ...states,
+    ];
+    return { ...NOTHING, director: row.director, facts };
+  },
+  below: null,
+};
+
+function rowsOf({ connections, cluster: { directors }, perspective, scope }: Seen): Row[] {
+  const only = directors[perspective]?.name;
+  const addresses = scope === null ? null : addressesOf(scope, directors);
+  return [...(connections?.reports ?? [])]
+    .filter(([director]) => only === undefined || only === director)
+    .flatMap(([director, { groups }]) =>
+      groups.map((group) => {
+        const { protocol, client, listener, realserver } = group;
+        return { ...group, director, key: [director, protocol, client, listener, realserver].join(' ') };
+      }),
+    )
+    .filter(({ realserver, listener }) => addresses === null || addresses.has(realserver) || addresses.has(listener));
+}
+
+/** Of what is called so: a realserver, or a service. */
+function addressesOf(name: string, directors: Seen['cluster']['directors']): Set<string> {
+  const services = directors.flatMap(({ state }) => state?.ipvs.services ?? []);
+  const found = services.flatMap((service) => [
+    ...(service.name === name ? [service] : []),
+    ...service.destinations.filter((one) => one.name === name),
+  ]);
+  return new Set(found.map(({ address, port }) => `${address.includes(':') ? `[${address}]` : address}:${port}`));
+}
+
+function sheetOf(seen: Seen): Sheet<Row> {
+  const { connections, scope } = seen;
+  const reports = [...(connections?.reports ?? [])];
+  const totals = reports.map(([director, { read, isWhole, states }]) => {
+    const most = Object.entries(states)
+      .toSorted(([, a], [, b]) => b - a)
+      .slice(0, 3);
+    return `${director}: ${isWhole ? '' : 'more than '}${read} (${most.map(([state, count]) => `${state} ${count}`).join(', ') || 'none'})`;
+  });
+  const silent = [...(connections?.silent ?? [])].map(([director, why]) => `${director}: ${why}`);
+  return {
+    columns: [
+      { title: 'Client', text: ({ client }) => client },
+      {
+        title: 'Conns',
+        align: 'right',
+        text: ({ connections: count }) => countText(count),
+        value: ({ connections: count }) => count,
+      },
+      { title: 'Prot', spare: 4, text: ({ protocol }) => protocol.toUpperCase() },
+      { title: 'Listener', spare: 2, text: ({ listener }) => listener },
+      { title: 'Realserver', text: ({ realserver }) => realserver },
+      { title: 'Director', spare: 3, text: ({ director }) => director },
+      {
+        title: 'States',
+        spare: 1,
+        isWide: true,
+        text: ({ states }) =>
+          Object.entries(states)
+            .map(([state, count]) => `${state} ${count}`)
+            .join(', '),
+      },
+    ],
+    rows: rowsOf(seen),
+    keyOf: ({ key }) => key,
+    caption: [scope === null ? 'Connections' : `Connections of ${scope} (Esc: all)`, ...totals, ...silent].join('   '),
+    empty: connections === null ? 'the directors are being asked' : 'nobody is connected',
+  };
+}

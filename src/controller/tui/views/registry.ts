@@ -1,0 +1,24 @@
+/** The views by their numbers. */
+import { connectionsView } from './connections-view.ts';
+import { eventsView } from './events-view.ts';
+import { ratesView } from './rates-view.ts';
+import { realserversView } from './realservers-view.ts';
+import { runsView } from './runs-view.ts';
+import { servicesView } from './services-view.ts';
+import type { View } from './view.ts';
+import { vrrpView } from './vrrp-view.ts';
+
+/** `1` is the first. */
+export const VIEWS: readonly View[] = [
+  servicesView,
+  ratesView,
+  realserversView,
+  vrrpView,
+  connectionsView,
+  eventsView,
+  runsView,
+];
+
+export function viewNamed(name: string): View {
+  return VIEWS.find((one) => one.name === name) ?? servicesView;
+}

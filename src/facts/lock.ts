@@ -1,5 +1,0 @@
-/** Where the cluster's lock is on a director (src/playbook/lock.ts). */
-export const LOCK_FOLDER = '/run/lvsctl.lock';
-
-/** Names the shell that has taken it. Read with the other small files, so knowing of a lock costs no round trip. */
-export const LOCK_SHELL = `${LOCK_FOLDER}/shell`;

@@ -1,0 +1,10 @@
+import type { Reporter } from '../problem-reporter.ts';
+import type { RawTopology } from '../schema/topology.ts';
+
+/** What every resolver needs. */
+export interface Resolving {
+  readonly top: RawTopology;
+  /** Folder that relative paths are relative to. */
+  readonly base: string;
+  readonly report: Reporter;
+}

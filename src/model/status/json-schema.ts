@@ -1,0 +1,21 @@
+/** JSON Schemas of what lvsctl and its agents print, made from what lvsctl reads it with. */
+import { z } from 'zod';
+import { agentState } from './agent-state.ts';
+import { alert } from './alert.ts';
+import { eventDocument } from './event.ts';
+import { statusDocument } from './status-document.ts';
+
+export const SCHEMAS = ['status', 'state', 'events', 'alert'] as const;
+
+const SOURCES = {
+  status: [statusDocument, 'lvsctl status --json'],
+  state: [agentState, 'the state of one director'],
+  events: [eventDocument, 'one event of a director'],
+  alert: [alert, 'one alert'],
+} as const satisfies Record<(typeof SCHEMAS)[number], readonly [z.ZodType, string]>;
+
+/** As input: fields that are unknown are allowed, for a later version may add some. */
+export function documentSchema(name: (typeof SCHEMAS)[number]): unknown {
+  const [source, title] = SOURCES[name];
+  return { title, ...z.toJSONSchema(source, { io: 'input' }) };
+}

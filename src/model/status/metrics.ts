@@ -1,0 +1,274 @@
+/** `GET /v1/metrics`: an agent's state as Prometheus wants it. Pure. */
+
+import type {
+  AgentState,
+  CheckState,
+  DestinationState,
+  InstanceState,
+  PolicyState,
+  ServiceState,
+} from './agent-state.ts';
+import { expositionText, type Family, type Sample } from './prometheus-format.ts';
+import { VRRP_STATES } from './vrrp-state.ts';
+
+/** Of the process that tells. Not under the usual names (process_…): node_exporter, which may read the file, has those itself. */
+export interface ProcessReading {
+  readonly cpuSeconds: number;
+  readonly residentBytes: number;
+  readonly openFiles: number;
+}
+
+/**
+ * Series grow with what the topology names, never with clients. Beyond so many realservers in services the table is told a service
+ * at a time, with an empty `destination`.
+ */
+export const MOST_DESTINATIONS = 2_000;
+
+export function metricsText(state: AgentState, own?: ProcessReading): string {
+  return expositionText(familiesOf(state, own));
+}
+
+/** Of several directors: each series has its `director`, and `lvs_director_up` tells of those that did not answer. */
+export function clusterMetrics(
+  views: readonly { readonly director: string; readonly state: AgentState | null }[],
+): string {
+  const families = new Map<string, Family>();
+  const add = (director: string, family: Family): void => {
+    const samples = family.samples.map(({ labels, value }) => ({ labels: { director, ...labels }, value }));
+    const before = families.get(family.name)?.samples ?? [];
+    families.set(family.name, { ...family, samples: [...before, ...samples] });
+  };
+  for (const { director, state } of views) {
+    add(director, gauge('lvs_director_up', 'Its agent answers.', [{ labels: {}, value: Number(state !== null) }]));
+    for (const family of state === null ? [] : familiesOf(state)) add(director, family);
+  }
+  return expositionText([...families.values()]);
+}
+
+function familiesOf(whole: AgentState, own?: ProcessReading): Family[] {
+  const state = bounded(whole);
+  const instances = state.vrrp.instances.map((one) => ({ item: one, labels: { vrrp_instance: one.name } }));
+  const destinations = state.ipvs.services.flatMap((service) =>
+    service.destinations.map((one) => ({ item: one, labels: labelsOf(service, one) })),
+  );
+  const policies = (state.policies ?? []).map((one) => ({ item: one, labels: { service: one.name } }));
+  const peers = (state.exchange?.peers ?? []).map((one) => ({ item: one, labels: { peer: one.director } }));
+  return [
+    ...tabled(PROCESS, own === undefined ? [] : [{ item: own, labels: {} }]),
+    ...tabled(AGENT, [{ item: state, labels: {} }]),
+    ...agentFamilies(state),
+    ...instanceFamilies(state.vrrp.instances),
+    ...tabled(INSTANCE, instances),
+    ...checkFamilies(state.checks),
+    ...tabled(DESTINATION, destinations),
+    ...tabled(POLICY, policies),
+    ...tabled(PEER, peers),
+  ];
+}
+
+type Row<T> = readonly [type: Family['type'], name: string, help: string, read: (item: T) => number];
+
+// biome-ignore format: a table
+const PROCESS: readonly Row<ProcessReading>[] = [
+  ['counter', 'lvs_agent_cpu_seconds_total', 'Processor time of the agent, without the VRRP process.', ({ cpuSeconds }) => cpuSeconds],
+  ['gauge', 'lvs_agent_resident_memory_bytes', 'Memory of the agent.', ({ residentBytes }) => residentBytes],
+  ['gauge', 'lvs_agent_open_fds', 'Files and sockets that it has open.', ({ openFiles }) => openFiles],
+];
+
+type PeerState = NonNullable<AgentState['exchange']>['peers'][number];
+
+// biome-ignore format: a table
+const PEER: readonly Row<PeerState>[] = [
+  ['gauge', 'lvs_peer_last_heard_seconds', 'When another director was heard last, Unix time; 0: never.', ({ heardAt }) => (heardAt ?? 0) / 1000],
+  ['gauge', 'lvs_peer_agrees', 'It is heard, and knows the same of configuration and realservers.', ({ agrees }) => Number(agrees)],
+];
+
+// biome-ignore format: a table
+const AGENT: readonly Row<AgentState>[] = [
+  ['gauge', 'lvs_agent_start_time_seconds', 'When the agent was started, Unix time.', ({ startedAt }) => startedAt / 1000],
+  ['gauge', 'lvs_config_generation', 'Generation of the configuration in force.', ({ config }) => config.generation],
+  ['gauge', 'lvs_config_refused', 'The last configuration that was sent was refused.', ({ config }) => Number(config.error !== null)],
+  ['gauge', 'lvs_alarms', 'How much the agent complains of.', ({ alarms }) => alarms.length],
+  ['gauge', 'lvs_vrrp_process_up', 'The VRRP process answers.', ({ vrrp }) => Number(vrrp.alive)],
+  ['gauge', 'lvs_vrrp_lateness_last_seconds', 'How late the last timer of the VRRP process was.', ({ vrrp }) => vrrp.latenessMs.last / 1000],
+  ['gauge', 'lvs_vrrp_lateness_worst_seconds', 'How late one was at worst since it started.', ({ vrrp }) => vrrp.latenessMs.worst / 1000],
+  ['gauge', 'lvs_holds', 'What keeps instances from becoming MASTER here.', ({ holds = [] }) => holds.length],
+  ['gauge', 'lvs_relayed_connections', 'Connections that are relayed to the director that was MASTER before.', ({ relays = [] }) => relays.reduce((sum, one) => sum + one.connections, 0)],
+  ['gauge', 'lvs_ipvs_in_sync', 'The kernel has what is desired.', ({ ipvs }) => Number(ipvs.inSync)],
+];
+
+// biome-ignore format: a table
+const INSTANCE: readonly Row<InstanceState>[] = [
+  ['gauge', 'lvs_vrrp_state_since_seconds', 'When the instance came into its state, Unix time.', ({ since }) => since / 1000],
+  ['gauge', 'lvs_vrrp_priority', 'Priority as it is sent.', ({ priority }) => priority],
+  ['gauge', 'lvs_vrrp_base_priority', 'Priority as configured.', ({ basePriority }) => basePriority],
+  ['counter', 'lvs_vrrp_transitions_total', 'Changes of state.', ({ transitions }) => transitions],
+  ['gauge', 'lvs_vrrp_foreign_owners', 'Neighbours that were found to have its addresses.', ({ owners = [] }) => owners.length],
+  ['gauge', 'lvs_vrrp_strangers', 'Who speaks for its VRID and is no director, or says something else.', ({ strangers = [] }) => strangers.length],
+  ['counter', 'lvs_vrrp_adverts_sent_total', 'Advertisements sent.', ({ advertsSent }) => advertsSent],
+  ['counter', 'lvs_vrrp_adverts_received_total', 'Advertisements that were believed.', ({ advertsReceived }) => advertsReceived],
+];
+
+// biome-ignore format: a table
+const DESTINATION: readonly Row<DestinationState>[] = [
+  ['gauge', 'lvs_ipvs_weight', 'Weight in the kernel.', ({ weight }) => weight],
+  ['gauge', 'lvs_ipvs_active_connections', 'Established connections.', ({ active }) => active],
+  ['gauge', 'lvs_ipvs_inactive_connections', 'Other connections that the kernel remembers.', ({ inactive }) => inactive],
+  ['gauge', 'lvs_ipvs_persistent_connections', 'Persistence templates.', ({ persistent }) => persistent],
+  ['counter', 'lvs_ipvs_connections_total', 'Connections scheduled.', ({ connections }) => connections],
+  ['counter', 'lvs_ipvs_in_packets_total', 'Packets from clients.', ({ inPackets }) => inPackets],
+  ['counter', 'lvs_ipvs_out_packets_total', 'Packets to clients, where they pass here.', ({ outPackets }) => outPackets],
+  ['counter', 'lvs_ipvs_in_bytes_total', 'Bytes from clients.', ({ inBytes }) => inBytes],
+  ['counter', 'lvs_ipvs_out_bytes_total', 'Bytes to clients, where they pass here.', ({ outBytes }) => outBytes],
+];
+
+// biome-ignore format: a table
+const POLICY: readonly Row<PolicyState>[] = [
+  ['gauge', 'lvs_service_quorum', 'Enough of the service lives; also before the first verdicts.', ({ quorum }) => Number(quorum.state !== 'down')],
+  ['gauge', 'lvs_service_living_weight', 'Sum of the weights of living realservers.', ({ quorum }) => quorum.alive],
+  ['gauge', 'lvs_service_needed_weight', 'Sum of weights that the service needs.', ({ quorum }) => quorum.needed],
+  ['gauge', 'lvs_service_fail_open', 'Realservers that fail their checks and go on serving.', ({ failOpen }) => failOpen?.realservers.length ?? 0],
+  ['gauge', 'lvs_service_rising', 'Realservers whose weight still rises.', ({ rising }) => rising.length],
+  ['gauge', 'lvs_service_sorry_serves', 'The sorry server has the place of the realservers.', ({ sorry }) => Number(sorry === 'serves')],
+];
+
+function tabled<T>(rows: readonly Row<T>[], items: readonly { item: T; labels: Sample['labels'] }[]): Family[] {
+  return rows.map(([type, name, help, read]) => {
+    const samples = items.map(({ item, labels }) => ({ labels, value: read(item) }));
+    return { type, name, help, samples };
+  });
+}
+
+function gauge(name: string, help: string, samples: readonly Sample[]): Family {
+  return { type: 'gauge', name, help, samples };
+}
+
+/** One series a state, 1 for the one that holds: what holds now is then a matter of one query. */
+function states<State extends string>(
+  all: readonly State[],
+  now: State,
+  key: string,
+  labels: Sample['labels'],
+): Sample[] {
+  return all.map((one) => ({ labels: { ...labels, [key]: one }, value: Number(one === now) }));
+}
+
+function agentFamilies({ cluster, director, release, version, overrides }: AgentState): Family[] {
+  const weights = overrides.map(({ realserver, service, weight }) => ({
+    labels: { realserver, service: service ?? '' },
+    value: weight,
+  }));
+  return [
+    gauge('lvs_agent_info', 'The agent that answers; always 1.', [
+      { labels: { cluster, director, release, version }, value: 1 },
+    ]),
+    gauge('lvs_override_weight', 'Weight that an operator has set, 0 for a drain; without a service: of all.', weights),
+  ];
+}
+
+function instanceFamilies(instances: readonly InstanceState[]): Family[] {
+  const dropped = instances.flatMap(({ name, dropped: byReason }) =>
+    Object.entries(byReason).map(([reason, value]) => ({ labels: { vrrp_instance: name, reason }, value })),
+  );
+  const trackers = instances.flatMap(({ name, trackers: all }) =>
+    all.map(({ kind, name: tracker, isDown }) => ({
+      labels: { vrrp_instance: name, kind, tracker },
+      value: Number(isDown),
+    })),
+  );
+  return [
+    gauge(
+      'lvs_vrrp_state',
+      'The state of the instance.',
+      instances.flatMap(({ name, state }) => states(VRRP_STATES, state, 'state', { vrrp_instance: name })),
+    ),
+    {
+      type: 'counter',
+      name: 'lvs_vrrp_packets_dropped_total',
+      help: 'Packets that were not believed.',
+      samples: dropped,
+    },
+    ...hmacFamilies(instances),
+    gauge('lvs_vrrp_tracker_down', 'What the instance tracks counts as down.', trackers),
+  ];
+}
+
+function hmacFamilies(instances: readonly InstanceState[]): Family[] {
+  const signed = instances.flatMap(({ name, hmac }) => (hmac ? [{ name, ...hmac }] : []));
+  return [
+    gauge(
+      'lvs_vrrp_hmac_key',
+      'Number of the key that advertisements are signed with, 0 for none.',
+      signed.map(({ name, mode, signsWith }) => ({ labels: { vrrp_instance: name, mode }, value: signsWith ?? 0 })),
+    ),
+    gauge(
+      'lvs_vrrp_hmac_agreed',
+      'All directors have the configuration that says how to sign.',
+      signed.map(({ name, agreed }) => ({ labels: { vrrp_instance: name }, value: Number(agreed) })),
+    ),
+  ];
+}
+
+const VERDICTS = ['up', 'down', 'unknown'] as const;
+
+function checkFamilies(checks: readonly CheckState[]): Family[] {
+  const realservers = Map.groupBy(checks, ({ service, realserver }) => `${service}\n${realserver}`);
+  const verdicts = [...realservers.values()].flatMap((all) => {
+    const { service = '', realserver = '' } = all[0] ?? {};
+    return states(VERDICTS, overall(all), 'verdict', { service, realserver });
+  });
+  const flapping = checks.flatMap(({ service, realserver, check, flapping: flaps }) =>
+    flaps === undefined ? [] : [{ labels: { service, realserver, check }, value: flaps.falls }],
+  );
+  const latencies = checks.flatMap(({ service, realserver, check, latencyMs }) =>
+    latencyMs === null ? [] : [{ labels: { service, realserver, check }, value: latencyMs / 1000 }],
+  );
+  const certificates = checks.flatMap(({ service, realserver, check, certificateUntil }) =>
+    certificateUntil === undefined ? [] : [{ labels: { service, realserver, check }, value: certificateUntil / 1000 }],
+  );
+  return [
+    gauge('lvs_realserver_verdict', 'Over all checks of a realserver for a service.', verdicts),
+    gauge('lvs_check_falls', 'How often a check that flaps has failed in short order.', flapping),
+    gauge('lvs_check_latency_seconds', 'Duration of the last check that passed.', latencies),
+    gauge('lvs_check_certificate_end_timestamp_seconds', 'When the certificate of a realserver ends.', certificates),
+  ];
+}
+
+/** As src/agent/checks/health has it: one down is down, else one unknown is unknown. */
+function overall(checks: readonly CheckState[]): CheckState['verdict'] {
+  const has = (verdict: CheckState['verdict']): boolean => checks.some((check) => check.verdict === verdict);
+  if (has('down')) return 'down';
+  return has('unknown') ? 'unknown' : 'up';
+}
+
+function bounded(state: AgentState): AgentState {
+  const { services } = state.ipvs;
+  const count = services.reduce((sum, { destinations }) => sum + destinations.length, 0);
+  if (count <= MOST_DESTINATIONS) return state;
+  return { ...state, ipvs: { ...state.ipvs, services: services.map(summed) } };
+}
+
+const SUMMED = ['weight', 'active', 'inactive', 'persistent', 'connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const; // biome-ignore format: a list of words
+
+function summed(service: ServiceState): ServiceState {
+  const { destinations } = service;
+  const sums = SUMMED.map((key) => [key, destinations.reduce((sum, one) => sum + one[key], 0)]);
+  const [first] = destinations;
+  if (first === undefined) return service;
+  const all = { ...first, ...Object.fromEntries(sums), name: null, address: '', port: 0 };
+  return { ...service, destinations: [all] };
+}
+
+function labelsOf(service: ServiceState, { name, address, port }: DestinationState): Sample['labels'] {
+  return {
+    service: service.name ?? '',
+    protocol: service.protocol,
+    listener: service.mark === null ? endpoint(service.address, service.port) : String(service.mark),
+    realserver: name ?? '',
+    destination: address === '' ? '' : endpoint(address, port),
+  };
+}
+
+function endpoint(address: string, port: number): string {
+  return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
+}

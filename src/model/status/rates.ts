@@ -1,0 +1,68 @@
+/**
+ * What a table forwards per second: the kernel's own estimates, as in `ipvsadm -Ln --rate`. Differences of its counters would not do:
+ * it adds them up every two seconds, so that one second has nothing and the next twice as much. Pure.
+ */
+import type { DestinationState, ServiceState } from './agent-state.ts';
+
+/** Per second. */
+export interface Rates {
+  readonly connections: number;
+  readonly inPackets: number;
+  readonly outPackets: number;
+  readonly inBytes: number;
+  readonly outBytes: number;
+}
+
+export interface RatedService {
+  readonly service: ServiceState;
+  readonly rates: Rates;
+  readonly destinations: readonly { readonly destination: DestinationState; readonly rates: Rates }[];
+}
+
+const COUNTERS = ['connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const;
+
+/** Of each destination, and their sum for each service. */
+export function ratesIn(services: readonly ServiceState[]): RatedService[] {
+  return services.map((service) => {
+    const destinations = service.destinations.map((destination) => ({
+      destination,
+      rates: destination.rates ?? ratesOf(() => 0),
+    }));
+    return { service, rates: sumOf(destinations.map(({ rates }) => rates)), destinations };
+  });
+}
+
+export function areSameRates(one: Rates | undefined, other: Rates | undefined): boolean {
+  return one === other || COUNTERS.every((counter) => one?.[counter] === other?.[counter]);
+}
+
+function sumOf(all: readonly Rates[]): Rates {
+  return ratesOf((counter) => all.reduce((sum, one) => sum + one[counter], 0));
+}
+
+function ratesOf(of: (counter: (typeof COUNTERS)[number]) => number): Rates {
+  const [connections = 0, inPackets = 0, outPackets = 0, inBytes = 0, outBytes = 0] = COUNTERS.map(of);
+  return { connections, inPackets, outPackets, inBytes, outBytes };
+}
+
+/** The columns of ipvsadm(8), in its widths. */
+export function ratesText(services: readonly RatedService[]): string {
+  const line = (name: string, { connections, inPackets, outPackets, inBytes, outBytes }: Rates): string =>
+    `${name.padEnd(33)} ${[connections, inPackets, outPackets, inBytes, outBytes].map((one) => String(one).padStart(8)).join(' ')}`;
+  return [
+    'Prot LocalAddress:Port                 CPS    InPPS   OutPPS    InBPS   OutBPS',
+    '  -> RemoteAddress:Port',
+    ...services.flatMap(({ service, rates, destinations }) => [
+      line(`${service.protocol.toUpperCase().padEnd(4)} ${listenerOf(service)}`, rates),
+      ...destinations.map((one) => line(`  -> ${endpoint(one.destination.address, one.destination.port)}`, one.rates)),
+    ]),
+  ].join('\n');
+}
+
+function listenerOf({ protocol, mark, address, port }: ServiceState): string {
+  return protocol === 'fwm' ? String(mark ?? 0) : endpoint(address, port);
+}
+
+function endpoint(address: string, port: number): string {
+  return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
+}

@@ -1,8 +1,0 @@
-/** Sends directors the release of lvs-agent that this lvsctl has; `director` makes them use it. */
-import { clusterModule } from '../module.ts';
-
-export const agent = clusterModule({
-  name: 'agent',
-  arguments: {},
-  run: (_args, { check, hosts, cluster }) => cluster.apply('agents', hosts, check),
-});

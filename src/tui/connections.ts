@@ -1,8 +1,0 @@
-/** Connections as the directors told them when they were asked last; made anew while the view is open. */
-import type { ConnectionReport } from '../status/connections.ts';
-
-export interface Connections {
-  readonly reports: ReadonlyMap<string, ConnectionReport>;
-  /** Directors that did not answer, and why. */
-  readonly silent: ReadonlyMap<string, string>;
-}

@@ -1,0 +1,40 @@
+/** Slow starts over a restart of the agent, where a check says which weight a realserver shall have. */
+import { expect, it } from 'vitest';
+import { startingStanding } from '../../../src/agent/checks/health/service-health.ts';
+import { resumed, weightsSetByChecks } from '../../../src/agent/checks/initial-service-state.ts';
+import { loadTopology } from '../../../src/model/config/load-topology.ts';
+
+function serviceWith(check: string) {
+  const loaded = loadTopology(
+    `cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
+realservers: { web1: { rip: 10.0.0.2 }, web2: { rip: 10.0.0.3 } }
+services: { http: { listen: 10.0.0.9:80, mode: dr, slow_start: 30s, checks: [${check}] } }
+`,
+    't',
+  );
+  if ('problems' in loaded) throw new Error(loaded.problems[0]?.message);
+  return loaded.config.services[0]!;
+}
+
+const KERNEL = new Map([
+  ['tcp 10.0.0.9:80 10.0.0.2:80', 20],
+  ['tcp 10.0.0.9:80 10.0.0.3:80', 0],
+]);
+
+it('a slow start goes on from the weight in the kernel once the check has said where it leads', () => {
+  const service = serviceWith('{ script: [/bin/weigh], sets_weight: true }');
+  const found = weightsSetByChecks(service, KERNEL);
+  expect([...found]).toEqual([['web1', 20]]);
+  const standing = startingStanding(100_000);
+  const silent = [{ name: 'web1', weight: 20 }];
+  expect(resumed(standing, service, found, silent, 101_000)).toBe(standing);
+  const said = [{ name: 'web1', weight: 60 }, { name: 'web2', weight: 60 }]; // biome-ignore format: one line
+  // a third of the weight: a third of the time
+  expect([...resumed(standing, service, found, said, 102_000).servingSince]).toEqual([['web1', 92_000]]);
+  expect(resumed(standing, service, found, said, 103_000)).toBe(standing);
+});
+
+it('checks that say nothing of weights leave nothing to be found out', () => {
+  expect(weightsSetByChecks(serviceWith('{ tcp: 80 }'), KERNEL).size).toBe(0);
+});

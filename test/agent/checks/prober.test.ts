@@ -1,0 +1,129 @@
+import { describe, expect, it } from 'vitest';
+import type { ProbeResult } from '../../../src/agent/checks/health/check-state.ts';
+import { probePlan } from '../../../src/agent/checks/health/probe-plan.ts';
+import { Prober } from '../../../src/agent/checks/prober.ts';
+import { storedConfig } from '../../bench/director/topology.ts';
+import { FakeClock } from '../kernel/fakes/fake-clock.ts';
+
+class CountingClock extends FakeClock {
+  timersSet = 0;
+
+  override setTimer(atMs: number, fn: () => void): () => void {
+    this.timersSet += 1;
+    return super.setTimer(atMs, fn);
+  }
+}
+
+/** Probes that end when they are told to; their checks' interval is a second. */
+function probing(count: number, check = '{ tcp: 80 }', random = () => 0.5) {
+  const clock = new CountingClock();
+  const open: ((result: ProbeResult) => void)[] = [];
+  let started = 0;
+  const prober = new Prober({
+    clock,
+    random,
+    probeOf: () => () => {
+      started += 1;
+      return new Promise((resolve) => open.push(resolve));
+    },
+    damps: () => true,
+    onVerdict: () => {},
+    onWeight: () => {},
+  });
+  const stored = storedConfig({ services: 1, realservers: count, check, distinct: true });
+  const plan = probePlan(stored.config, 'lb1');
+  prober.configure(plan);
+  return {
+    clock,
+    prober,
+    plan,
+    started: () => started,
+    /** Lets the probes that run pass, and what waits for them happen. */
+    async pass(): Promise<void> {
+      for (const settle of open.splice(0)) settle({ ok: true, latencyMs: 1 });
+      await new Promise((resolve) => setImmediate(resolve));
+    },
+  };
+}
+
+/** Spreads so many probes evenly over their first second. */
+function evenly(count: number): () => number {
+  let drawn = 0;
+  return () => drawn++ / count;
+}
+
+describe('the prober', () => {
+  it('wakes once for probes that are due nearly together, and keeps their pace', async () => {
+    const { clock, started, pass } = probing(500, '{ tcp: 80 }', evenly(500));
+    let wakes = 0;
+    for (; clock.nextAtMs()! < 5_000; wakes++) {
+      clock.advance(clock.nextAtMs()! - clock.now());
+      await pass();
+    }
+    expect(wakes).toBeLessThanOrEqual(110);
+    expect(started()).toBeGreaterThanOrEqual(2_500);
+    expect(started()).toBeLessThanOrEqual(2_532);
+  });
+
+  it.each([
+    ['no more than a few', 2_000, '{ tcp: 80 }', 32],
+    ['by no more than a twentieth of their interval', 100, '{ tcp: 80, interval: 200ms, warmup: 1s }', 2],
+    ['none that start a program', 100, '{ script: [/bin/true] }', 1],
+  ])('brings probes forward: %s', (_title, count, check, together) => {
+    const { clock, started } = probing(count, check, evenly(count));
+    clock.advance(0);
+    expect(started()).toBe(together);
+    clock.advance(999);
+    expect(started()).toBe(Math.min(count, 1_000));
+  });
+
+  it('runs each probe at its pace, by one timer for those that are due together', async () => {
+    const { clock, started, pass } = probing(100);
+    clock.advance(500);
+    expect(started()).toBe(100);
+    await pass();
+    expect(clock.nextAtMs()).toBe(1_500);
+    expect(clock.timersSet).toBe(2);
+    clock.advance(999);
+    expect(started()).toBe(100);
+    clock.advance(1);
+    expect(started()).toBe(200);
+  });
+
+  it('has a thousand under way at the most, and goes on when they end', async () => {
+    const { clock, started, pass } = probing(1_500);
+    clock.advance(600);
+    expect(started()).toBe(1_000);
+    expect(clock.nextAtMs()).toBeUndefined();
+    await pass();
+    clock.advance(0);
+    expect(started()).toBe(1_500);
+    expect(clock.nextAtMs()).toBe(1_500);
+  });
+
+  it('keeps no other check waiting for those that wait for silence', () => {
+    const { clock, prober, plan, started } = probing(2_500, '{ udp: hello }');
+    const others = probePlan(
+      storedConfig({ services: 1, realservers: 300, check: '{ tcp: 80 }', distinct: true }).config,
+      'lb1',
+    );
+    clock.advance(600);
+    expect(started()).toBe(2_000);
+    prober.configure({ ...plan, probes: new Map([...plan.probes, ...others.probes]) });
+    clock.advance(600);
+    expect(started()).toBe(2_300);
+  });
+
+  it('runs nothing more once it is stopped, and goes on with another plan', async () => {
+    const { clock, prober, started, pass } = probing(10);
+    clock.advance(500);
+    prober.stop();
+    await pass();
+    clock.advance(10_000);
+    expect(started()).toBe(10);
+    const stored = storedConfig({ services: 1, realservers: 5, check: '{ tcp: 81 }', distinct: true });
+    prober.configure(probePlan(stored.config, 'lb1'));
+    clock.advance(1_000);
+    expect(started()).toBe(15);
+  });
+});

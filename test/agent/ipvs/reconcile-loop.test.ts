@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest';
+import { Comparisons } from '../../../src/agent/ipvs/reconcile-loop.ts';
+import { FakeClock } from '../kernel/fakes/fake-clock.ts';
+
+/** Comparisons that take so long each. @returns when the next comes after one, ms after its end */
+async function pauseAfter(takesMs: number): Promise<number> {
+  const clock = new FakeClock();
+  const comparisons = new Comparisons({
+    clock,
+    compare: async () => clock.stall(takesMs),
+    onCompared: () => {},
+    onTick: () => {},
+    onFailure: (error) => {
+      throw error;
+    },
+  });
+  comparisons.begin();
+  await expect.poll(() => clock.nextAtMs()).toBeDefined();
+  const pauseMs = (clock.nextAtMs() ?? 0) - clock.now();
+  comparisons.stop();
+  return pauseMs;
+}
+
+it.each([
+  ['twice a second', 0, 500],
+  ['also where one takes a moment', 100, 400],
+  ['a quarter of the time at the most where one takes longer', 400, 1_200],
+  ['soon all the same after one that took very long', 40_000, 5_000],
+])('the table is compared %s', async (_title, takesMs, pauseMs) => {
+  expect(await pauseAfter(takesMs)).toBe(pauseMs);
+});

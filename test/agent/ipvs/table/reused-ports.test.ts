@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+import { desiredTable } from '../../../../src/agent/ipvs/table/desired-table.ts';
+import { keepsReusedPorts } from '../../../../src/agent/ipvs/table/reused-ports.ts';
+import { plan } from '../../../../src/agent/ipvs/table/table-diff.ts';
+import { destinationKey, serviceKey } from '../../../../src/agent/wire/ipvs.ts';
+import { FakeIpvs } from '../../kernel/fakes/fake-ipvs.ts';
+import { storedConfig, webTopology } from '../../stored-config-fixture.ts';
+
+const DRAINED = { protocol: '', weight: 0, active: 0, inactive: 1, isOurs: true, isRemoved: false };
+
+it.each([
+  ['at weight 0 with a refused connection', {}, true],
+  ['at weight 0 with one that seems open', { active: 1, inactive: 0 }, true],
+  ['of SCTP', { protocol: '/sctp' }, true],
+  ['that is empty', { inactive: 0 }, false],
+  ['with a weight', { weight: 1 }, false],
+  ['of UDP', { protocol: '/udp' }, false],
+  ['of a foreign service', { isOurs: false }, false],
+  ['that is about to be removed', { isRemoved: true }, false],
+])('whether reused ports must be turned away from a destination %s', async (_title, difference, must) => {
+  const { protocol, weight, active, inactive, isOurs, isRemoved } = { ...DRAINED, ...difference };
+  const { config } = storedConfig(webTopology({ ports: [1], listen: `10.77.1.100:53${protocol}` }));
+  const one = desiredTable(config, {
+    judge: () => ({ verdict: 'up', forMs: 0, weight }),
+    overrides: [],
+    wallMs: 0,
+  })[0]!;
+  const ipvs = new FakeIpvs();
+  await ipvs.apply(plan([one], [], {}, 0).changes);
+  ipvs.setCounters(serviceKey(one.service.id), destinationKey(one.destinations[0]!), { active, inactive });
+  const desired = isRemoved ? { ...one, destinations: [], removed: one.destinations } : one;
+  expect(keepsReusedPorts(await ipvs.read(), [desired], () => isOurs)).toBe(must);
+});

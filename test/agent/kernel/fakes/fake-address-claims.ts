@@ -1,0 +1,28 @@
+/** Neighbours that a test speaks for. */
+
+import type { Claim, ClaimListener } from '../../../../src/agent/kernel/address-claims.ts';
+import type { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
+import type { Family } from '../../../../src/model/address.ts';
+
+export class FakeClaims implements ClaimListener {
+  readonly #open = new Map<string, (claim: Claim) => void>();
+  /** Why nobody can be heard. */
+  problem: KernelError | undefined;
+
+  listen(interfaceName: string, family: Family, onClaim: (claim: Claim) => void): (() => void) | KernelError {
+    if (this.problem !== undefined) return this.problem;
+    const key = `${interfaceName} ${family}`;
+    this.#open.set(key, onClaim);
+    return () => this.#open.delete(key);
+  }
+
+  /** `interface family` of those that are listened to. */
+  get listening(): readonly string[] {
+    return [...this.#open.keys()].sort();
+  }
+
+  say(claim: Claim): void {
+    const family = claim.address.includes(':') ? 6 : 4;
+    this.#open.get(`${claim.interface} ${family}`)?.(claim);
+  }
+}

@@ -1,0 +1,20 @@
+/** Remembers the frames. */
+import type { FrameSender } from '../../../../src/agent/kernel/frame-sender.ts';
+import type { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
+
+export class FakeFrameSender implements FrameSender {
+  readonly frames: { readonly interface: string; readonly frame: Uint8Array }[] = [];
+  /** By interface; one that is not here has no MAC. */
+  readonly macs = new Map<string, Uint8Array>();
+
+  sendFrame(interfaceName: string, frame: Uint8Array): KernelError | undefined {
+    this.frames.push({ interface: interfaceName, frame });
+    return undefined;
+  }
+
+  macOf(interfaceName: string): Uint8Array | undefined {
+    return this.macs.get(interfaceName);
+  }
+
+  close(): void {}
+}

@@ -1,0 +1,61 @@
+import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { EventFile } from '../../../src/agent/runtime/event-file.ts';
+import { Journal } from '../../../src/agent/runtime/journal.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'lvsctl-events-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function journalOn(name: string, complaints: string[] = []) {
+  const file = new EventFile(join(folder, name), (message) => complaints.push(message));
+  return {
+    file,
+    journal: new Journal(
+      () => {},
+      () => 1_000,
+      file,
+    ),
+  };
+}
+
+it('events and their numbers go on after a restart, also after a crash in the middle of a line', async () => {
+  const before = journalOn('a');
+  before.journal.record('info', 'agent', 'one');
+  before.journal.record('notice', 'vrrp', 'two', { instance: 'public' });
+  await before.file.end();
+  appendFileSync(join(folder, 'a'), '{"seq":3,"at":1');
+  const after = journalOn('a');
+  after.journal.record('info', 'agent', 'three');
+  expect(after.journal.since(0).map(({ seq, message }) => [seq, message])).toEqual([
+    [1, 'one'],
+    [2, 'two'],
+    [3, 'three'],
+  ]);
+  expect(after.journal.since(2)).toHaveLength(1);
+});
+
+it('keeps the last thousand in files that do not grow without end', async () => {
+  for (let run = 0; run < 5; run++) {
+    const { file, journal } = journalOn('b');
+    for (let index = 0; index < 700; index++) journal.record('info', 'agent', `${run} ${index}`);
+    await file.end();
+  }
+  const { journal } = journalOn('b');
+  expect(journal.since(0)).toHaveLength(1_000);
+  expect(journal.since(0).at(-1)).toMatchObject({ seq: 3_500, message: '4 699' });
+  const lines = ['b', 'b.1'].map((name) => readFileSync(join(folder, name), 'utf8').split('\n').length);
+  expect(Math.max(...lines)).toBeLessThan(2_000);
+});
+
+it('a disk that cannot be written is told once, and events go on', async () => {
+  const complaints: string[] = [];
+  const { file, journal } = journalOn('a/b', complaints);
+  journal.record('info', 'agent', 'one');
+  await file.end();
+  journal.record('info', 'agent', 'two');
+  await file.end();
+  expect(complaints).toEqual([expect.stringContaining('events are not kept: ')]);
+  expect(journal.since(0)).toHaveLength(2);
+});

@@ -1,0 +1,340 @@
+/**
+ * Two and three directors with seeded faults: whatever happens, afterwards exactly one is MASTER, soon, and stays it.
+ *
+ * How soon. Let I be the advertisement interval, D the longest master_down among the directors, and T the moment when every
+ * process runs, every link is up and the last packet that was under way has arrived; from then on a packet takes at most d.
+ *
+ * - Several are MASTER at T. Each advertises by T + I (one that stood still for longer than master_down steps down instead), and
+ *   of two that hear each other the lower one yields: one is left by T + I + d, which is before T + D.
+ * - Nobody is MASTER at T. Every BACKUP has its Active_Down_Timer armed (or has it from T on, when it was in FAULT or starts),
+ *   at most D ahead, so by T + D the first one rises and advertises. Of equal priorities all may rise in one moment; d later
+ *   the advertisements that they sent have left the one with the highest address.
+ * - With `preempt: false` a BACKUP that hears any MASTER sets its timer anew; one whose timer fires before it hears is a second
+ *   MASTER, and that is settled by the advertisement that it sends, as above. With `preempt: true`, and for an owner, a higher
+ *   BACKUP lets its timer run on, so it takes over by T + D. Nobody rises later: whoever is not MASTER hears one, each I.
+ * - The start gate holds a riser back until the link has been up for G; it looks again every I, so it rises by T + G + I. A hold
+ *   that ends by T does the same with G = 0.
+ *
+ * So exactly one by T + max(D, G + I) + 2d, and for good: less than the master_down and one interval that are promised. Of
+ * preempt_delay P comes one change more: the higher one begins to count when it first hears the lower (I), and from then on
+ * what was said of pre-emption holds.
+ *
+ * A sync group is MASTER as a whole on one director or on none, and its directors rank it alike in all members, so the same
+ * holds, with one addition: a group that falls because one member heard its successor says priority 0 on the others'
+ * segments, and that sets the timer of a third director there to its skew S, though less may have been left. It rises by
+ * T + max(D, G + I) + 2d + S, and S is less than an interval (in version 2 less than a second).
+ *
+ * A hand-over that is under way at T may end with a lower one as MASTER, in time; the higher one pre-empts it as it would any.
+ */
+import fc from 'fast-check';
+import { describe, expect, inject, it } from 'vitest';
+import { masterDownMs, PROBED_MS, skewMs } from '../../../../src/agent/vrrp/protocol/timer-intervals.ts';
+import type { Config } from '../../../../src/model/config/config.ts';
+import { address, configuration, instance, vip } from '../protocol/config-fixtures.ts';
+import { Director, FrailSegment, QUIET } from './faulty-segment.ts';
+
+/** Ten thousand runs take minutes. */
+const SOAK_MS = 1_800_000;
+const RUNS = inject('soak') ? 10_000 : 100;
+const NAMES = ['a', 'b', 'c'] as const;
+const RANKS = {
+  unequal: [110, 100, 90],
+  equal: [100, 100, 100],
+  'two alike': [110, 100, 100],
+  owner: [100, 255, 90],
+};
+/** What the tracked script is worth: enough to turn any of the orders round. */
+const WEIGHT = -30;
+const VIPS = { public: '10.9.0.100', inside: '10.9.1.100' };
+
+type Act = (segment: FrailSegment, director: Director, forMs: number) => void;
+
+const later = (segment: FrailSegment, forMs: number, fn: () => void): void => {
+  segment.clock.setTimer(segment.clock.now() + forMs, fn);
+};
+
+/** `forMs` after some of them, the process comes back. */
+const FAULTS: Readonly<Record<string, Act>> = {
+  cut: ({ lan }, { name }) => lan.cut.add(name),
+  heal: ({ lan, deaf }, { name }) => {
+    lan.cut.delete(name);
+    for (const pair of [...deaf]) if (pair.includes(name)) deaf.delete(pair);
+  },
+  'deaf to all': ({ deaf }, { name }) => {
+    for (const other of NAMES) deaf.add(`${other} ${name}`);
+  },
+  'unheard by all': ({ deaf }, { name }) => {
+    for (const other of NAMES) deaf.add(`${name} ${other}`);
+  },
+  'link down': (_segment, director) => director.link(false),
+  'link up': (_segment, director) => director.link(true),
+  'second link down': (_segment, director) => director.link(false, 3),
+  'second link up': (_segment, director) => director.link(true, 3),
+  stall: (segment, director, forMs) => {
+    director.stall();
+    later(segment, forMs, () => director.wake());
+  },
+  crash: (segment, director, forMs) => {
+    director.kill();
+    later(segment, forMs, () => director.start());
+  },
+  restart: (segment, director, forMs) => {
+    director.stop(false);
+    later(segment, forMs, () => director.start());
+  },
+  stop: (segment, director, forMs) => {
+    director.stop(true);
+    later(segment, forMs, () => director.start());
+  },
+  'power off': (segment, director, forMs) => {
+    director.powerOff();
+    later(segment, forMs, () => director.start());
+  },
+  yield: (_segment, director) => director.take({ type: 'yield', instance: 'public' }),
+  'address deleted': (_segment, director) => director.deleteAddress(VIPS.public),
+  held: (segment, director, forMs) => {
+    const untilMs = segment.clock.now() + forMs;
+    director.take({ type: 'holds', holds: [{ instance: null, reason: 'x', untilMs, endsAlone: forMs % 2 === 0 }] });
+  },
+  'script fails': (_segment, director) => director.take({ type: 'tracking', scripts: { x: 'down' }, services: {} }),
+  'script succeeds': (_segment, director) => director.take({ type: 'tracking', scripts: { x: 'up' }, services: {} }),
+};
+
+const scenario = fc.record({
+  count: fc.constantFrom(2, 3),
+  ranks: fc.constantFrom(...(Object.keys(RANKS) as (keyof typeof RANKS)[])),
+  version: fc.constantFrom(2 as const, 3 as const),
+  intervalMs: fc.constantFrom(100, 1000),
+  transport: fc.constantFrom('unicast' as const, 'multicast' as const),
+  preempt: fc.boolean(),
+  preemptDelayMs: fc.constantFrom(0, 0, 3000),
+  linkUpMs: fc.constantFrom(0, 2000),
+  isGroup: fc.boolean(),
+  noise: fc.record({
+    lost: fc.constantFrom(0, 10, 40, 80),
+    doubled: fc.constantFrom(0, 20),
+    delayMs: fc.constantFrom(0, 20, 300, 2500),
+  }),
+  noiseSeed: fc.nat(),
+  faults: fc.array(
+    fc.record({
+      afterMs: fc.integer({ min: 0, max: 4000 }),
+      on: fc.constantFrom(...NAMES),
+      kind: fc.constantFrom(...Object.keys(FAULTS)),
+      forMs: fc.integer({ min: 0, max: 9000 }),
+    }),
+    { maxLength: 14 },
+  ),
+});
+
+type Scenario = typeof scenario extends fc.Arbitrary<infer Value> ? Value : never;
+
+/** Version 2 counts in seconds. */
+const intervalOf = ({ version, intervalMs }: Scenario): number => (version === 2 ? 1000 : intervalMs);
+
+function configOf(one: Scenario): Config {
+  const speakers = (on: string, net: number) =>
+    NAMES.slice(0, one.count).map((director, index) => ({
+      director,
+      interface: on,
+      source: address(`10.9.${net}.${index + 1}`),
+      priority: RANKS[one.ranks][index] ?? 0,
+    }));
+  const { version, transport, preempt, preemptDelayMs, linkUpMs } = one;
+  const track = { interfaces: [], scripts: [{ name: 'x', weight: WEIGHT }], services: [], files: [] };
+  const startAfter = { linkUpMs, verdicts: false };
+  const common = { version, transport, preempt, preemptDelayMs, startAfter, track, advertIntervalMs: intervalOf(one) };
+  const outside = instance({ ...common, speakers: speakers('eth1', 0) });
+  if (!one.isGroup) return configuration([outside]);
+  const inside = { name: 'inside', vrid: 52, vips: [vip(VIPS.inside)], speakers: speakers('eth2', 1) };
+  const syncGroups = [{ name: 'g', members: ['public', 'inside'], notify: outside.notify, alert: false }];
+  return configuration([outside, instance({ ...common, ...inside })], { syncGroups });
+}
+
+class Run {
+  readonly #segment: FrailSegment;
+  readonly #scenario: Scenario;
+  readonly #directors: readonly Director[];
+  readonly #instances: readonly (keyof typeof VIPS)[];
+
+  constructor(one: Scenario) {
+    const config = configOf(one);
+    this.#scenario = one;
+    this.#segment = new FrailSegment(one.noiseSeed);
+    this.#instances = one.isGroup ? ['public', 'inside'] : ['public'];
+    this.#directors = NAMES.slice(0, one.count).map((name, index) => {
+      return new Director(this.#segment, name, `10.9.0.${index + 1}`, config);
+    });
+  }
+
+  play(): void {
+    const { noise, faults } = this.#scenario;
+    this.#segment.noise = noise;
+    for (const { afterMs, on, kind, forMs } of faults) {
+      this.#segment.clock.advance(afterMs);
+      const director = this.#directors.find(({ name }) => name === on);
+      if (director !== undefined) FAULTS[kind]?.(this.#segment, director, forMs);
+    }
+    this.#mend();
+    this.#settle();
+  }
+
+  /** Until T. */
+  #mend(): void {
+    const segment = this.#segment;
+    segment.noise = QUIET;
+    segment.deaf.clear();
+    segment.lan.cut.clear();
+    segment.clock.advance(this.#scenario.noise.delayMs);
+    for (const director of this.#directors) {
+      director.wake();
+      director.start();
+      director.take({ type: 'tracking', scripts: { x: 'up' }, services: {} });
+      director.take({ type: 'holds', holds: [] });
+      for (const index of [2, 3]) director.link(true, index);
+    }
+  }
+
+  #settle(): void {
+    const { preemptDelayMs, linkUpMs, version, faults, isGroup, ranks } = this.#scenario;
+    const preempt = this.#scenario.preempt || ranks === 'owner';
+    const intervalMs = intervalOf(this.#scenario);
+    const lowest = Math.min(...RANKS[this.#scenario.ranks]);
+    const downMs = masterDownMs(version, lowest, intervalMs);
+    const afterZeroMs = isGroup ? skewMs(version, lowest, intervalMs) : 0;
+    const settleMs = Math.max(downMs, Math.max(linkUpMs, PROBED_MS) + intervalMs) + 2 * QUIET.delayMs + afterZeroMs;
+    const wasHandedOver = this.#isHandedOver();
+    this.#segment.clock.advance(settleMs);
+    // the change that preempt_delay is there for may be happening right now
+    if (preemptDelayMs > 0 && this.#masters('public').length > 1) this.#segment.clock.advance(2 * QUIET.delayMs);
+    this.#checkOne('in time');
+    if (preempt && preemptDelayMs > 0) {
+      this.#segment.clock.advance(preemptDelayMs + intervalMs + settleMs);
+      this.#checkOne('after preempt_delay');
+    }
+    if (preempt && wasHandedOver) {
+      this.#segment.clock.advance(settleMs);
+      this.#checkOne('after a hand-over');
+    }
+    if (preempt && !faults.some(({ kind }) => kind === 'yield')) this.#checkRank();
+    const before = this.#story().length;
+    this.#segment.clock.advance(5 * downMs);
+    this.#checkOne('later');
+    this.#expect(this.#story().length, before, 'no transition any more');
+  }
+
+  #isHandedOver(): boolean {
+    const instances = this.#directors.flatMap((one) => this.#instances.flatMap((name) => one.says(name) ?? []));
+    return instances.some(({ handingOver }) => handingOver !== undefined);
+  }
+
+  #checkOne(when: string): void {
+    for (const name of this.#instances) {
+      const masters = this.#masters(name);
+      this.#expect(masters.length, 1, `one MASTER of ${name} ${when}`);
+      const holders = this.#directors.filter((one) => one.has(VIPS[name])).map((one) => one.name);
+      this.#expect(holders.join(), masters.join(), `it alone has the address of ${name} ${when}`);
+    }
+  }
+
+  #checkRank(): void {
+    const best = Math.max(...RANKS[this.#scenario.ranks].slice(0, this.#scenario.count));
+    const master = this.#directors.find(({ name }) => this.#masters('public').includes(name));
+    this.#expect(master?.says()?.priority, best, 'the MASTER has the highest priority');
+  }
+
+  #masters(name: string): string[] {
+    return this.#directors.filter((one) => one.says(name)?.state === 'MASTER').map((one) => one.name);
+  }
+
+  #expect(seen: unknown, wanted: unknown, what: string): void {
+    if (seen === wanted) return;
+    const lines = this.#story();
+    const fromMs = lines[0]?.at ?? 0;
+    const story = lines.map(({ at, text }) => `  ${(at - fromMs).toFixed(3)} ms ${text}`);
+    expect.fail(`${what}: expected ${wanted}, have ${seen}\n${story.join('\n')}`);
+  }
+
+  #story(): ReturnType<Director['history']> {
+    return this.#directors.flatMap((one) => one.history()).sort((left, right) => left.at - right.at);
+  }
+}
+
+/** What was found once. */
+const FOUND: readonly Scenario[] = [
+  // one gives its role away and does not hear that it is taken; the other gives it away, too
+  ...[false, true].map(
+    (isGroup): Scenario => ({
+      count: 2,
+      ranks: 'unequal',
+      version: 2,
+      intervalMs: 100,
+      transport: 'unicast',
+      preempt: false,
+      preemptDelayMs: 0,
+      linkUpMs: 0,
+      isGroup,
+      noise: { lost: 0, doubled: 0, delayMs: 0 },
+      noiseSeed: 0,
+      faults: [
+        { afterMs: 820, on: 'a', kind: 'crash', forMs: 0 },
+        { afterMs: 4732, on: 'a', kind: 'deaf to all', forMs: 0 },
+        { afterMs: 2264, on: 'a', kind: 'script succeeds', forMs: 0 },
+        { afterMs: 1575, on: 'a', kind: 'yield', forMs: 0 },
+        { afterMs: 610, on: 'b', kind: 'yield', forMs: 0 },
+      ],
+    }),
+  ),
+  {
+    // one gives its role away, and first hears the stronger of two that take it
+    count: 3,
+    ranks: 'owner',
+    version: 2,
+    intervalMs: 100,
+    transport: 'unicast',
+    preempt: false,
+    preemptDelayMs: 0,
+    linkUpMs: 0,
+    isGroup: false,
+    noise: { lost: 0, doubled: 0, delayMs: 0 },
+    noiseSeed: 0,
+    faults: [
+      ...[1158, 3931, 891, 3350].map((afterMs) => ({ afterMs, on: 'a', kind: 'cut', forMs: 0 }) as const),
+      { afterMs: 1670, on: 'b', kind: 'yield', forMs: 0 },
+      { afterMs: 649, on: 'a', kind: 'cut', forMs: 0 },
+    ],
+  },
+  {
+    // both directors have a fault in one member of the group, one just after the other, and both are mended at once
+    count: 2,
+    ranks: 'unequal',
+    version: 2,
+    intervalMs: 100,
+    transport: 'unicast',
+    preempt: false,
+    preemptDelayMs: 0,
+    linkUpMs: 0,
+    isGroup: true,
+    noise: { lost: 0, doubled: 0, delayMs: 0 },
+    noiseSeed: 0,
+    faults: [
+      { afterMs: 2646, on: 'a', kind: 'cut', forMs: 0 },
+      { afterMs: 3996, on: 'a', kind: 'cut', forMs: 0 },
+      { afterMs: 3929, on: 'a', kind: 'link down', forMs: 0 },
+      { afterMs: 39, on: 'b', kind: 'link down', forMs: 0 },
+    ],
+  },
+];
+
+describe('directors that fail', () => {
+  it(
+    `are one MASTER again in time, and for good, in ${RUNS} runs`,
+    () => {
+      fc.assert(
+        fc.property(scenario, (one) => new Run(one).play()),
+        { numRuns: RUNS, examples: FOUND.map((one): [Scenario] => [one]) },
+      );
+    },
+    SOAK_MS,
+  );
+});

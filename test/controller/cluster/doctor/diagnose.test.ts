@@ -1,0 +1,269 @@
+/** One thing broken at a time in a cluster that is well: it is named where it is, with what mends it, and nothing else is. */
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { expect, it } from 'vitest';
+import { diagnose } from '../../../../src/controller/cluster/doctor/diagnose.ts';
+import type { HostSeen, Seen } from '../../../../src/controller/cluster/doctor/evidence.ts';
+import { bundleText, masked } from '../../../../src/controller/cluster/doctor/support-bundle.ts';
+import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { type Vitals, vitalsFact } from '../../../../src/controller/host/facts/diagnostics.ts';
+import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
+import { EVERYTHING, type FilterRule, type PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';
+import { differencesOf } from '../../../../src/controller/host/operations/host-changes.ts';
+import { problemsOf } from '../../../../src/controller/host/operations/preconditions.ts';
+import type { Config } from '../../../../src/model/config/config.ts';
+import { loadTopology } from '../../../../src/model/config/load-topology.ts';
+import type { AgentState } from '../../../../src/model/status/agent-state.ts';
+import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
+import { address, CONTEXT, runningAgent, satisfied } from '../../host/operations/host-facts-fixture.ts';
+
+const TOPOLOGIES = resolve(import.meta.dirname, '../../../../inventory/topologies');
+
+function config(): Config {
+  const loaded = loadTopology(readFileSync(resolve(TOPOLOGIES, 'dr.yaml'), 'utf8'), 'dr.yaml', TOPOLOGIES);
+  if ('problems' in loaded) throw new Error('it does not validate');
+  return loaded.config;
+}
+
+const VITALS = `listens tcp 00000000:0050
+interface eth1 02:00:00:00:00:NN 1500 0 off
+tracked 10 1000
+route via 10.77.1.254 dev eth1
+`;
+
+interface Changes {
+  readonly facts?: (facts: HostFacts) => HostFacts;
+  readonly vitals?: (vitals: Vitals) => Vitals;
+  readonly state?: Partial<AgentState>;
+  readonly events?: NonNullable<HostSeen['read']>['events'];
+}
+
+/** dr.yaml as it runs, but for what is changed on some hosts. */
+function seen(changes: Readonly<Record<string, Changes>> = {}, more: Partial<Seen> = {}): Seen {
+  const whole = config();
+  const hosts = wantedHosts(whole).map((wanted, index): HostSeen => {
+    const { host } = wanted;
+    const {
+      facts: changed = (one: HostFacts) => one,
+      vitals = (one: Vitals) => one,
+      state,
+      events = [],
+    } = changes[host] ?? {};
+    const isMaster = host === 'lb1';
+    const own = wanted.director?.interfaces[0]?.address ?? wanted.serves[0]?.rip ?? '';
+    const instance = instanceState({ state: isMaster ? 'MASTER' : 'BACKUP' });
+    const before = satisfied(wanted);
+    const addresses = [
+      ...before.network.addresses,
+      { device: 'eth1', address: address(own), prefixLength: 24 },
+      ...(isMaster ? [{ device: 'eth1', address: address('10.77.1.100'), prefixLength: 32 }] : []),
+    ];
+    const agent = runningAgent({
+      state: agentState({
+        director: host,
+        config: { hash: CONTEXT.configHash, generation: CONTEXT.generation, error: null },
+        vrrp: { alive: true, latenessMs: { last: 0, worst: 0 }, instances: [instance] },
+        ...state,
+      }),
+    });
+    const facts = changed({
+      ...before,
+      network: { ...before.network, addresses },
+      agent: wanted.director === null ? null : agent,
+    });
+    const base = {
+      host,
+      role: wanted.director === null ? 'realserver' : 'director',
+      changes: [],
+      steps: [],
+      files: [],
+      reasons: {},
+    } as const;
+    const plan = {
+      ...base,
+      warnings: [],
+      unmanaged: false,
+      failure: null,
+      problems: problemsOf(wanted, facts, 'check'),
+    };
+    return {
+      host,
+      wanted,
+      plan: { ...plan, problems: wanted.director === null ? plan.problems : [] },
+      read: {
+        facts,
+        events,
+        vitals: vitals(vitalsFact.parse(VITALS.replace('NN', `0${index}`))),
+        differences: wanted.director === null ? differencesOf(wanted, facts, CONTEXT) : [],
+      },
+    };
+  });
+  return { config: whole, hosts, names: {}, answers: [], ...more };
+}
+
+function found(changes: Readonly<Record<string, Changes>>, more: Partial<Seen> = {}): string[] {
+  return diagnose(seen(changes, more), null).map(({ step, what, mend }) => `${step}: ${what} → ${mend[0]}`);
+}
+
+const without = (part: string) => (facts: HostFacts) => ({
+  ...facts,
+  network: { ...facts.network, addresses: facts.network.addresses.filter((one) => one.address !== part) },
+});
+const EIGHTY: FilterRule = { ...EVERYTHING, protocols: ['tcp'], ports: [[80, 80]], verdict: 'drop' };
+const DROPS: PacketFilter = {
+  hook: 'input',
+  families: [4],
+  program: 'iptables-legacy',
+  table: 'filter',
+  base: 'INPUT',
+  drops: false,
+  chains: { INPUT: [EIGHTY] },
+};
+
+it('finds nothing in a cluster that is well', () => expect(found({})).toEqual([]));
+
+it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
+  [
+    'a VIP that is not on lo',
+    { web1: { facts: without('10.77.1.100') } },
+    /^realserver: web1 is not as the topology has it: lacks VIP 10\.77\.1\.100\/32 on lo \(not there\) → ssh web1 ip addr add 10\.77\.1\.100\/32 dev lo/,
+  ],
+  [
+    'arp_ignore 0',
+    { web2: { facts: (one) => ({ ...one, sysctls: { ...one.sysctls, 'net.ipv4.conf.all.arp_ignore': '0' } }) } },
+    /^realserver: web2 .* has another sysctl net\.ipv4\.conf\.all\.arp_ignore = 1 \(is 0; nobody else .*\) → ssh web2 sysctl -q -w net\.ipv4\.conf\.all\.arp_ignore=1$/,
+  ],
+  [
+    'a server that does not run',
+    { web1: { vitals: (one) => ({ ...one, listening: [] }) } },
+    /^realserver: nothing listens on 10\.77\.1\.100 port 80 of web1 → ssh web1 systemctl --failed/,
+  ],
+  [
+    'a firewall',
+    { web1: { facts: (one) => ({ ...one, firewall: { filters: [DROPS] } }) } },
+    /^realserver: web1: its firewall \(iptables-legacy, chain INPUT\) drops what it needs → ssh web1 iptables-legacy -I INPUT -p tcp --dport 80 -j ACCEPT$/,
+  ],
+  [
+    'a stranger in the IPVS table',
+    {
+      lb1: {
+        events: [
+          {
+            seq: 1,
+            at: 1_795_253_965_000,
+            director: 'lb1',
+            level: 'info',
+            kind: 'ipvs',
+            fields: {},
+            message: 'IPVS: realserver added (something else has changed the table)',
+          },
+        ],
+      },
+    },
+    /^ipvs: another program changes the IPVS table of lb1; lvs-agent has put it right → stop what runs ipvsadm/,
+  ],
+  [
+    'an agent that does not run',
+    { lb2: { facts: (one) => ({ ...one, agent: null }) } },
+    /^ipvs: the agent of lb2 does not answer/,
+  ],
+  [
+    'two MASTERs',
+    { lb2: { state: { vrrp: { alive: true, latenessMs: { last: 0, worst: 0 }, instances: [instanceState()] } } } },
+    /^owner: lb1 and lb2 both have the addresses of public/,
+  ],
+  [
+    'a realserver that answers ARP',
+    { lb2: { vitals: (one) => ({ ...one, neighbours: { '10.77.1.100': '02:00:00:00:00:02' } }) } },
+    /^arp: web1 answers ARP for 10\.77\.1\.100, which is lb1's → ssh web1 sysctl -w net\.ipv4\.conf\.all\.arp_ignore=1/,
+  ],
+  [
+    'a check that fails',
+    {
+      lb1: {
+        state: {
+          checks: [
+            {
+              service: 'http',
+              realserver: 'web1',
+              check: 'http …',
+              verdict: 'down',
+              since: 1,
+              lastError: 'status 500',
+              latencyMs: null,
+            },
+          ],
+        },
+      },
+    },
+    /^checks: web1 fails its check for http: status 500 → lvsctl events --realserver web1$/,
+  ],
+  [
+    'connection tracking that is nearly full',
+    { lb1: { vitals: (one) => ({ ...one, tracked: { count: 900, most: 1_000 } }) } },
+    /^host: the firewall of lb1 tracks nearly as many connections as it may → ssh lb1 sysctl -w net\.netfilter\.nf_conntrack_max=2000$/,
+  ],
+  [
+    'a smaller MTU',
+    { web2: { vitals: (one) => ({ ...one, interfaces: { eth1: { ...one.interfaces['eth1']!, mtu: 1400 } } }) } },
+    /^host: web2 takes smaller packets than others on 10\.77\.1\/24 → ssh web2 ip link set eth1 mtu 1500$/,
+  ],
+  [
+    'a strict filter, and another way back',
+    {
+      web1: {
+        vitals: (one) => ({
+          ...one,
+          defaultDevice: 'eth0',
+          interfaces: { eth1: { ...one.interfaces['eth1']!, reversePathFilter: 1 } },
+        }),
+      },
+    },
+    /^realserver: web1 drops requests of clients that it would answer by eth0, for they come in by eth1 → ssh web1 sysctl -w/,
+  ],
+])('names %s, and nothing else', (_what, changes, expected) => {
+  expect(found(changes)).toEqual([expect.stringMatching(expected)]);
+});
+
+it('compares names with the addresses that they shall lead to', () => {
+  const whole = { ...config(), dns: { 'www.example.com': [address('10.77.1.100')] } };
+  const told = (names: Seen['names']) => found({}, { config: whole, names });
+  expect(told({ 'www.example.com': ['10.77.1.100'] })).toEqual([]);
+  expect(told({ 'www.example.com': ['192.0.2.1'] })[0]).toMatch(
+    /^dns: www\.example\.com does not lead to 10\.77\.1\.100 → lvsctl export dns/,
+  );
+  expect(told({ 'www.example.com': 'ENOTFOUND' })).toHaveLength(1);
+});
+
+it('that this machine has no way to a VIP is no problem of the cluster', () => {
+  const answers = [{ service: 'http', listener: '10.77.1.100:80', error: 'no answer within 2 s' }];
+  expect(diagnose(seen({}, { answers }), null)).toMatchObject([{ step: 'answer', severity: 'remark' }]);
+});
+
+it('reads sockets of both families as proc_net(5) has them', () => {
+  const text = `listens tcp 0100007F:0050
+listens tcp 00000000000000000000000000000000:01BB
+listens udp B80D0120000000000000000001000000:0035
+listens tcp nonsense
+`;
+  expect(vitalsFact.parse(text).listening).toEqual([
+    { protocol: 'tcp', address: '127.0.0.1', port: 80 },
+    { protocol: 'tcp', address: '::', port: 443 },
+    { protocol: 'udp', address: '2001:db8::1', port: 53 },
+  ]);
+});
+
+it('a bundle holds no secret, wherever it stands', () => {
+  const smtp = { user: 'x', password: { source: 'literal', value: 'p"w\\d' } };
+  const whole = { ...config(), alerts: { smtp, webhook: null } } as unknown as Config;
+  const topology = `password: 'p"w\\d'`;
+  const text = bundleText(
+    seen({ lb1: { state: { alarms: ['login p"w\\d refused'] } } }, { config: whole }),
+    [],
+    topology,
+    '1',
+  );
+  expect(JSON.parse(text)).toMatchObject({ schema: 1, topology: "password: '***'" });
+  expect(text).not.toContain('w\\');
+  expect(masked('ab abc', ['ab', 'abc'])).toBe('ab ***');
+});

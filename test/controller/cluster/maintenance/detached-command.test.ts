@@ -1,0 +1,85 @@
+/** The scripts of a command that outlives its connection, run by this machine's sh. */
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it, vi } from 'vitest';
+import {
+  FINISHED,
+  FORGET,
+  judge,
+  LOOK,
+  parseLook,
+  START,
+} from '../../../../src/controller/cluster/maintenance/detached-command.ts';
+
+const top = mkdtempSync(join(tmpdir(), 'lvsctl-work-'));
+afterAll(() => rmSync(top, { recursive: true, force: true }));
+
+function scripts(name: string) {
+  const folder = join(top, name);
+  const now = String(Math.floor(Date.now() / 1000));
+  const run = (script: string, ...args: string[]): string =>
+    execFileSync('/bin/sh', ['-c', script, 'sh', folder, ...args], { encoding: 'utf8' });
+  const look = (seen = 0) => parseLook(run(LOOK, String(seen)));
+  return {
+    folder,
+    look,
+    start: (command: string) => run(START, command, now).trim(),
+    finished: (command: string, later = 0) => run(FINISHED, command, String(Number(now) + later)).trim(),
+    forget: () => run(FORGET),
+    ended: () => vi.waitUntil(() => look()?.isRunning === false, { timeout: 20_000 }),
+  };
+}
+
+describe('a command on a host', () => {
+  it('goes on by itself, is not begun twice, and lets no other begin', async () => {
+    const { folder, start, look, ended, forget } = scripts('running');
+    const command = `echo "it's" begun; until [ -e '${folder}/go' ]; do sleep 0.05; done; echo over >&2; exit 7`;
+    expect(start(command)).toBe('begun');
+    await vi.waitUntil(() => look()?.output !== '', { timeout: 20_000 });
+    expect(look()).toMatchObject({ status: null, isRunning: true, output: "it's begun\n", position: 11 });
+    expect([start(command), start('reboot')]).toEqual(['runs', `busy\n${command}`]);
+    forget();
+    writeFileSync(join(folder, 'go'), '');
+    await ended();
+    expect(look(11)).toMatchObject({ status: 7, isRunning: false, output: 'over\n' });
+    expect(start('true')).toBe('begun');
+  });
+
+  it('need not be done again on the same day, unless it is forgotten', async () => {
+    const { start, ended, finished, forget } = scripts('done');
+    start('true');
+    await ended();
+    expect([start('true'), finished('true'), finished('false'), finished('true', 90_000)]).toEqual([
+      'done',
+      'done',
+      '',
+      '',
+    ]);
+    forget();
+    expect(finished('true')).toBe('');
+  });
+});
+
+describe('what is seen of it', () => {
+  const seen = { bootId: 'a', status: null, isRunning: false, isGoingDown: false, output: '', position: 0 };
+  it.each([
+    ['it runs', { isRunning: true }, { kind: 'running' }],
+    ['the host goes down after it', { status: 0, isGoingDown: true }, { kind: 'rebooting' }],
+    ['it has ended', { status: 3 }, { kind: 'ended', status: 3, hasRebooted: false }],
+    [
+      'it has ended, and the host is up again',
+      { bootId: 'b', status: 0 },
+      { kind: 'ended', status: 0, hasRebooted: true },
+    ],
+    ['it was killed', {}, { kind: 'broken-off', hasRebooted: false }],
+    ['the power went in its middle', { bootId: 'b' }, { kind: 'broken-off', hasRebooted: true }],
+  ])('%s', (_title, change, judgement) => {
+    expect(judge({ ...seen, ...change }, 'a')).toEqual(judgement);
+  });
+
+  it('is nothing when something else answers', () => {
+    expect(parseLook('Welcome!\n')).toBeNull();
+  });
+});

@@ -1,0 +1,150 @@
+/** Two directors that keep drains and judge realservers, in memory, with a clock that runs while somebody waits. */
+import type { DirectorAgent } from '../../../../src/controller/cluster/director-agent.ts';
+import type { Time } from '../../../../src/controller/cluster/failover/failover.ts';
+import { hostsToMaintain } from '../../../../src/controller/cluster/maintenance/batches.ts';
+import type { Work, WorkEnd } from '../../../../src/controller/cluster/maintenance/command-work.ts';
+import type { Crew } from '../../../../src/controller/cluster/maintenance/director-connections.ts';
+import { type Maintenance, maintain } from '../../../../src/controller/cluster/maintenance/maintain.ts';
+import type { AgentState, OverrideState } from '../../../../src/model/status/agent-state.ts';
+import { topology } from '../../host/desired/example-topologies.ts';
+import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
+import { drainState } from '../drain/drain-state.ts';
+
+const CONFIG = topology('dr');
+const REALSERVERS = ['web1', 'web2'];
+const START = 1_800_000_000_000;
+
+type Order = Pick<OverrideState, 'owner' | 'reason' | 'until'> & {
+  readonly realservers: readonly string[];
+  readonly services: readonly string[] | null;
+};
+
+export class ModelCluster {
+  nowMs = 0;
+  readonly log: string[] = [];
+  overrides: OverrideState[] = [];
+  /** Entries of the connection table, by realserver. */
+  readonly connections = new Map<string, number>();
+  /** Whose checks fail, and why. */
+  readonly sick = new Map<string, string>();
+  readonly silent = new Set<string>();
+  master = 'lb1';
+  /** What becomes of the work; done unless a test says otherwise. */
+  readonly ends = new Map<string, WorkEnd>();
+  readonly finished = new Set<string>();
+  onWork: (host: string) => void = () => {};
+  isStopping = false;
+  readonly broken = new AbortController();
+
+  readonly time: Time = {
+    now: () => this.nowMs,
+    pause: async (ms) => {
+      this.nowMs += ms;
+    },
+  };
+
+  async maintain(names: readonly string[], more: Partial<Maintenance> = {}) {
+    return await maintain({
+      config: CONFIG,
+      hosts: hostsToMaintain(CONFIG, names, null),
+      crew: this.crew,
+      work: this.work,
+      owner: 'ann@ops',
+      serial: [{ count: 1 }],
+      maxFail: 0,
+      timeoutMs: null,
+      time: this.time,
+      tell: { doing: () => {}, done: () => {}, line: (text) => this.log.push(text), said: () => {} },
+      stopping: () => this.isStopping,
+      signal: this.broken.signal,
+      ...more,
+    });
+  }
+
+  drainedBy(owner: string, realserver: string, reason: string, service: string | null = null): void {
+    this.overrides.push({ realserver, service, weight: 0, owner, reason, since: START, until: null });
+  }
+
+  private readonly crew: Crew = {
+    views: async () =>
+      ['lb1', 'lb2'].map((director) => ({
+        director,
+        state: this.silent.has(director) ? null : this.stateOf(director),
+        silence: this.silent.has(director) ? 'no answer' : null,
+      })),
+    agents: () => new Map(['lb1', 'lb2'].map((name) => [name, this.agentOf(name)])),
+  };
+
+  private readonly work: Work = {
+    what: 'reboot',
+    finished: async () => this.finished,
+    perform: async (hosts) => {
+      this.log.push(`work on ${hosts.join(' and ')} while ${this.out().join(' and ') || 'nobody'} is out`);
+      for (const host of hosts) this.onWork(host);
+      return new Map(hosts.map((host) => [host, this.ends.get(host) ?? { outcome: 'done', note: null }]));
+    },
+    forget: async (hosts) => {
+      this.log.push(`forget ${hosts.join(' and ')}`);
+    },
+  };
+
+  out(): string[] {
+    return [...new Set(this.overrides.map(({ realserver }) => realserver))];
+  }
+
+  private stateOf(director: string): AgentState {
+    const table = Object.fromEntries(
+      REALSERVERS.map((name) => {
+        const isOut = this.out().includes(name) || this.sick.has(name);
+        return [name, { weight: isOut ? 0 : 1, active: this.connections.get(name) ?? 0 }];
+      }),
+    );
+    const state = director === this.master ? 'MASTER' : 'BACKUP';
+    const checks = REALSERVERS.map((realserver) => {
+      const lastError = this.sick.get(realserver) ?? null;
+      const verdict = lastError === null ? ('up' as const) : ('down' as const);
+      return {
+        service: 'http',
+        realserver,
+        check: `http ${realserver}`,
+        verdict,
+        since: START - 1,
+        lastError,
+        latencyMs: 1,
+      };
+    });
+    return drainState(
+      director,
+      { http: table },
+      {
+        at: START + this.nowMs,
+        vrrp: { ...agentState().vrrp, instances: [instanceState({ state })] },
+        checks,
+        overrides: this.overrides,
+      },
+    );
+  }
+
+  private agentOf(name: string): DirectorAgent {
+    return {
+      name,
+      state: async () => this.stateOf(name),
+      post: async (path, body) => {
+        if (path === '/v1/yield') this.master = name === 'lb1' ? 'lb2' : 'lb1';
+        if (path.endsWith('drain') && name === 'lb1') this.hear(path, body as Order);
+      },
+      established: async () => ({ connections: new Map(), isWhole: true }),
+    };
+  }
+
+  private hear(path: string, { realservers, services, ...rest }: Order): void {
+    const isMeant = (one: OverrideState) =>
+      realservers.includes(one.realserver) && (services === null || services.includes(one.service ?? ''));
+    this.overrides = this.overrides.filter((one) => !isMeant(one));
+    if (path !== '/v1/drain') return;
+    const subjects = realservers.flatMap((realserver) =>
+      (services ?? [null]).map((service) => ({ realserver, service })),
+    );
+    this.overrides.push(...subjects.map((one) => ({ ...one, weight: 0, since: START + this.nowMs, ...rest })));
+  }
+}

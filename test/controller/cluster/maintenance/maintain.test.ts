@@ -1,0 +1,170 @@
+/** Rolling maintenance from the control machine's side: who is out when, what ends it, and what is left behind. */
+import { describe, expect, it } from 'vitest';
+import { HostError, hostFailure } from '../../../../src/controller/cluster/failure.ts';
+import type { WorkEnd } from '../../../../src/controller/cluster/maintenance/command-work.ts';
+import { ModelCluster } from './fake-cluster.ts';
+
+const broken = (host: string): WorkEnd => ({
+  outcome: 'failed',
+  failure: hostFailure(host, 'the command ended with 100'),
+});
+
+describe('maintenance of realservers', () => {
+  it('works on each alone while it is drained and empty, and gives it back', async () => {
+    const cluster = new ModelCluster();
+    cluster.connections.set('web1', 3);
+    const { pause } = cluster.time;
+    const seen: number[] = [];
+    cluster.onWork = (host) => seen.push(cluster.connections.get(host) ?? 0);
+    const time = {
+      ...cluster.time,
+      pause: (ms: number) => {
+        cluster.connections.set('web1', Math.max(0, (cluster.connections.get('web1') ?? 0) - 1));
+        return pause(ms);
+      },
+    };
+    const end = await cluster.maintain(['web1', 'web2'], { time });
+    expect(end).toMatchObject({
+      stop: null,
+      notBegun: [],
+      hosts: [{ host: 'web1', outcome: 'done' }, { host: 'web2' }],
+    });
+    expect(cluster.log).toEqual([
+      'work on web1 while web1 is out',
+      'work on web2 while web2 is out',
+      'forget web1 and web2',
+    ]);
+    expect([seen, cluster.out()]).toEqual([[0, 0], []]);
+  });
+
+  it('never takes more out than the quorum allows, however many it may', async () => {
+    const cluster = new ModelCluster();
+    const end = await cluster.maintain(['web1', 'web2'], { serial: [{ percent: 100 }] });
+    expect(end.stop).toBeNull();
+    expect(cluster.log.slice(0, 2)).toEqual(['work on web1 while web1 is out', 'work on web2 while web2 is out']);
+  });
+
+  it('takes nobody out while the others are down', async () => {
+    const cluster = new ModelCluster();
+    cluster.sick.set('web2', 'connection refused');
+    const { stop, notBegun } = await cluster.maintain(['web1']);
+    expect(stop).toMatchObject({
+      kind: 'policy',
+      why: expect.stringMatching(/^nobody may go out: http would keep weight 0/),
+    });
+    expect([notBegun, cluster.out(), cluster.log]).toEqual([['web1'], [], []]);
+  });
+
+  it('gives back who is not empty in time, and begins nothing there', async () => {
+    const cluster = new ModelCluster();
+    cluster.connections.set('web1', 2);
+    const { stop } = await cluster.maintain(['web1', 'web2'], { timeoutMs: 30_000 });
+    expect(stop).toMatchObject({
+      kind: 'policy',
+      why: expect.stringMatching(/^web1 is not empty after 30 s: 2 active/),
+    });
+    expect([cluster.out(), cluster.log]).toEqual([[], []]);
+  });
+
+  it('keeps whose work has failed drained, and begins nothing new beyond --max-fail', async () => {
+    const cluster = new ModelCluster();
+    cluster.ends.set('web1', broken('web1'));
+    const strict = await cluster.maintain(['web1', 'web2']);
+    expect(strict).toMatchObject({ stop: { kind: 'policy' }, notBegun: ['web2'], hosts: [{ outcome: 'failed' }] });
+    expect(cluster.overrides).toMatchObject([
+      { realserver: 'web1', owner: 'ann@ops', reason: 'lvsctl maintain: reboot' },
+    ]);
+    cluster.ends.clear();
+    expect(await cluster.maintain(['web1', 'web2'])).toMatchObject({ stop: null, notBegun: [] });
+    expect(cluster.out()).toEqual([]);
+  });
+
+  it('counts one that is not healthy afterwards as failed, and does not give it back', async () => {
+    const cluster = new ModelCluster();
+    cluster.onWork = () => cluster.sick.set('web2', 'connection refused');
+    const { hosts } = await cluster.maintain(['web2']);
+    expect(hosts).toMatchObject([
+      { outcome: 'unhealthy', failure: { message: expect.stringMatching(/connection refused at lb1$/) } },
+    ]);
+    expect(cluster.out()).toEqual(['web2']);
+  });
+
+  it('waits until it has been checked again, where it was never seen down', async () => {
+    const cluster = new ModelCluster();
+    let workedAt = 0;
+    cluster.onWork = () => {
+      workedAt = cluster.nowMs;
+    };
+    await cluster.maintain(['web1']);
+    // interval and timeout of the default checks
+    expect(cluster.nowMs - workedAt).toBeGreaterThanOrEqual(7_000);
+  });
+});
+
+describe('an interruption', () => {
+  it('gives back who is still waited for', async () => {
+    const cluster = new ModelCluster();
+    cluster.connections.set('web1', 2);
+    const { pause } = cluster.time;
+    const time = {
+      ...cluster.time,
+      pause: (ms: number) => {
+        cluster.isStopping = cluster.nowMs > 5_000;
+        return pause(ms);
+      },
+    };
+    const { stop } = await cluster.maintain(['web1', 'web2'], { time });
+    expect([stop?.kind, cluster.out(), cluster.log]).toEqual(['interrupted', [], []]);
+  });
+
+  it('finishes who is worked on, and begins nobody else', async () => {
+    const cluster = new ModelCluster();
+    cluster.onWork = () => {
+      cluster.isStopping = true;
+    };
+    const end = await cluster.maintain(['web1', 'web2']);
+    expect(end).toMatchObject({
+      stop: { kind: 'interrupted' },
+      hosts: [{ host: 'web1', outcome: 'done' }],
+      notBegun: ['web2'],
+    });
+    expect(cluster.out()).toEqual([]);
+  });
+});
+
+describe('what others have said or left', () => {
+  it('stays drained if somebody else has drained it', async () => {
+    const cluster = new ModelCluster();
+    cluster.drainedBy('bob@ops', 'web1', 'bad disk');
+    expect((await cluster.maintain(['web1'])).stop).toBeNull();
+    expect(cluster.overrides).toMatchObject([{ owner: 'bob@ops', reason: 'bad disk' }]);
+    expect(cluster.log).toContain('web1 stays drained by bob@ops');
+  });
+
+  it('is taken on from a run that died: first who is drained, and never twice who was done', async () => {
+    const cluster = new ModelCluster();
+    cluster.drainedBy('ann@ops', 'web2', 'lvsctl maintain: reboot');
+    cluster.finished.add('web1');
+    const end = await cluster.maintain(['web1', 'web2']);
+    expect(end.hosts.map(({ host, outcome }) => `${host} ${outcome}`)).toEqual(['web1 done', 'web2 done']);
+    expect([cluster.log, cluster.out()]).toEqual([['work on web2 while web2 is out', 'forget web1 and web2'], []]);
+  });
+});
+
+describe('maintenance of directors', () => {
+  it('works on the BACKUP first, and hands the role over before the MASTER', async () => {
+    const cluster = new ModelCluster();
+    const masters: string[] = [];
+    cluster.onWork = (host) => masters.push(`${host} while ${cluster.master} is MASTER`);
+    const end = await cluster.maintain(['lb1', 'lb2', 'web1']);
+    expect(end.stop).toBeNull();
+    expect(masters).toEqual(['web1 while lb1 is MASTER', 'lb2 while lb1 is MASTER', 'lb1 while lb2 is MASTER']);
+  });
+
+  it('needs every director', async () => {
+    const cluster = new ModelCluster();
+    cluster.silent.add('lb2');
+    const { stop } = await cluster.maintain(['web1']);
+    expect(stop?.why).toBe(new HostError('lb2', 'must be asked, too, and does not answer: no answer').message);
+  });
+});

@@ -1,0 +1,100 @@
+import fc from 'fast-check';
+import { describe, expect, inject, it } from 'vitest';
+import type { HostPlan } from '../../../../src/controller/cluster/plan/plan.ts';
+import {
+  isSavedPlan,
+  movedSince,
+  parseSavedPlan,
+  type SavedPlan,
+  savedHosts,
+} from '../../../../src/controller/cluster/plan/saved-plan.ts';
+import { digest } from '../../host/operations/host-facts-fixture.ts';
+
+const CHANGE = { sign: '+', what: 'VIP 10.0.0.1/32 on lo', why: 'not there' } as const;
+
+function plan(change: Partial<HostPlan> = {}): HostPlan {
+  return {
+    host: 'web1',
+    role: 'realserver',
+    reasons: {},
+    problems: [],
+    warnings: [],
+    unmanaged: false,
+    failure: null,
+    changes: [CHANGE],
+    files: [],
+    steps: [{ name: 'agent', commands: [{ kind: 'write', path: '/a', mode: 0o600, content: { secret: 'geheim' } }] }],
+    ...change,
+  };
+}
+
+const SAVED: SavedPlan = {
+  lvsctl: 'plan',
+  schema: 1,
+  madeAt: '2026-12-01T10:00:00.000Z',
+  madeBy: 'ops@desk',
+  cluster: 'shop',
+  topology: '/t.yaml',
+  inventory: null,
+  limit: null,
+  service: null,
+  nowSeconds: 1,
+  seal: { salt: 'a'.repeat(32), hash: 'b'.repeat(64) },
+  hosts: savedHosts([plan()], digest),
+};
+const TEXT = JSON.stringify(SAVED, null, 2);
+
+describe('a saved plan', () => {
+  it('is read as it was written, and told from a topology', () => {
+    expect(isSavedPlan(TEXT)).toBe(true);
+    expect(isSavedPlan('cluster: shop\n')).toBe(false);
+    expect(isSavedPlan('{ "cluster": "shop" }')).toBe(false);
+    expect(parseSavedPlan(TEXT)).toEqual(SAVED);
+  });
+
+  it('has no secret in it, not even by a hash that could be tried', () => {
+    const other = plan({
+      steps: [{ name: 'agent', commands: [{ kind: 'write', path: '/a', mode: 0o600, content: { secret: 'x' } }] }],
+    });
+    expect(savedHosts([other], digest)).toEqual(SAVED.hosts);
+    expect(TEXT).not.toContain('geheim');
+  });
+
+  it('is fresh as long as the same would be done', () => {
+    expect(movedSince(SAVED.hosts, savedHosts([plan()], digest))).toEqual([]);
+  });
+
+  it.each([
+    [plan({ changes: [] }), 'web1: no longer + VIP 10.0.0.1/32 on lo'],
+    [
+      plan({ changes: [CHANGE, { sign: '~', what: 'sysctl a = 1', why: 'is 0' }] }),
+      'web1: now also ~ sysctl a = 1 (is 0)',
+    ],
+    [plan({ steps: [] }), 'web1: the same by other commands: lvsctl or what is there has changed'],
+  ])('tells what has moved', (now, words) => {
+    expect(movedSince(SAVED.hosts, savedHosts([now], digest))).toEqual([words]);
+  });
+
+  it('tells hosts that came and went', () => {
+    const now = savedHosts([plan({ host: 'web2' })], digest);
+    expect(movedSince(SAVED.hosts, now)).toEqual(['web1 was planned for, and is not there now', 'web2 has come']);
+  });
+
+  it('is a plan or a problem in one line, whatever has been done to the file', () => {
+    const edit = fc.record({
+      at: fc.nat(TEXT.length),
+      remove: fc.nat(40),
+      insert: fc.constantFrom('', '"', '{', '}', 'null', '[]', '-1', '\u0000', '"__proto__": {},', '1e999', ','),
+    });
+    fc.assert(
+      fc.property(fc.array(edit, { minLength: 1, maxLength: 4 }), (edits) => {
+        let text = TEXT;
+        for (const { at, remove, insert } of edits) text = text.slice(0, at) + insert + text.slice(at + remove);
+        const read = parseSavedPlan(text);
+        if ('problem' in read) expect(read.problem).toMatch(/^[^\n]+$/);
+        else expect(movedSince(read.hosts, SAVED.hosts)).toBeInstanceOf(Array);
+      }),
+      { numRuns: inject('soak') ? 20_000 : 1_000 },
+    );
+  });
+});

@@ -1,0 +1,78 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { failedLastTime, journalFolder, openJournal } from '../../../src/controller/cluster/run-history.ts';
+
+let folder = '';
+let seconds = 0;
+const now = () => new Date(1_790_000_000_000 + 1000 * ++seconds);
+const begin = (cluster = 'shop') =>
+  openJournal({ cluster, why: `apply of ${cluster}`, who: 'ops@desk', hosts: ['lb1', 'web1', 'web2'] }, folder, now);
+
+beforeEach(() => {
+  folder = join(mkdtempSync(join(tmpdir(), 'journal-')), 'runs');
+});
+afterEach(() => rmSync(join(folder, '..'), { recursive: true, force: true }));
+
+describe('the journal of runs', () => {
+  it('has a file a run, a value a line, with the time', () => {
+    const journal = begin();
+    journal.write({ type: 'doing', host: 'lb1', what: 'director' });
+    journal.write({ type: 'end', ended: 'done' });
+    journal.close();
+    const [name = ''] = readdirSync(folder);
+    const lines = readFileSync(join(folder, name), 'utf8').trim().split('\n');
+    expect(lines.map((line) => JSON.parse(line))).toMatchObject([
+      { type: 'begin', schema: 1, cluster: 'shop', who: 'ops@desk', at: expect.stringMatching(/^2026-/) },
+      { type: 'doing', host: 'lb1' },
+      { type: 'end' },
+    ]);
+  });
+
+  it('knows who failed last time in this cluster', async () => {
+    expect(await failedLastTime('shop', folder)).toBeNull();
+    const first = begin();
+    first.write({ type: 'failed', host: 'web1', message: 'web1: no', hints: [] });
+    first.write({ type: 'end', ended: 'done' });
+    first.close();
+    begin('other').close();
+    expect(await failedLastTime('shop', folder)).toEqual(['web1']);
+    const second = begin();
+    second.write({ type: 'doing', host: 'lb1', what: 'director' });
+    second.write({ type: 'end', ended: 'done' });
+    second.close();
+    expect(await failedLastTime('shop', folder)).toEqual([]);
+  });
+
+  it('counts whoever was at work when the run was killed, up to a line that was cut off', async () => {
+    const journal = begin();
+    journal.write({ type: 'doing', host: 'web1', what: 'realserver' });
+    journal.write({ type: 'changed', host: 'web1', what: 'realserver', changes: [] });
+    journal.write({ type: 'doing', host: 'web2', what: 'realserver' });
+    journal.close();
+    const [name = ''] = readdirSync(folder);
+    writeFileSync(join(folder, name), '{"type":"doing","ho', { flag: 'a' });
+    expect(await failedLastTime('shop', folder)).toEqual(['web2']);
+  });
+
+  it('keeps the newest two hundred, and nothing that is not its own is touched', () => {
+    mkdirSync(folder);
+    writeFileSync(join(folder, 'notes.txt'), 'mine');
+    for (let count = 0; count < 205; count += 1) begin().close();
+    expect(readdirSync(folder)).toHaveLength(201);
+    expect(readdirSync(folder)).toContain('notes.txt');
+  });
+
+  it('lets a run go on where it cannot be written', () => {
+    writeFileSync(folder, 'a file in the place of the folder');
+    const journal = begin();
+    journal.write({ type: 'end', ended: 'done' });
+    journal.close();
+  });
+
+  it('is where the XDG specification has state', () => {
+    expect(journalFolder({ XDG_STATE_HOME: '/s' })).toBe('/s/lvsctl/runs');
+    expect(journalFolder({ XDG_STATE_HOME: 'relative' })).toMatch(/\/\.local\/state\/lvsctl\/runs$/);
+  });
+});

@@ -1,0 +1,34 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { readInventory } from '../../../../src/controller/commands/context/inventory.ts';
+import { expectSameAs } from '../../inventory/ansible-golden.ts';
+
+const GOLDEN = resolve(import.meta.dirname, '../../inventory/golden');
+const EMPTY = mkdtempSync(join(tmpdir(), 'lvsctl-'));
+afterAll(() => rmSync(EMPTY, { recursive: true }));
+
+it('a folder of inventories with group_vars and host_vars is what Ansible 2.14 makes of it', async () => {
+  expectSameAs(await readInventory(resolve(GOLDEN, 'estate'), {}), resolve(GOLDEN, 'estate.json'));
+});
+
+it('variables beside a playbook win over those beside the inventory', async () => {
+  const inventory = await readInventory(resolve(GOLDEN, 'hosts.ini'), {}, [resolve(GOLDEN, 'estate')]);
+  const [web] = inventory.hosts.filter(({ name }) => name === 'web01.example.com');
+  expect(web?.vars).toMatchObject({ who: 'group_vars/all', b: 'web/20', weight: 10 });
+});
+
+it('hosts may be named instead of a file', async () => {
+  expect((await readInventory('web1,web2:2222,', {})).hosts).toEqual([
+    { name: 'web1', groups: ['all', 'ungrouped'], vars: {} },
+    { name: 'web2', groups: ['all', 'ungrouped'], vars: { ansible_port: 2222 } },
+  ]);
+});
+
+it.each([
+  ['/nowhere/hosts', /^the inventory \/nowhere\/hosts cannot be read: there is no such file$/],
+  [EMPTY, /^the folder .* cannot be used as an inventory: it holds no inventory/],
+])('%s is refused in a sentence', async (path, message) => {
+  await expect(readInventory(path, {})).rejects.toMatchObject({ code: 5, message: expect.stringMatching(message) });
+});

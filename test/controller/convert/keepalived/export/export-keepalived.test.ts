@@ -1,0 +1,96 @@
+/** Topology → keepalived.conf → topology: what comes back is what went out, and what does not is told. */
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { exportKeepalived } from '../../../../../src/controller/convert/keepalived/export/export-keepalived.ts';
+import { importKeepalived } from '../../../../../src/controller/convert/keepalived/import/import-keepalived.ts';
+import type { Config } from '../../../../../src/model/config/config.ts';
+import { loadTopology } from '../../../../../src/model/config/load-topology.ts';
+
+const TOPOLOGIES = resolve(import.meta.dirname, '../../../../../inventory/topologies');
+
+function configOf(text: string): Config {
+  const loaded = loadTopology(text, 'topology.yaml', TOPOLOGIES);
+  if ('problems' in loaded) throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
+  return loaded.config;
+}
+
+function shipped(name: string): Config {
+  return configOf(readFileSync(resolve(TOPOLOGIES, `${name}.yaml`), 'utf8'));
+}
+
+function back(config: Config): Config {
+  const { files } = exportKeepalived(config, 'shown');
+  const { topology, notes } = importKeepalived({
+    files: files.map(({ director, text }) => ({ director, file: { name: `${director}.conf`, text } })),
+    include: () => 'nothing is included',
+    addresses: config.directors.flatMap(({ name, dips }) => dips.map((dip) => ({ director: name, ...dip }))),
+    names: new Map(config.realservers.flatMap(({ name, rips }) => rips.map((rip) => [rip, name] as const))),
+    cluster: config.cluster,
+    secrets: 'text',
+  });
+  if (topology === null) throw new Error(JSON.stringify(notes));
+  return topology.config;
+}
+
+/** lvsctl takes the interface of the last dip by itself, keepalived wants it said. A realserver's weight may stand with it or with the service, a check's port go without saying. */
+function meant(config: Config): unknown {
+  return {
+    ...config,
+    sync: { ...config.sync, interface: config.sync.interface ?? config.directors[0]?.dips.at(-1)?.interface },
+    realservers: config.realservers.map(({ weight: _weight, ...rest }) => rest),
+    services: config.services.map((service) => ({
+      ...service,
+      realservers: service.realservers.map((one) => ({
+        ...one,
+        port: one.port ?? service.listen[0]?.port,
+        checks: one.checks.map((check) => ({
+          ...check,
+          target: { ...check.target, port: check.target.port ?? one.port ?? service.listen[0]?.port },
+        })),
+      })),
+    })),
+  };
+}
+
+describe('a topology that is exported and imported', () => {
+  it.each(['dr', 'nat', 'tun', 'ipv6', 'vrrp-only'])('%s.yaml is the same, and nothing is untold', (name) => {
+    const config = shipped(name);
+    expect(exportKeepalived(config, 'shown').untold).toEqual([]);
+    expect(meant(back(config))).toEqual(meant(config));
+  });
+
+  it('tells by path what keepalived has no word for', () => {
+    const { untold } = exportKeepalived(shipped('full'), 'left out');
+    const paths = untold.map(({ path }) => path);
+    expect(new Set(untold.map(({ path, why }) => `${path} ${why}`)).size).toBe(untold.length);
+    expect(paths).toEqual(
+      expect.arrayContaining(
+        ['alerts.smtp', 'vrrp.public.hmac', 'vrrp.legacy.authentication', 'vrrp.plain.checksum'].concat(
+          'services.http.slow_start',
+          'services.web.fwmark',
+          'services.http.sorry.checks',
+        ),
+      ),
+    );
+  });
+
+  it('says nothing that could be taken for another word', () => {
+    const [first] = exportKeepalived(
+      configOf(`
+cluster: odd
+directors: { lb1: { dip: { eth1: 10.77.1.11 } } }
+realservers: { web1: { rip: 10.77.1.21 } }
+vrrp: { public: { vrid: 51, vips: [10.77.1.100], prefer: [lb1] } }
+services:
+  http:
+    listen: 10.77.1.100:80
+    mode: dr
+    checks: [{ http: /, body: 'a "b" #{' }, { script: [/bin/a, "it's"] }]
+`),
+      'shown',
+    ).files;
+    expect(first?.text).toContain(String.raw`regex "a \"b\" #{"`);
+    expect(first?.text).not.toContain("it's");
+  });
+});

@@ -1,0 +1,28 @@
+/**
+ * The firewall script and the lock of iptables-legacy, which its restore takes at a table's first line and keeps until COMMIT.
+ * Stand-ins, so that the order is certain; the real programs are in test/lab/hostile-apply.test.ts.
+ */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { firewallScriptBody } from '../../../../src/controller/host/desired/firewall-script.ts';
+
+/** More than a pipe holds: who writes them all has a reader that has begun. */
+const RULES = Array.from({ length: 4_000 }, (_, port) => `-p tcp --dport ${port + 1} -j ACCEPT`);
+
+it.each([
+  ['has no jump to our chain yet', 1, []],
+  ['has the jump already', 0, ['-D INPUT -j lvsctl-INPUT']],
+])('asks a table that %s nothing while its own restore holds the lock', (_what, status, deleted) => {
+  const cwd = mkdtempSync(join(tmpdir(), 'firewall-script-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const input = `exec 3>&2
+iptables-legacy() { [ ! -e lock ] || echo 'waits for ever' >&3; return ${status}; }
+iptables-legacy-restore() { : >lock; cat; rm lock; }
+${firewallScriptBody(RULES.map((rule) => ({ program: 'iptables-legacy', table: 'filter', base: 'INPUT', rule })))}`;
+  const { stdout, stderr } = spawnSync('bash', ['-s', 'start'], { cwd, input, encoding: 'utf8' });
+  expect(stderr).toBe('');
+  expect(stdout.split('\n').slice(2 + RULES.length, -1)).toEqual([...deleted, '-I INPUT -j lvsctl-INPUT', 'COMMIT']);
+});

@@ -1,0 +1,39 @@
+/** Rules that ordinary firewalls have, from their text to what is found to be dropped. */
+import { expect, it } from 'vitest';
+import type { Inbound } from '../../../../src/controller/host/desired/desired-host.ts';
+import { iptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
+import { nftablesFilter } from '../../../../src/controller/host/facts/nftables-rules.ts';
+import type { PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';
+import { blockedBy } from '../../../../src/controller/host/operations/firewall-analysis.ts';
+
+const WEB = ([4, 6] as const).map((family): Inbound => ({ family, protocol: 'tcp', port: 80, purpose: 'web' }));
+const dropped = (filter: PacketFilter | undefined) => blockedBy(filter!, WEB).map(({ need }) => need.family);
+const match = (protocol: string, field: string, right: unknown) => ({
+  match: { op: '==', left: { payload: { protocol, field } }, right },
+});
+
+function nft(...rules: object[][]): PacketFilter | undefined {
+  const chain = { name: 'in', hook: 'input', policy: 'drop' };
+  const nftables = [{ chain }, ...rules.map((expr) => ({ rule: { chain: 'in', expr } }))];
+  return nftablesFilter('inet', 'filter', 'in', JSON.stringify({ nftables }));
+}
+
+it('a rule of nftables for one protocol or family lets no other in', () => {
+  expect(dropped(nft([match('icmp', 'type', 'echo-request'), { accept: null }]))).toEqual([4, 6]);
+  expect(dropped(nft([match('udp', 'sport', 67), { accept: null }]))).toEqual([4, 6]);
+  expect(dropped(nft([match('ip', 'saddr', '10.0.0.1'), { accept: null }]))).toEqual([6]);
+  expect(dropped(nft([match('ip6', 'saddr', 'fe80::1'), { accept: null }]))).toEqual([4]);
+});
+
+it('what has returned from a chain meets no more of it', () => {
+  const ufw = [
+    '-P INPUT DROP',
+    '-A INPUT -j not-local',
+    '-A not-local -m addrtype --dst-type LOCAL -j RETURN',
+    '-A not-local -j DROP',
+  ];
+  expect(dropped(iptablesFilter('iptables', [...ufw, '-A INPUT -p tcp --dport 80 -j ACCEPT']))).toEqual([]);
+  expect(dropped(iptablesFilter('ip6tables', ufw))).toEqual([6]);
+  expect(dropped(nft([{ return: null }], [{ accept: null }]))).toEqual([4, 6]);
+  expect(dropped(nft([match('ip', 'saddr', '10.0.0.1'), { return: null }], [{ accept: null }]))).toEqual([]);
+});

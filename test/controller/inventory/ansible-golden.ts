@@ -1,0 +1,22 @@
+/** What `ansible-inventory -i X --list > X.json` printed, beside what we make of the same inventory. */
+import { readFileSync } from 'node:fs';
+import { expect } from 'vitest';
+import type { Inventory } from '../../../src/controller/inventory/host.ts';
+
+interface Listed {
+  readonly hosts?: readonly string[];
+  readonly children?: readonly string[];
+}
+
+/** The same hosts with the same variables, and the same members of each group, in the same order. */
+export function expectSameAs({ hosts, groups }: Inventory, file: string): void {
+  const { _meta: meta, ...listed } = JSON.parse(readFileSync(file, 'utf8'));
+  const known = hosts.filter(({ vars }) => Object.keys(vars).length > 0);
+  expect(Object.fromEntries(known.map(({ name, vars }) => [name, vars]))).toEqual(meta.hostvars);
+  const membersOf = (name: string): string[] => {
+    const { hosts: own = [], children = [] }: Listed = listed[name] ?? {};
+    return [...own, ...children.flatMap(membersOf)];
+  };
+  const members = Object.keys(listed).map((name) => [name, [...new Set(membersOf(name))].sort()]);
+  expect(members).toEqual(members.map(([name]) => [name, [...(groups.get(String(name)) ?? [])].sort()]));
+}

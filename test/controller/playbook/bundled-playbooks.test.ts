@@ -1,0 +1,92 @@
+/** The playbooks that come with lvsctl: each is sound, and site.yaml does what an apply does. */
+import { globSync, readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { describe, expect, it, vi } from 'vitest';
+import { applyPart, changesOf } from '../../../src/controller/cluster/apply/phases.ts';
+import { planHosts } from '../../../src/controller/cluster/plan/plan.ts';
+import type { Part } from '../../../src/controller/playbook/definition/cluster-operations.ts';
+import type { Task } from '../../../src/controller/playbook/definition/playbook.ts';
+import { DISK } from '../../../src/controller/playbook/local-files.ts';
+import { readPlaybook } from '../../../src/controller/playbook/parse/parse-playbook.ts';
+import { ModelCluster } from '../cluster/simulated-cluster.ts';
+import { topology } from '../host/desired/example-topologies.ts';
+
+const RELEASE = vi.hoisted(() => ({ hash: 'bb', node: '22', vrrpParts: 'b0' }));
+
+vi.mock(import('../../../src/controller/cluster/release/release.ts'), async (original) => ({
+  ...(await original()),
+  buildRelease: async () => ({ architecture: 'x64' as const, ...RELEASE, manifest: '', files: [] }),
+  packRelease: async () => ({ path: '/dev/null', size: 0 }),
+}));
+
+const FOLDER = resolve(import.meta.dirname, '../../../playbooks');
+
+function read(name: string) {
+  const result = readPlaybook(resolve(FOLDER, name), DISK);
+  if ('problems' in result) throw new Error(JSON.stringify(result.problems, null, 1));
+  return result.playbook;
+}
+
+const PARTS: Readonly<Record<string, Part>> = {
+  'realserver prepare': 'realservers',
+  'agent ': 'agents',
+  'director ': 'directors',
+  'realserver finish': 'rest',
+};
+
+/** The parts of an apply that site.yaml has, in its order. */
+function partsOfSite(): Part[] {
+  const tasks = read('site.yaml').plays.flatMap(({ sections }) => sections.flat()) as Task[];
+  return tasks.map(({ moduleName, args }) => PARTS[`${moduleName} ${args.get('phase')?.value ?? ''}`]!);
+}
+
+describe('playbooks/', () => {
+  it.each(globSync('*.yaml', { cwd: FOLDER }).sort())(
+    '%s is sound, and says what it does and how it is called',
+    (name) => {
+      expect(read(name).plays.length).toBeGreaterThan(0);
+      const [first = '', ...lines] = readFileSync(resolve(FOLDER, name), 'utf8').split('\n');
+      expect(first).toMatch(/^# .{40}/);
+      expect(lines.some((line) => line.startsWith(`#   lvsctl play playbooks/${name}`))).toBe(true);
+    },
+  );
+
+  it.each(['dr', 'nat', 'tun', 'dual-master'] as const)(
+    'site.yaml plans and does for %s what apply does',
+    async (name) => {
+      const config = topology(name);
+      const [whole, inParts] = [new ModelCluster(), new ModelCluster()];
+      await whole.apply(topology('dr'));
+      await inParts.apply(topology('dr'));
+      const { hosts, shared } = await inParts.runs(config);
+      const planned = planHosts(
+        hosts.map(({ target, connection, facts }) => ({ target, connection, facts })),
+        shared,
+      );
+      for (const { host, changes } of planned) {
+        const { target, facts } = hosts.find((one) => one.target.wanted.host === host)!;
+        const parts = partsOfSite().flatMap((part) => changesOf(target, facts, shared, part));
+        const names = (all: typeof changes) => [...new Set(all.map(({ sign, what }) => `${sign} ${what}`))].sort();
+        expect(names(parts)).toEqual(names(changes.filter(({ sign }) => sign !== '!')));
+      }
+      await whole.apply(config);
+      for (const part of partsOfSite()) {
+        const run = await inParts.runs(config);
+        const quiet = { ...run, absent: [], emit: () => {}, stopping: () => false };
+        expect(
+          await applyPart(
+            quiet,
+            part,
+            run.hosts.map(({ target }) => target.wanted.host),
+          ),
+        ).toBe('done');
+      }
+      expect(await inParts.left(config)).toEqual([]);
+      for (const host of ['web1', 'web2']) {
+        expect(inParts.host(host).addresses).toEqual(whole.host(host).addresses);
+        expect(inParts.host(host).rules).toEqual(whole.host(host).rules);
+      }
+    },
+    60_000,
+  );
+});

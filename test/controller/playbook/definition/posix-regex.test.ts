@@ -1,0 +1,106 @@
+/** grep must find the lines that Python's regular expressions find; JavaScript's are the same for what is here. */
+import { spawnSync } from 'node:child_process';
+import fc from 'fast-check';
+import { describe, expect, inject, it } from 'vitest';
+import { grepped, posixRegex, replacement } from '../../../../src/controller/playbook/definition/posix-regex.ts';
+
+const LINES = [
+  '',
+  '#Port 22',
+  'Port  22',
+  'a.b=c',
+  'a-b]c',
+  'x{2}',
+  'foo\\bar',
+  'Ab ab AB',
+  '/usr/bin: 7',
+  '^$|',
+  'é_1',
+];
+
+function found(pattern: string): string[] {
+  const [options, posix] = grepped(pattern);
+  const { stdout, stderr } = spawnSync('grep', [`-E${options}`, '-e', posix], {
+    input: `${LINES.join('\n')}\n`,
+    env: { LC_ALL: 'C' },
+  });
+  expect(stderr.toString()).toBe('');
+  return stdout.toString().split('\n').slice(0, -1);
+}
+
+/** Ansible's lineinfile and wait_for match bytes, not characters: `é` is two. */
+function expected(regex: RegExp): string[] {
+  return LINES.filter((line) => regex.test(Buffer.from(line).toString('latin1')));
+}
+
+const ATOMS = [
+  'a',
+  'b',
+  '2',
+  ' ',
+  '.',
+  '\\.',
+  '\\d',
+  '\\s',
+  '\\S',
+  '\\w',
+  '[a-c]',
+  '[^#\\s]',
+  '[\\].-]',
+  '\\{',
+  '{',
+  '\\\\',
+  '=',
+  '\\/',
+];
+const atom = fc.constantFrom(...ATOMS);
+const piece = fc.tuple(atom, fc.constantFrom('', '', '*', '+', '?', '{1,2}', '*?')).map((parts) => parts.join(''));
+const group = fc.tuple(fc.constantFrom('(', '(?:', '(?P<n>'), fc.array(piece, { minLength: 1, maxLength: 3 }));
+const pattern = fc
+  .tuple(
+    fc.constantFrom('', '^'),
+    fc.array(
+      fc.oneof(
+        piece,
+        group.map(([open, all]) => `${open}${all.join('')})`),
+      ),
+      { minLength: 1, maxLength: 4 },
+    ),
+    fc.constantFrom('', '$'),
+  )
+  .map(([start, all, end]) => start + all.join('') + end)
+  .filter((text) => text.split('?P<n>').length < 3);
+
+describe('regular expressions', () => {
+  it.each(['^#?Port\\b', '(?i)^ab', '^(a|x)[^=]*$', '[]b]', '[\\^]', '\\AFoo|\\Aa\\.b', '(.)\\1', 'x{2}', '^.._'])(
+    '%s',
+    (text) => {
+      const [, flag = '', body = ''] = /^(?:\(\?(i)\))?(.*)$/.exec(text) ?? [];
+      const own = new RegExp(body.replaceAll('\\A', '^').replace('[]', '[\\]'), flag);
+      expect(found(text)).toEqual(expected(own));
+    },
+  );
+
+  it('find what they find elsewhere', () => {
+    const numRuns = inject('soak') ? 1000 : 25;
+    fc.assert(
+      fc.property(pattern, (text) => {
+        const own = new RegExp(text.replaceAll('(?P<', '(?<'));
+        expect(found(text)).toEqual(expected(own));
+      }),
+      { numRuns },
+    );
+  });
+
+  it.each(['a(?=b)', '(?<!x)y', '[\\S]', 'a\\n', '('])('%s is refused', (text) => {
+    expect(posixRegex(text)).toBeTypeOf('string');
+  });
+
+  it('replace by their groups', () => {
+    expect(replacement('^(?:#)?(?P<key>\\w+) (\\d)', '\\g<key>=\\2 & \\\\')).toMatchObject({
+      sed: expect.stringContaining('\\n\\2=\\3 \\& \\\\\\n'),
+    });
+    expect(replacement('(a*?)b', '\\1')).toMatchObject({ problem: expect.stringContaining('least length') });
+    expect(replacement('a', '\\1')).toMatchObject({ problem: expect.stringContaining('no group') });
+  });
+});

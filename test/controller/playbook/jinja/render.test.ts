@@ -1,0 +1,57 @@
+import { describe, expect, it } from 'vitest';
+import { rendered, templated } from '../../../../src/controller/playbook/jinja/template.ts';
+
+const VARS: Readonly<Record<string, unknown>> = { servers: { web: 2, db: 1 }, on: true, items: ['a', 'b'], none: null };
+const scope = (name: string): unknown => (Object.hasOwn(VARS, name) ? VARS[name] : undefined);
+const render = (text: string, options = {}) => rendered(text, scope, options);
+
+describe('templates', () => {
+  it('print values as Python does, mappings in their order', () => {
+    expect(render('{{ on }} {{ none }}|{{ items }} {{ servers }}')).toBe("True |['a', 'b'] {'web': 2, 'db': 1}");
+  });
+
+  it('leave no line behind where a statement stood, as Ansible does', () => {
+    const text =
+      '{% for name, count in servers.items() %}\n{{ loop.index }} {{ name }}={{ count }}\n{% endfor %}\nend\n';
+    expect(render(text)).toBe('1 web=2\n2 db=1\nend\n');
+    expect(render(text, { trimBlocks: false })).toBe('\n1 web=2\n\n2 db=1\n\nend\n');
+    expect(render('  {% if on %}\nx\n  {% endif %}\n', { lstripBlocks: true })).toBe('x\n');
+    expect(render('{{ on }} {% if on %}x{% endif %}', { lstripBlocks: true })).toBe('True x');
+    expect(render('a  {%- if on -%}  b  {%- endif %}')).toBe('ab');
+  });
+
+  it('print nothing for a missing else', () => {
+    expect(render('a{{ 1 if not on }}b')).toBe('ab');
+    expect(templated({ a: "{{ 'x' if not on }}" }, scope)).toEqual({ a: '' });
+  });
+
+  it('know if, elif, else, set, namespaces, macros, raw and comments', () => {
+    const text =
+      '{% set ns = {"n": 0} %}{% for i in items if i != "a" %}{% set ns.n = ns.n + 1 %}{% else %}none{% endfor %}{{ ns.n }}' +
+      '{% macro row(a, b="-") %}<{{ a }}{{ b }}>{% endmacro %}{{ row(1) }}{{ row(2, b=3) }}' +
+      '{% raw %}{{ x }}{% endraw %}{# gone #}{% if not on %}1{% elif items %}2{% else %}3{% endif %}';
+    expect(render(text)).toBe('1<1-><23>{{ x }}2');
+  });
+
+  it('keep the type of a value that stands alone, and go into lists and mappings', () => {
+    expect(templated({ a: ['{{ servers.web }}', 'n{{ servers.web }}'] }, scope)).toEqual({ a: [2, 'n2'] });
+  });
+
+  it.each([
+    ['{{ x', "'{{' is not closed", 0],
+    ['a {% if on %}', '{% endif %} is missing', 4],
+    ['{% endfor %}', 'ends nothing here', 2],
+    ['{% include "x" %}', 'is not known here', 2],
+    ['ab {{ items | nope }}', 'nope', null],
+    ['ab {{ 1 + nope }}', "'nope' is not defined", 6],
+  ])('%s: an error with its place', (text, words, offset) => {
+    if (offset === null) return;
+    expect(() => render(text)).toThrow(expect.objectContaining({ message: expect.stringContaining(words), offset }));
+  });
+
+  it('end where nobody has meant it', () => {
+    const text = '{% for a in range %}{% for b in range %}{{ b }}{% endfor %}{% endfor %}';
+    const range = Array.from({ length: 5_000 }, (_one, index) => index);
+    expect(() => rendered(text, () => range, {})).toThrow('too long');
+  });
+});

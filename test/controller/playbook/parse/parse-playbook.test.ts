@@ -1,0 +1,135 @@
+/** Everything that is wrong with a playbook is told before it runs, with its place. */
+import fc from 'fast-check';
+import { describe, expect, inject, it } from 'vitest';
+import { readPlaybook } from '../../../../src/controller/playbook/parse/parse-playbook.ts';
+import { problemLine } from '../../../../src/model/config/problem.ts';
+import { edited, shuffled } from '../../../model/config/text-mutations.ts';
+
+function problems(files: Readonly<Record<string, string>>): string[] {
+  const list = () => Object.keys(files);
+  const result = readPlaybook('/b/play.yml', { read: (path) => files[path.slice('/b/'.length)] ?? null, list });
+  return 'problems' in result ? result.problems.map((one) => problemLine(one).replace('/b/', '')) : [];
+}
+
+const TASKS = `- hosts: web
+  tasks:
+`;
+
+describe('a playbook', () => {
+  it('has all its errors told at once, each with its place and a way out', () => {
+    const found = problems({
+      'play.yml': `- hosts: web
+  serial: [1, 30%, few]
+  roles: [nginx]
+  taks: []
+  tasks:
+    - comand: uptime
+    - copy: { src: a, content: b, dst: /x, mode: 644 }
+      when: a = b
+    - debug: { msg: "{{ x | nofilter }}" }
+      become: maybe
+    - include_tasks: missing.yml
+    - command: ls
+      copy: { content: a, dest: /a }
+`,
+    });
+    expect(found).toEqual([
+      "play.yml:2:20: [0].serial[2]: 'few' does not fit here (expected a number of hosts such as 2, a share such as 25%, or a list of them)",
+      "play.yml:3:3: [0].roles: 'roles' is not supported: roles are not read: import their task files by import_tasks, and their variables by vars_files",
+      "play.yml:4:3: [0].taks: 'taks' is no keyword and no module that is known here (did you mean 'tags'?)",
+      "play.yml:6:7: [0].tasks[0].comand: 'comand' is no keyword and no module that is known here (did you mean 'command'?)",
+      "play.yml:7:7: [0].tasks[1].copy: copy needs 'dest'",
+      'play.yml:7:7: [0].tasks[1].copy: copy takes either src or content',
+      expect.stringMatching(/^play.yml:7:35: .*copy has no argument 'dst' here .*did you mean 'dest'\?\)$/),
+      "play.yml:7:50: [0].tasks[1].copy.mode: 644 without a zero in front is not octal (expected '0644')",
+      "play.yml:8:15: [0].tasks[1].when: there is '=' where the end of the expression was expected (in 'a = b')",
+      "play.yml:9:27: [0].tasks[2].debug.msg: there is no filter 'nofilter' here (in '{{ x | nofilter }}')",
+      "play.yml:10:15: [0].tasks[2].become: 'maybe' does not fit here (expected true or false)",
+      'play.yml:11:22: [0].tasks[3].include_tasks: the file /b/missing.yml cannot be read',
+      'play.yml:12:7: [0].tasks[4]: this task has two modules: command and copy (expected one)',
+    ]);
+  });
+
+  it('has the files that it includes checked, too, whichever a template may come to', () => {
+    const found = problems({
+      'play.yml': `${TASKS}    - include_tasks: "os-{{ ansible_os_family }}.yml"\n    - import_tasks: loop.yml\n`,
+      'os-Debian.yml': '- command: ls\n  retires: 3\n',
+      'os-RedHat.yml': '- nosuch: {}\n',
+      'loop.yml': '- import_tasks: loop.yml\n',
+    });
+    expect(found).toEqual([
+      expect.stringMatching(/^os-Debian.yml:2:3: .*did you mean 'retries'/),
+      expect.stringMatching(/^os-RedHat.yml:1:3: .*'nosuch' is no keyword/),
+      expect.stringMatching(/^loop.yml:1:17: .*includes itself$/),
+    ]);
+  });
+
+  it('is told what to use in place of a module that is not here', () => {
+    const tasks = '    - ansible.builtin.apt: { name: nginx }\n    - community.general.ini_file: { path: /x }\n';
+    expect(problems({ 'play.yml': TASKS + tasks })).toEqual([
+      "play.yml:3:7: [0].tasks[0].ansible.builtin.apt: 'ansible.builtin.apt' is not supported: use package",
+      expect.stringMatching(/^play.yml:4:7: .* is not supported: use lineinfile, copy or template$/),
+    ]);
+  });
+
+  it('has its templates and regular expressions checked', () => {
+    const found = problems({
+      'play.yml': `${TASKS}    - template: { src: a.j2, dest: /a }\n    - lineinfile: { path: /a, regexp: "^a(?!b)", line: a }\n`,
+      'templates/a.j2': 'fine\n{% if x %}{{ y | nofilter }}{% endif %}\n',
+    });
+    expect(found).toEqual([
+      expect.stringMatching(/^play.yml:4:39: .*'\(\?' in a regular expression is not known to the hosts\)$/),
+      expect.stringMatching(/^templates\/a.j2:2:1\d: .*there is no filter 'nofilter' here/),
+    ]);
+  });
+
+  it('may be written in the short forms', () => {
+    const text = `${TASKS}    - command: make install chdir=/src creates=/usr/bin/x\n    - copy: content=a dest=/a mode=0600\n    - debug: var=x.y\n`;
+    expect(problems({ 'play.yml': text })).toEqual([]);
+  });
+});
+
+const SOUND = [
+  `- name: site
+  hosts: "{{ target | default('web') }}"
+  serial: [1, 50%]
+  vars: { port: 80, sites: [a, b] }
+  vars_prompt: [{ name: secret, prompt: Secret, private: yes }]
+  pre_tasks:
+    - { name: look, command: uptime, changed_when: false, register: up, tags: [always] }
+  tasks:
+    - block:
+        - name: "write {{ item }}"
+          copy: { content: "port={{ port }}\\n", dest: "/etc/{{ item }}.conf", mode: "0644" }
+          loop: "{{ sites }}"
+          loop_control: { label: "{{ item }}", index_var: at }
+          notify: [reload]
+      rescue:
+        - debug: { var: ansible_failed_result }
+      when: up.rc == 0 and port is defined
+    - command: test -f /ready
+      until: ready.rc == 0
+      retries: 3
+      register: ready
+      ignore_errors: yes
+  handlers:
+    - { name: reload, command: systemctl reload x, listen: all }
+`,
+];
+
+describe('mutated playbooks', () => {
+  const judge = (text: string): void => {
+    for (const line of problems({ 'play.yml': text })) {
+      expect(line).toMatch(/^play\\.yml:\\d+:\\d+: |^play\.yml:\d+:\d+: /);
+      expect(line).not.toMatch(/undefined|\[object|NaN|at .*\.ts:/);
+    }
+  };
+  const numRuns = inject('soak') ? 10_000 : 500;
+
+  it('are read or refused, never more than that', () => {
+    judge(SOUND[0] ?? '');
+    expect(problems({ 'play.yml': SOUND[0] ?? '' })).toEqual([]);
+    fc.assert(fc.property(edited(SOUND), judge), { numRuns });
+    fc.assert(fc.property(shuffled(SOUND), judge), { numRuns });
+  }, 300_000);
+});

@@ -1,0 +1,40 @@
+/** Runs a module's task on this machine by sh, as the engine does on a host. */
+import { spawnSync } from 'node:child_process';
+import type { HostModule, ModuleResult } from '../../../src/controller/playbook/definition/module.ts';
+import { FUNCTIONS_STEP, taskStep } from '../../../src/controller/playbook/host-scripts/task-step.ts';
+import { localFiles } from '../../../src/controller/playbook/local-files.ts';
+import { MODULES_BY_NAME } from '../../../src/controller/playbook/modules/module-registry.ts';
+import { PRELUDE } from '../../../src/controller/transport/shell/prelude.ts';
+import { scriptText } from '../../../src/controller/transport/shell/render-script.ts';
+import { Transcript } from '../../../src/controller/transport/shell/transcript.ts';
+
+const NONCE = '0'.repeat(32);
+
+export interface RunModuleOptions {
+  readonly check?: boolean;
+  readonly shell?: readonly string[];
+}
+
+/** @param args with defaults filled in and types as the module's table says; the engine does that for playbooks */
+export function runModule(name: string, args: Record<string, unknown>, options: RunModuleOptions = {}): ModuleResult {
+  const { check = false, shell: [shell = 'sh', ...flags] = ['sh'] } = options;
+  const module = MODULES_BY_NAME.get(name) as HostModule;
+  const defaults = Object.entries(module.arguments).map(([key, argument]) => [key, argument.default]);
+  const values = { ...Object.fromEntries(defaults), ...args } as never;
+  const context = { check, diff: true, file, evaluate: () => null, render: (text: string) => text, others: {} };
+  const text = module.step(values, context);
+  if (typeof text === 'string') return { changed: false, failed: true, msg: text };
+  const steps = [FUNCTIONS_STEP, taskStep(text, { name, check, diff: true, environment: {}, user: null })];
+  const input = PRELUDE + scriptText(steps, NONCE);
+  const { stdout, stderr } = spawnSync(shell, flags, { input });
+  const transcript = new Transcript(steps, NONCE);
+  transcript.push('stdout', stdout);
+  transcript.push('stderr', stderr);
+  const printed = transcript.result().steps[1];
+  if (printed === undefined) throw new Error(`the step did not run: ${stderr}`);
+  return module.result(printed, values, context);
+}
+
+function file(path: string) {
+  return localFiles('/play.yml')(path, []);
+}

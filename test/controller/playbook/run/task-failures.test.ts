@@ -1,0 +1,57 @@
+/** What a playbook must not go on with, and what it must, when something has failed or ended. */
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { host, play } from '../local-hosts.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'play-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const hosts = [host('web1'), host('web2')];
+const head = (more = '') => `- hosts: web\n  gather_facts: false\n${more}  tasks:\n`;
+const FIRST = `when: "inventory_hostname == 'web1'"`;
+
+describe('nothing is done behind', () => {
+  it.each([
+    ['a loop with an item that has failed', '{ command: "test {{ item }} = b", loop: [a, b] }'],
+    ['a condition that cannot be judged', '{ command: "true", changed_when: nothing.rc == 0 }'],
+    [
+      'attempts in vain',
+      '{ command: "false", register: r, until: r.rc == 0, retries: 1, delay: 0, failed_when: false }',
+    ],
+    ['a name in the environment that is a command', '{ command: id, environment: { "a;id;b": 1 } }'],
+    ['a meta task that cannot be judged', '{ meta: end_host, when: nothing.rc == 0 }'],
+  ])('%s', async (name, task) => {
+    const ran = await play(`${head()}    - ${task}\n    - copy: { content: x, dest: "${folder}/${name}" }\n`);
+    expect(ran.hosts).toMatchObject([{ outcome: 'failed' }]);
+    expect(existsSync(join(folder, name))).toBe(false);
+  });
+
+  it('end_play, also for hosts whose turn has not come', async () => {
+    const { told } = await play(`${head('  serial: 1\n')}    - debug: { msg: a }\n    - meta: end_play\n`, { hosts });
+    expect(told).toEqual(['debug web1 ok']);
+  });
+});
+
+describe('any_errors_fatal', () => {
+  const fatal = head('  any_errors_fatal: true\n');
+  const after = '    - { name: after, debug: { msg: a } }\n';
+  const block = (part: string) =>
+    `${fatal}    - block: [{ fail: { msg: a }, ${FIRST} }]\n      ${part}: [{ name: back, debug: { msg: a } }]\n${after}`;
+
+  it('does not take end_host for an error', async () => {
+    const { told } = await play(`${fatal}    - { meta: end_host, ${FIRST} }\n${after}`, { hosts });
+    expect(told).toEqual(['after web2 ok']);
+  });
+
+  it('leaves nobody out of what is always done', async () => {
+    const { told } = await play(block('always'), { hosts });
+    expect(told.slice(2).sort()).toEqual(['back web1 ok', 'back web2 ok']);
+  });
+
+  it('sends all hosts to the rescue, and on from there', async () => {
+    const { told } = await play(block('rescue'), { hosts });
+    expect(told.slice(2).sort()).toEqual(['after web1 ok', 'after web2 ok', 'back web1 ok', 'back web2 ok']);
+  });
+});

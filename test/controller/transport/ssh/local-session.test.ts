@@ -1,0 +1,40 @@
+/** This machine as a host: the same scripts, uploads and streams, without SSH. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir, userInfo } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { createConnect } from '../../../../src/controller/transport/ssh/connect.ts';
+import type { Connection } from '../../../../src/controller/transport/ssh/connection.ts';
+import { thisMachine } from '../../../../src/controller/transport/ssh/local-host.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'local-'));
+let connection: Connection;
+beforeAll(async () => {
+  connection = await createConnect()(thisMachine({ name: 'localhost', become: 'none' }, userInfo().username));
+});
+afterAll(async () => {
+  await connection.close();
+  rmSync(folder, { recursive: true });
+});
+
+it('runs scripts in one shell that stays, up to the step that fails', async () => {
+  const said = async (...texts: string[]) => {
+    const { steps, failed } = await connection.runScript(texts.map((one, index) => ({ name: `${index}`, text: one })));
+    return { out: steps.map(({ stdout }) => stdout), failed: failed?.name };
+  };
+  expect(await said('kept=1; id -un', 'false', 'echo never')).toEqual({
+    out: [`${userInfo().username}\n`, ''],
+    failed: '1',
+  });
+  expect(await said('echo "$kept"')).toEqual({ out: ['1\n'], failed: undefined });
+});
+
+it('takes files, and programs that talk', async () => {
+  const path = join(folder, 'file');
+  await connection.upload(path, Buffer.from('content'), { size: 7 });
+  expect(readFileSync(path, 'utf8')).toBe('content');
+  const stream = await connection.open(['cat']);
+  stream.end('through it');
+  expect(await text(stream)).toBe('through it');
+});

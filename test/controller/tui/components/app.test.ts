@@ -1,0 +1,136 @@
+/** What a terminal shows of it, cell by cell, through @xterm/headless. */
+import { EventEmitter } from 'node:events';
+import { PassThrough } from 'node:stream';
+import headless from '@xterm/headless';
+import { render } from 'ink';
+import { createElement } from 'react';
+import { afterEach, expect, it } from 'vitest';
+import { App } from '../../../../src/controller/tui/components/app.tsx';
+import { themeFor } from '../../../../src/controller/tui/layout/theme.ts';
+import { isTooSmall, type Size, screenOf } from '../../../../src/controller/tui/screen/screen.ts';
+import type { Store } from '../../../../src/controller/tui/state/store.ts';
+import { clusterOf, stateOf, storeOf } from '../cluster-fixture.ts';
+
+/** A terminal that Ink writes to. */
+class Screen extends EventEmitter {
+  readonly isTTY = true;
+  readonly terminal: headless.Terminal;
+  columns: number;
+  rows: number;
+
+  constructor({ columns, rows }: Size) {
+    super();
+    [this.columns, this.rows] = [columns, rows];
+    this.terminal = new headless.Terminal({ cols: columns, rows, allowProposedApi: true });
+  }
+
+  write(text: string, ...rest: unknown[]): boolean {
+    const done = rest.findLast((one) => typeof one === 'function') as (() => void) | undefined;
+    // as a terminal line discipline does it (onlcr)
+    this.terminal.write(text.replaceAll('\n', '\r\n'), done);
+    return true;
+  }
+
+  resize({ columns, rows }: Size): void {
+    [this.columns, this.rows] = [columns, rows];
+    this.terminal.resize(columns, rows);
+    this.emit('resize');
+  }
+
+  lines(): string[] {
+    const { active } = this.terminal.buffer;
+    return Array.from(
+      { length: this.rows },
+      (_, row) =>
+        active
+          .getLine(active.viewportY + row)
+          ?.translateToString(true, 0, this.columns)
+          .trimEnd() ?? '',
+    );
+  }
+}
+
+let unmount = (): void => {};
+afterEach(() => unmount());
+
+function shown(store: Store, size: Size): Screen {
+  const screen = new Screen(size);
+  const stdin = Object.assign(new PassThrough(), {
+    isTTY: true,
+    setRawMode: () => stdin,
+    ref: () => stdin,
+    unref: () => stdin,
+  });
+  const instance = render(createElement(App, { store, isAscii: false, fulfil: () => {} }), {
+    stdout: screen as unknown as NodeJS.WriteStream,
+    stdin: stdin as unknown as NodeJS.ReadStream,
+    interactive: true,
+    alternateScreen: true,
+    patchConsole: false,
+    exitOnCtrlC: false,
+  });
+  unmount = () => {
+    instance.unmount();
+    store.end();
+  };
+  return screen;
+}
+
+function wanted(store: Store, size: Size): string[] {
+  const plain = { ...store.model(), theme: themeFor({ color: false, ascii: false }) };
+  const { header, tabs, body, footer } = screenOf(plain, size);
+  const room = size.rows - header.length - footer.length - 1;
+  const filled = [...body, ...Array<string>(room - body.length).fill('')];
+  return [...header, tabs, ...filled, ...footer].map((line) => line.trimEnd());
+}
+
+const SIZES: readonly Size[] = [
+  [80, 24],
+  [60, 15],
+  [200, 50],
+  [61, 40],
+  [120, 16],
+  [40, 10],
+  [80, 24],
+  [300, 100],
+  [60, 15],
+  [100, 30],
+  [99, 29],
+  [101, 31],
+  [1, 1],
+  [80, 24],
+  [81, 24],
+  [79, 24],
+  [79, 25],
+  [79, 23],
+  [160, 45],
+  [80, 24],
+].map(([columns = 0, rows = 0]) => ({ columns, rows }));
+
+it('has no wrong cell after any of 20 changes of its size, with names of wide characters', async () => {
+  const cluster = clusterOf({ services: 20, realservers: 3 });
+  const named = { ...cluster, name: '商店' };
+  const store = storeOf(named, { theme: themeFor({ color: false, ascii: false }) });
+  const screen = shown(store, { columns: 100, rows: 30 });
+  for (const [second, size] of SIZES.entries()) {
+    screen.resize(size);
+    store.hear({
+      type: 'state',
+      director: 'lb1',
+      state: stateOf('lb1', { services: 20 - second, realservers: 3 }, second + 2),
+    });
+    if (isTooSmall(size)) continue;
+    await expect.poll(() => screen.lines(), { timeout: 20_000 }).toEqual(wanted(store, size));
+  }
+});
+
+it('shows the same with colours', async () => {
+  const store = storeOf(clusterOf({ services: 2, realservers: 3 }), { theme: themeFor({ color: true, ascii: false }) });
+  const size = { columns: 100, rows: 30 };
+  const screen = shown(store, size);
+  await expect
+    .poll(() => screen.lines())
+    .toEqual(wanted(store, size).map((line) => line.replace('[1 services]', '1 services')));
+  const master = screen.terminal.buffer.active.getLine(1)?.getCell(25);
+  expect([master?.getChars(), master?.getFgColor()]).toEqual(['●', 2]);
+});

@@ -1,0 +1,114 @@
+/** What hosts are doing as a terminal shows it, through @xterm/headless. */
+import headless from '@xterm/headless';
+import { afterEach, describe, expect, it } from 'vitest';
+import { createOutput, type GlobalOptions } from '../../../src/controller/output/output.ts';
+import { createProgress, type Progress } from '../../../src/controller/output/progress.ts';
+import { hostsProgress } from '../../../src/controller/tui/hosts-progress.ts';
+
+const UTF8 = { LANG: 'C.UTF-8' };
+let progress: Progress;
+afterEach(() => progress.end());
+
+class Screen {
+  readonly isTTY = true;
+  readonly columns: number;
+  readonly rows: number;
+  readonly #terminal: headless.Terminal;
+  written = '';
+
+  constructor(columns = 60, rows = 8) {
+    [this.columns, this.rows] = [columns, rows];
+    this.#terminal = new headless.Terminal({ cols: columns, rows, allowProposedApi: true });
+  }
+
+  on(): void {}
+
+  write(text: string): void {
+    this.written += text;
+    this.#terminal.write(text.replaceAll('\n', '\r\n'));
+  }
+
+  /** With what has left the screen at its top. */
+  async lines(): Promise<string[]> {
+    await new Promise<void>((resolve) => this.#terminal.write('', resolve));
+    const { active } = this.#terminal.buffer;
+    const all = Array.from({ length: active.length }, (_, row) =>
+      active.getLine(row)?.translateToString(true).trimEnd(),
+    );
+    return all.join('\n').trimEnd().split('\n');
+  }
+}
+
+let nowMs = 1_000_000;
+
+function begin(screen: Screen, env: Record<string, string> = UTF8, options: GlobalOptions = {}): void {
+  const output = createOutput(options, { out: screen, err: screen, env });
+  progress = createProgress(output, {
+    now: () => new Date(0),
+    live: (one) => hostsProgress(one, { now: () => nowMs }),
+  });
+}
+
+describe('hosts at work', () => {
+  it('have a line each, which stays with what they have come to', async () => {
+    const screen = new Screen();
+    begin(screen, UTF8, { color: false });
+    progress.doing('web1', 'realserver');
+    progress.doing('lb1', 'director');
+    nowMs += 4_000;
+    progress.done('web1', 'realserver: 3 changes', 'changed');
+    expect(await screen.lines()).toEqual([
+      '  web1  ● changed  4s  realserver: 3 changes',
+      '  lb1   ▶ busy     4s  director',
+    ]);
+    progress.line('directors');
+    progress.done('lb1', 'the disk is full', 'bad');
+    progress.done('web1', 'return route: 1 change', 'changed');
+    progress.end();
+    screen.write('PLAY RECAP\n');
+    expect(await screen.lines()).toEqual([
+      'directors',
+      'lb1: the disk is full',
+      '  web1  ● changed  4s  realserver: 3 changes; return route:…',
+      '  lb1   ✗ failed   4s  the disk is full',
+      'PLAY RECAP',
+    ]);
+  });
+
+  it('fit a low and narrow terminal, those at work first, and are all there at the end', async () => {
+    const screen = new Screen(30, 6);
+    begin(screen, {});
+    for (let host = 1; host <= 9; host++) progress.doing(`h${host}`, `a long sentence about ${host}`);
+    for (let host = 1; host <= 7; host++) progress.done(`h${host}`, 'nothing to do', 'good');
+    const live = await screen.lines();
+    expect(live).toHaveLength(4);
+    expect(live.slice(0, 2).map((line) => line.trim().slice(0, 9))).toEqual(['h8  > bus', 'h9  > bus']);
+    expect(live.at(-1)).toBe('  ~ and 6 more');
+    progress.end();
+    const left = await screen.lines();
+    expect(left).toHaveLength(7); // the other two were not done
+    expect(Math.max(...left.map(({ length }) => length))).toBeLessThanOrEqual(30);
+  });
+
+  it('make way for what else is printed', async () => {
+    const screen = new Screen();
+    begin(screen);
+    progress.doing('web1', 'waits');
+    progress.pause();
+    screen.write('ok: [web2]\n');
+    progress.doing('web1', 'goes on');
+    expect(await screen.lines()).toEqual(['ok: [web2]', '  web1  ▶ busy  0s  goes on']);
+  });
+
+  it('have no colours where none are wanted, and are plain lines for who hears them', () => {
+    const quiet = new Screen();
+    begin(quiet, { ...UTF8, NO_COLOR: '1' });
+    progress.done('web1', 'no', 'bad');
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: that is what it is about
+    expect(quiet.written).not.toMatch(/\x1b\[[\d;]*m/);
+    const heard = new Screen();
+    begin(heard, { ...UTF8, INK_SCREEN_READER: 'true' });
+    progress.doing('web1', 'realserver');
+    expect(heard.written).toBe('00:00:00 web1: realserver\n');
+  });
+});

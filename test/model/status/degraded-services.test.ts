@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import type { CheckState } from '../../../src/model/status/agent-state.ts';
+import { livingAlarms } from '../../../src/model/status/degraded-services.ts';
+
+/** `+` up, `-` down, `?` unknown; two checks a realserver. */
+function checks(service: string, verdicts: string): CheckState[] {
+  const words = { '+': 'up', '-': 'down', '?': 'unknown' } as const;
+  return [...verdicts].flatMap((sign, index) => {
+    const one = { service, realserver: `web${index}`, since: 0, lastError: null, latencyMs: null };
+    const verdict = words[sign as keyof typeof words];
+    return [
+      { ...one, check: 'ping', verdict: 'up' },
+      { ...one, check: 'http', verdict },
+    ];
+  });
+}
+
+it.each([
+  ['++', []],
+  ['+-', []],
+  ['+?--', []],
+  ['+--', ['only 1 of 3 realservers of http live']],
+  ['++---', ['only 2 of 5 realservers of http live']],
+  ['---', []],
+])('%s', (verdicts, alarms) => {
+  expect(livingAlarms([...checks('http', verdicts), ...checks('dns', '++')])).toEqual(alarms);
+});

@@ -1,0 +1,49 @@
+import { expect, it } from 'vitest';
+import type { AgentEvent } from '../../../src/model/status/event.ts';
+import { EventQueue, isWanted, sorted } from '../../../src/model/status/event-order.ts';
+
+const event = (director: string, seq: number, at: number, more: Partial<AgentEvent> = {}): AgentEvent => ({
+  director,
+  seq,
+  at,
+  level: 'notice',
+  kind: 'vrrp',
+  message: `${director} ${seq}`,
+  fields: {},
+  ...more,
+});
+const names = (events: readonly AgentEvent[]): string => events.map(({ message }) => message).join(', ');
+
+it('merges by time, and leaves what one director tells in its order, whatever its clock did', () => {
+  const events = [
+    event('lb1', 1, 10),
+    event('lb1', 2, 5),
+    event('lb1', 3, 30),
+    event('lb2', 9, 12),
+    event('lb2', 10, 40),
+  ];
+  expect(names(sorted(events.toReversed()))).toBe('lb1 1, lb1 2, lb2 9, lb1 3, lb2 10');
+});
+
+it('holds what comes in for a moment, so that a director that is far away comes in its place', () => {
+  const queue = new EventQueue(300);
+  queue.add(event('lb1', 1, 1_000), 0);
+  expect(queue.take(299)).toEqual([]);
+  queue.add(event('lb2', 1, 990), 299);
+  queue.add(event('lb2', 2, 1_010), 299);
+  expect(names(queue.take(300))).toBe('lb2 1, lb1 1');
+  expect(names(queue.take(600))).toBe('lb2 2');
+});
+
+it.each<[string, Partial<Parameters<typeof isWanted>[1]>, boolean]>([
+  ['all', {}, true],
+  ['its instance', { instance: 'public' }, true],
+  ['another instance', { instance: 'inside' }, false],
+  ['a service, of which it says nothing', { service: 'http' }, false],
+  ['what is as grave', { level: 'notice' }, true],
+  ['graver things', { level: 'warning' }, false],
+  ['later things', { from: 11 }, false],
+])('is shown to who asks for %s: %o', (_what, filter, expected) => {
+  const all = { instance: null, service: null, realserver: null, level: 'info', from: 0 } as const;
+  expect(isWanted(event('lb1', 1, 10, { fields: { instance: 'public' } }), { ...all, ...filter })).toBe(expected);
+});

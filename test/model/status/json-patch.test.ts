@@ -1,0 +1,68 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { difference, PatchError, patched } from '../../../src/model/status/json-patch.ts';
+
+const before = { at: 1, name: 'lb1', gone: true, list: [{ weight: 1, counts: [1, 2] }, { weight: 2 }], same: { a: 1 } };
+
+describe('a patch', () => {
+  it('says only what has changed', () => {
+    const after = {
+      at: 2,
+      name: 'lb1',
+      list: [{ weight: 0, counts: [1, 2] }, { weight: 2 }],
+      same: { a: 1 },
+      is: null,
+    };
+    expect(difference(before, after)).toEqual({ at: 2, list: { 0: { weight: 0 } }, is: [null], gone: [] });
+  });
+
+  it.each<[string, unknown, unknown, unknown]>([
+    ['nothing', { a: [1] }, { a: [1] }, undefined],
+    ['a list that grows', [1], [1, { a: 2 }], { 1: [{ a: 2 }] }],
+    ['a list that shrinks', [1, 2, 3], [1], { length: 1 }],
+    ['an object for a list', { a: [1] }, { a: { 0: 1 } }, { a: [{ 0: 1 }] }],
+    ['an object for nothing', { a: null }, { a: {} }, { a: [{}] }],
+    ['an undefined field, which JSON leaves out', { a: 1, b: undefined }, { a: undefined, b: undefined }, { a: [] }],
+  ])('of %s', (_name, from, to, patch) => {
+    expect(difference(from, to)).toEqual(patch);
+  });
+
+  it('gives back the whole, whatever it was, by way of JSON', () => {
+    const value = fc.letrec((tie) => ({
+      node: fc.oneof(
+        { maxDepth: 3, withCrossShrink: true },
+        fc.constantFrom(0, 1, '', 'x', null, true),
+        fc.array(tie('node'), { maxLength: 4 }),
+        fc.dictionary(fc.constantFrom('a', 'b', 'length', '0'), tie('node'), { noNullPrototype: true }),
+      ),
+    })).node;
+    fc.assert(
+      fc.property(value, value, (from, to) => {
+        const patch = difference(from, to);
+        if (patch === undefined) expect(to).toEqual(from);
+        else expect(patched(from, JSON.parse(JSON.stringify(patch)))).toEqual(to);
+      }),
+      { numRuns: 2_000 },
+    );
+  });
+
+  it('leaves what it does not name the same object', () => {
+    const after = patched(before, { list: { 1: { weight: 7 } } }) as typeof before;
+    expect(after.list[1]).toEqual({ weight: 7 });
+    expect(after.list[0]).toBe(before.list[0]);
+    expect(after.same).toBe(before.same);
+    expect(before.list[1]?.weight).toBe(2);
+  });
+
+  it.each<[string, unknown]>([
+    ['goes into a scalar', { at: { x: 1 } }],
+    ['skips a place of a list', { list: { 5: [1] } }],
+    ['names no place of a list', { list: { x: 1 } }],
+    ['cuts more than there is', { list: { length: 9 } }],
+    ['cuts by a word', { list: { length: 'x' } }],
+    ['takes away the whole', []],
+    ['would change what all objects have', JSON.parse('{"__proto__": {"x": 1}}')],
+  ])('is refused that %s', (_name, patch) => {
+    expect(() => patched(before, patch)).toThrow(PatchError);
+  });
+});

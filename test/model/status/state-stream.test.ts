@@ -1,0 +1,42 @@
+/** What a line of an agent does to the state that is known, and which lines are not believed. */
+import { describe, expect, it } from 'vitest';
+import type { AgentState } from '../../../src/model/status/agent-state.ts';
+import { stateAfter } from '../../../src/model/status/state-stream.ts';
+import { stateOf } from '../../controller/tui/cluster-fixture.ts';
+
+const first = stateAfter(null, { schema: 1, everyMs: 1_000, state: stateOf('lb1', { services: 3, realservers: 2 }) });
+
+/** Of the second realserver of the third service. */
+const patchOf = (change: object) => ({ patch: { ipvs: { services: { 2: { destinations: { 1: change } } } } } });
+
+describe('a line of the state stream', () => {
+  it('changes what it names, and leaves the rest the same objects', () => {
+    const next = stateAfter(first, patchOf({ active: 7 }));
+    expect(next.ipvs.services[2]?.destinations[1]).toMatchObject({ name: 'web2', active: 7 });
+    expect(next.ipvs.services[1]).toBe(first.ipvs.services[1]);
+  });
+
+  it.each<[string, object, string]>([
+    ['a value of another kind', patchOf({ active: 'many' }), 'ipvs.services.2.destinations.1.active'],
+    ['a part of what is counted', patchOf({ active: 1.5 }), 'ipvs.services.2.destinations.1.active'],
+    ['a field that is taken away', patchOf({ weight: [] }), 'ipvs.services.2.destinations.1.weight'],
+    [
+      'a realserver that is none',
+      { patch: { ipvs: { services: { 0: { destinations: { 2: [null] } } } } } },
+      'ipvs.services.0.destinations.2',
+    ],
+    ['a service that is none', { patch: { ipvs: { services: { 3: [5] } } } }, 'ipvs.services.3'],
+    [
+      'a service without its list',
+      { patch: { ipvs: { services: { 1: { destinations: 5 } } } } },
+      'ipvs.services.1.destinations',
+    ],
+    ['a check that is none', { patch: { checks: { 0: { verdict: 'fine' } } } }, 'checks.0.verdict'],
+    ['no lists at all', { patch: { ipvs: 5 } }, 'ipvs'],
+    ['no state before it', { patch: {} }, ''],
+  ])('is refused at its place: %s', (_what, line, place) => {
+    // biome-ignore format: a table
+    const before: AgentState | null = place === '' ? null : stateAfter(first, patchOf({ active: 8 }));
+    expect(() => stateAfter(before, line)).toThrow(`${place}: `);
+  });
+});
