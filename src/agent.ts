@@ -3,22 +3,22 @@
  * SIGTERM and SIGINT end it; IPVS goes on without it. `node agent.mjs ctl …` asks one that runs.
  */
 import { parseArgs } from 'node:util';
-import { control } from './agent/api/ctl-command.ts';
+import { runCtl } from './agent/api/ctl-command.ts';
 import { systemClosedConnections } from './agent/kernel/closed-connections.ts';
 import { systemDatagrams } from './agent/kernel/datagrams.ts';
 import { openIpvs } from './agent/kernel/netlink-ipvs.ts';
-import { openPeerSockets } from './agent/kernel/probe-sockets.ts';
+import { openProbeSockets } from './agent/kernel/probe-sockets.ts';
 import { loadRawio } from './agent/kernel/rawio.ts';
 import { systemSysctls } from './agent/kernel/sysctls.ts';
 import { openFirewall } from './agent/kernel/system-firewall.ts';
 import { openServiceManager } from './agent/kernel/systemd-notify.ts';
-import { openStreams } from './agent/kernel/tcp-connector.ts';
+import { createTcpConnector } from './agent/kernel/tcp-connector.ts';
 import { runAgent } from './agent/main.ts';
 
 const CONTROL_SOCKET = '/run/lvs-agent/control.sock';
 
-const [first, ...rest] = process.argv.slice(2);
-if (first === 'ctl') process.exitCode = await control(CONTROL_SOCKET, rest);
+const [subcommand, ...rest] = process.argv.slice(2);
+if (subcommand === 'ctl') process.exitCode = await runCtl(CONTROL_SOCKET, rest);
 else await serve();
 
 async function serve(): Promise<void> {
@@ -43,8 +43,8 @@ async function serve(): Promise<void> {
       firewall: openFirewall(),
       manager: openServiceManager(rawio, process.env),
       datagrams: systemDatagrams,
-      peerSockets: openPeerSockets(rawio),
-      streams: openStreams(rawio),
+      peerSockets: openProbeSockets(rawio),
+      streams: createTcpConnector(rawio),
       sysctls: systemSysctls,
       closed: systemClosedConnections,
     },

@@ -16,20 +16,20 @@ Exit codes: 0 done, 1 unexpected, 2 differences (plan) or a host failed, 3 stopp
 5 bad input or usage, 6 lock held, 7 host key or authentication refused, 130 interrupted.`;
 
 /** The first word that names no option and is no option's value. */
-function commandWord(argv: readonly string[]): string | undefined {
+function findCommandName(argv: readonly string[]): string | undefined {
   return argv.find(
-    (word, index) => !word.startsWith('-') && !/^(-t|-i|--topology|--inventory)$/.test(argv[index - 1] ?? ''),
+    (arg, index) => !arg.startsWith('-') && !/^(-t|-i|--topology|--inventory)$/.test(argv[index - 1] ?? ''),
   );
 }
 
 /** Makes a command and those below it end by an exception that carries the exit code instead of ending the process. */
-function settle(command: Command, program: Command): Command {
+function inheritSettings(command: Command, program: Command): Command {
   command.copyInheritedSettings(program);
-  for (const child of command.commands) settle(child, program);
+  for (const child of command.commands) inheritSettings(child, program);
   return command;
 }
 
-async function programFor(argv: readonly string[]): Promise<Command> {
+async function buildProgram(argv: readonly string[]): Promise<Command> {
   const program = new Command('lvsctl')
     .description('Turns one YAML topology into a running Linux Virtual Server cluster over SSH, and keeps it so.')
     .version(process.env['LVSCTL_VERSION'] ?? 'development', '--version')
@@ -46,9 +46,9 @@ async function programFor(argv: readonly string[]): Promise<Command> {
     .addHelpText('after', EXAMPLES)
     .showSuggestionAfterError()
     .exitOverride();
-  const word = commandWord(argv);
-  const wanted = CATALOGUE.find(({ name }) => name === word);
-  if (wanted) return program.addCommand(settle(await wanted.load(), program));
+  const commandName = findCommandName(argv);
+  const entry = CATALOGUE.find(({ name }) => name === commandName);
+  if (entry) return program.addCommand(inheritSettings(await entry.load(), program));
   for (const { name, summary } of CATALOGUE) program.command(name).description(summary).allowExcessArguments();
   return program;
 }
@@ -58,7 +58,7 @@ for (const stream of [process.stdout, process.stderr]) stream.on('error', () => 
 
 const argv = process.argv.slice(2);
 try {
-  const program = await programFor(argv);
+  const program = await buildProgram(argv);
   await program.parseAsync(argv.length > 0 ? argv : ['--help'], { from: 'user' });
 } catch (error) {
   if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : 5;

@@ -16,11 +16,11 @@ import { loadRawio } from './agent/kernel/rawio.ts';
 import { openAddresses } from './agent/kernel/rtnetlink-addresses.ts';
 import { openMacvlans } from './agent/kernel/rtnetlink-macvlans.ts';
 import { openServiceManager } from './agent/kernel/systemd-notify.ts';
-import { ownRelease } from './agent/runtime/running-release.ts';
-import { keptClocks } from './agent/vrrp/process/clock-offset-store.ts';
-import { type Fields, type Level, logLine } from './agent/vrrp/process/journal-log.ts';
-import { isHandover, serve } from './agent/vrrp/process/main.ts';
-import { ourTurn } from './agent/vrrp/process/standby-activation.ts';
+import { readRunningRelease } from './agent/runtime/running-release.ts';
+import { openClockOffsetStore } from './agent/vrrp/process/clock-offset-store.ts';
+import { type Fields, formatLogLine, type Level } from './agent/vrrp/process/journal-log.ts';
+import { isHandoverRequested, startVrrpProcess } from './agent/vrrp/process/main.ts';
+import { waitForActivation } from './agent/vrrp/process/standby-activation.ts';
 
 const { values } = parseArgs({
   options: {
@@ -35,7 +35,7 @@ const { values } = parseArgs({
 });
 
 const log = (level: Level, message: string, fields?: Fields): void => {
-  process.stdout.write(logLine(level, message, fields));
+  process.stdout.write(formatLogLine(level, message, fields));
 };
 
 // a mistake of ours: the next process adopts what this one held, within the patience of its peers
@@ -47,11 +47,11 @@ process.on('uncaughtException', (error) => {
 const rawio = loadRawio();
 if (values['in-turn']) {
   const twin = new Socket({ fd: 0, readable: true, writable: true });
-  await ourTurn(twin, () => process.exit(0));
+  await waitForActivation(twin, () => process.exit(0));
   twin.unref();
 }
 const addresses = openAddresses(rawio);
-const stop = serve(
+const stop = startVrrpProcess(
   values,
   {
     clock,
@@ -62,15 +62,15 @@ const stop = serve(
     claims: openClaimListener(rawio),
     log,
     afterInput: setImmediate,
-    release: ownRelease(import.meta.dirname).hash,
-    clocks: keptClocks(values.clocks),
+    release: readRunningRelease(import.meta.dirname).hash,
+    clocks: openClockOffsetStore(values.clocks),
   },
   openServiceManager(rawio, process.env),
 );
 
 for (const signal of ['SIGTERM', 'SIGINT'] as const) {
   process.once(signal, () => {
-    const release = isHandover(values);
+    const release = isHandoverRequested(values);
     log('notice', release ? 'stopping: roles are handed over' : 'restarting: addresses stay for the next process', {
       signal,
     });

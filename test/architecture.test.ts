@@ -92,10 +92,10 @@ function readImports(file: string): Import[] {
   const { module } = parseSync(file, source);
   const target = (specifier: string): string =>
     specifier.startsWith('.') ? relative(ROOT, resolve(ROOT, dirname(file), specifier)) : specifier;
-  const statics = module.staticImports.map((one) => ({
+  const statics = module.staticImports.map((staticImport) => ({
     from: file,
-    to: target(one.moduleRequest.value),
-    isType: one.entries.length > 0 && one.entries.every((entry) => entry.isType),
+    to: target(staticImport.moduleRequest.value),
+    isType: staticImport.entries.length > 0 && staticImport.entries.every((entry) => entry.isType),
   }));
   const exported = module.staticExports.flatMap(({ entries }) =>
     entries.flatMap((entry) =>

@@ -5,12 +5,13 @@ type File = Report['testResults'][number];
 
 const file = (status: 'passed' | 'failed', ...tests: readonly string[]): File => ({
   status,
-  assertionResults: tests.map((one) => ({ status: one })),
+  assertionResults: tests.map((test) => ({ status: test })),
 });
 
 function reportOf(...testResults: readonly File[]): Report {
   const count = (status: string): number =>
-    testResults.flatMap(({ assertionResults }) => assertionResults).filter((one) => one.status === status).length;
+    testResults.flatMap(({ assertionResults }) => assertionResults).filter((candidate) => candidate.status === status)
+      .length;
   const success = testResults.every(({ status }) => status === 'passed');
   return { numPassedTests: count('passed'), numFailedTests: count('failed'), success, testResults };
 }

@@ -13,7 +13,7 @@ import { portOf } from './network.ts';
 export async function powerOff(lab: Lab, machine: Machine): Promise<void> {
   await machines.powerOff(lab.namespace, machine);
   await dropConnection(lab.place, machine);
-  await forget(lab.place, (one) => one.machine === machine);
+  await forget(lab.place, (impairment) => impairment.machine === machine);
 }
 
 /** Boots a machine from its own disk and waits until it serves; nothing to do when it is on. */
@@ -29,7 +29,7 @@ export async function reboot(lab: Lab, machine: Machine): Promise<void> {
   await attempt(lab, machine, ['systemctl', 'reboot']);
   await dropConnection(lab.place, machine);
   await machines.waitUntilBooted(lab.place, lab.namespace, machine, boots + 1);
-  await forget(lab.place, (one) => one.machine === machine);
+  await forget(lab.place, (impairment) => impairment.machine === machine);
 }
 
 /** Pulls a host's cable out of a network. */
@@ -43,10 +43,10 @@ export async function heal(lab: Lab, host?: Host, network?: Network): Promise<vo
   const networks = network === undefined ? NETWORKS : [network];
   await fabric(
     lab,
-    hosts.flatMap((one) => networks.map((net) => `link set ${portOf(one, net)} master ${net}`)),
+    hosts.flatMap((item) => networks.map((net) => `link set ${portOf(item, net)} master ${net}`)),
   );
-  for (const one of hosts) if (isMachine(one)) await machines.signalMachine(lab.namespace, one, 'SIGCONT');
-  await repair(lab, (one) => hosts.includes(one.machine) && networks.includes(one.network));
+  for (const item of hosts) if (isMachine(item)) await machines.signalMachine(lab.namespace, item, 'SIGCONT');
+  await repair(lab, (impairment) => hosts.includes(impairment.machine) && networks.includes(impairment.network));
 }
 
 /** Which cables are out. */

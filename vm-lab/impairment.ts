@@ -27,22 +27,22 @@ export async function impair(
   change: Partial<Pick<Impairment, 'delayMs' | 'lossPercent'>>,
 ): Promise<void> {
   const all = await impairments(lab.place);
-  const before = all.find((one) => one.machine === machine && one.network === network);
+  const before = all.find((impairment) => impairment.machine === machine && impairment.network === network);
   const after = { machine, network, delayMs: 0, lossPercent: 0, ...before, ...change };
   await script(lab, machine, netemScript(after));
-  await keep(lab.place, [...all.filter((one) => one !== before), after]);
+  await keep(lab.place, [...all.filter((impairment) => impairment !== before), after]);
 }
 
 /** Takes away what `impair` did. */
-export async function repair(lab: Lab, wanted: (one: Impairment) => boolean): Promise<void> {
-  for (const one of (await impairments(lab.place)).filter(wanted)) {
-    const device = interfaceOf(one.network);
+export async function repair(lab: Lab, wanted: (impairment: Impairment) => boolean): Promise<void> {
+  for (const impairment of (await impairments(lab.place)).filter(wanted)) {
+    const device = interfaceOf(impairment.network);
     await script(
       lab,
-      one.machine,
-      `tc qdisc del dev ${device} root; tc qdisc del dev ${device} ingress; ip link del ${ifbOf(one)}`,
+      impairment.machine,
+      `tc qdisc del dev ${device} root; tc qdisc del dev ${device} ingress; ip link del ${ifbOf(impairment)}`,
     );
-    await forget(lab.place, (other) => other.machine === one.machine && other.network === one.network);
+    await forget(lab.place, (other) => other.machine === impairment.machine && other.network === impairment.network);
   }
 }
 
@@ -52,25 +52,25 @@ export async function impairments(place: Place): Promise<Impairment[]> {
 }
 
 /** A machine that lost its power lost these too. */
-export async function forget(place: Place, gone: (one: Impairment) => boolean): Promise<void> {
+export async function forget(place: Place, gone: (impairment: Impairment) => boolean): Promise<void> {
   await keep(
     place,
-    (await impairments(place)).filter((one) => !gone(one)),
+    (await impairments(place)).filter((impairment) => !gone(impairment)),
   );
 }
 
 /** The queue is long enough for the lab's fastest link, or the delay would become a loss. */
-function netemScript(one: Impairment): string {
-  const device = interfaceOf(one.network);
-  const netem = `netem limit 200000 delay ${one.delayMs}ms loss ${one.lossPercent}%`;
+function netemScript(impairment: Impairment): string {
+  const device = interfaceOf(impairment.network);
+  const netem = `netem limit 200000 delay ${impairment.delayMs}ms loss ${impairment.lossPercent}%`;
   return `modprobe ifb numifbs=0
-if ! ip link show ${ifbOf(one)} >/dev/null 2>&1; then
-  ip link add ${ifbOf(one)} type ifb
-  ip link set ${ifbOf(one)} up
+if ! ip link show ${ifbOf(impairment)} >/dev/null 2>&1; then
+  ip link add ${ifbOf(impairment)} type ifb
+  ip link set ${ifbOf(impairment)} up
   tc qdisc add dev ${device} ingress
-  tc filter add dev ${device} parent ffff: matchall action mirred egress redirect dev ${ifbOf(one)}
+  tc filter add dev ${device} parent ffff: matchall action mirred egress redirect dev ${ifbOf(impairment)}
 fi
-tc qdisc replace dev ${ifbOf(one)} root ${netem}
+tc qdisc replace dev ${ifbOf(impairment)} root ${netem}
 tc qdisc replace dev ${device} root ${netem}`;
 }
 

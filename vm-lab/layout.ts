@@ -89,7 +89,7 @@ export function networkOf(name: string): Network {
 }
 
 function oneOf<Name extends string>(all: readonly Name[], name: string, kind: string): Name {
-  const found = all.find((one) => one === name);
+  const found = all.find((candidate) => candidate === name);
   if (found === undefined) {
     throw new LabError(`the lab has no ${kind} ${JSON.stringify(name)}`, { code: 5, hints: [all.join(' ')] });
   }

@@ -138,7 +138,7 @@ interface MachineProcess {
 /** The kernel's threads of execution all carry the machine's name in their command line. */
 async function processesOfMachine(namespace: Namespace, machine: Machine): Promise<MachineProcess[]> {
   const found = await Promise.all((await processesOf(namespace)).map((pid) => inspect(pid, machine)));
-  return found.filter((one) => one !== undefined);
+  return found.filter((process) => process !== undefined);
 }
 
 async function inspect(pid: number, machine: Machine): Promise<MachineProcess | undefined> {

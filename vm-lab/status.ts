@@ -42,8 +42,10 @@ export async function labStatus(lab: Lab): Promise<LabStatus> {
         power,
         answers: isMachine(host) ? power === 'on' && (await saysHello(lab, host)) : true,
         addresses: { mgmt: addressOf(host, 'mgmt'), front: addressOf(host, 'front'), back: addressOf(host, 'back') },
-        cut: NETWORKS.filter((network) => pulled.some((one) => one.host === host && one.network === network)),
-        impaired: impaired.filter((one) => one.machine === host).map(({ machine: _, ...rest }) => rest),
+        cut: NETWORKS.filter((network) =>
+          pulled.some((candidate) => candidate.host === host && candidate.network === network),
+        ),
+        impaired: impaired.filter((impairment) => impairment.machine === host).map(({ machine: _, ...rest }) => rest),
       };
     }),
   );

@@ -1,29 +1,29 @@
 /** What the supervisor is put together from, and which part tells which other of what. */
 import { dirname } from 'node:path';
-import { mastersOf, VrrpRequests } from './api/vrrp-requests.ts';
-import { InForce } from './config/active-config.ts';
+import { listMasterVips, VrrpRequests } from './api/vrrp-requests.ts';
+import { ActiveConfig } from './config/active-config.ts';
 import type { StoredConfig } from './config/config-schema.ts';
-import { Yielding } from './failover/automatic-step-down.ts';
-import { HandOvers } from './failover/hand-over-manager.ts';
-import { Standby, type StandbyOptions } from './failover/hold-manager.ts';
-import { Protections } from './failover/key-rotation.ts';
+import { AutomaticStepDown } from './failover/automatic-step-down.ts';
+import { HandOverManager } from './failover/hand-over-manager.ts';
+import { HoldManager, type HoldManagerOptions } from './failover/hold-manager.ts';
+import { KeyRotation } from './failover/key-rotation.ts';
 import type { RunScript } from './failover/tracked-scripts.ts';
 import { Trackers } from './failover/trackers.ts';
-import { VrrpLink } from './failover/vrrp-client.ts';
-import { forgetting, rescheduling } from './ipvs/expire-connections.ts';
-import { Balancing, type BalancingOptions } from './ipvs/ipvs-controller.ts';
-import { LentSysctls } from './ipvs/temporary-sysctls.ts';
+import { VrrpClient } from './failover/vrrp-client.ts';
+import { createRescheduleSwitch, withConnectionExpiry } from './ipvs/expire-connections.ts';
+import { IpvsController, type IpvsControllerOptions } from './ipvs/ipvs-controller.ts';
+import { TemporarySysctls } from './ipvs/temporary-sysctls.ts';
 import type { ClosedConnections } from './kernel/closed-connections.ts';
 import type { Sysctls } from './kernel/sysctls.ts';
-import { Notices, type NoticesOptions } from './notify/dispatcher.ts';
-import { Drains } from './overrides/override-manager.ts';
+import { NotificationDispatcher, type NotificationDispatcherOptions } from './notify/dispatcher.ts';
+import { OverrideManager } from './overrides/override-manager.ts';
 import { OverrideStore } from './overrides/override-store.ts';
 import type { ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
 
-export interface PartsOptions
-  extends Pick<BalancingOptions, 'clock' | 'random' | 'ipvs' | 'firewall' | 'journal' | 'probeOf'>,
-    Pick<NoticesOptions, 'runProgram'>,
-    Pick<StandbyOptions, 'datagrams'> {
+export interface ComponentsOptions
+  extends Pick<IpvsControllerOptions, 'clock' | 'random' | 'ipvs' | 'firewall' | 'journal' | 'createProbe'>,
+    Pick<NotificationDispatcherOptions, 'runProgram'>,
+    Pick<HoldManagerOptions, 'datagrams'> {
   readonly sysctls: Sysctls;
   readonly closed: ClosedConnections;
   readonly runScript: RunScript;
@@ -37,156 +37,164 @@ export interface PartsOptions
 }
 
 /** What is for the whole of them to do. */
-export interface Whole {
+export interface SupervisorHooks {
   /** Puts a configuration in force, null: none. @returns what kernel and VRRP process said against it */
   readonly apply: (stored: StoredConfig | null) => Promise<readonly string[]>;
   /** After every comparison with the kernel. */
-  readonly onCompared: () => void;
+  readonly onReconciled: () => void;
   /** What the VRRP process has to know on a new connection. */
-  readonly greeting: () => ToVrrp[];
+  readonly getInitialMessages: () => ToVrrp[];
 }
 
-export class Parts {
-  readonly inForce: InForce;
-  readonly drains: Drains;
-  readonly standby: Standby;
-  readonly yielding: Yielding;
-  readonly protections: Protections;
-  readonly balancing: Balancing;
+export class Components {
+  readonly activeConfig: ActiveConfig;
+  readonly overrides: OverrideManager;
+  readonly standby: HoldManager;
+  readonly stepDown: AutomaticStepDown;
+  readonly keyRotation: KeyRotation;
+  readonly ipvsController: IpvsController;
   readonly trackers: Trackers;
-  readonly link: VrrpLink;
+  readonly link: VrrpClient;
   /** What people ask of the VRRP process. */
   readonly vrrp: VrrpRequests;
-  readonly notices: Notices;
-  readonly handOvers: HandOvers;
-  readonly lent: LentSysctls;
+  readonly notifications: NotificationDispatcher;
+  readonly handOvers: HandOverManager;
+  readonly temporarySysctls: TemporarySysctls;
 
-  constructor(options: PartsOptions, whole: Whole) {
+  constructor(options: ComponentsOptions, hooks: SupervisorHooks) {
     const { clock, journal, runScript, stateFolder, configPath } = options;
     const wall = (): number => clock.wall();
-    const config = () => this.inForce.stored?.config ?? null;
+    const config = () => this.activeConfig.stored?.config ?? null;
     const send = (message: ToVrrp): boolean => this.link.send(message);
-    const overrides = new OverrideStore({ folder: stateFolder, journal, wall });
-    const lasting = (name: string) => config()?.ipvs.sysctl[name.replace('net.ipv4.vs.', '')];
-    this.lent = new LentSysctls(options.sysctls, journal, `${options.runtimeFolder}/sysctls.json`, lasting);
-    this.inForce = new InForce({
+    const overrideStore = new OverrideStore({ folder: stateFolder, journal, wall });
+    const getConfiguredSysctl = (name: string) => config()?.ipvs.sysctl[name.replace('net.ipv4.vs.', '')];
+    this.temporarySysctls = new TemporarySysctls(
+      options.sysctls,
+      journal,
+      `${options.runtimeFolder}/sysctls.json`,
+      getConfiguredSysctl,
+    );
+    this.activeConfig = new ActiveConfig({
       configPath,
       journal,
-      apply: whole.apply,
+      apply: hooks.apply,
       onConfirmed: (stored) => this.standby.configure(stored),
     });
-    this.balancing = this.#createBalancing(options, overrides, whole);
-    const { prober } = this.balancing;
-    this.drains = new Drains({
-      store: overrides,
+    this.ipvsController = this.#createBalancing(options, overrideStore, hooks);
+    const { prober } = this.ipvsController;
+    this.overrides = new OverrideManager({
+      store: overrideStore,
       journal,
       wall,
       config,
-      apply: (cause) => this.balancing.apply(cause),
-      isSomebodyAway: () => this.standby.exchange.isSomebodyAway,
-      onSaid: () => this.standby.exchange.tell(),
+      apply: (cause) => this.ipvsController.reconcile(cause),
+      isAnyPeerOutOfSync: () => this.standby.peerSync.isAnyPeerOutOfSync,
+      onChange: () => this.standby.peerSync.broadcast(),
     });
-    this.yielding = new Yielding({
+    this.stepDown = new AutomaticStepDown({
       clock,
       journal,
       send,
-      stored: () => this.inForce.stored,
-      visions: () => this.balancing.policies.visions(),
-      seer: (asked) => this.standby.exchange.seer(asked),
+      stored: () => this.activeConfig.stored,
+      getReachability: () => this.ipvsController.policies.getReachability(),
+      findHealthierPeer: (query) => this.standby.peerSync.findHealthierPeer(query),
       reports: () => this.link.instances,
-      onSight: () => this.standby.exchange.tell(),
+      onReachabilityChange: () => this.standby.peerSync.broadcast(),
     });
-    this.standby = new Standby({
+    this.standby = new HoldManager({
       ...options,
       send,
-      said: () => overrides.said,
-      learn: (said, from) => this.drains.learn(said, from),
-      masters: () => mastersOf(this.link),
-      blind: () => this.yielding.blind,
-      left: () => this.yielding.left,
-      onNews: () => this.protections.judge(),
+      overrideSet: () => overrideStore.overrideSet,
+      mergeOverrides: (remote, from) => this.overrides.mergeFromPeer(remote, from),
+      masters: () => listMasterVips(this.link),
+      degradedVips: () => this.stepDown.degradedVips,
+      getDeferrals: () => this.stepDown.deferrals,
+      onChange: () => this.keyRotation.advance(),
     });
-    this.protections = new Protections({
-      paths: { rings: `${stateFolder}/hmac.json`, lastGood: `${dirname(configPath)}/last-good.json` },
+    this.keyRotation = new KeyRotation({
+      paths: { hmacState: `${stateFolder}/hmac.json`, lastGood: `${dirname(configPath)}/last-good.json` },
       clock,
       journal,
       send,
-      has: (director, stored) => this.standby.exchange.has(director, stored),
+      peerHasConfig: (director, stored) => this.standby.peerSync.peerHasConfig(director, stored),
       reports: () => this.link.instances,
     });
     this.trackers = new Trackers({ clock, journal, runScript, prober, send });
-    this.notices = new Notices({ ...options, prober });
-    this.link = this.#linkToVrrp(options, whole.greeting);
+    this.notifications = new NotificationDispatcher({ ...options, prober });
+    this.link = this.#createVrrpClient(options, hooks.getInitialMessages);
     this.vrrp = new VrrpRequests(this.link, journal);
     this.handOvers = this.#createHandOvers(options, config);
   }
 
-  #createBalancing(options: PartsOptions, overrides: OverrideStore, whole: Whole): Balancing {
+  #createBalancing(options: ComponentsOptions, overrideStore: OverrideStore, hooks: SupervisorHooks): IpvsController {
     const { stateFolder } = options;
-    return new Balancing({
+    return new IpvsController({
       ...options,
-      overrides,
+      overrides: overrideStore,
       ownershipPath: `${stateFolder}/table.json`,
       leasesPath: `${options.runtimeFolder}/probe-paths.json`,
       relays: { services: () => this.handOvers.services, markings: () => this.handOvers.markings },
-      forgetting: (work) => forgetting(this.lent, work),
-      reschedule: rescheduling(this.lent),
-      policy: this.#policy(options),
-      onVerdict: () => {
-        this.trackers.tell();
-        this.notices.judgeSoon();
+      forgetting: (work) => withConnectionExpiry(this.temporarySysctls, work),
+      reschedule: createRescheduleSwitch(this.temporarySysctls),
+      policy: this.#buildPolicyHooks(options),
+      onHealthChange: () => {
+        this.trackers.scheduleUpdate();
+        this.notifications.scheduleHealthChanges();
       },
-      onCompared: whole.onCompared,
+      onReconciled: hooks.onReconciled,
     });
   }
 
-  #createHandOvers(options: PartsOptions, config: () => StoredConfig['config'] | null): HandOvers {
+  #createHandOvers(options: ComponentsOptions, config: () => StoredConfig['config'] | null): HandOverManager {
     const { clock, journal } = options;
-    return new HandOvers({
+    return new HandOverManager({
       journal,
       wall: () => clock.wall(),
       config,
-      lent: this.lent,
+      temporarySysctls: this.temporarySysctls,
       closed: options.closed,
       folder: options.runtimeFolder,
-      self: () => this.inForce.stored?.self ?? '',
-      entries: () => this.balancing.view.entries,
-      apply: (cause) => this.balancing.applyWithMarks(cause),
-      hasMarks: () => this.balancing.hasMarks,
+      self: () => this.activeConfig.stored?.self ?? '',
+      entries: () => this.ipvsController.view.entries,
+      apply: (cause) => this.ipvsController.reconcileWithMarks(cause),
+      hasMarks: () => this.ipvsController.hasMarks,
       instances: () => (this.link.isAlive ? this.link.instances : null),
       send: (message) => void this.link.send(message),
     });
   }
 
-  #policy({ journal }: PartsOptions): BalancingOptions['policy'] {
+  #buildPolicyHooks({ journal }: ComponentsOptions): IpvsControllerOptions['policy'] {
     return {
-      toldQuorum: (service) => this.notices.services.toldQuorum(service),
-      onNews: ({ level, message, service }) => journal.note(level, 'check', message, { service: service.name }),
-      onLook: (...seen) => this.notices.services.look(...seen),
+      getNotifiedQuorum: (service) => this.notifications.services.getNotifiedQuorum(service),
+      onEvent: ({ level, message, service }) => journal.log(level, 'check', message, { service: service.name }),
+      onEvaluated: (...args) => this.notifications.services.onEvaluated(...args),
     };
   }
 
-  #linkToVrrp({ clock, journal, vrrpSocket }: PartsOptions, greeting: Whole['greeting']): VrrpLink {
-    return new VrrpLink({
+  #createVrrpClient(
+    { clock, journal, vrrpSocket }: ComponentsOptions,
+    greeting: SupervisorHooks['getInitialMessages'],
+  ): VrrpClient {
+    return new VrrpClient({
       path: vrrpSocket,
       clock,
-      greeting,
+      getInitialMessages: greeting,
       onTransition: (transition) => {
-        setImmediate(() => this.standby.exchange.tell()); // the report comes right behind it
-        this.notices.transition(transition);
+        setImmediate(() => this.standby.peerSync.broadcast()); // the report comes right behind it
+        this.notifications.onTransition(transition);
         this.handOvers.onTransition(transition.instance, transition.to);
       },
-      onFound: (instances) => this.notices.found(instances),
-      onRelay: ({ instance, to }) => void this.handOvers.prepare(instance, to),
-      onHandOver: (news) => this.handOvers.tell(news),
+      onFirstReport: (instances) => this.notifications.onConnected(instances),
+      onRelay: ({ instance, to }) => void this.handOvers.prepareRelay(instance, to),
+      onHandOver: (handOver) => this.handOvers.recordHandOver(handOver),
       onReport: (instances) => {
-        this.balancing.follow(instances);
-        this.handOvers.follow(instances);
-        this.notices.reported(instances);
+        this.ipvsController.updateRoles(instances);
+        this.handOvers.onReport(instances);
+        this.notifications.onReport(instances);
       },
       onAlive: (alive) => {
-        if (alive) journal.note('info', 'vrrp', 'the VRRP process answers');
-        else journal.note('error', 'vrrp', 'the VRRP process does not answer');
+        if (alive) journal.log('info', 'vrrp', 'the VRRP process answers');
+        else journal.log('error', 'vrrp', 'the VRRP process does not answer');
       },
     });
   }

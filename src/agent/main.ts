@@ -1,24 +1,24 @@
 /** Puts the supervisor together on the real system, and keeps systemd informed. */
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { metricsText } from '../model/status/metrics.ts';
-import { MetricsOutput } from './api/metrics-exporter.ts';
-import { ownProcess } from './api/process-usage.ts';
-import { listenControl } from './api/server.ts';
-import { probeMaker } from './checks/probes/probe-factory.ts';
+import { formatMetrics } from '../model/status/metrics.ts';
+import { MetricsExporter } from './api/metrics-exporter.ts';
+import { readProcessUsage } from './api/process-usage.ts';
+import { startControlServer } from './api/server.ts';
+import { createProbeFactory } from './checks/probes/probe-factory.ts';
 import { systemClock } from './kernel/clock.ts';
 import type { ClosedConnections } from './kernel/closed-connections.ts';
 import type { Datagrams } from './kernel/datagrams.ts';
 import type { Firewall } from './kernel/firewall.ts';
 import type { Ipvs } from './kernel/ipvs.ts';
-import type { PeerSockets } from './kernel/probe-sockets.ts';
+import type { ProbeSockets } from './kernel/probe-sockets.ts';
 import type { Sysctls } from './kernel/sysctls.ts';
 import type { ServiceManager } from './kernel/systemd-notify.ts';
-import type { Streams } from './kernel/tcp-connector.ts';
+import type { TcpConnector } from './kernel/tcp-connector.ts';
 import { EventFile } from './runtime/event-file.ts';
 import { Journal } from './runtime/journal.ts';
-import { ownRelease } from './runtime/running-release.ts';
-import { programRunner, scriptRunner } from './runtime/script-runner.ts';
+import { readRunningRelease } from './runtime/running-release.ts';
+import { createProgramRunner, createScriptRunner } from './runtime/script-runner.ts';
 import { Supervisor } from './supervisor.ts';
 
 export interface AgentPaths {
@@ -36,8 +36,8 @@ export interface AgentSystem {
   readonly closed: ClosedConnections;
   readonly manager: ServiceManager;
   readonly datagrams: Datagrams;
-  readonly peerSockets: PeerSockets;
-  readonly streams: Streams;
+  readonly peerSockets: ProbeSockets;
+  readonly streams: TcpConnector;
 }
 
 /** @returns stops the agent; the kernel's table stays as it is unless the configuration says otherwise */
@@ -47,9 +47,9 @@ export async function runAgent(
   write: (line: string) => void,
 ): Promise<() => Promise<void>> {
   const clock = systemClock;
-  const events = new EventFile(join(dirname(paths.config), 'events.jsonl'), (why) => write(`<3>${why}\n`));
+  const events = new EventFile(join(dirname(paths.config), 'events.jsonl'), (message) => write(`<3>${message}\n`));
   const journal = new Journal(write, () => clock.wall(), events);
-  const runProgram = programRunner(helperPath());
+  const runProgram = createProgramRunner(findHelperPath());
   const supervisor = new Supervisor({
     clock,
     random: Math.random,
@@ -59,21 +59,21 @@ export async function runAgent(
     sysctls,
     closed,
     journal,
-    probeOf: probeMaker({ sockets: peerSockets, streams, runScript: runProgram }),
-    runScript: scriptRunner(helperPath()),
+    createProbe: createProbeFactory({ sockets: peerSockets, streams, runScript: runProgram }),
+    runScript: createScriptRunner(findHelperPath()),
     runProgram,
     configPath: paths.config,
     stateFolder: dirname(paths.config),
     runtimeFolder: dirname(paths.socket),
     vrrpSocket: paths.vrrpSocket,
     handoverMark: paths.handover,
-    release: ownRelease(import.meta.dirname),
+    release: readRunningRelease(import.meta.dirname),
   });
   await supervisor.start();
-  const control = await listenControl(paths.socket, { supervisor, journal, wall: () => clock.wall() });
-  const text = (): string => metricsText(supervisor.state(), ownProcess());
-  const metrics = new MetricsOutput({ journal, stored: () => supervisor.stored, text });
-  void metrics.settle();
+  const control = await startControlServer(paths.socket, { supervisor, journal, wall: () => clock.wall() });
+  const renderMetrics = (): string => formatMetrics(supervisor.state(), readProcessUsage());
+  const metrics = new MetricsExporter({ journal, stored: () => supervisor.stored, text: renderMetrics });
+  void metrics.refresh();
   manager.ready();
   const stopWatchdog = feedWatchdog(manager);
   return async () => {
@@ -82,7 +82,7 @@ export async function runAgent(
     await control.close();
     await metrics.stop();
     await supervisor.stop();
-    await events.end();
+    await events.close();
     ipvs.close();
   };
 }
@@ -95,7 +95,7 @@ function feedWatchdog(manager: ServiceManager): () => void {
 }
 
 /** Beside the bundle in a release, in dist/native/<arch>/ in a clone. */
-function helperPath(): string {
+function findHelperPath(): string {
   const here = import.meta.dirname;
   const candidates = [
     resolve(here, 'lvs-run'),

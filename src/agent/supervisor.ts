@@ -4,21 +4,21 @@
  */
 import { existsSync } from 'node:fs';
 import type { AgentState } from '../model/status/agent-state.ts';
-import { type Release, StateReading } from './api/state-collector.ts';
+import { type Release, StateCollector } from './api/state-collector.ts';
 import { type StateStreamOptions, streamState } from './api/state-stream.ts';
 import type { VrrpRequests } from './api/vrrp-requests.ts';
-import { Parts, type PartsOptions } from './components.ts';
+import { Components, type ComponentsOptions } from './components.ts';
 import type { StoredConfig } from './config/config-schema.ts';
-import type { HandOvers } from './failover/hand-over-manager.ts';
-import type { Standby } from './failover/hold-manager.ts';
-import type { Drains } from './overrides/override-manager.ts';
+import type { HandOverManager } from './failover/hand-over-manager.ts';
+import type { HoldManager } from './failover/hold-manager.ts';
+import type { OverrideManager } from './overrides/override-manager.ts';
 import type { ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
 
 /** How long the VRRP process's last word is waited for when both are stopped: it hands its roles over in 5 s at most. */
-const FAREWELL_MS = 7_000;
-const FAREWELL_STEP_MS = 20;
+const VRRP_SHUTDOWN_TIMEOUT_MS = 7_000;
+const VRRP_SHUTDOWN_POLL_MS = 20;
 
-export interface SupervisorOptions extends PartsOptions {
+export interface SupervisorOptions extends ComponentsOptions {
   /** Is there when systemd stops the agent for good, and not when it restarts it. */
   readonly handoverMark: string;
   readonly release: Release;
@@ -26,98 +26,98 @@ export interface SupervisorOptions extends PartsOptions {
 
 export class Supervisor {
   readonly #options: SupervisorOptions;
-  readonly #parts: Parts;
-  readonly #reading: StateReading;
+  readonly #components: Components;
+  readonly #stateCollector: StateCollector;
   #isReady = false;
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
-    this.#parts = new Parts(options, {
+    this.#components = new Components(options, {
       apply: (stored) => this.#apply(stored),
-      onCompared: () => this.#afterComparison(),
-      greeting: () => this.#greeting(),
+      onReconciled: () => this.#onReconciled(),
+      getInitialMessages: () => this.#getInitialMessages(),
     });
-    this.#reading = new StateReading(this.#parts, options);
+    this.#stateCollector = new StateCollector(this.#components, options);
   }
 
   async start(): Promise<void> {
-    const { inForce, standby, balancing, notices, link } = this.#parts;
-    const stored = inForce.load();
-    this.#adopt(stored);
+    const { activeConfig, standby, ipvsController, notifications, link } = this.#components;
+    const stored = activeConfig.load();
+    this.#configureComponents(stored);
     standby.configure(stored);
-    standby.exchange.start();
-    await balancing.start(stored);
-    notices.judge();
+    standby.peerSync.start();
+    await ipvsController.start(stored);
+    notifications.checkHealthChanges();
     link.start();
   }
 
   async stop(): Promise<void> {
-    const { standby, balancing, trackers, notices, link } = this.#parts;
-    const isForGood = existsSync(this.#options.handoverMark);
-    if (isForGood) await this.#hearFarewell();
-    standby.exchange.stop();
+    const { standby, ipvsController, trackers, notifications, link } = this.#components;
+    const isPermanent = existsSync(this.#options.handoverMark);
+    if (isPermanent) await this.#waitForVrrpShutdown();
+    standby.peerSync.stop();
     link.stop();
     trackers.stop();
-    await Promise.all([notices.stop(isForGood), balancing.stop(isForGood)]);
+    await Promise.all([notifications.stop(isPermanent), ipvsController.stop(isPermanent)]);
   }
 
   /** The VRRP process is stopped at the same time: what it gives up is told before our own end is. */
-  async #hearFarewell(): Promise<void> {
+  async #waitForVrrpShutdown(): Promise<void> {
     const { clock } = this.#options;
-    const { link, notices } = this.#parts;
-    const endMs = clock.now() + FAREWELL_MS;
-    while (link.isAlive && !notices.areStopped && clock.now() < endMs)
-      await new Promise<void>((resolve) => clock.setTimer(clock.now() + FAREWELL_STEP_MS, resolve));
+    const { link, notifications } = this.#components;
+    const endMs = clock.now() + VRRP_SHUTDOWN_TIMEOUT_MS;
+    while (link.isAlive && !notifications.areStopped && clock.now() < endMs)
+      await new Promise<void>((resolve) => clock.setTimer(clock.now() + VRRP_SHUTDOWN_POLL_MS, resolve));
   }
 
   /** Puts another configuration in force, or the former one again. @throws Refusal */
   install(next: StoredConfig): Promise<void> {
-    return this.#parts.inForce.install(next);
+    return this.#components.activeConfig.install(next);
   }
 
   async #apply(next: StoredConfig | null): Promise<readonly string[]> {
-    const { balancing, notices, trackers, link } = this.#parts;
-    this.#adopt(next);
-    const errors = await balancing.configure(next);
-    notices.judge();
+    const { ipvsController, notifications, trackers, link } = this.#components;
+    this.#configureComponents(next);
+    const errors = await ipvsController.configure(next);
+    notifications.checkHealthChanges();
     if (errors.length > 0 || next === null) return errors;
-    const refused = await link.configure(next.config);
-    trackers.tell();
-    return refused === null ? [] : [`the VRRP process refused it: ${refused}`];
+    const rejection = await link.configure(next.config);
+    trackers.scheduleUpdate();
+    return rejection === null ? [] : [`the VRRP process refused it: ${rejection}`];
   }
 
-  #adopt(stored: StoredConfig | null): void {
-    const { protections, trackers, notices } = this.#parts;
+  #configureComponents(stored: StoredConfig | null): void {
+    const { keyRotation, trackers, notifications } = this.#components;
     this.#options.journal.director = stored?.self ?? '';
-    protections.follow(stored);
+    keyRotation.configure(stored);
     trackers.configure(stored);
-    notices.configure(stored);
+    notifications.configure(stored);
   }
 
   /** null: there is no configuration yet. */
   get stored(): StoredConfig | null {
-    return this.#parts.inForce.stored;
+    return this.#components.activeConfig.stored;
   }
 
-  get drains(): Drains {
-    return this.#parts.drains;
+  get overrides(): OverrideManager {
+    return this.#components.overrides;
   }
 
-  get standby(): Standby {
-    return this.#parts.standby;
+  get standby(): HoldManager {
+    return this.#components.standby;
   }
 
-  get handOvers(): HandOvers {
-    return this.#parts.handOvers;
+  get handOvers(): HandOverManager {
+    return this.#components.handOvers;
   }
 
   /** What people ask of the VRRP process. */
   get vrrp(): VrrpRequests {
-    return this.#parts.vrrp;
+    return this.#components.vrrp;
   }
 
   state(): AgentState {
-    return this.#reading.now();
+    return this.#stateCollector.collect();
   }
 
   /** Tells the state, then what changes in it. @returns ends that */
@@ -126,26 +126,26 @@ export class Supervisor {
   }
 
   /** The VRRP process may become MASTER once IPVS is programmed and the first verdicts are in. */
-  #afterComparison(): void {
-    const { link, drains, standby, handOvers, balancing, yielding } = this.#parts;
-    link.check();
-    drains.expire();
+  #onReconciled(): void {
+    const { link, overrides, standby, handOvers, ipvsController, stepDown } = this.#components;
+    link.checkLiveness();
+    overrides.expire();
     standby.expire();
-    handOvers.check();
-    yielding.judge();
-    if (this.#isReady || !balancing.isReady) return;
+    handOvers.onReconciled();
+    stepDown.evaluate();
+    if (this.#isReady || !ipvsController.isReady) return;
     this.#isReady = true;
     link.send({ type: 'ready' });
   }
 
   /** The configuration too: either process may have been away while it changed. */
-  #greeting(): ToVrrp[] {
-    const { inForce, trackers, standby } = this.#parts;
-    const { stored } = inForce;
+  #getInitialMessages(): ToVrrp[] {
+    const { activeConfig, trackers, standby } = this.#components;
+    const { stored } = activeConfig;
     return [
       ...(stored === null ? [] : [{ type: 'config', config: stored.config } as const]),
-      trackers.greeting(),
-      standby.greeting(),
+      trackers.getInitialMessage(),
+      standby.getInitialMessage(),
       ...(this.#isReady ? [{ type: 'ready' } as const] : []),
     ];
   }

@@ -26,13 +26,13 @@ export function addressFromBytes(bytes: Uint8Array): Address {
 }
 
 /** 4 or 16 bytes in network order. */
-export function addressBytes(address: Address): Uint8Array {
-  if (familyOf(address) === 4) return dottedBytes(address);
+export function addressToBytes(address: Address): Uint8Array {
+  if (getFamily(address) === 4) return ipv4ToBytes(address);
   return Uint8Array.from(ipaddr.parse(address).toByteArray());
 }
 
 /** By hand, because a large table of services has tens of thousands of them. */
-function dottedBytes(address: Address): Uint8Array {
+function ipv4ToBytes(address: Address): Uint8Array {
   const bytes = new Uint8Array(4);
   let at = 0;
   for (let index = 0; index < address.length; index++) {
@@ -43,13 +43,13 @@ function dottedBytes(address: Address): Uint8Array {
   return bytes;
 }
 
-export function familyOf(address: Address): Family {
+export function getFamily(address: Address): Family {
   return address.includes(':') ? 6 : 4;
 }
 
 /** Bits of a whole address of that family: a VIP's prefix length unless it is written otherwise. */
-export function hostPrefix(address: Address): 32 | 128 {
-  return familyOf(address) === 4 ? 32 : 128;
+export function getHostPrefix(address: Address): 32 | 128 {
+  return getFamily(address) === 4 ? 32 : 128;
 }
 
 /** fe80::/10 (RFC 4291 section 2.5.6): means something on its own link only. */
@@ -58,10 +58,10 @@ export function isLinkLocal(address: Address): boolean {
 }
 
 /** Whether `address` lies in `network`/`prefixLength`; never across families. */
-export function inNetwork(address: Address, network: Address, prefixLength: number): boolean {
-  if (familyOf(address) !== familyOf(network)) return false;
-  const left = addressBytes(address);
-  const right = addressBytes(network);
+export function isInNetwork(address: Address, network: Address, prefixLength: number): boolean {
+  if (getFamily(address) !== getFamily(network)) return false;
+  const left = addressToBytes(address);
+  const right = addressToBytes(network);
   for (let bit = 0; bit < prefixLength; bit += 8) {
     const mask = prefixLength - bit >= 8 ? 0xff : (0xff << (8 - (prefixLength - bit))) & 0xff;
     const index = bit >> 3;
@@ -73,14 +73,14 @@ export function inNetwork(address: Address, network: Address, prefixLength: numb
 /** How many leading bits two addresses share; none across families. */
 export function commonPrefixLength(left: Address, right: Address): number {
   let length = 0;
-  while (length < hostPrefix(left) && inNetwork(left, right, length + 1)) length += 1;
+  while (length < getHostPrefix(left) && isInNetwork(left, right, length + 1)) length += 1;
   return length;
 }
 
 /** Numeric order of two addresses of one family (RFC 9568 section 6.4.3 compares senders so); IPv4 sorts before IPv6. */
 export function compareAddresses(left: Address, right: Address): number {
-  if (familyOf(left) !== familyOf(right)) return familyOf(left) - familyOf(right);
-  const [a, b] = [addressBytes(left), addressBytes(right)];
+  if (getFamily(left) !== getFamily(right)) return getFamily(left) - getFamily(right);
+  const [a, b] = [addressToBytes(left), addressToBytes(right)];
   for (let index = 0; index < a.length; index++) {
     const difference = (a[index] ?? 0) - (b[index] ?? 0);
     if (difference !== 0) return difference;

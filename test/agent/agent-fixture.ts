@@ -13,12 +13,12 @@ import { agentState } from '../../src/model/status/agent-state.ts';
 import { FakeClosedConnections } from './kernel/fakes/fake-closed-connections.ts';
 import { FakeFirewall } from './kernel/fakes/fake-firewall.ts';
 import { FakeIpvs } from './kernel/fakes/fake-ipvs.ts';
-import { FakePeerSockets } from './kernel/fakes/fake-probe-sockets.ts';
+import { FakeProbeSockets } from './kernel/fakes/fake-probe-sockets.ts';
 import { FakeServiceManager } from './kernel/fakes/fake-service-manager.ts';
 import { FakeSysctls } from './kernel/fakes/fake-sysctls.ts';
-import { FakeStreams } from './kernel/fakes/fake-tcp-connector.ts';
+import { FakeTcpConnector } from './kernel/fakes/fake-tcp-connector.ts';
 
-export interface Answer {
+export interface FixtureResponse {
   readonly status: number;
   // biome-ignore lint/suspicious/noExplicitAny: tests look into whatever came back
   readonly json: any;
@@ -32,7 +32,7 @@ export class AgentFixture {
   readonly closed = new FakeClosedConnections();
   readonly manager = new FakeServiceManager();
   /** May be replaced before it starts. */
-  streams = new FakeStreams();
+  streams = new FakeTcpConnector();
   readonly lines: string[] = [];
   readonly socket = join(this.folder, 'control.sock');
   readonly vrrpSocket = join(this.folder, 'vrrp.sock');
@@ -56,7 +56,7 @@ export class AgentFixture {
       closed,
       manager,
       datagrams: systemDatagrams,
-      peerSockets: new FakePeerSockets(),
+      peerSockets: new FakeProbeSockets(),
       streams,
     };
     this.#stop = await runAgent(paths, system, (line) => this.lines.push(line));
@@ -104,17 +104,17 @@ export class AgentFixture {
     return this.vrrp;
   }
 
-  async request(method: string, path: string, body?: unknown): Promise<Answer> {
-    const { status, text } = await this.#exchange(method, path, body);
+  async request(method: string, path: string, body?: unknown): Promise<FixtureResponse> {
+    const { status, text } = await this.#send(method, path, body);
     return { status, json: text === '' ? null : JSON.parse(text) };
   }
 
   /** What comes until the agent ends it. */
   async text(path: string): Promise<string> {
-    return (await this.#exchange('GET', path)).text;
+    return (await this.#send('GET', path)).text;
   }
 
-  #exchange(method: string, path: string, body?: unknown): Promise<{ status: number; text: string }> {
+  #send(method: string, path: string, body?: unknown): Promise<{ status: number; text: string }> {
     return new Promise((resolve, reject) => {
       const request = httpRequest({ socketPath: this.socket, method, path, agent: false }, (response) => {
         let text = '';

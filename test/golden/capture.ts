@@ -61,28 +61,30 @@ const run = (command: string, ...args: string[]): string =>
 const ip = (line: string): string => run('ip', ...line.split(' '));
 const isV6 = ({ addresses: [first] }: Case): boolean => first?.includes(':') ?? false;
 
-function keepalivedConf(one: Case): string {
+function keepalivedConf(item: Case): string {
   const instance = [
-    `version ${one.version}`,
+    `version ${item.version}`,
     'state MASTER',
     'interface veth0',
-    `virtual_router_id ${one.vrid}`,
-    `priority ${one.priority}`,
-    `advert_int ${one.advertIntervalMs / 1000}`,
-    one.password === null ? '' : `authentication { \n auth_type PASS\n auth_pass ${one.password}\n }`,
-    one.peer === null ? '' : `unicast_src_ip ${isV6(one) ? 'fd09::1' : '10.9.0.1'}\n unicast_peer {\n ${one.peer}\n }`,
-    `virtual_ipaddress {\n ${one.addresses.map((address) => `${address}/${isV6(one) ? 128 : 32}`).join('\n ')}\n }`,
+    `virtual_router_id ${item.vrid}`,
+    `priority ${item.priority}`,
+    `advert_int ${item.advertIntervalMs / 1000}`,
+    item.password === null ? '' : `authentication { \n auth_type PASS\n auth_pass ${item.password}\n }`,
+    item.peer === null
+      ? ''
+      : `unicast_src_ip ${isV6(item) ? 'fd09::1' : '10.9.0.1'}\n unicast_peer {\n ${item.peer}\n }`,
+    `virtual_ipaddress {\n ${item.addresses.map((address) => `${address}/${isV6(item) ? 128 : 32}`).join('\n ')}\n }`,
   ];
   return `global_defs {\n router_id golden\n}\nvrrp_instance V {\n ${instance.join('\n ')}\n}\n`;
 }
 
-function frrConf(one: Case): string {
-  const { vrid } = one;
+function frrConf(item: Case): string {
+  const { vrid } = item;
   const lines = [
-    `vrrp ${vrid} version ${one.version}`,
-    `vrrp ${vrid} priority ${one.priority}`,
-    `vrrp ${vrid} advertisement-interval ${one.advertIntervalMs}`,
-    ...one.addresses.map((address) => `vrrp ${vrid} ${isV6(one) ? 'ipv6' : 'ip'} ${address}`),
+    `vrrp ${vrid} version ${item.version}`,
+    `vrrp ${vrid} priority ${item.priority}`,
+    `vrrp ${vrid} advertisement-interval ${item.advertIntervalMs}`,
+    ...item.addresses.map((address) => `vrrp ${vrid} ${isV6(item) ? 'ipv6' : 'ip'} ${address}`),
   ];
   return `interface veth0\n ${lines.join('\n ')}\nexit\n`;
 }
@@ -98,22 +100,22 @@ function start(...command: string[]): Stop {
   };
 }
 
-async function startDaemon(one: Case, dir: string): Promise<Stop> {
-  if (one.daemon === 'keepalived') {
+async function startDaemon(item: Case, dir: string): Promise<Stop> {
+  if (item.daemon === 'keepalived') {
     const conf = join(dir, 'keepalived.conf');
-    writeFileSync(conf, keepalivedConf(one));
+    writeFileSync(conf, keepalivedConf(item));
     return start('keepalived', '-n', '-P', '-f', conf, '-p', join(dir, 'ka.pid'), '-r', join(dir, 'vrrp.pid'));
   }
   run('chown', 'frr', dir); // vrrpd gives up root, and its sockets lie there
-  const family = isV6(one) ? '02' : '01';
+  const family = isV6(item) ? '02' : '01';
   ip(`-n ${INSIDE} link add vrrp link veth0 type macvlan mode bridge`);
-  ip(`-n ${INSIDE} link set vrrp address 00:00:5e:00:${family}:${one.vrid.toString(16).padStart(2, '0')}`);
-  for (const address of one.addresses) ip(`-n ${INSIDE} addr add ${address}/${isV6(one) ? 64 : 24} dev vrrp`);
+  ip(`-n ${INSIDE} link set vrrp address 00:00:5e:00:${family}:${item.vrid.toString(16).padStart(2, '0')}`);
+  for (const address of item.addresses) ip(`-n ${INSIDE} addr add ${address}/${isV6(item) ? 64 : 24} dev vrrp`);
   ip(`-n ${INSIDE} link set vrrp up`);
   const options = (name: string): string[] => ['-z', join(dir, 'zserv.api'), '--vty_socket', dir, '-i', join(dir, `${name}.pid`), '--log', 'syslog']; // biome-ignore format: a command line
   const conf = join(dir, 'vrrpd.conf');
   const zebraConf = join(dir, 'zebra.conf');
-  writeFileSync(conf, frrConf(one));
+  writeFileSync(conf, frrConf(item));
   writeFileSync(zebraConf, '');
   const stopZebra = start('/usr/lib/frr/zebra', '-f', zebraConf, ...options('zebra'));
   await sleep(500);
@@ -169,7 +171,7 @@ function announcementsOf(file: string, address: string): string[] {
     .map((frame) => frame.toString('hex'));
 }
 
-async function capture(one: Case, announcements: Map<string, string>): Promise<object[]> {
+async function capture(item: Case, announcements: Map<string, string>): Promise<object[]> {
   const dir = mkdtempSync(join(tmpdir(), 'golden-'));
   const pcap = join(dir, 'out.pcap');
   ip(`netns add ${INSIDE}`);
@@ -185,19 +187,19 @@ async function capture(one: Case, announcements: Map<string, string>): Promise<o
     for (const [namespace, link] of [[INSIDE, 'veth0'], [INSIDE, 'lo'], [OUTSIDE, 'veth1']]) ip(`-n ${namespace} link set ${link} up`); // biome-ignore format: short
     const dump = spawn('ip', ['netns', 'exec', OUTSIDE, 'tcpdump', '-U', '-i', 'veth1', '-w', pcap, 'ip proto 112 or ip6 proto 112 or arp or icmp6'], { stdio: 'ignore' }); // biome-ignore format: a command line
     await sleep(500);
-    const stop = await startDaemon(one, dir);
+    const stop = await startDaemon(item, dir);
     for (let tries = 0; tries < 100 && packetsOf(pcap).length === 0; tries++) await sleep(200);
     await stop();
     await sleep(300);
     dump.kill('SIGTERM');
     await new Promise((done) => dump.on('exit', done));
     const packets = packetsOf(pcap);
-    const address = one.addresses.at(-1) ?? '';
+    const address = item.addresses.at(-1) ?? '';
     for (const frame of announcementsOf(pcap, address).slice(0, 1))
-      if (one.daemon === 'keepalived' && !announcements.has(address)) announcements.set(address, frame);
+      if (item.daemon === 'keepalived' && !announcements.has(address)) announcements.set(address, frame);
     const [first, last] = [packets.at(0), packets.at(-1)];
-    if (first === undefined || last === undefined) throw new Error(`${one.name}: nothing was sent`);
-    const { daemon: _daemon, name, peer: _peer, ...configured } = one;
+    if (first === undefined || last === undefined) throw new Error(`${item.name}: nothing was sent`);
+    const { daemon: _daemon, name, peer: _peer, ...configured } = item;
     const entry = (suffix: string, packet: Packet, priority: number): object => ({
       name: name + suffix,
       source: packet.source,
@@ -207,7 +209,7 @@ async function capture(one: Case, announcements: Map<string, string>): Promise<o
       hex: packet.payload.toString('hex'),
     });
     const stopped = last !== first && last.payload[2] === 0 ? [entry('-stop', last, 0)] : [];
-    return [entry('', first, one.priority), ...stopped];
+    return [entry('', first, item.priority), ...stopped];
   } finally {
     ip(`netns del ${INSIDE}`);
     ip(`netns del ${OUTSIDE}`);
@@ -218,10 +220,10 @@ async function capture(one: Case, announcements: Map<string, string>): Promise<o
 const version = (command: string): string => run('sh', '-c', `${command} --version 2>&1 | head -n 1`).trim();
 const packets: object[] = [];
 const announcements = new Map<string, string>();
-for (const one of CASES) {
-  if (process.argv[2] !== undefined && !one.name.includes(process.argv[2])) continue;
-  process.stderr.write(`${one.name}\n`);
-  packets.push(...(await capture(one, announcements)));
+for (const item of CASES) {
+  if (process.argv[2] !== undefined && !item.name.includes(process.argv[2])) continue;
+  process.stderr.write(`${item.name}\n`);
+  packets.push(...(await capture(item, announcements)));
 }
 const made = { keepalived: version('keepalived'), frr: version('/usr/lib/frr/vrrpd'), by: 'test/golden/capture.ts' };
 writeFileSync(

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { agentState } from '../../src/model/status/agent-state.ts';
-import { ratesIn } from '../../src/model/status/rates.ts';
+import { collectRates } from '../../src/model/status/rates.ts';
 import { attempt } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
@@ -94,12 +94,12 @@ describe('the agent', () => {
     const [master = 'lb1'] = await holders(lab(), VIP);
     const traffic = startRequests(lab(), URL, { intervalMs: 25, timeoutMs: 2_000, freshSource: true });
     onTestFinished(async () => void (await traffic.stop()));
-    const rate = async () => ratesIn((await stateOf(master)).ipvs.services)[0]?.rates.connections ?? 0;
+    const rate = async () => collectRates((await stateOf(master)).ipvs.services)[0]?.rates.connections ?? 0;
     await eventually(rate, (now) => now >= 30, 60_000);
     const seen: number[] = [];
     // two of the kernel's turns
     for (const untilMs = performance.now() + 4_000; performance.now() < untilMs; ) seen.push(await rate());
-    expect(seen.filter((one) => one < 20 || one > 60)).toEqual([]);
+    expect(seen.filter((candidate) => candidate < 20 || candidate > 60)).toEqual([]);
   });
 
   it('puts the table back when somebody clears it', async () => {

@@ -1,8 +1,8 @@
 /** What tells of a cluster, on a real one: doctor names what is broken, one thing after another; events, metrics and schemas hold. */
 import { expect, it } from 'vitest';
-import { documentSchema } from '../../src/model/status/json-schema.ts';
+import { buildDocumentSchema } from '../../src/model/status/json-schema.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
-import { fits } from '../model/config/json-schema-validator.ts';
+import { findSchemaErrors } from '../model/config/json-schema-validator.ts';
 import { parseExposition } from '../model/status/prometheus-parser.ts';
 import { apply, lvsctl, sh, topology } from './cluster.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
@@ -57,10 +57,10 @@ it('doctor names each of five things that break one after another, and nothing o
 it('events, status and metrics say what they promise', async () => {
   const events = (await lvsctl(lab(), ['events', DR, '--json', '--since', 'all'])).stdout.split('\n');
   expect(events.length).toBeGreaterThan(5);
-  const schema = (name: 'events' | 'status') => documentSchema(name) as Readonly<Record<string, unknown>>;
-  for (const line of events) expect(fits(JSON.parse(line), schema('events'))).toEqual([]);
+  const schema = (name: 'events' | 'status') => buildDocumentSchema(name) as Readonly<Record<string, unknown>>;
+  for (const line of events) expect(findSchemaErrors(JSON.parse(line), schema('events'))).toEqual([]);
   const status = await lvsctl(lab(), ['status', DR, '--json', '--rates']);
-  expect(fits(JSON.parse(status.stdout), schema('status'))).toEqual([]);
+  expect(findSchemaErrors(JSON.parse(status.stdout), schema('status'))).toEqual([]);
   const metrics = parseExposition(`${(await lvsctl(lab(), ['metrics', '-t', DR])).stdout}\n`);
   expect([...(metrics.get('lvs_director_up')?.series.values() ?? [])].map(({ value }) => value)).toEqual([1, 1]);
 });

@@ -209,20 +209,23 @@ async function drained(load: Load, withTroubles: boolean): Promise<void> {
 // each takes a minute of load
 const CHOSEN = VARIANTS.filter(({ isQuick = false }) => isQuick || inject('soak'));
 
-describe.each(CHOSEN.map((one, index) => [one.title, index, one] as const))('with %s', (_title, index, variant) => {
-  beforeAll(async () => {
-    path = await edition(index, variant.lines);
-    const ran = await lvsctl(lab(), ['apply', path, '--yes']);
-    expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
-  });
-  afterEach(async () => {
-    for (const machine of ['lb1', 'lb2'] as const) await powerOn(lab(), machine);
-    await lvsctl(lab(), ['undrain', 'web*', '-t', path]);
-  });
+describe.each(CHOSEN.map((variant, index) => [variant.title, index, variant] as const))(
+  'with %s',
+  (_title, index, variant) => {
+    beforeAll(async () => {
+      path = await edition(index, variant.lines);
+      const ran = await lvsctl(lab(), ['apply', path, '--yes']);
+      expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
+    });
+    afterEach(async () => {
+      for (const machine of ['lb1', 'lb2'] as const) await powerOn(lab(), machine);
+      await lvsctl(lab(), ['undrain', 'web*', '-t', path]);
+    });
 
-  it('a drain cuts nothing and adds nothing, and is kept over a restart and a loss of power', () =>
-    drained({ connections: 20, downloads: DOWNLOADS }, variant.hasTroubles ?? false));
-});
+    it('a drain cuts nothing and adds nothing, and is kept over a restart and a loss of power', () =>
+      drained({ connections: 20, downloads: DOWNLOADS }, variant.hasTroubles ?? false));
+  },
+);
 
 describe('a realserver that has refused connections', () => {
   it('gets none from their source ports once it is drained', async () => {

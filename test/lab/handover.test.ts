@@ -65,7 +65,7 @@ function load(url: string) {
       const until = Date.now() + afterMs;
       await requests.until(({ endedMs }) => endedMs > until, afterMs + 30_000);
       const { causes, longestGap, latestBeginMs, succeeded } = await requests.stop();
-      const reports = await Promise.all(held.map((one) => one.stop()));
+      const reports = await Promise.all(held.map((traffic) => traffic.stop()));
       const cuts = reports.flatMap((report) => report.held.filter(({ cut }) => cut !== undefined));
       const count = reports.reduce((sum, report) => sum + report.held.length, 0);
       console.log(
@@ -220,9 +220,9 @@ const CASES: readonly Case[] = [
 // each takes a minute of load: a quick run has the one whose way the others share
 const CHOSEN = CASES.filter(({ isQuick = false }) => isQuick || inject('soak'));
 
-describe.each([...Map.groupBy(CHOSEN, (one) => one.topology)])('in %s', (name, cases) => {
+describe.each([...Map.groupBy(CHOSEN, (item) => item.topology)])('in %s', (name, cases) => {
   beforeAll(() => apply(lab(), name));
-  it.each(cases.map((one) => [one.claim, one] as const))('%s', (_claim, { run }) => run());
+  it.each(cases.map((item) => [item.claim, item] as const))('%s', (_claim, { run }) => run());
   afterEach(async () => {
     await powerOn(lab(), 'lb1');
     for (const machine of ['lb1', 'lb2'] as const) await sh(lab(), machine, 'systemctl start lvs-agent');

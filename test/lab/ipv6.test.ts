@@ -171,12 +171,14 @@ async function isSynced(owner: Machine): Promise<void> {
 
 /** A director that for a moment does not take the VIP for its own routes its packets on, and redirects clients to the other one. */
 function redirectsSent(): Promise<string[]> {
-  return Promise.all((['lb1', 'lb2'] as const).map((one) => sh(lab(), one, 'grep Icmp6OutRedirects /proc/net/snmp6')));
+  return Promise.all(
+    (['lb1', 'lb2'] as const).map((item) => sh(lab(), item, 'grep Icmp6OutRedirects /proc/net/snmp6')),
+  );
 }
 
 async function journals(): Promise<string> {
   const read = "journalctl -u 'lvs-agent*' -n 40 -o short-precise --no-pager";
-  return (await Promise.all((['lb1', 'lb2'] as const).map((one) => sh(lab(), one, read)))).join('\n');
+  return (await Promise.all((['lb1', 'lb2'] as const).map((item) => sh(lab(), item, read)))).join('\n');
 }
 
 describe('IPv6 directors', () => {
@@ -220,17 +222,19 @@ describe('IPv6 directors', () => {
       }),
     );
     try {
-      await Promise.all(held.map((one) => one.until(({ held: all }) => all.length === 20, 60_000)));
+      await Promise.all(held.map((traffic) => traffic.until(({ held: all }) => all.length === 20, 60_000)));
       await isSynced(owner);
       await powerOff(lab(), owner);
       await eventually(
-        () => holders(lab(), VIP, ['lb1', 'lb2'].filter((one) => one !== owner) as Machine[]),
+        () => holders(lab(), VIP, ['lb1', 'lb2'].filter((candidate) => candidate !== owner) as Machine[]),
         (found) => found.length === 1,
         60_000,
       );
     } finally {
       // Each must prove that it works before it counts as held.
-      const cut = (await Promise.all(held.map((one) => one.stop()))).map(({ cutConnections }) => cutConnections);
+      const cut = (await Promise.all(held.map((traffic) => traffic.stop()))).map(
+        ({ cutConnections }) => cutConnections,
+      );
       await powerOn(lab(), owner);
       expect(cut).toEqual([0, 0]);
     }
@@ -266,7 +270,7 @@ describe('what goes with IPv6 services', () => {
     // The same /120, then another one.
     const clients = ['fd77:1::f:1', 'fd77:1::f:2', 'fd77:1::e:1'];
     const [first = ''] = clients;
-    await sh(lab(), 'client', clients.map((one) => `ip addr add ${one}/64 dev eth1 nodad`).join('\n'));
+    await sh(lab(), 'client', clients.map((client) => `ip addr add ${client}/64 dev eth1 nodad`).join('\n'));
     try {
       const one = await serversFor(DR, first);
       expect(one).toHaveLength(1);
@@ -281,7 +285,7 @@ describe('what goes with IPv6 services', () => {
       );
     } finally {
       await Promise.all((['web1', 'web2'] as const).map((web) => sh(lab(), web, 'systemctl start nginx')));
-      await sh(lab(), 'client', clients.map((one) => `ip addr del ${one}/64 dev eth1`).join('\n'));
+      await sh(lab(), 'client', clients.map((client) => `ip addr del ${client}/64 dev eth1`).join('\n'));
     }
   });
 

@@ -34,7 +34,7 @@ export async function lookOn(
     return () => text.split('\n').slice(0, -1);
   };
   const kernels = new Map(
-    directors.map((one) => [one, linesOf(one, ['ip', '-o', 'monitor', 'address', 'dev', 'eth1'])]),
+    directors.map((director) => [director, linesOf(director, ['ip', '-o', 'monitor', 'address', 'dev', 'eth1'])]),
   );
   const asked = linesOf('client', ['stdbuf', '-oL', 'arping', '-W', '0.2', '-I', 'eth1', vip]);
   const seen = (director: Machine) => {

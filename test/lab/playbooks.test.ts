@@ -37,7 +37,7 @@ async function play(name: string, path: string, ...args: string[]): Promise<Reco
   const ran = await startLvsctl(lab(), ['play', join(FOLDER, `${name}.yaml`), '-t', path, ...args, '--json']).ended;
   expect(ran.exitCode, `${ran.stdout}\n${ran.stderr}`).toBe(0);
   const end = JSON.parse(ran.stdout.split('\n').at(-1) ?? '');
-  return Object.fromEntries(end.hosts.map((one: { host: string; counts: object }) => [one.host, one.counts]));
+  return Object.fromEntries(end.hosts.map((host: { host: string; counts: object }) => [host.host, host.counts]));
 }
 
 /** Nothing is left to do. */

@@ -89,7 +89,7 @@ beforeAll(async () => {
     async () => [await holders(lab(), VIP), await read('lb1'), await read('lb2')] as const,
     ([owners, ...tables]) =>
       owners.length === 1 &&
-      tables.every((one) => one.size >= 28 && [...one.values()].flat().every(({ weight }) => weight > 0)),
+      tables.every((item) => item.size >= 28 && [...item.values()].flat().every(({ weight }) => weight > 0)),
     SOON_MS,
   );
   [master = 'lb1'] = await holders(lab(), VIP);
@@ -136,7 +136,7 @@ const NOBODY = { source: '0.0.0.0', sourcePort: 0, destination: '0.0.0.0' };
 
 function shares(names: readonly string[]): Record<string, number> {
   return Object.fromEntries(
-    [...new Set(names)].sort().map((name) => [name, names.filter((one) => one === name).length]),
+    [...new Set(names)].sort().map((name) => [name, names.filter((candidate) => candidate === name).length]),
   );
 }
 
@@ -195,7 +195,7 @@ describe('a realserver drained out of a service that hashes', () => {
         hashed('mh-refusing', 8015),
       );
       expect(answers(Object.values(made).flat())).not.toContain('web1');
-      expect([made['sh'], made['mh']].flatMap((one) => answers(one))).not.toContain('refused');
+      expect([made['sh'], made['mh']].flatMap((item) => answers(item))).not.toContain('refused');
       expectAsDefined(made['sh'] ?? [], 8007, by(sourceHash({ port: false, fallback: true })), now);
       expectAsDefined(made['sh-refusing'] ?? [], 8009, by(sourceHash({ port: false, fallback: false })), now);
       expectAsDefined(made['mh'] ?? [], 8013, by(mh({ port: false, fallback: true })), now);

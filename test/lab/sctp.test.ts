@@ -26,7 +26,9 @@ async function answers(count: number): Promise<Record<string, number>> {
   const once = `timeout 5 socat -u SCTP-CONNECT:10.77.1.100:${PORT},connect-timeout=4 - 2>/dev/null || echo nobody`;
   const told = await sh(lab(), 'web3', `i=0; while [ $i -lt ${count} ]; do ${once}; i=$((i + 1)); done`);
   const names = told.trim().split('\n');
-  return Object.fromEntries([...new Set(names)].map((name) => [name, names.filter((one) => one === name).length]));
+  return Object.fromEntries(
+    [...new Set(names)].map((name) => [name, names.filter((candidate) => candidate === name).length]),
+  );
 }
 
 describe.each(['dr', 'tun'])('SCTP in %s', (mode) => {

@@ -149,7 +149,7 @@ describe('a run that ends at any moment', { timeout: 900_000 }, () => {
     wholeMs = Date.now() - begun;
   }, BEGUN_WITHIN_MS);
 
-  it.each(cases.map((one, at) => [...one, moments[at] ?? 0] as const))(
+  it.each(cases.map((item, at) => [...item, moments[at] ?? 0] as const))(
     '%s (%i): the next one converges, and no file is torn',
     async (end, _round, moment) => {
       const path = await spoil();
@@ -182,7 +182,10 @@ describe('destroy', () => {
     const after = await looks();
     for (const [index, host] of HOSTS.entries()) {
       const [was = [], is = []] = [before[index], after[index]];
-      const differing = [...was.filter((one) => !is.includes(one)), ...is.filter((one) => !was.includes(one))];
+      const differing = [
+        ...was.filter((candidate) => !is.includes(candidate)),
+        ...is.filter((candidate) => !was.includes(candidate)),
+      ];
       expect({ host, differing }).toEqual({ host, differing: [] });
     }
     const again = await lvsctl(lab(), ['destroy', topology('dr'), '--yes', '--json']);

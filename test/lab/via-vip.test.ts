@@ -125,7 +125,7 @@ describe('direct routing', () => {
           SOON_MS,
         );
         expect(ipvs.services.map(({ name }) => name).sort()).toEqual(['echo', 'http', 'secure']);
-        expect(alarms.filter((one) => one.includes('via: vip'))).toEqual([]);
+        expect(alarms.filter((alarm) => alarm.includes('via: vip'))).toEqual([]);
         expect(await sh(lab(), director, 'ipvsadm -Ln | grep -c ^FWM')).toBe('2');
       }
       const { exitCode, stdout, stderr } = await lvsctl(lab(), ['plan', join(folder, 'topology.yaml')]);
@@ -252,7 +252,7 @@ async function probesOf(director: Machine): Promise<number> {
   const text = await sh(lab(), director, 'ipvsadm -Ln --stats --exact');
   const [, ...marked] = text.split(/^FWM /m);
   const counts = marked.flatMap((block) => /-> [\d.]+:\d+ +(\d+)/.exec(block)?.slice(1, 2) ?? []);
-  return counts.reduce((sum, one) => sum + Number(one), 0);
+  return counts.reduce((sum, item) => sum + Number(item), 0);
 }
 
 it(`of ${PROBES} probes none blames the wrong realserver`, async () => {

@@ -2,13 +2,13 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Address,
-  addressBytes,
   addressFromBytes,
+  addressToBytes,
   commonPrefixLength,
   compareAddresses,
-  familyOf,
-  hostPrefix,
-  inNetwork,
+  getFamily,
+  getHostPrefix,
+  isInNetwork,
   isLinkLocal,
   parseAddress,
 } from '../../src/model/address.ts';
@@ -49,8 +49,8 @@ describe('address', () => {
   });
 
   it('turns text to bytes in network order', () => {
-    expect([...addressBytes(address('10.77.1.254'))]).toEqual([10, 77, 1, 254]);
-    expect([...addressBytes(address('2001:db8::17'))].map((byte) => byte.toString(16)).join(' ')).toBe(
+    expect([...addressToBytes(address('10.77.1.254'))]).toEqual([10, 77, 1, 254]);
+    expect([...addressToBytes(address('2001:db8::17'))].map((byte) => byte.toString(16)).join(' ')).toBe(
       '20 1 d b8 0 0 0 0 0 0 0 0 0 0 0 17',
     );
   });
@@ -73,9 +73,9 @@ describe('address', () => {
   it('survives a round trip', () => {
     fc.assert(
       fc.property(anyAddress, (value) => {
-        expect(addressFromBytes(addressBytes(value))).toBe(value);
+        expect(addressFromBytes(addressToBytes(value))).toBe(value);
         expect(parseAddress(value)).toBe(value);
-        expect(hostPrefix(value)).toBe(familyOf(value) === 4 ? 32 : 128);
+        expect(getHostPrefix(value)).toBe(getFamily(value) === 4 ? 32 : 128);
       }),
     );
   });
@@ -89,7 +89,7 @@ describe('address', () => {
     ['2001:db8:0:2::1', '2001:db8::', 63, false],
     ['10.0.0.1', '::', 0, false],
   ])('%s in %s/%i is %s', (value, network, prefix, inside) => {
-    expect(inNetwork(address(value), address(network), prefix)).toBe(inside);
+    expect(isInNetwork(address(value), address(network), prefix)).toBe(inside);
   });
 
   it.each([

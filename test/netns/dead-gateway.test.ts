@@ -6,12 +6,12 @@ import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import { moveHostRoute } from '../../src/controller/cluster/apply/default-route.ts';
+import { switchDefaultRoute } from '../../src/controller/cluster/apply/default-route.ts';
 import type { HostRun, Run } from '../../src/controller/cluster/apply/run.ts';
-import { TRIAL_SECONDS } from '../../src/controller/host/desired/default-route-script.ts';
-import { NOTHING_PLACED, type Wanted } from '../../src/controller/host/desired/desired-host.ts';
-import { PATHS } from '../../src/controller/host/desired/managed-file.ts';
-import { realserverScriptBody } from '../../src/controller/host/desired/realserver-boot-script.ts';
+import { ROUTE_TRIAL_SECONDS } from '../../src/controller/host/desired/default-route-script.ts';
+import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../src/controller/host/desired/desired-host.ts';
+import { MANAGED_PATHS } from '../../src/controller/host/desired/managed-file.ts';
+import { renderRealserverScript } from '../../src/controller/host/desired/realserver-boot-script.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { Address } from '../../src/model/address.ts';
 import { freshFacts } from '../controller/host/operations/host-facts-fixture.ts';
@@ -23,7 +23,7 @@ const RETURN_ROUTE = { rip: '10.9.0.2' as Address, via: '10.9.0.99' as Address, 
 function place(folder: string): string {
   return `mount -t tmpfs none /run; mkdir /run/sshd
 mount -t tmpfs none /usr/local/lib; mkdir /usr/local/lib/lvsctl
-install -m 755 ${folder}/realserver ${PATHS.realserverScript}
+install -m 755 ${folder}/realserver ${MANAGED_PATHS.realserverScript}
 printf '%s\\n' '#!/bin/sh' 'while [ "\${1#--}" != "$1" ]; do shift; done' 'setsid "$@" </dev/null >/dev/null 2>&1 &' >/run/starter
 chmod 755 /run/starter; mount --bind /run/starter "$(command -v systemd-run)"
 ip link set lo up
@@ -40,11 +40,11 @@ wait`;
 }
 
 it('gives SSH back within a minute', { timeout: 240_000 }, async () => {
-  expect(TRIAL_SECONDS).toBeLessThan(55);
+  expect(ROUTE_TRIAL_SECONDS).toBeLessThan(55);
   const sshd = await startSshd();
   writeFileSync(
     join(sshd.folder, 'realserver'),
-    realserverScriptBody({ ...NOTHING_PLACED, returnRoute: RETURN_ROUTE }, {}),
+    renderRealserverScript({ ...EMPTY_REALSERVER_NETWORK, returnRoute: RETURN_ROUTE }, {}),
   );
   const host = spawn('unshare', ['-n', '-m', 'sh', '-c', place(sshd.folder)], { detached: true, stdio: 'ignore' });
   try {
@@ -54,8 +54,16 @@ it('gives SSH back within a minute', { timeout: 240_000 }, async () => {
     const connect = createConnect();
     const connection = await vi.waitFor(() => connect(target), { timeout: 20_000, interval: 200 });
     const lists = { modules: [], serves: [], inbound: [], stillOpen: [], onLink: [] };
-    const placed = { ...NOTHING_PLACED, returnRoute: RETURN_ROUTE };
-    const wanted: Wanted = { host: 'web1', cluster: 'a', director: null, sysctls: {}, placed, opens: false, ...lists };
+    const placed = { ...EMPTY_REALSERVER_NETWORK, returnRoute: RETURN_ROUTE };
+    const wanted: DesiredHost = {
+      host: 'web1',
+      cluster: 'a',
+      director: null,
+      sysctls: {},
+      placed,
+      opens: false,
+      ...lists,
+    };
     const own: HostRun = {
       target: { wanted, connection: target },
       connection,
@@ -63,11 +71,14 @@ it('gives SSH back within a minute', { timeout: 240_000 }, async () => {
       ok: 0,
       changed: 0,
       failure: null,
-      told: '',
+      activity: '',
     };
     const run = { hosts: [own], absent: [], emit: () => {}, stopping: () => false, connect };
     const began = performance.now();
-    const isMoved = await moveHostRoute({ ...run, shared: { releases: { x64: {} }, pins: [] } } as unknown as Run, own);
+    const isMoved = await switchDefaultRoute(
+      { ...run, shared: { releases: { x64: {} }, pins: [] } } as unknown as Run,
+      own,
+    );
     expect(isMoved).toBe(false);
     expect(own.failure?.message).toMatch(/nobody could reach it while its default route went by 10\.9\.0\.99/);
     // By itself, whatever the controller does: the trial is over by now, or about to be.

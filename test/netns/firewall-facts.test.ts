@@ -4,16 +4,20 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { wantedHosts } from '../../src/controller/host/desired/build-hosts.ts';
-import type { Inbound } from '../../src/controller/host/desired/desired-host.ts';
-import { firewallScriptBody } from '../../src/controller/host/desired/firewall-script.ts';
+import { buildDesiredHosts } from '../../src/controller/host/desired/build-hosts.ts';
+import type { InboundTraffic } from '../../src/controller/host/desired/desired-host.ts';
+import { renderFirewallScript } from '../../src/controller/host/desired/firewall-script.ts';
 import { firewallFact } from '../../src/controller/host/facts/firewall.ts';
-import { openingsOf } from '../../src/controller/host/operations/firewall-accept-rules.ts';
-import { blockedBy, blockedWords, openingCommands } from '../../src/controller/host/operations/firewall-analysis.ts';
-import { topology } from '../controller/host/desired/example-topologies.ts';
+import { listAcceptRules } from '../../src/controller/host/operations/firewall-accept-rules.ts';
+import {
+  buildAcceptCommands,
+  describeBlockedTraffic,
+  findBlockedTraffic,
+} from '../../src/controller/host/operations/firewall-analysis.ts';
+import { loadExampleTopology } from '../controller/host/desired/example-topologies.ts';
 import { freshFacts } from '../controller/host/operations/host-facts-fixture.ts';
 
-const NEEDS: readonly Inbound[] = [
+const NEEDS: readonly InboundTraffic[] = [
   { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' },
   { family: 6, protocol: 'vrrp', port: null, purpose: 'VRRP' },
   { family: 6, protocol: 'icmpv6', port: 135, purpose: 'neighbours' },
@@ -60,10 +64,10 @@ describe('nftables', () => {
     const ruleset = closed(family);
     const [filter, ...others] = firewallFact.parse(factsWith(ruleset)).filters;
     expect(others).toEqual([]);
-    const blocked = blockedBy(filter!, NEEDS);
-    expect(blockedWords(blocked)).toEqual(expected);
-    const opened = firewallFact.parse(factsWith(ruleset, openingCommands(filter!, blocked))).filters;
-    expect(opened.flatMap((one) => blockedBy(one, NEEDS))).toEqual([]);
+    const blocked = findBlockedTraffic(filter!, NEEDS);
+    expect(describeBlockedTraffic(blocked)).toEqual(expected);
+    const opened = firewallFact.parse(factsWith(ruleset, buildAcceptCommands(filter!, blocked))).filters;
+    expect(opened.flatMap((packetFilter) => findBlockedTraffic(packetFilter, NEEDS))).toEqual([]);
   });
 
   it('without a chain for what comes in is not asked further', () => {
@@ -82,16 +86,16 @@ table ip nat {
     type filter hook forward priority filter; policy drop;
   }
 }`;
-    const [lb1] = wantedHosts(topology('nat'));
+    const [lb1] = buildDesiredHosts(loadExampleTopology('nat'));
     const wanted = { ...lb1!, opens: true };
     const before = freshFacts({ firewall: firewallFact.parse(factsWith(ruleset)) });
-    const openings = openingsOf(wanted, before);
+    const openings = listAcceptRules(wanted, before);
     expect(openings.map(({ base }) => base)).toEqual(expect.arrayContaining(['in', 'through']));
     const path = join(folder, 'firewall');
-    writeFileSync(path, firewallScriptBody(openings), { mode: 0o755 });
+    writeFileSync(path, renderFirewallScript(openings), { mode: 0o755 });
     const after = freshFacts({ firewall: firewallFact.parse(factsWith(ruleset, [`${path} start`, `${path} start`])) });
-    expect(after.firewall.filters.flatMap((one) => blockedBy(one, wanted.inbound))).toEqual([]);
-    expect(openingsOf(wanted, after)).toEqual(openings);
+    expect(after.firewall.filters.flatMap((filter) => findBlockedTraffic(filter, wanted.inbound))).toEqual([]);
+    expect(listAcceptRules(wanted, after)).toEqual(openings);
     const listing = `nft list ruleset >${folder}/before; ${path} start; ${path} start; ${path} stop; nft list ruleset | diff ${folder}/before -`;
     expect(factsWith(ruleset, [listing])).not.toMatch(/^[<>]/m);
   });

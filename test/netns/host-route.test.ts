@@ -7,9 +7,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { NOTHING_PLACED } from '../../src/controller/host/desired/desired-host.ts';
-import { PATHS } from '../../src/controller/host/desired/managed-file.ts';
-import { realserverScriptBody } from '../../src/controller/host/desired/realserver-boot-script.ts';
+import { EMPTY_REALSERVER_NETWORK } from '../../src/controller/host/desired/desired-host.ts';
+import { MANAGED_PATHS } from '../../src/controller/host/desired/managed-file.ts';
+import { renderRealserverScript } from '../../src/controller/host/desired/realserver-boot-script.ts';
 import type { Address } from '../../src/model/address.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'host-route-'));
@@ -41,7 +41,7 @@ until_begun() { until "$1" begun; do sleep 0.1; done; }
 function scriptFor(via: string): string {
   const path = join(folder, `by-${via}`);
   const returnRoute = { rip: '10.9.0.2' as Address, via: via as Address, direct: [], hostWide: true as const };
-  writeFileSync(path, realserverScriptBody({ ...NOTHING_PLACED, returnRoute }, {}), { mode: 0o755 });
+  writeFileSync(path, renderRealserverScript({ ...EMPTY_REALSERVER_NETWORK, returnRoute }, {}), { mode: 0o755 });
   return path;
 }
 
@@ -83,6 +83,6 @@ ${good} start
 abroad
 ${good} stop
 abroad
-cat ${PATHS.hostRoute}`);
+cat ${MANAGED_PATHS.hostRoute}`);
   expect(said).toEqual(['meanwhile: reached', '10.9.0.3', '10.9.0.3', '10.9.0.1', '10.9.0.3']);
 });

@@ -19,8 +19,8 @@ beforeEach(async () => {
 });
 afterEach(() => lan.close());
 
-async function master(one: InstanceConfig): Promise<VrrpAgent> {
-  const a = await new VrrpAgent(lan, 'a', configuration([one])).start().connect();
+async function master(config: InstanceConfig): Promise<VrrpAgent> {
+  const a = await new VrrpAgent(lan, 'a', configuration([config])).start().connect();
   await a.reaches('MASTER');
   return a;
 }

@@ -26,7 +26,9 @@ afterEach(() => lan.close());
 const start = (host: string, ...instances: InstanceConfig[]): Promise<VrrpAgent> =>
   new VrrpAgent(lan, host, configuration(instances)).start().connect();
 const of = (mac: string, text?: string): SeenAnnouncement[] =>
-  witness.announcements.filter((one) => one.mac === mac && (text === undefined || one.address === text));
+  witness.announcements.filter(
+    (announcement) => announcement.mac === mac && (text === undefined || announcement.address === text),
+  );
 
 describe('a new MASTER', () => {
   it('announces so often at once, again after a while, and regularly', async () => {
@@ -59,7 +61,7 @@ describe('a new MASTER', () => {
     await a.reaches('MASTER');
     const first = await witness.next(A.source, 0);
     await until('all are announced', () => of(A.mac).length >= 3000, 30_000);
-    const counts = Map.groupBy(of(A.mac), (one) => one.address);
+    const counts = Map.groupBy(of(A.mac), (announcement) => announcement.address);
     expect([counts.size, ...new Set([...counts.values()].map(({ length }) => length))]).toEqual([600, 5]);
     const lastMs = of(A.mac).at(-1)?.atMs ?? 0;
     const gapMs = witness.longestGapMs(first.atMs, (await witness.next(A.source, lastMs)).atMs);

@@ -5,8 +5,8 @@ import { loadRawio } from '../../src/agent/kernel/rawio.ts';
 import { openAddresses } from '../../src/agent/kernel/rtnetlink-addresses.ts';
 import type { Address } from '../../src/model/address.ts';
 import { instanceSetup } from '../agent/vrrp/protocol/config-fixtures.ts';
-import { hostilePacket } from '../agent/vrrp/protocol/fuzz-packets.ts';
-import { mayBeBelieved } from '../agent/vrrp/protocol/reference-validator.ts';
+import { fuzzPacket } from '../agent/vrrp/protocol/fuzz-packets.ts';
+import { isValidPacket } from '../agent/vrrp/protocol/reference-validator.ts';
 import { seededRandom } from '../agent/vrrp/protocol/seeded-random.ts';
 
 const [source, target] = process.argv.slice(2) as Address[];
@@ -23,9 +23,9 @@ const socket = openVrrpNetwork({ rawio, addresses, clock }).open(
 
 const random = seededRandom(7);
 for (let count = 0; count < 40_000; ) {
-  const { payload } = hostilePacket({ name: 'version 3', setup, peer: source }, random);
+  const { payload } = fuzzPacket({ name: 'version 3', setup, peer: source }, random);
   const destination = count % 2 === 0 ? group : target;
-  if (mayBeBelieved(setup, { payload, source, destination, ttl: 255 })) continue;
+  if (isValidPacket(setup, { payload, source, destination, ttl: 255 })) continue;
   socket.send(payload, destination);
   count++;
 }

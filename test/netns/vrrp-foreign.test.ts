@@ -26,8 +26,8 @@ beforeEach(async () => {
 });
 afterEach(() => lan.close());
 
-const start = (host: string, one: InstanceConfig, more: Partial<Config> = {}): Promise<VrrpAgent> =>
-  new VrrpAgent(lan, host, configuration([one], more)).start().connect();
+const start = (host: string, config: InstanceConfig, more: Partial<Config> = {}): Promise<VrrpAgent> =>
+  new VrrpAgent(lan, host, configuration([config], more)).start().connect();
 const quick = instance({ advertIntervalMs: 100 });
 
 describe('a foreign owner of the VIP', () => {
@@ -96,7 +96,7 @@ describe('directors', () => {
     const agents = await Promise.all([start('a', quick), start('b', quick)]);
     const states = (): string =>
       agents
-        .map((one) => one.instance()?.state)
+        .map((agent) => agent.instance()?.state)
         .sort()
         .join();
     await until(states, () => states() === 'BACKUP,MASTER');

@@ -117,7 +117,8 @@ describe('two directors that sign', () => {
 describe('a stranger on the segment', () => {
   it('that says priority 255 or 0 in the name of either, unsigned, changes nothing', async () => {
     const { a, b } = await elected(hmac(KEY, 5));
-    const moves = (): unknown[] => [a, b].map((one) => [one.instance()?.state, one.instance()?.transitions]);
+    const moves = (): unknown[] =>
+      [a, b].map((vrrpAgent) => [vrrpAgent.instance()?.state, vrrpAgent.instance()?.transitions]);
     const before = moves();
     const toB = witness.frames[0]!;
     const toA = Buffer.from(toB);
@@ -126,7 +127,9 @@ describe('a stranger on the segment', () => {
     toA.set(A.split('.').map(Number), 30);
     const forged = [255, 0].flatMap((priority) => [unsigned(toB, A, priority), unsigned(toA, B, priority)]);
     send(Array.from({ length: 50 }, () => forged).flat());
-    await until('both have dropped them', () => [a, b].every((one) => one.instance()?.dropped['hmac-missing'] === 100));
+    await until('both have dropped them', () =>
+      [a, b].every((vrrpAgent) => vrrpAgent.instance()?.dropped['hmac-missing'] === 100),
+    );
     expect(moves()).toEqual(before);
     expect([lan.has('a', VIP), lan.has('b', VIP)]).toEqual([true, false]);
   });

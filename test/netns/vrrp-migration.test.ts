@@ -6,9 +6,9 @@ import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, inject, it } from 'vitest';
-import { raisedFor } from '../../src/controller/cluster/migration/raise-priority.ts';
+import { withRaisedPriority } from '../../src/controller/cluster/migration/raise-priority.ts';
 import { importKeepalived } from '../../src/controller/convert/keepalived/import/import-keepalived.ts';
-import { mixedFor } from '../../src/controller/host/desired/mixed-cluster.ts';
+import { buildMixedConfig } from '../../src/controller/host/desired/mixed-cluster.ts';
 import type { Config } from '../../src/model/config/config.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
@@ -46,7 +46,7 @@ function imported(change: (text: string) => string): Config {
     secrets: 'text',
   });
   // IPVS and its sync are not in a namespace of every kernel; here it is about VRRP. lb1 runs keepalived.
-  return mixedFor({ ...topology!.config, services: [] }, ['lb1']);
+  return buildMixedConfig({ ...topology!.config, services: [] }, ['lb1']);
 }
 
 class Keepalived {
@@ -140,7 +140,7 @@ describe.each(CHOSEN)('a keepalived and one of ours: %s', (_name, change) => {
     const agent = await new VrrpAgent(lan, 'lb2', config).start().connect();
     await agent.reaches('BACKUP', 'shop');
     await until('it hears keepalived', () => agent.instance('shop')?.master === ADDRESS.lb1);
-    const raised = raisedFor(config, 'lb2');
+    const raised = withRaisedPriority(config, 'lb2');
     agent.writeConfig(raised);
     agent.send({ type: 'config', config: raised });
     await owned('lb2');

@@ -17,7 +17,7 @@ afterEach(() => lan.close());
 
 const read = (path: string): Recording => readRecording(readFileSync(path, 'utf8'));
 const states = ({ steps }: Recording): string[] =>
-  steps.flatMap(({ effects }) => effects).flatMap((one) => (one.type === 'transition' ? one.to : []));
+  steps.flatMap(({ effects }) => effects).flatMap((effect) => (effect.type === 'transition' ? effect.to : []));
 
 /** The file of a process that records from its start, as it says. */
 const ownFile = (agent: VrrpAgent, count: number): Promise<string> =>
@@ -49,7 +49,7 @@ describe('recordings of VRRP processes', () => {
     expect(ended).toMatchObject({ path, error: null, bytes: statSync(path ?? '').size });
     expect(statSync(path ?? '').mode & 0o777).toBe(0o600);
     const [killed, taken, stopped] = [read(await ownFile(a, 0)), read(path ?? ''), read(await ownFile(a, 1))];
-    for (const one of [killed, taken, stopped]) expect(firstDifference(one)).toBeUndefined();
+    for (const recording of [killed, taken, stopped]) expect(firstDifference(recording)).toBeUndefined();
     expect(killed).toMatchObject({ end: undefined });
     expect(states(killed)).toEqual(['BACKUP', 'MASTER']);
     expect(taken.end?.reason).toBe('asked');

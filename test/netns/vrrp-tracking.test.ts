@@ -115,7 +115,7 @@ function listener(address: string): ChildProcess {
 }
 
 const owner = (host: string): Promise<unknown> =>
-  until(`${host} alone holds the VIP`, () => ['a', 'b'].filter((one) => lan.has(one, VIP)).join() === host);
+  until(`${host} alone holds the VIP`, () => ['a', 'b'].filter((candidate) => lan.has(candidate, VIP)).join() === host);
 
 describe('the VIP moves', () => {
   it.each([
@@ -138,7 +138,7 @@ describe('the VIP moves', () => {
     ]);
     rmSync(hold);
     await owner(preempt ? 'a' : 'b');
-    const ofFile = (one: Director) => one.state().alarms.filter((alarm) => alarm.startsWith('file '));
+    const ofFile = (director: Director) => director.state().alarms.filter((alarm) => alarm.startsWith('file '));
     await until('the state says it', () => ofFile(a).length === 0);
     expect(ofFile(b)).toEqual([]);
     await until('the journal says it', () => a.lines.join('').includes(`file ${hold} is gone`));

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { baseSysctls } from '../../src/controller/host/desired/virtual-mac.ts';
+import { buildBaseInterfaceSysctls } from '../../src/controller/host/desired/virtual-mac.ts';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { configuration, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
@@ -48,10 +48,10 @@ beforeEach(async () => {
 afterEach(() => lan.close());
 
 /** A director as `apply` prepares it. */
-function director(host: string, one: InstanceConfig): VrrpAgent {
-  const sysctls = baseSysctls([{ instance: one, speaker: { interface: 'eth1' } }]);
+function director(host: string, config: InstanceConfig): VrrpAgent {
+  const sysctls = buildBaseInterfaceSysctls([{ instance: config, speaker: { interface: 'eth1' } }]);
   lan.exec(host, 'sysctl', '-qw', ...Object.entries(sysctls).map(([key, value]) => `${key}=${value}`));
-  return new VrrpAgent(lan, host, configuration([one]));
+  return new VrrpAgent(lan, host, configuration([config]));
 }
 
 const link = (host: string, name: string): string => {
@@ -97,7 +97,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     expect(known()).toContain(` lladdr ${mac} `);
     expect(lines.filter((line) => line.startsWith(`${text} `) && !line.includes(mac))).toEqual([]);
     const told = witness.announcements.filter(({ address }) => address === text);
-    expect(new Set(told.map((one) => one.mac))).toEqual(new Set([mac]));
+    expect(new Set(told.map((announcement) => announcement.mac))).toEqual(new Set([mac]));
   });
 
   it('keeps what the interface needs, and answers for its own addresses only', async () => {

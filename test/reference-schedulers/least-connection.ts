@@ -7,8 +7,8 @@ function overhead({ active, inactive }: Server): number {
 }
 
 /** Least load for its weight; of fractions the products are compared, as the kernel does. */
-function lighter(load: (server: Server) => number): (one: Server, best: Server) => boolean {
-  return (one, best) => load(one) * best.weight < load(best) * one.weight;
+function lighter(load: (server: Server) => number): (server: Server, best: Server) => boolean {
+  return (server, best) => load(server) * best.weight < load(best) * server.weight;
 }
 
 /** The weighted least-connection server of some; what wlc, lblc and lblcr choose by. */
@@ -21,7 +21,7 @@ export function weightedLeast(
 
 /** lc: the least overhead, whatever the weights above 0. */
 export const lc: Algorithm<undefined> = memoryless((servers) =>
-  first(servers, isAvailable, (one, best) => overhead(one) < overhead(best)),
+  first(servers, isAvailable, (server, best) => overhead(server) < overhead(best)),
 );
 
 /** wlc: the least overhead for its weight. */

@@ -1,7 +1,7 @@
 /** fo and ovf: the greatest weight comes first (net/netfilter/ipvs/ip_vs_fo.c, ip_vs_ovf.c). */
 import { type Algorithm, first, isAvailable, memoryless, type Server } from './scheduler.ts';
 
-const heavier = (one: Server, best: Server): boolean => one.weight > best.weight;
+const heavier = (server: Server, best: Server): boolean => server.weight > best.weight;
 
 /** fo: all go to the greatest weight that is available. */
 export const fo: Algorithm<undefined> = memoryless((servers) => first(servers, isAvailable, heavier));

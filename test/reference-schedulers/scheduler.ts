@@ -63,7 +63,7 @@ export function takes(servers: readonly Server[], index: number | undefined): bo
 export function first(
   servers: readonly Server[],
   passes: (server: Server, index: number) => boolean,
-  isLess: (one: Server, best: Server) => boolean,
+  isLess: (server: Server, best: Server) => boolean,
 ): number | undefined {
   let best: number | undefined;
   for (const [index, server] of servers.entries()) {

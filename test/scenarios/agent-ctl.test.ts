@@ -1,6 +1,6 @@
 /** `lvs-agent ctl`: what an operator has on the director itself. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { control } from '../../src/agent/api/ctl-command.ts';
+import { runCtl } from '../../src/agent/api/ctl-command.ts';
 import type { InstanceReport } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import type { InstanceState } from '../../src/model/status/agent-state.ts';
 import { AgentFixture } from '../agent/agent-fixture.ts';
@@ -17,7 +17,7 @@ afterEach(() => agent.end());
 
 async function ctl(...argv: string[]) {
   const said = { stdout: '', stderr: '' };
-  const code = await control(agent.socket, argv, (stream, text) => {
+  const code = await runCtl(agent.socket, argv, (stream, text) => {
     said[stream] += text;
   });
   return { code, ...said };

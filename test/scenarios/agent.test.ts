@@ -32,7 +32,7 @@ describe('an agent', () => {
   it('runs without a configuration, and says so', async () => {
     await agent.start();
     expect(await agent.state()).toMatchObject({ cluster: '', config: { generation: 0 }, alarms: [] });
-    expect(agent.manager.told).toContain('READY=1');
+    expect(agent.manager.notifications).toContain('READY=1');
     expect(statSync(agent.socket).mode & 0o777).toBe(0o600);
   });
 

@@ -5,8 +5,8 @@ import { createServer as createHttps } from 'node:https';
 import { connect } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { mailChannel } from '../../src/agent/notify/alerts/mail-channel.ts';
-import { webhookChannel } from '../../src/agent/notify/alerts/webhook-channel.ts';
+import { createMailChannel } from '../../src/agent/notify/alerts/mail-channel.ts';
+import { createWebhookChannel } from '../../src/agent/notify/alerts/webhook-channel.ts';
 import type { AlertsConfig } from '../../src/model/config/config.ts';
 import { alert as alertSchema } from '../../src/model/status/alert.ts';
 import { alert } from '../agent/notify/alerts/alert-fixture.ts';
@@ -45,7 +45,7 @@ const settings = (port: number, change: Partial<Smtp> = {}): Smtp => ({
   ...change,
 });
 const LOGIN = { user: 'lvs', password: literal('hunter2') };
-const mail = (port: number, change: Partial<Smtp> = {}) => mailChannel(settings(port, change), 'lb1', trust);
+const mail = (port: number, change: Partial<Smtp> = {}) => createMailChannel(settings(port, change), 'lb1', trust);
 
 describe('mail', () => {
   it('is one message however many alerts there are, and says who sends it', async () => {
@@ -88,7 +88,7 @@ describe('mail', () => {
       /STARTTLS/i,
     );
     const server = await smtp({ tls: certificate });
-    const strict = mailChannel(settings(server.port, { tls: 'starttls', ...LOGIN }), 'lb1');
+    const strict = createMailChannel(settings(server.port, { tls: 'starttls', ...LOGIN }), 'lb1');
     await expect(strict.send([alert('1')], never)).rejects.toThrow(/self-signed certificate/);
     expect([...plain.taken, ...server.taken]).toEqual([]);
   });
@@ -164,7 +164,7 @@ describe('a webhook', () => {
   it('is sent each alert as JSON of its schema, with the headers that were given', async () => {
     const { port, posted } = await hook();
     const headers = { authorization: literal('Bearer t0ken'), 'x-team': literal('ops') };
-    const channel = webhookChannel({ url: `http://127.0.0.1:${port}/hook?key=s3cret`, headers });
+    const channel = createWebhookChannel({ url: `http://127.0.0.1:${port}/hook?key=s3cret`, headers });
     await channel.send([alert('1')], never);
     expect(posted).toMatchObject([
       {
@@ -184,13 +184,16 @@ describe('a webhook', () => {
   ])('that answers %i has not taken it', async (status, message) => {
     const { port } = await hook(status);
     await expect(
-      webhookChannel({ url: `http://127.0.0.1:${port}/`, headers: {} }).send([alert('1')], never),
+      createWebhookChannel({ url: `http://127.0.0.1:${port}/`, headers: {} }).send([alert('1')], never),
     ).rejects.toThrow(message);
   });
 
   it('that refuses what one alert says is not asked again: those after it would wait for days', async () => {
     const { port, posted } = await hook(413);
-    const said = await webhookChannel({ url: `http://127.0.0.1:${port}/`, headers: {} }).send([alert('1')], never);
+    const said = await createWebhookChannel({ url: `http://127.0.0.1:${port}/`, headers: {} }).send(
+      [alert('1')],
+      never,
+    );
     expect(said).toBe(`it refuses the alert (413), which is given up: ${alert('1').message}`);
     expect(posted).toHaveLength(1);
   });
@@ -198,8 +201,8 @@ describe('a webhook', () => {
   it('is verified where it speaks TLS', async () => {
     const server = createHttps({ ...certificate }, (_request, response) => response.end()) as unknown as Server;
     const url = `https://127.0.0.1:${await listening(server)}/t0ken`;
-    await webhookChannel({ url, headers: {} }, trust).send([alert('1')], never);
-    await expect(webhookChannel({ url, headers: {} }).send([alert('1')], never)).rejects.toThrow(
+    await createWebhookChannel({ url, headers: {} }, trust).send([alert('1')], never);
+    await expect(createWebhookChannel({ url, headers: {} }).send([alert('1')], never)).rejects.toThrow(
       /^self-signed certificate/,
     );
   });
@@ -211,7 +214,7 @@ describe('a webhook', () => {
     });
     const aborter = new AbortController();
     const url = `http://127.0.0.1:${await listening(server)}/`;
-    const pending = webhookChannel({ url, headers: {} }).send([alert('1')], aborter.signal);
+    const pending = createWebhookChannel({ url, headers: {} }).send([alert('1')], aborter.signal);
     await expect.poll(() => isAsked).toBe(true);
     aborter.abort();
     await expect(pending).rejects.toThrow();
@@ -221,9 +224,9 @@ describe('a webhook', () => {
     const { port, server } = await hook();
     server.close();
     await expect.poll(() => canConnect(port)).toBe(false);
-    const gone = webhookChannel({ url: `http://127.0.0.1:${port}/hook?key=s3cret`, headers: {} });
+    const gone = createWebhookChannel({ url: `http://127.0.0.1:${port}/hook?key=s3cret`, headers: {} });
     await expect(gone.send([alert('1')], never)).rejects.toThrow(/^connect ECONNREFUSED 127\.0\.0\.1:\d+$/);
-    const bad = webhookChannel({ url: 'http://127.0.0.1:9/', headers: { 'x-key': literal('s3cret\n') } });
+    const bad = createWebhookChannel({ url: 'http://127.0.0.1:9/', headers: { 'x-key': literal('s3cret\n') } });
     const message = await bad.send([alert('1')], never).catch((error: Error) => error.message);
     expect(message).toMatch(/header/);
     expect(message).not.toContain('s3cret');

@@ -8,8 +8,8 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { takeLock } from '../../src/controller/cluster/lock.ts';
-import { HEADER_MARK, PATHS } from '../../src/controller/host/desired/managed-file.ts';
+import { acquireLock } from '../../src/controller/cluster/lock.ts';
+import { HEADER_MARK, MANAGED_PATHS } from '../../src/controller/host/desired/managed-file.ts';
 import { ROOT } from './lvsctl.ts';
 import { type Name, SystemdCluster } from './systemd-cluster.ts';
 import { Terminal } from './terminal.ts';
@@ -34,7 +34,7 @@ async function expectConverges(path: string): Promise<void> {
 /** Every file of ours is as somebody wanted it: its header has the hash of the rest. */
 async function expectWholeFiles(): Promise<void> {
   for (const name of HOSTS) {
-    const printed = await cluster.sh(name, `head -v -c 99999 ${Object.values(PATHS).join(' ')} 2>/dev/null; :`);
+    const printed = await cluster.sh(name, `head -v -c 99999 ${Object.values(MANAGED_PATHS).join(' ')} 2>/dev/null; :`);
     const files = [...printed.matchAll(/==> (\/\S+) <==\n([\s\S]*?)(?=\n==> |$(?![\s\S]))/g)];
     expect(files.length, name).toBeGreaterThan(0);
     for (const [, path = '', content = ''] of files) {
@@ -110,7 +110,12 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
   it('waits no longer for the lock of another run after ^C', async () => {
     const path = cluster.nextEdition();
     const other = await cluster.connect('lb1');
-    const lock = await takeLock([other], { token: 'a', who: 'ops@desk', since: '2026-12-01T10:00:00Z', why: 'a test' });
+    const lock = await acquireLock([other], {
+      token: 'a',
+      who: 'ops@desk',
+      since: '2026-12-01T10:00:00Z',
+      why: 'a test',
+    });
     const running = cluster.lvsctl('apply', path, '--yes', '--lock-wait', '10m');
     await running.says(/lb1: waits for the lock of ops@desk \(a test\)\n/);
     running.kill('SIGINT');
@@ -125,7 +130,7 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
     const path = cluster.nextEdition();
     await expectConverges(path);
     const other = await cluster.connect('lb1');
-    await takeLock([other], { token: 'a', who: 'ops@desk', since: '2026-12-01T10:00:00Z', why: 'a test' });
+    await acquireLock([other], { token: 'a', who: 'ops@desk', since: '2026-12-01T10:00:00Z', why: 'a test' });
     expect((await cluster.lvsctl('apply', path, '--yes').ended).exitCode).toBe(0);
     expect(await cluster.sh('lb1', 'cat /run/lvsctl.lock/holder')).toContain('ops@desk');
     await other.close();

@@ -6,15 +6,15 @@ import { join } from 'node:path';
 import { createServer } from 'node:tls';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { ProbeResult } from '../../src/agent/checks/health/check-state.ts';
-import { Servers } from '../agent/checks/probes/loopback-servers.ts';
-import { checkOf, probeOf, specOf } from '../agent/checks/probes/probe-builders.ts';
+import { LoopbackServers } from '../agent/checks/probes/loopback-servers.ts';
+import { buildCheck, buildSpec, createTestProbe } from '../agent/checks/probes/probe-builders.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'certificates-'));
 const before = process.env['SSL_CERT_FILE'];
 const openssl = (...words: string[]): void => {
   execFileSync('openssl', words, { cwd: folder, stdio: 'ignore' });
 };
-const servers = new Servers();
+const servers = new LoopbackServers();
 
 beforeAll(() => {
   const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
@@ -38,11 +38,11 @@ const OK = 'HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nweb1\n';
 async function probe(certificate: 'valid' | 'expired', options: object, answer = OK): Promise<ProbeResult> {
   const [key, cert] = ['key', certificate].map((name) => readFileSync(join(folder, name)));
   const server = createServer({ key: key!, cert: cert! }, (socket) => {
-    servers.keep(socket);
+    servers.track(socket);
     socket.once('data', () => socket.end(answer));
   });
-  const check = checkOf({ kind: 'https', sni: 'shop.example', ...options });
-  return probeOf(specOf(check, await servers.listen(server)))(new AbortController().signal);
+  const check = buildCheck({ kind: 'https', sni: 'shop.example', ...options });
+  return createTestProbe(buildSpec(check, await servers.listen(server)))(new AbortController().signal);
 }
 
 async function ask(...asked: Parameters<typeof probe>): Promise<string> {

@@ -5,7 +5,12 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { DirectorAgent } from '../../src/controller/cluster/director-agent.ts';
 import { type DrainOptions, drain } from '../../src/controller/cluster/drain/drain.ts';
-import { objectionsAt, ordersFor, type Subject, subjectsOf } from '../../src/controller/cluster/drain/drain-plan.ts';
+import {
+  buildDrainBodies,
+  type DrainTarget,
+  findDrainObjections,
+  resolveDrainTargets,
+} from '../../src/controller/cluster/drain/drain-plan.ts';
 import { undrain } from '../../src/controller/cluster/drain/undrain.ts';
 import { HostError } from '../../src/controller/cluster/failure.ts';
 import { AgentFixture } from '../agent/agent-fixture.ts';
@@ -61,11 +66,11 @@ function over(name: string, agent: AgentFixture): DirectorAgent {
 }
 
 const both = () => new Map([['lb1', over('lb1', lb1)] as const, ['lb2', over('lb2', lb2)] as const]);
-const subjects = (...names: string[]): Subject[] =>
-  subjectsOf(storedConfig(topology).config, { names, services: null });
+const subjects = (...names: string[]): DrainTarget[] =>
+  resolveDrainTargets(storedConfig(topology).config, { names, services: null });
 
 async function run(directors: ReadonlyMap<string, DirectorAgent>, more: Partial<DrainOptions> = {}) {
-  const states = await Promise.all([...directors.values()].map((one) => one.state()));
+  const states = await Promise.all([...directors.values()].map((agent) => agent.state()));
   const found = subjects('web1');
   return drain({
     subjects: found,
@@ -73,7 +78,7 @@ async function run(directors: ReadonlyMap<string, DirectorAgent>, more: Partial<
     owner: 'ann@ops',
     persistent: new Set(),
     waitMs: 60_000,
-    orders: ordersFor(states, found, { reason: 'disk', forMs: null }),
+    orders: buildDrainBodies(states, found, { reason: 'disk', forMs: null }),
     doing: () => {},
     stopping: () => false,
     ...more,
@@ -130,9 +135,9 @@ describe('a drain', () => {
   it('of the last one is objected to by what the agents say', async () => {
     await run(both(), { waitMs: null });
     const states = [await lb1.state(), await lb2.state()];
-    expect(objectionsAt(storedConfig(topology).config, states, subjects('web2'))).toEqual([
+    expect(findDrainObjections(storedConfig(topology).config, states, subjects('web2'))).toEqual([
       'http would keep weight 0 of 2, and its quorum is 1',
     ]);
-    expect(ordersFor(states, subjects('web1'), { reason: null, forMs: null })).toEqual([]);
+    expect(buildDrainBodies(states, subjects('web1'), { reason: null, forMs: null })).toEqual([]);
   });
 });

@@ -26,11 +26,11 @@ beforeAll(async () => {
   const topology = webTopology({ ports: servers.map(({ port }) => port) })
     .replace('eth1: 10.77.1.11', `eth1: 127.9.${host}.11`)
     .replace('eth1: 10.77.1.12', `eth1: 127.9.${host}.12`);
-  await Promise.all(both.map((one) => one.start(topology)));
-  await Promise.all(both.map((one) => one.listen()));
+  await Promise.all(both.map((director) => director.start(topology)));
+  await Promise.all(both.map((director) => director.listen()));
   files = filesFor(lb1.agent.folder, topology, both);
 });
-afterAll(() => Promise.all(both.map((one) => one.end())));
+afterAll(() => Promise.all(both.map((director) => director.end())));
 beforeEach(async () => {
   for (const { agent } of both) {
     await agent.request('POST', '/v1/undrain', { realservers: ['web1', 'web2'] });

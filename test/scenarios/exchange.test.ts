@@ -94,12 +94,12 @@ describe('two agents', () => {
     try {
       const [first, second, ...others] = servers;
       for (const agent of [lb1, lb2]) await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
-      for (const one of [first, second]) one!.behaviour = 'fail';
+      for (const realserver of [first, second]) realserver!.behaviour = 'fail';
       await eventually(() => yields(lb1)).toBe(1);
       await eventually(() => told(lb1)).toEqual(['sight of http, which lb2 has']);
       expect((await lb1.state()).alarms.join()).toContain('public waits for sight of http, which lb2 has');
       expect([await lb1.weights(), yields(lb2), told(lb2)]).toEqual(['127.0.0.21:80=1 127.0.0.22:80=2', 0, []]);
-      for (const one of others) one.behaviour = 'fail';
+      for (const realserver of others) realserver.behaviour = 'fail';
       await eventually(() => told(lb1)).toEqual([]);
       await eventually(async () => (await lb2.state()).policies?.[0]?.failOpen).toBeTruthy();
       expect([yields(lb1), yields(lb2), told(lb2)]).toEqual([1, 0, []]);
@@ -122,7 +122,7 @@ describe('two agents', () => {
     const before = lb2.vrrp?.received.length ?? 0;
     await lb2.start();
     const heard = () => lb2.vrrp?.received.slice(before) ?? [];
-    await eventually(() => heard().some((one) => one.type === 'holds' && one.holds.length === 0)).toBe(true);
+    await eventually(() => heard().some((toVrrp) => toVrrp.type === 'holds' && toVrrp.holds.length === 0)).toBe(true);
     expect((await lb2.state()).overrides).toMatchObject([{ realserver: 'web1', owner: 'ann', reason: 'disk' }]);
     await eventually(() => lb2.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2');
     await lb2.request('POST', '/v1/undrain', { realservers: ['web1'] });

@@ -8,7 +8,7 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { takeLock } from '../../src/controller/cluster/lock.ts';
+import { acquireLock } from '../../src/controller/cluster/lock.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 import { lvsctlIn, ROOT } from './lvsctl.ts';
@@ -83,7 +83,7 @@ describe.runIf(userInfo().uid === 0)('exit code', () => {
   it('6: somebody else is at work, and who', async () => {
     const connection = await createConnect({})(sshd.host);
     const holder = { token: 'a', who: 'ops@desk', since: '2026-12-01T10:00:00Z', why: 'apply of a' };
-    const lock = await takeLock([connection], holder);
+    const lock = await acquireLock([connection], holder);
     const file = topology('same');
     expect((await lvsctl('lock', 'status', file)).stdout).toBe(
       'lb1: held by ops@desk since 2026-12-01T10:00:00Z (apply of a)',

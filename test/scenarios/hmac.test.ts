@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ringsShape } from '../../src/agent/config/hmac-schema.ts';
-import { accept } from '../../src/agent/runtime/validator.ts';
-import { signingKey } from '../../src/agent/vrrp/protocol/key-rotation.ts';
+import { rotationStatesSchema } from '../../src/agent/config/hmac-schema.ts';
+import { validate } from '../../src/agent/runtime/validator.ts';
+import { getSigningKey } from '../../src/agent/vrrp/protocol/key-rotation.ts';
 import type { AgentFixture } from '../agent/agent-fixture.ts';
 import { storedConfig } from '../agent/stored-config-fixture.ts';
 import { startTwoAgents } from './two-agents.ts';
@@ -26,9 +26,13 @@ function give(agent: AgentFixture, self: string, generation: number, number: num
 
 /** By the file that the VRRP process is told to read. */
 function signsWith(agent: AgentFixture): number | null {
-  const rings = accept(ringsShape, JSON.parse(readFileSync(join(agent.folder, 'hmac.json'), 'utf8')), 'rings');
+  const rings = validate(
+    rotationStatesSchema,
+    JSON.parse(readFileSync(join(agent.folder, 'hmac.json'), 'utf8')),
+    'rings',
+  );
   const ring = rings['public'];
-  return ring === undefined ? null : (signingKey(ring)?.id ?? null);
+  return ring === undefined ? null : (getSigningKey(ring)?.id ?? null);
 }
 const told = ({ vrrp }: AgentFixture): number =>
   vrrp?.received.filter(({ type }) => type === 'protections').length ?? 0;

@@ -50,7 +50,9 @@ describe('a hold', () => {
     const vrrp = await agent.startVrrp();
     await eventually(told).toEqual([]);
     await hold({ forMs: 200 });
-    await eventually(() => vrrp.received.some((one) => one.type === 'holds' && one.holds.length === 1)).toBe(true);
+    await eventually(() => vrrp.received.some((toVrrp) => toVrrp.type === 'holds' && toVrrp.holds.length === 1)).toBe(
+      true,
+    );
     await eventually(told).toEqual([]);
     expect((await agent.state()).holds).toEqual([]);
     expect(agent.lines.filter((line) => line.includes('the hold of public by ann@ops has run out'))).toHaveLength(1);

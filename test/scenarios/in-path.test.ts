@@ -1,11 +1,11 @@
 /** Checks with `via: vip` through the whole agent, on a kernel that is faked: what is marked goes where the table says. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { StreamTarget } from '../../src/agent/kernel/tcp-connector.ts';
+import type { TcpTarget } from '../../src/agent/kernel/tcp-connector.ts';
 import type { FromVrrp } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import { destinationKey, serviceKey } from '../../src/agent/wire/ipvs.ts';
 import { AgentFixture, type Realserver } from '../agent/agent-fixture.ts';
 import { instanceReport } from '../agent/instance-report-fixture.ts';
-import { FakeStreams } from '../agent/kernel/fakes/fake-tcp-connector.ts';
+import { FakeTcpConnector } from '../agent/kernel/fakes/fake-tcp-connector.ts';
 import { storedConfig } from '../agent/stored-config-fixture.ts';
 
 let agent: AgentFixture;
@@ -15,7 +15,7 @@ let marksStay: boolean;
 
 beforeEach(async () => {
   agent = new AgentFixture();
-  agent.streams = new FakeStreams(balanced);
+  agent.streams = new FakeTcpConnector(balanced);
   marksStay = true;
   servers = [await agent.realserver(1), await agent.realserver(2)];
 });
@@ -25,7 +25,7 @@ afterEach(() => agent.end());
 const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 10_000, interval: 10 });
 
 /** By the service of its mark, as IPVS does it, else by that of the address, else to the director itself, where nobody listens. */
-function balanced({ address, port, mark }: StreamTarget): { host: string; port: number } {
+function balanced({ address, port, mark }: TcpTarget): { host: string; port: number } {
   const found = table.get(`fwm ${mark}`);
   const [key, destinations] =
     found !== undefined && marksStay
@@ -93,7 +93,7 @@ describe('checks by the VIP', () => {
     );
     const marksOfPorts = Map.groupBy(targets, ({ from }) => from?.port);
     expect(marksOfPorts.size).toBe(8);
-    for (const one of marksOfPorts.values()) expect(new Set(one.map(({ mark }) => mark)).size).toBe(1);
+    for (const port of marksOfPorts.values()) expect(new Set(port.map(({ mark }) => mark)).size).toBe(1);
     expect((await agent.state()).checks[0]?.check).toBe('http 10.77.1.100:80 / through IPVS to 127.0.0.21');
   });
 
@@ -161,7 +161,7 @@ describe('checks by the VIP', () => {
     await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
     marksStay = false;
     for (const key of marked())
-      for (const one of table.get(key) ?? []) agent.ipvs.setCounters(key, one, { inactive: 0 });
+      for (const item of table.get(key) ?? []) agent.ipvs.setCounters(key, item, { inactive: 0 });
     servers[0]!.behaviour = 'fail'; // the first of the service that they come to now
     await eventually(async () => (await agent.state()).alarms.join('\n')).toMatch(
       /a check via: vip cannot be made: 127\.0\.0\.21 for 10\.77\.1\.100:80: what was sent did not come to IPVS with mark \d+/,
@@ -175,7 +175,7 @@ describe('checks by the VIP', () => {
 });
 
 it('a director that cannot send says so, and blames nobody', async () => {
-  agent.streams = new FakeStreams(() => 'EADDRNOTAVAIL');
+  agent.streams = new FakeTcpConnector(() => 'EADDRNOTAVAIL');
   await agent.start();
   await put(topology(), 1);
   await eventually(async () => (await agent.state()).alarms.join('\n')).toContain(

@@ -42,7 +42,7 @@ function leaves(command: Command, path: readonly string[]): (readonly string[])[
   const wanted = HARMLESS[path[0] ?? ''];
   const children = command.commands.filter((child) => wanted === undefined || wanted.includes(child.name()));
   if (children.length > 0) return children.flatMap((child) => leaves(child, [...path, child.name()]));
-  return [[...path, ...command.registeredArguments.map((one) => WORDS[one.name()] ?? 'web1')]];
+  return [[...path, ...command.registeredArguments.map((argument) => WORDS[argument.name()] ?? 'web1')]];
 }
 
 const commands = (await Promise.all(CATALOGUE.map(async ({ name, load }) => leaves(await load(), [name])))).flat();

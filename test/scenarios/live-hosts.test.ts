@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { readRuns } from '../../src/controller/output/run-log.ts';
-import { hostsOf } from '../../src/controller/tui/data/run-progress.ts';
+import { getLatestHostActivity } from '../../src/controller/tui/data/run-progress.ts';
 import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 import { ROOT } from './lvsctl.ts';
 import { Terminal } from './terminal.ts';
@@ -66,6 +66,8 @@ it('a slow host keeps its line when another has failed, and top is told how each
   }
   await shows(/ended with [1-9]\nready>$/);
   vi.stubEnv('XDG_STATE_HOME', terminal.folder);
-  const ends = hostsOf(readRuns()[0]?.events ?? []).map(({ host, finish, what }) => `${host} ${finish} ${what}`);
+  const ends = getLatestHostActivity(readRuns()[0]?.events ?? []).map(
+    ({ host, finish, what }) => `${host} ${finish} ${what}`,
+  );
   expect(ends.toSorted()).toEqual([expect.stringMatching(/^web1 bad Work: /), 'web2 changed ok=1 changed=1']);
 });

@@ -39,8 +39,8 @@ beforeAll(async () => {
   const topology = webTopology({ ports: servers.map(({ port }) => port) })
     .replace('eth1: 10.77.1.11', `eth1: 127.11.${host}.11`)
     .replace('eth1: 10.77.1.12', `eth1: 127.11.${host}.12`);
-  await Promise.all(directors.map((one) => one.start(topology)));
-  await Promise.all(directors.map((one) => one.listen()));
+  await Promise.all(directors.map((director) => director.start(topology)));
+  await Promise.all(directors.map((director) => director.listen()));
   webs = await Promise.all([startOverlayHost(), startOverlayHost()]);
   ways = await Promise.all([...directors.map(({ ssh }) => ssh), ...webs.map(({ sshd }) => sshd)].map(wayTo));
   const lines = ['lb1', 'lb2', 'web1', 'web2'].map((name, index) => `    ${ways[index]?.entry(name)}\n`);
@@ -49,7 +49,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   for (const way of ways) way.end();
-  await Promise.all([...directors.map((one) => one.end()), ...webs.map((one) => one.stop())]);
+  await Promise.all([...directors.map((director) => director.end()), ...webs.map((web) => web.stop())]);
   rmSync(folder, { recursive: true, force: true });
 });
 beforeEach(async () => {

@@ -5,9 +5,9 @@ import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { clusterMetrics, metricsText } from '../../src/model/status/metrics.ts';
+import { formatClusterMetrics, formatMetrics } from '../../src/model/status/metrics.ts';
 import { agentState } from '../controller/host/facts/agent-state-fixture.ts';
-import { stateOf } from '../controller/tui/cluster-fixture.ts';
+import { createAgentState } from '../controller/tui/cluster-fixture.ts';
 import { ROOT } from './lvsctl.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-monitoring-'));
@@ -54,8 +54,8 @@ const own = { cpuSeconds: 1, residentBytes: 2, openFiles: 3 };
 
 it('names and help texts pass the linter of Prometheus', async () => {
   for (const text of [
-    metricsText(state, own),
-    clusterMetrics([
+    formatMetrics(state, own),
+    formatClusterMetrics([
       { director: 'lb1', state },
       { director: 'lb2', state: null },
     ]),
@@ -66,8 +66,8 @@ it('names and help texts pass the linter of Prometheus', async () => {
 });
 
 it('rules and dashboard speak of metrics that there are, and each alert has its runbook', () => {
-  const { ipvs } = stateOf('lb1', { services: 1, realservers: 1 }, 1);
-  const known = new Set(metricsText({ ...state, ipvs }, own).match(/^lvs_\w+/gm));
+  const { ipvs } = createAgentState('lb1', { services: 1, realservers: 1 }, 1);
+  const known = new Set(formatMetrics({ ...state, ipvs }, own).match(/^lvs_\w+/gm));
   const dashboard = readFileSync(DASHBOARD, 'utf8');
   JSON.parse(dashboard);
   const unknown = `${readFileSync(RULES, 'utf8')}${dashboard}`
@@ -88,19 +88,19 @@ const on = (director: string, name: string, labels = ''): string =>
 /** A cluster of two for two days, a sample a minute; what is given replaces what is well. */
 function cluster(change: Series = []): { series: string; values: string }[] {
   const well: Series = ['lb1', 'lb2'].flatMap(
-    (one): Series => [
-      [on(one, 'lvs_agent_info', 'cluster="shop"'), '1x2880'],
-      [on(one, 'lvs_vrrp_state', 'vrrp_instance="public",state="MASTER"'), one === 'lb1' ? '1x2880' : '0x2880'],
-      [on(one, 'lvs_peer_last_heard_seconds', 'peer="other"'), '0+60x2880'],
-      [on(one, 'lvs_vrrp_process_up'), '1x2880'],
-      [on(one, 'lvs_vrrp_lateness_last_seconds'), '0.001x2880'],
-      [on(one, 'lvs_vrrp_transitions_total', 'vrrp_instance="public"'), '1x2880'],
-      [on(one, 'lvs_vrrp_strangers', 'vrrp_instance="public"'), '0x2880'],
-      [on(one, 'lvs_service_quorum', 'service="http"'), '1x2880'],
-      [on(one, 'lvs_service_fail_open', 'service="http"'), '0x2880'],
-      [on(one, 'lvs_realserver_verdict', 'service="http",realserver="web1",verdict="down"'), '0x2880'],
-      [on(one, 'lvs_ipvs_in_sync'), '1x2880'],
-      [on(one, 'lvs_config_generation'), '3x2880'],
+    (item): Series => [
+      [on(item, 'lvs_agent_info', 'cluster="shop"'), '1x2880'],
+      [on(item, 'lvs_vrrp_state', 'vrrp_instance="public",state="MASTER"'), item === 'lb1' ? '1x2880' : '0x2880'],
+      [on(item, 'lvs_peer_last_heard_seconds', 'peer="other"'), '0+60x2880'],
+      [on(item, 'lvs_vrrp_process_up'), '1x2880'],
+      [on(item, 'lvs_vrrp_lateness_last_seconds'), '0.001x2880'],
+      [on(item, 'lvs_vrrp_transitions_total', 'vrrp_instance="public"'), '1x2880'],
+      [on(item, 'lvs_vrrp_strangers', 'vrrp_instance="public"'), '0x2880'],
+      [on(item, 'lvs_service_quorum', 'service="http"'), '1x2880'],
+      [on(item, 'lvs_service_fail_open', 'service="http"'), '0x2880'],
+      [on(item, 'lvs_realserver_verdict', 'service="http",realserver="web1",verdict="down"'), '0x2880'],
+      [on(item, 'lvs_ipvs_in_sync'), '1x2880'],
+      [on(item, 'lvs_config_generation'), '3x2880'],
     ],
   );
   const merged = new Map([...well, ...change]);
@@ -170,9 +170,9 @@ it('the dashboard counts a connection once that the sync daemon has told the BAC
   const { panels }: { panels: { targets: { expr: string }[] }[] } = JSON.parse(readFileSync(DASHBOARD, 'utf8'));
   const name = 'lvs_ipvs_active_connections';
   const query = panels.flatMap(({ targets }) => targets).find(({ expr }) => expr.includes(name));
-  const series = ['lb1', 'lb2'].flatMap((one) =>
+  const series = ['lb1', 'lb2'].flatMap((item) =>
     ['http', 'smtp'].map((service) => ({
-      series: on(one, name, `service="${service}",realserver="web1"`),
+      series: on(item, name, `service="${service}",realserver="web1"`),
       values: '5',
     })),
   );

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { loadRawio } from '../../src/agent/kernel/rawio.ts';
-import { unixSockaddr } from '../../src/agent/kernel/socket-address.ts';
+import { encodeUnixSockaddr } from '../../src/agent/kernel/socket-address.ts';
 import { openServiceManager } from '../../src/agent/kernel/systemd-notify.ts';
 
 const rawio = loadRawio();
@@ -12,7 +12,7 @@ const [AF_UNIX, SOCK_DGRAM] = [1, 2];
 /** Everything told to a socket at `path` by `work`; sent datagrams lie there at once. */
 function heard(path: string, work: () => void): string[] {
   const fd = rawio.socket(AF_UNIX, SOCK_DGRAM, 0);
-  expect(rawio.bind(fd, unixSockaddr(path))).toBe(0);
+  expect(rawio.bind(fd, encodeUnixSockaddr(path))).toBe(0);
   work();
   const into = new Uint8Array(200);
   const lines: string[] = [];

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { HostConnection } from '../../src/controller/transport/ssh/connection.ts';
 import { type HostSettings, resolveHost } from '../../src/controller/transport/ssh/resolve-host.ts';
-import { sshConfigFrom } from '../../src/controller/transport/ssh/ssh-config.ts';
+import { parseSshConfig } from '../../src/controller/transport/ssh/ssh-config.ts';
 import { keygen, type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-certificate-'));
@@ -47,7 +47,7 @@ function hostWith(change: Partial<HostSettings> = {}): HostConnection {
     become: 'none',
     ...change,
   };
-  return resolveHost(settings, { sshConfig: sshConfigFrom(''), home: folder, localUser: user, agentSocket: null });
+  return resolveHost(settings, { sshConfig: parseSshConfig(''), home: folder, localUser: user, agentSocket: null });
 }
 
 const left = () => readdirSync(tmpdir()).filter((name) => name.startsWith('lvsctl-ssh-'));

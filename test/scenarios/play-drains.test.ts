@@ -5,7 +5,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
-import { takeLock } from '../../src/controller/cluster/lock.ts';
+import { acquireLock } from '../../src/controller/cluster/lock.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
 import { ROOT } from './lvsctl.ts';
@@ -40,11 +40,11 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
     const topology = webTopology({ ports: servers.map(({ port }) => port), service })
       .replace('eth1: 10.77.1.11', `eth1: 127.23.${host}.11`)
       .replace('eth1: 10.77.1.12', `eth1: 127.23.${host}.12`);
-    await Promise.all(both.map((one) => one.start(topology)));
-    await Promise.all(both.map((one) => one.listen()));
+    await Promise.all(both.map((director) => director.start(topology)));
+    await Promise.all(both.map((director) => director.listen()));
     files = filesFor(lb1.agent.folder, topology, both);
   });
-  afterAll(() => Promise.all(both.map((one) => one.end())));
+  afterAll(() => Promise.all(both.map((director) => director.end())));
   beforeEach(async () => {
     for (const { agent } of both) await agent.request('POST', '/v1/undrain', { realservers: ['web1', 'web2'] });
   });
@@ -123,7 +123,12 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
 
   it('a playbook ends with 6 where another run holds the lock', async () => {
     const connection = await createConnect()(lb1.ssh.host);
-    const lock = await takeLock([connection], { token: 'a', who: 'ops@desk', since: '2026-12-01T10:00:00Z', why: 'a' });
+    const lock = await acquireLock([connection], {
+      token: 'a',
+      who: 'ops@desk',
+      since: '2026-12-01T10:00:00Z',
+      why: 'a',
+    });
     onTestFinished(() => lock.release().then(() => connection.close()));
     expect(await play('lb1', { failover: {} })).toMatchObject({
       exitCode: 6,

@@ -5,7 +5,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
 import type { CheckConfig } from '../../src/model/config/virtual-service.ts';
-import { checkOf } from '../agent/checks/probes/probe-builders.ts';
+import { buildCheck } from '../agent/checks/probes/probe-builders.ts';
 import { ask, ProbedServer } from './probed-server.ts';
 
 beforeAll(() => buildNative(), 60_000);
@@ -58,7 +58,7 @@ let server: ProbedServer;
 const open = new Set<Socket>();
 
 const http = (path: string, more: Partial<Extract<CheckConfig, { kind: 'http' }>> = {}, timeoutMs = 5_000) =>
-  checkOf({ kind: 'http', path, ...more }, { timeoutMs });
+  buildCheck({ kind: 'http', path, ...more }, { timeoutMs });
 
 beforeAll(async () => {
   behind = createServer((socket) => {

@@ -5,20 +5,20 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { probeMaker } from '../../src/agent/checks/probes/probe-factory.ts';
-import { openPeerSockets } from '../../src/agent/kernel/probe-sockets.ts';
+import { createProbeFactory } from '../../src/agent/checks/probes/probe-factory.ts';
+import { openProbeSockets } from '../../src/agent/kernel/probe-sockets.ts';
 import { loadRawio } from '../../src/agent/kernel/rawio.ts';
-import { openStreams } from '../../src/agent/kernel/tcp-connector.ts';
+import { createTcpConnector } from '../../src/agent/kernel/tcp-connector.ts';
 import type { CheckConfig } from '../../src/model/config/virtual-service.ts';
-import { specOf } from '../agent/checks/probes/probe-builders.ts';
+import { buildSpec } from '../agent/checks/probes/probe-builders.ts';
 
 /** 'passed', or why not; asked once, on loopback. */
 export async function ask(check: CheckConfig, port: number): Promise<string> {
-  const sockets = openPeerSockets(loadRawio());
+  const sockets = openProbeSockets(loadRawio());
   const runScript = () => Promise.resolve({ exitCode: null, problem: 'no scripts here' });
-  const result = await probeMaker({ sockets, streams: openStreams(loadRawio()), runScript })(specOf(check, port))(
-    new AbortController().signal,
-  );
+  const result = await createProbeFactory({ sockets, streams: createTcpConnector(loadRawio()), runScript })(
+    buildSpec(check, port),
+  )(new AbortController().signal);
   return result.ok ? 'passed' : result.error.replace(/^127\.0\.0\.1:\d+ /, '');
 }
 

@@ -5,7 +5,7 @@ import { connect, type Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
 import type { CheckConfig } from '../../src/model/config/virtual-service.ts';
-import { checkOf } from '../agent/checks/probes/probe-builders.ts';
+import { buildCheck } from '../agent/checks/probes/probe-builders.ts';
 import { ask, ProbedServer } from './probed-server.ts';
 
 beforeAll(() => buildNative(), 60_000);
@@ -43,7 +43,7 @@ remote-control:
   control-enable: no
 `;
   const dns = (name: string, type = 'A', wanted: string | null = null, timeoutMs = 5_000): CheckConfig =>
-    checkOf({ kind: 'dns', name, type, expect: wanted }, { timeoutMs });
+    buildCheck({ kind: 'dns', name, type, expect: wanted }, { timeoutMs });
   let server: ProbedServer;
   beforeAll(async () => {
     server = await ProbedServer.start(
@@ -106,7 +106,8 @@ remote-control:
 
 /** Becomes another user for each of its processes, which needs root. */
 describe.runIf(process.getuid?.() === 0)('smtp, against OpenSMTPD', () => {
-  const smtp = (helo = 'lb.example', timeoutMs = 10_000): CheckConfig => checkOf({ kind: 'smtp', helo }, { timeoutMs });
+  const smtp = (helo = 'lb.example', timeoutMs = 10_000): CheckConfig =>
+    buildCheck({ kind: 'smtp', helo }, { timeoutMs });
   const sockets: Socket[] = [];
   let server: ProbedServer;
   beforeAll(async () => {
@@ -165,7 +166,7 @@ match for local action "local"
 
 describe('udp, against an echo', () => {
   const udp = (expectHex: string | null, timeoutMs = 5_000): CheckConfig =>
-    checkOf({ kind: 'udp', sendHex: '3031', expectHex }, { timeoutMs });
+    buildCheck({ kind: 'udp', sendHex: '3031', expectHex }, { timeoutMs });
 
   it('passes what comes back, fails other bytes and an answer after the timeout, and hears when it is gone', async () => {
     const echo = createSocket('udp4');

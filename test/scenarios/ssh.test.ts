@@ -19,7 +19,7 @@ import { createAgentClient } from '../../src/controller/transport/agent-client/c
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { Connection, HostConnection } from '../../src/controller/transport/ssh/connection.ts';
 import { ConnectionFailure } from '../../src/controller/transport/ssh/connection-failure.ts';
-import { inParallel } from '../../src/controller/transport/ssh/semaphore.ts';
+import { mapSettledWithLimit } from '../../src/controller/transport/ssh/semaphore.ts';
 import { freePort, keygen, type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
 const isRoot = userInfo().uid === 0;
@@ -590,7 +590,7 @@ describe('many at once', () => {
   it('serves 20 connections, each its own', async () => {
     const connect = createConnect();
     const names = Array.from({ length: 20 }, (_, index) => `h${index}`);
-    const results = await inParallel(names, 50, async (name) => {
+    const results = await mapSettledWithLimit(names, 50, async (name) => {
       const connection = await connect(hostWith({ name }));
       const { steps } = await connection.runScript([{ name: 'name', text: `echo ${name}` }]);
       await connection.close();

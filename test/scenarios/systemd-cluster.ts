@@ -73,7 +73,7 @@ vrrp:
 
   /** Past what {@link cut} cuts. */
   async connect(name: Name): Promise<Connection> {
-    const host = this.#hosts.find((one) => one.name === name);
+    const host = this.#hosts.find((candidate) => candidate.name === name);
     if (host === undefined) throw new Error(`there is no ${name}`);
     return createConnect()(host.overlay.sshd.host);
   }

@@ -30,8 +30,8 @@ beforeAll(async () => {
     .replace('timeout: 150ms', 'timeout: 5s')
     .replace('eth1: 10.77.1.11', `eth1: 127.9.${host}.11`)
     .replace('eth1: 10.77.1.12', `eth1: 127.9.${host}.12`);
-  await Promise.all(both.map((one) => one.start(topology)));
-  await Promise.all(both.map((one) => one.listen()));
+  await Promise.all(both.map((director) => director.start(topology)));
+  await Promise.all(both.map((director) => director.listen()));
   files = filesFor(lb1.agent.folder, topology, both).join(' ');
   reporting = setInterval(report, 500);
 });
@@ -49,7 +49,7 @@ function report(): void {
 }
 
 afterAll(() => clearInterval(reporting));
-afterAll(() => Promise.all(both.map((one) => one.end())));
+afterAll(() => Promise.all(both.map((director) => director.end())));
 
 beforeEach(async () => {
   terminal = new Terminal();

@@ -52,6 +52,6 @@ export async function runHeld(plan: HeldPlan, stop: AbortSignal, told: (line: ob
 function summary(startedMs: number, grips: readonly Grip[]): HeldReport {
   const held = grips.map((grip) => grip.now());
   const cuts = (kind: HeldConnection['kind']) =>
-    held.filter((one) => one.kind === kind && one.cut !== undefined).length;
+    held.filter((connection) => connection.kind === kind && connection.cut !== undefined).length;
   return { startedMs, endedMs: nowMs(), held, cutConnections: cuts('connection'), cutDownloads: cuts('download') };
 }

@@ -4,23 +4,23 @@
  */
 
 import type { CheckState } from '../../model/status/agent-state.ts';
-import type { Standing } from '../checks/health/check-state.ts';
-import { dampedRise, isDamped } from '../checks/health/flap-damping.ts';
+import type { CheckState as Standing } from '../checks/health/check-state.ts';
+import { computeDampedRise, isDamped } from '../checks/health/flap-damping.ts';
 import { describeProbe, NO_PROBES, type ProbePlan } from '../checks/health/probe-plan.ts';
 
-export interface Judgements {
+export interface CheckSnapshot {
   readonly plan: ProbePlan;
-  readonly standing: (key: string) => Standing | undefined;
+  readonly getState: (key: string) => Standing | undefined;
   /** On the agent's monotonic clock. */
   readonly nowMs: number;
   /** Epoch ms of a time on the agent's monotonic clock. */
-  readonly wallOf: (monotonicMs: number) => number;
+  readonly toEpochMs: (monotonicMs: number) => number;
 }
 
 /** One check of one realserver in one service. */
 interface Row {
   readonly key: string;
-  readonly subject: Pick<CheckState, 'service' | 'realserver' | 'check'>;
+  readonly identity: Pick<CheckState, 'service' | 'realserver' | 'check'>;
   state: CheckState | undefined;
 }
 
@@ -28,37 +28,41 @@ export class CheckReport {
   #plan: ProbePlan = NO_PROBES;
   #rows: readonly Row[] = [];
 
-  checks(judgements: Judgements): CheckState[] {
-    if (judgements.plan !== this.#plan) {
-      this.#plan = judgements.plan;
-      this.#rows = rowsOf(judgements.plan);
+  build(snapshot: CheckSnapshot): CheckState[] {
+    if (snapshot.plan !== this.#plan) {
+      this.#plan = snapshot.plan;
+      this.#rows = buildRows(snapshot.plan);
     }
-    const told: CheckState[] = [];
+    const states: CheckState[] = [];
     for (const row of this.#rows) {
-      const now = judgements.standing(row.key);
-      if (now === undefined) continue;
-      row.state = stateOf(row, now, judgements);
-      told.push(row.state);
+      const current = snapshot.getState(row.key);
+      if (current === undefined) continue;
+      row.state = buildCheckState(row, current, snapshot);
+      states.push(row.state);
     }
-    return told;
+    return states;
   }
 }
 
-function rowsOf({ judged, probes }: ProbePlan): Row[] {
-  return judged.flatMap(({ service, realserver, probes: keys }) =>
+function buildRows({ destinations, probes }: ProbePlan): Row[] {
+  return destinations.flatMap(({ service, realserver, probes: keys }) =>
     keys.flatMap((key): Row[] => {
       const spec = probes.get(key);
       if (spec === undefined) return [];
-      return [{ key, subject: { service, realserver, check: describeProbe(spec) }, state: undefined }];
+      return [{ key, identity: { service, realserver, check: describeProbe(spec) }, state: undefined }];
     }),
   );
 }
 
-function stateOf({ key, subject, state: before }: Row, now: Standing, { plan, nowMs, wallOf }: Judgements): CheckState {
-  const { verdict, sinceMs, lastError, latencyMs, weight, falls, certificateUntil } = now;
-  const since = wallOf(sinceMs);
+function buildCheckState(
+  { key, identity, state: before }: Row,
+  current: Standing,
+  { plan, nowMs, toEpochMs }: CheckSnapshot,
+): CheckState {
+  const { verdict, sinceMs, lastError, latencyMs, weight, falls, certificateUntil } = current;
+  const since = toEpochMs(sinceMs);
   const spec = plan.probes.get(key);
-  const isFlapping = spec !== undefined && isDamped(now, nowMs);
+  const isFlapping = spec !== undefined && isDamped(current, nowMs);
   const isSame =
     before !== undefined &&
     !isFlapping &&
@@ -70,8 +74,8 @@ function stateOf({ key, subject, state: before }: Row, now: Standing, { plan, no
     (before.weight ?? null) === weight &&
     before.certificateUntil === certificateUntil;
   if (isSame) return before;
-  const wanted = weight === null ? {} : { weight };
-  const flapping = isFlapping ? { flapping: { falls, rise: dampedRise(spec.timing, falls) } } : {};
+  const weightField = weight === null ? {} : { weight };
+  const flapping = isFlapping ? { flapping: { falls, rise: computeDampedRise(spec.timing, falls) } } : {};
   const certificate = certificateUntil === undefined ? {} : { certificateUntil };
-  return { ...subject, verdict, since, lastError, latencyMs, ...wanted, ...certificate, ...flapping };
+  return { ...identity, verdict, since, lastError, latencyMs, ...weightField, ...certificate, ...flapping };
 }

@@ -4,13 +4,17 @@ import { addressFromBytes, parseAddress } from '../../model/address.ts';
 import type { ConnectionGroup, ConnectionReport } from '../../model/status/connection-report.ts';
 
 /** Entries; reading more would keep the supervisor busy for longer than a probe may wait. */
-const MOST_READ = 100_000;
-const MOST_GROUPS = 200;
+const MAX_ENTRIES = 100_000;
+const MAX_GROUPS = 200;
 
 export const CONNECTION_TABLE = '/proc/net/ip_vs_conn';
 
 /** Without IPVS there is no table, and nobody is connected. */
-export async function reportConnections(path: string, atMs: number, most = MOST_READ): Promise<ConnectionReport> {
+export async function reportConnections(
+  path: string,
+  atMs: number,
+  maxEntries = MAX_ENTRIES,
+): Promise<ConnectionReport> {
   const groups = new Map<string, { count: number; states: Record<string, number> }>();
   const states: Record<string, number> = {};
   let read = 0;
@@ -19,7 +23,7 @@ export async function reportConnections(path: string, atMs: number, most = MOST_
   for await (const line of file?.readLines() ?? []) {
     const [protocol = '', client, , listener, port, realserver, realPort, state = ''] = line.split(/ +/, 8);
     if (protocol === 'Pro' || state === '') continue;
-    if (read >= most) {
+    if (read >= maxEntries) {
       isWhole = false;
       break;
     }
@@ -32,29 +36,39 @@ export async function reportConnections(path: string, atMs: number, most = MOST_
     states[state] = (states[state] ?? 0) + 1;
   }
   await file?.close().catch(() => undefined);
-  const busiest = [...groups].toSorted(([, a], [, b]) => b.count - a.count).slice(0, MOST_GROUPS);
-  return { schema: 1, at: atMs, read, isWhole, states, groups: busiest.map(([key, group]) => groupOf(key, group)) };
+  const busiest = [...groups].toSorted(([, a], [, b]) => b.count - a.count).slice(0, MAX_GROUPS);
+  return {
+    schema: 1,
+    at: atMs,
+    read,
+    isWhole,
+    states,
+    groups: busiest.map(([key, group]) => toConnectionGroup(key, group)),
+  };
 }
 
-function groupOf(key: string, { count, states }: { count: number; states: Record<string, number> }): ConnectionGroup {
+function toConnectionGroup(
+  key: string,
+  { count, states }: { count: number; states: Record<string, number> },
+): ConnectionGroup {
   const [protocol = '', client = '', listener = '', port = '', realserver = '', realPort = ''] = key.split(' ');
   return {
     protocol: protocol.toLowerCase(),
-    client: addressOf(client),
-    listener: endpoint(listener, port),
-    realserver: endpoint(realserver, realPort),
+    client: parseKernelAddress(client),
+    listener: formatEndpoint(listener, port),
+    realserver: formatEndpoint(realserver, realPort),
     connections: count,
     states,
   };
 }
 
 /** `0A4D0164` or `2001:0db8:…`. */
-function addressOf(kernel: string): string {
-  if (/^[0-9A-F]{8}$/.test(kernel)) return addressFromBytes(Buffer.from(kernel, 'hex'));
-  return parseAddress(kernel) ?? kernel;
+function parseKernelAddress(kernelAddress: string): string {
+  if (/^[0-9A-F]{8}$/.test(kernelAddress)) return addressFromBytes(Buffer.from(kernelAddress, 'hex'));
+  return parseAddress(kernelAddress) ?? kernelAddress;
 }
 
-function endpoint(kernel: string, port: string): string {
-  const address = addressOf(kernel);
+function formatEndpoint(kernelAddress: string, port: string): string {
+  const address = parseKernelAddress(kernelAddress);
   return `${address.includes(':') ? `[${address}]` : address}:${Number.parseInt(port, 16)}`;
 }

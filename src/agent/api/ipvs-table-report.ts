@@ -6,7 +6,7 @@
 import type { Config } from '../../model/config/config.ts';
 import type { DestinationState, ServiceState } from '../../model/status/agent-state.ts';
 import { areSameRates } from '../../model/status/rates.ts';
-import { SORRY } from '../checks/health/probe-plan.ts';
+import { SORRY_SERVER_NAME } from '../checks/health/probe-plan.ts';
 import type { DesiredService } from '../ipvs/table/desired-table.ts';
 import { isReservedMark } from '../ipvs/table/relay.ts';
 import type { TableView } from '../ipvs/table-reconciler.ts';
@@ -19,10 +19,10 @@ import {
 } from '../wire/ipvs.ts';
 
 /** A service as it was told last, and what that was made of. */
-interface Told {
+interface CachedService {
   readonly desired: DesiredService | undefined;
   /** As the kernel lists them. */
-  readonly found: readonly DestinationEntry[];
+  readonly kernelDestinations: readonly DestinationEntry[];
   /** Of the kernel's destinations, in the order in which they are told. */
   readonly order: readonly number[];
   /** By place in the kernel's list. */
@@ -32,58 +32,68 @@ interface Told {
 
 export class TableReport {
   #config: Config | null = null;
-  #told = new Map<string, Told>();
+  #cache = new Map<string, CachedService>();
   /** By service and address. */
   #realservers = new Map<string, ReadonlyMap<string, string>>();
 
   /** @param desired - what the table was compared with */
-  services(config: Config | null, desired: readonly DesiredService[], { entries }: TableView): ServiceState[] {
-    if (config !== this.#config) this.#learn(config);
-    const wanted = new Map(desired.map((one) => [serviceKey(one.service.id), one]));
-    const told = new Map<string, Told>();
+  build(config: Config | null, desired: readonly DesiredService[], { entries }: TableView): ServiceState[] {
+    if (config !== this.#config) this.#setConfig(config);
+    const wanted = new Map(desired.map((service) => [serviceKey(service.service.id), service]));
+    const cache = new Map<string, CachedService>();
     for (const entry of entries) {
       if (isHidden(config, entry)) continue;
       const key = serviceKey(entry.service.id);
-      told.set(key, this.#tell(entry, wanted.get(key), this.#told.get(key)));
+      cache.set(key, this.#buildService(entry, wanted.get(key), this.#cache.get(key)));
     }
-    this.#told = told;
-    return [...told.values()].map(({ state }) => state);
+    this.#cache = cache;
+    return [...cache.values()].map(({ state }) => state);
   }
 
-  #learn(config: Config | null): void {
+  #setConfig(config: Config | null): void {
     this.#config = config;
-    this.#told.clear();
+    this.#cache.clear();
     this.#realservers = new Map(
       config?.services.map(({ name, realservers }) => [
         name,
-        new Map(realservers.map((one) => [one.address, one.name])),
+        new Map(realservers.map((realserver) => [realserver.address, realserver.name])),
       ]),
     );
   }
 
-  #tell(entry: ServiceEntry, desired: DesiredService | undefined, before: Told | undefined): Told {
-    const isSame = before !== undefined && samePlaces(before, entry, desired);
-    const { order, names } = isSame ? before : this.#layout(entry, desired);
+  #buildService(
+    entry: ServiceEntry,
+    desired: DesiredService | undefined,
+    before: CachedService | undefined,
+  ): CachedService {
+    const isSame = before !== undefined && hasSameLayout(before, entry, desired);
+    const { order, names } = isSame ? before : this.#computeLayout(entry, desired);
     const destinations: DestinationState[] = [];
-    for (const place of order) {
-      const found = entry.destinations[place];
-      const former = before?.state.destinations[destinations.length];
-      if (found !== undefined) destinations.push(destinationState(found, names[place] ?? null, former));
+    for (const index of order) {
+      const kernelEntry = entry.destinations[index];
+      const previous = before?.state.destinations[destinations.length];
+      if (kernelEntry !== undefined)
+        destinations.push(buildDestinationState(kernelEntry, names[index] ?? null, previous));
     }
-    const facts = { name: desired?.name ?? null, ...serviceFacts(entry) };
-    const state = unchanged(before?.state, facts, destinations) ?? { ...facts, destinations };
-    return { desired, found: entry.destinations, order, names, state };
+    const fields = { name: desired?.name ?? null, ...getServiceFields(entry) };
+    const state = reuseIfUnchanged(before?.state, fields, destinations) ?? { ...fields, destinations };
+    return { desired, kernelDestinations: entry.destinations, order, names, state };
   }
 
   /** The kernel tells the newest first; people expect the order of the topology, what it does not know last. */
-  #layout({ destinations }: ServiceEntry, desired: DesiredService | undefined): Pick<Told, 'order' | 'names'> {
+  #computeLayout(
+    { destinations }: ServiceEntry,
+    desired: DesiredService | undefined,
+  ): Pick<CachedService, 'order' | 'names'> {
     const names = desired === undefined ? undefined : this.#realservers.get(desired.name);
-    const places = new Map(desired?.destinations.map((one, index) => [destinationKey(one), index]));
-    const ranks = destinations.map(({ destination }) => places.get(destinationKey(destination)) ?? places.size);
+    const positions = new Map(desired?.destinations.map((destination, index) => [destinationKey(destination), index]));
+    const ranks = destinations.map(({ destination }) => positions.get(destinationKey(destination)) ?? positions.size);
     return {
       order: destinations.map((_one, index) => index).toSorted((a, b) => (ranks[a] ?? 0) - (ranks[b] ?? 0)),
       names: destinations.map(({ destination }, index) =>
-        ranks[index] === places.size || names === undefined ? null : (names.get(destination.address) ?? SORRY),
+        ranks[index] === positions.size || names === undefined
+          ? null
+          : (names.get(destination.address) ?? SORRY_SERVER_NAME),
       ),
     };
   }
@@ -95,48 +105,54 @@ export function isHidden(config: Config | null, { service: { id } }: Pick<Servic
 }
 
 /** What still drains of what anybody serves. */
-export function leavingIn(config: Config | null, { entries, leaving }: TableView): readonly string[] {
+export function listDrainingEntries(config: Config | null, { entries, leaving }: TableView): readonly string[] {
   if (leaving.length === 0) return leaving;
-  const hidden = new Set(entries.filter((one) => isHidden(config, one)).map(({ service }) => serviceKey(service.id)));
-  return leaving.filter((one) => !hidden.has(one.slice(one.indexOf(' of ') + ' of '.length)));
+  const hidden = new Set(
+    entries.filter((entry) => isHidden(config, entry)).map(({ service }) => serviceKey(service.id)),
+  );
+  return leaving.filter((candidate) => !hidden.has(candidate.slice(candidate.indexOf(' of ') + ' of '.length)));
 }
 
 /** By loops without a list or a closure of their own: each second this is asked of every realserver. */
-function samePlaces(before: Told, { destinations }: ServiceEntry, desired: DesiredService | undefined): boolean {
-  const { found } = before;
-  if (found.length !== destinations.length) return false;
-  for (let index = 0; found !== destinations && index < found.length; index++)
-    if (!isSamePlace(found[index]?.destination, destinations[index]?.destination)) return false;
-  const [old, now] = [before.desired?.destinations ?? NOWHERE, desired?.destinations ?? NOWHERE];
+function hasSameLayout(
+  before: CachedService,
+  { destinations }: ServiceEntry,
+  desired: DesiredService | undefined,
+): boolean {
+  const { kernelDestinations } = before;
+  if (kernelDestinations.length !== destinations.length) return false;
+  for (let index = 0; kernelDestinations !== destinations && index < kernelDestinations.length; index++)
+    if (!isSameEndpoint(kernelDestinations[index]?.destination, destinations[index]?.destination)) return false;
+  const [old, now] = [before.desired?.destinations ?? NO_DESTINATIONS, desired?.destinations ?? NO_DESTINATIONS];
   if (old.length !== now.length) return false;
-  for (let index = 0; index < old.length; index++) if (!isSamePlace(old[index], now[index])) return false;
+  for (let index = 0; index < old.length; index++) if (!isSameEndpoint(old[index], now[index])) return false;
   return true;
 }
 
-const NOWHERE: readonly IpvsDestination[] = [];
+const NO_DESTINATIONS: readonly IpvsDestination[] = [];
 
-function isSamePlace(one: IpvsDestination | undefined, other: IpvsDestination | undefined): boolean {
-  return one === other || (one?.address === other?.address && one?.port === other?.port);
+function isSameEndpoint(destination: IpvsDestination | undefined, other: IpvsDestination | undefined): boolean {
+  return destination === other || (destination?.address === other?.address && destination?.port === other?.port);
 }
 
 /** The same as before, or undefined. */
-function unchanged(
+function reuseIfUnchanged(
   before: ServiceState | undefined,
-  facts: Omit<ServiceState, 'destinations'>,
+  fields: Omit<ServiceState, 'destinations'>,
   destinations: readonly DestinationState[],
 ): ServiceState | undefined {
   const isSame =
     before !== undefined &&
     before.destinations.length === destinations.length &&
-    destinations.every((one, index) => one === before.destinations[index]) &&
-    before.name === facts.name &&
-    before.scheduler === facts.scheduler &&
-    before.persistenceMs === facts.persistenceMs &&
-    before.flags.join() === facts.flags.join();
+    destinations.every((destination, index) => destination === before.destinations[index]) &&
+    before.name === fields.name &&
+    before.scheduler === fields.scheduler &&
+    before.persistenceMs === fields.persistenceMs &&
+    before.flags.join() === fields.flags.join();
   return isSame ? before : undefined;
 }
 
-function serviceFacts({ service }: ServiceEntry): Omit<ServiceState, 'name' | 'destinations'> {
+function getServiceFields({ service }: ServiceEntry): Omit<ServiceState, 'name' | 'destinations'> {
   const { id, scheduler, onePacket, schedulerFallback, schedulerPort, persistence } = service;
   const flags = [
     ...(onePacket ? ['ops'] : []),
@@ -150,7 +166,7 @@ function serviceFacts({ service }: ServiceEntry): Omit<ServiceState, 'name' | 'd
   return { ...identity, scheduler, flags, persistenceMs: persistence?.timeoutMs ?? 0 };
 }
 
-function destinationState(
+function buildDestinationState(
   entry: DestinationEntry,
   name: string | null,
   before: DestinationState | undefined,

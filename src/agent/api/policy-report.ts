@@ -1,46 +1,46 @@
 /** What `GET /v1/state` tells of services as a whole. Pure. */
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
-import type { Verdict } from '../checks/health/check-state.ts';
-import type { ServiceStanding } from '../checks/health/service-health.ts';
+import type { HealthStatus } from '../checks/health/check-state.ts';
+import type { ServiceHealth } from '../checks/health/service-health.ts';
 
 /**
  * @param sorry - the verdict on its sorry server
  * @param wallOf - epoch ms of a time on the agent's monotonic clock
  */
-export function policyStateOf(
+export function buildPolicyState(
   service: ServiceConfig,
-  standing: ServiceStanding,
-  sorry: Verdict,
+  health: ServiceHealth,
+  sorry: HealthStatus,
   nowMs: number,
-  wallOf: (monotonicMs: number) => number,
+  toEpochMs: (monotonicMs: number) => number,
 ): PolicyState {
-  const { quorum, quorumSinceMs, living, failOpen } = standing;
+  const { quorum, quorumSinceMs, living, failOpen } = health;
   const { weight: needed, hysteresis } = service.quorum;
   const { open } = failOpen;
   return {
     name: service.name,
-    quorum: { state: quorum, since: wallOf(quorumSinceMs), ...living, needed, hysteresis },
-    sorry: service.sorry === null ? null : sorryWord(standing, sorry),
-    failOpen: open === null ? null : { since: wallOf(open.sinceMs), realservers: [...open.held] },
-    rising: rising(service, standing, nowMs, wallOf),
+    quorum: { state: quorum, since: toEpochMs(quorumSinceMs), ...living, needed, hysteresis },
+    sorry: service.sorry === null ? null : getSorryState(health, sorry),
+    failOpen: open === null ? null : { since: toEpochMs(open.sinceMs), realservers: [...open.held] },
+    rising: listSlowStarts(service, health, nowMs, toEpochMs),
   };
 }
 
-function sorryWord({ sorryServes }: ServiceStanding, verdict: Verdict): PolicyState['sorry'] {
-  if (sorryServes) return 'serves';
+function getSorryState({ isSorryActive }: ServiceHealth, verdict: HealthStatus): PolicyState['sorry'] {
+  if (isSorryActive) return 'serves';
   return verdict === 'down' ? 'down' : 'ready';
 }
 
-function rising(
+function listSlowStarts(
   { realservers, slowStartMs }: ServiceConfig,
-  { servingSince }: ServiceStanding,
+  { servingSince }: ServiceHealth,
   nowMs: number,
-  wallOf: (monotonicMs: number) => number,
+  toEpochMs: (monotonicMs: number) => number,
 ): PolicyState['rising'] {
   if (slowStartMs === 0) return [];
   return realservers.flatMap(({ name: realserver, weight }) => {
     const untilMs = (servingSince.get(realserver) ?? Number.NEGATIVE_INFINITY) + slowStartMs;
-    return weight > 1 && untilMs > nowMs ? [{ realserver, weight, until: wallOf(untilMs) }] : [];
+    return weight > 1 && untilMs > nowMs ? [{ realserver, weight, until: toEpochMs(untilMs) }] : [];
   });
 }

@@ -1,8 +1,8 @@
 /** What the agent's own process takes, as Prometheus' client libraries name it. */
 import { readdirSync } from 'node:fs';
-import type { ProcessReading } from '../../model/status/metrics.ts';
+import type { ProcessUsage } from '../../model/status/metrics.ts';
 
-export function ownProcess(): ProcessReading {
+export function readProcessUsage(): ProcessUsage {
   const { user, system } = process.cpuUsage();
   return {
     cpuSeconds: (user + system) / 1_000_000,

@@ -1,25 +1,25 @@
 /** The control socket: HTTP/1.1 and JSON over a Unix socket that only root can open. Whatever comes, an answer in JSON goes back. */
 import { rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import { Refusal } from '../runtime/http-error.ts';
-import { ShapeError } from '../runtime/validator.ts';
-import { type Agent, answerTo, MAX_BODY } from './routes.ts';
+import { HttpError } from '../runtime/http-error.ts';
+import { ValidationError } from '../runtime/validator.ts';
+import { type ApiContext, MAX_BODY_BYTES, routeRequest } from './routes.ts';
 
 /** An open request costs memory; a handful of operators and exporters need few. */
 const MAX_CONNECTIONS = 64;
 /** Bytes of events that a reader may be behind. */
-const MAX_UNREAD = 4_194_304;
+const MAX_UNREAD_BYTES = 4_194_304;
 
 export interface ControlSocket {
   close(): Promise<void>;
 }
 
 /** @throws when the socket cannot be made */
-export async function listenControl(path: string, agent: Agent): Promise<ControlSocket> {
+export async function startControlServer(path: string, agent: ApiContext): Promise<ControlSocket> {
   const server = createServer(
     { requestTimeout: 60_000, headersTimeout: 10_000, keepAlive: false },
     (request, response) => {
-      handle(agent, request, response).catch((error: unknown) => fail(agent, response, error));
+      handleRequest(agent, request, response).catch((error: unknown) => sendError(agent, response, error));
     },
   );
   server.maxConnections = MAX_CONNECTIONS;
@@ -27,7 +27,7 @@ export async function listenControl(path: string, agent: Agent): Promise<Control
   Object.assign(server, { httpAllowHalfOpen: true });
   server.on('clientError', (error, socket) => {
     if (socket.writable)
-      socket.end(`HTTP/1.1 400 Bad Request\r\n${CLOSING}\r\n${JSON.stringify({ error: error.message })}\n`);
+      socket.end(`HTTP/1.1 400 Bad Request\r\n${ERROR_HEADERS}\r\n${JSON.stringify({ error: error.message })}\n`);
     else socket.destroy();
   });
   rmSync(path, { force: true });
@@ -41,7 +41,7 @@ export async function listenControl(path: string, agent: Agent): Promise<Control
   };
 }
 
-const CLOSING = 'Content-Type: application/json\r\nConnection: close\r\n';
+const ERROR_HEADERS = 'Content-Type: application/json\r\nConnection: close\r\n';
 
 /** The mode must be right from the first moment; bind(2) takes it from the umask, and happens within listen(). */
 function listenPrivately(server: Server, path: string): Promise<void> {
@@ -56,15 +56,15 @@ function listenPrivately(server: Server, path: string): Promise<void> {
   });
 }
 
-async function handle(agent: Agent, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handleRequest(agent: ApiContext, request: IncomingMessage, response: ServerResponse): Promise<void> {
   response.setHeader('Connection', 'close');
   const url = new URL(request.url ?? '/', 'http://agent');
   const body = await readBody(request);
-  const answer = await answerTo(agent, { method: request.method ?? '', url, body });
-  if ('stream' in answer) {
+  const result = await routeRequest(agent, { method: request.method ?? '', url, body });
+  if ('stream' in result) {
     response.writeHead(200, { 'Content-Type': 'application/x-ndjson' });
     response.flushHeaders();
-    const stop = answer.stream(
+    const stop = result.stream(
       (line) => writeLine(response, line),
       () => response.end(),
       () => response.writableLength > 0,
@@ -72,45 +72,45 @@ async function handle(agent: Agent, request: IncomingMessage, response: ServerRe
     response.once('close', stop);
     return;
   }
-  if ('text' in answer) sendText(response, 200, answer.text, answer.type);
-  else send(response, 200, answer.json);
+  if ('text' in result) sendText(response, 200, result.text, result.type);
+  else sendJson(response, 200, result.json);
 }
 
 /** A reader that does not read is let go, rather than kept in memory without end. One line alone may be longer. */
 function writeLine(response: ServerResponse, line: unknown): void {
-  if (response.writableLength > MAX_UNREAD) response.destroy();
+  if (response.writableLength > MAX_UNREAD_BYTES) response.destroy();
   else response.write(`${JSON.stringify(line)}\n`);
 }
 
 /** @throws Refusal when it is longer than this kind of request may be, or no JSON */
 async function readBody(request: IncomingMessage): Promise<unknown> {
-  const parts: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let length = 0;
-  const limit = request.method === 'PUT' ? MAX_BODY.put : MAX_BODY.post;
-  for await (const part of request as AsyncIterable<Buffer>) {
-    length += part.length;
-    if (length > limit) throw new Refusal(413, `the body is longer than ${limit} bytes`);
-    parts.push(part);
+  const limit = request.method === 'PUT' ? MAX_BODY_BYTES.put : MAX_BODY_BYTES.post;
+  for await (const chunk of request as AsyncIterable<Buffer>) {
+    length += chunk.length;
+    if (length > limit) throw new HttpError(413, `the body is longer than ${limit} bytes`);
+    chunks.push(chunk);
   }
   if (length === 0) return undefined;
   try {
-    return JSON.parse(Buffer.concat(parts).toString('utf8'));
+    return JSON.parse(Buffer.concat(chunks).toString('utf8'));
   } catch (error) {
-    throw new Refusal(400, `the body is no JSON: ${(error as Error).message}`);
+    throw new HttpError(400, `the body is no JSON: ${(error as Error).message}`);
   }
 }
 
-function fail(agent: Agent, response: ServerResponse, error: unknown): void {
+function sendError(agent: ApiContext, response: ServerResponse, error: unknown): void {
   const message = error instanceof Error ? error.message : String(error);
-  if (error instanceof Refusal) send(response, error.status, { error: message });
-  else if (error instanceof ShapeError) send(response, 400, { error: message });
+  if (error instanceof HttpError) sendJson(response, error.status, { error: message });
+  else if (error instanceof ValidationError) sendJson(response, 400, { error: message });
   else {
-    agent.journal.note('error', 'agent', `a request on the control socket failed: ${message}`);
-    send(response, 500, { error: message });
+    agent.journal.log('error', 'agent', `a request on the control socket failed: ${message}`);
+    sendJson(response, 500, { error: message });
   }
 }
 
-function send(response: ServerResponse, status: number, json: unknown): void {
+function sendJson(response: ServerResponse, status: number, json: unknown): void {
   sendText(response, status, `${JSON.stringify(json)}\n`, 'application/json');
 }
 

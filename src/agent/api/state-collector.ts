@@ -1,76 +1,81 @@
 /** What `GET /v1/state` is put together from: a reading of every part at one moment. */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
-import type { Parts } from '../components.ts';
+import type { Components } from '../components.ts';
 import type { Clock } from '../kernel/clock.ts';
-import { WallOffset } from '../runtime/wall-clock-offset.ts';
+import { WallClockOffset } from '../runtime/wall-clock-offset.ts';
 import { CheckReport } from './check-report.ts';
-import { leavingIn, TableReport } from './ipvs-table-report.ts';
-import { agentStateOf } from './state-report.ts';
-import { vrrpAlarms } from './vrrp-requests.ts';
+import { listDrainingEntries, TableReport } from './ipvs-table-report.ts';
+import { buildAgentState } from './state-report.ts';
+import { getVrrpAlarms } from './vrrp-requests.ts';
 
 export interface Release {
   readonly hash: string;
   readonly version: string;
 }
 
-export class StateReading {
-  readonly #parts: Parts;
+export class StateCollector {
+  readonly #components: Components;
   readonly #clock: Clock;
   readonly #release: Release;
   readonly #startedAt: number;
-  readonly #wallOffset: WallOffset;
+  readonly #wallOffset: WallClockOffset;
   readonly #table = new TableReport();
   readonly #checks = new CheckReport();
 
-  constructor(parts: Parts, { clock, release }: { readonly clock: Clock; readonly release: Release }) {
-    this.#parts = parts;
+  constructor(components: Components, { clock, release }: { readonly clock: Clock; readonly release: Release }) {
+    this.#components = components;
     this.#clock = clock;
     this.#release = release;
     this.#startedAt = clock.wall();
-    this.#wallOffset = new WallOffset(clock);
+    this.#wallOffset = new WallClockOffset(clock);
   }
 
-  now(): AgentState {
-    const { inForce, balancing, drains, standby, handOvers, link, trackers } = this.#parts;
-    const wallOf = this.#wallOffset.reading();
-    const { view, compared, prober, policies } = balancing;
-    const { exchange } = standby;
-    const config = inForce.stored?.config ?? null;
-    const standing = (key: string) => prober.standing(key);
-    return agentStateOf({
+  collect(): AgentState {
+    const { activeConfig, ipvsController, overrides, standby, handOvers, link, trackers } = this.#components;
+    const toEpochMs = this.#wallOffset.getConverter();
+    const { view, desiredServices, prober, policies } = ipvsController;
+    const { peerSync } = standby;
+    const config = activeConfig.stored?.config ?? null;
+    const getState = (key: string) => prober.standing(key);
+    return buildAgentState({
       config,
-      self: inForce.stored?.self ?? '',
-      table: { leaving: leavingIn(config, view), errors: view.errors },
-      services: this.#table.services(config, compared, view),
-      checks: this.#checks.checks({ plan: prober.plan, standing, nowMs: this.#clock.now(), wallOf }),
-      policies: policies.states(wallOf),
-      waiting: balancing.waiting,
-      sync: balancing.sync,
-      overrides: drains.all,
+      self: activeConfig.stored?.self ?? '',
+      table: { leaving: listDrainingEntries(config, view), errors: view.errors },
+      services: this.#table.build(config, desiredServices, view),
+      checks: this.#checks.build({ plan: prober.plan, getState, nowMs: this.#clock.now(), toEpochMs }),
+      policies: policies.states(toEpochMs),
+      waiting: ipvsController.standbyServices,
+      sync: ipvsController.sync,
+      overrides: overrides.all,
       holds: standby.holds,
       relays: handOvers.state,
-      lent: this.#parts.lent.all,
-      exchange: { key: exchange.key(), peers: exchange.peers(wallOf) },
+      lent: this.#components.temporarySysctls.all,
+      exchange: { key: peerSync.key(), peers: peerSync.peers(toEpochMs) },
       vrrp: { alive: link.isAlive, report: link.report },
-      problemOf: (kind, name) => trackers.problemOf(kind, name),
-      alarms: [...this.#alarms(), ...view.errors, ...this.#parts.balancing.unasked, ...this.#parts.notices.problems],
-      rest: this.#rest(),
+      getTrackerProblem: (kind, name) => trackers.getProblem(kind, name),
+      alarms: [
+        ...this.#collectAlarms(),
+        ...view.errors,
+        ...this.#components.ipvsController.probePathProblems,
+        ...this.#components.notifications.problems,
+      ],
+      metadata: this.#collectMetadata(),
     });
   }
 
-  #alarms(): string[] {
-    const { inForce, standby, protections, yielding, link } = this.#parts;
+  #collectAlarms(): string[] {
+    const { activeConfig, standby, keyRotation, stepDown, link } = this.#components;
     return [
-      ...vrrpAlarms(link, inForce.stored),
-      ...standby.exchange.alarms(),
-      ...protections.alarms(),
-      ...yielding.left.map(({ instance, reason }) => `${instance} waits for ${reason}`),
+      ...getVrrpAlarms(link, activeConfig.stored),
+      ...standby.peerSync.alarms(),
+      ...keyRotation.alarms(),
+      ...stepDown.deferrals.map(({ instance, reason }) => `${instance} waits for ${reason}`),
     ];
   }
 
-  #rest(): Pick<AgentState, 'at' | 'release' | 'version' | 'startedAt' | 'config'> {
-    const { stored, error } = this.#parts.inForce;
+  #collectMetadata(): Pick<AgentState, 'at' | 'release' | 'version' | 'startedAt' | 'config'> {
+    const { stored, error } = this.#components.activeConfig;
     const { hash, version } = this.#release;
     const config = { hash: stored?.hash ?? '', generation: stored?.generation ?? 0, error };
     return { at: this.#clock.wall(), release: hash, version, startedAt: this.#startedAt, config };

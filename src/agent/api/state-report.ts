@@ -1,7 +1,7 @@
 /** Puts together what `GET /v1/state` tells. Pure. */
 
 import type { Config } from '../../model/config/config.ts';
-import { speechOf } from '../../model/config/vrrp-compatibility.ts';
+import { getVrrpParameters } from '../../model/config/vrrp-compatibility.ts';
 import type {
   AgentState,
   CheckState,
@@ -9,20 +9,20 @@ import type {
   PolicyState,
   ServiceState,
 } from '../../model/status/agent-state.ts';
-import { certificateAlarm } from '../../model/status/certificate-expiry.ts';
-import { livingAlarms } from '../../model/status/degraded-services.ts';
-import { flappingAlarm } from '../../model/status/flapping.ts';
-import { hmacAlarms } from '../../model/status/hmac.ts';
-import { policyAlarms } from '../../model/status/service-policy.ts';
-import { trackerAlarm } from '../../model/status/tracker.ts';
-import { strangerAlarms } from '../../model/status/vrrp-conflicts.ts';
-import { SORRY } from '../checks/health/probe-plan.ts';
+import { formatCertificateAlarm } from '../../model/status/certificate-expiry.ts';
+import { formatDegradedServiceAlarms } from '../../model/status/degraded-services.ts';
+import { formatFlappingAlarm } from '../../model/status/flapping.ts';
+import { formatHmacAlarms } from '../../model/status/hmac.ts';
+import { formatPolicyAlarms } from '../../model/status/service-policy.ts';
+import { formatTrackerAlarm } from '../../model/status/tracker.ts';
+import { formatConflictAlarms } from '../../model/status/vrrp-conflicts.ts';
+import { SORRY_SERVER_NAME } from '../checks/health/probe-plan.ts';
 import type { Report } from '../failover/vrrp-client.ts';
 import type { Override } from '../ipvs/table/override.ts';
 import type { TableView } from '../ipvs/table-reconciler.ts';
 import type { InstanceReport, TrackerKind } from '../vrrp/protocol/supervisor-messages.ts';
 
-export interface Known {
+export interface StateInputs {
   readonly config: Config | null;
   readonly self: string;
   /** Its entries are told by `services`. */
@@ -39,72 +39,72 @@ export interface Known {
   readonly lent: NonNullable<AgentState['lent']>;
   readonly vrrp: { readonly alive: boolean; readonly report: Report | undefined };
   /** What there is to say of a tracker that is down, or null. */
-  readonly problemOf: (kind: TrackerKind, name: string) => string | null;
+  readonly getTrackerProblem: (kind: TrackerKind, name: string) => string | null;
   readonly alarms: readonly string[];
-  readonly rest: Pick<AgentState, 'at' | 'release' | 'version' | 'startedAt'> & {
+  readonly metadata: Pick<AgentState, 'at' | 'release' | 'version' | 'startedAt'> & {
     readonly config: AgentState['config'];
   };
 }
 
-export function agentStateOf(known: Known): AgentState {
-  const { at, release, version, startedAt, config } = known.rest;
-  const instances = (known.vrrp.report?.instances ?? []).map((one) => instanceState(one, known));
+export function buildAgentState(inputs: StateInputs): AgentState {
+  const { at, release, version, startedAt, config } = inputs.metadata;
+  const instances = (inputs.vrrp.report?.instances ?? []).map((instance) => buildInstanceState(instance, inputs));
   return {
     schema: 1,
-    cluster: known.config?.cluster ?? '',
-    director: known.self,
+    cluster: inputs.config?.cluster ?? '',
+    director: inputs.self,
     at,
     release,
     version,
     startedAt,
     config,
     vrrp: {
-      alive: known.vrrp.alive,
-      ...(known.vrrp.report?.release === undefined ? {} : { release: known.vrrp.report.release }),
-      latenessMs: known.vrrp.report?.latenessMs ?? { last: 0, worst: 0 },
+      alive: inputs.vrrp.alive,
+      ...(inputs.vrrp.report?.release === undefined ? {} : { release: inputs.vrrp.report.release }),
+      latenessMs: inputs.vrrp.report?.latenessMs ?? { last: 0, worst: 0 },
       instances,
     },
-    ...(known.relays.length === 0 ? {} : { relays: known.relays }),
-    ...(Object.keys(known.lent).length === 0 ? {} : { lent: known.lent }),
+    ...(inputs.relays.length === 0 ? {} : { relays: inputs.relays }),
+    ...(Object.keys(inputs.lent).length === 0 ? {} : { lent: inputs.lent }),
     ipvs: {
-      inSync: known.table.errors.length === 0,
-      error: known.table.errors[0] ?? null,
-      leaving: [...known.table.leaving],
-      services: [...known.services],
+      inSync: inputs.table.errors.length === 0,
+      error: inputs.table.errors[0] ?? null,
+      leaving: [...inputs.table.leaving],
+      services: [...inputs.services],
     },
-    ...(known.sync ? { sync: known.sync } : {}),
-    checks: [...known.checks],
-    policies: [...known.policies],
-    ...(known.waiting.length === 0 ? {} : { waiting: [...known.waiting] }),
-    overrides: [...known.overrides],
-    holds: known.holds,
-    exchange: known.exchange,
+    ...(inputs.sync ? { sync: inputs.sync } : {}),
+    checks: [...inputs.checks],
+    policies: [...inputs.policies],
+    ...(inputs.waiting.length === 0 ? {} : { waiting: [...inputs.waiting] }),
+    overrides: [...inputs.overrides],
+    holds: inputs.holds,
+    exchange: inputs.exchange,
     alarms: [
-      ...known.alarms,
-      ...hmacAlarms(instances, at),
-      ...known.policies.flatMap(policyAlarms),
-      ...livingAlarms(known.checks.filter(({ realserver }) => realserver !== SORRY)),
-      ...new Set(known.checks.flatMap(flappingAlarm)),
-      ...new Set(known.checks.flatMap((check) => certificateAlarm(check, at))),
-      ...new Set(instances.flatMap(alarmsOf)),
+      ...inputs.alarms,
+      ...formatHmacAlarms(instances, at),
+      ...inputs.policies.flatMap(formatPolicyAlarms),
+      ...formatDegradedServiceAlarms(inputs.checks.filter(({ realserver }) => realserver !== SORRY_SERVER_NAME)),
+      ...new Set(inputs.checks.flatMap(formatFlappingAlarm)),
+      ...new Set(inputs.checks.flatMap((check) => formatCertificateAlarm(check, at))),
+      ...new Set(instances.flatMap(getInstanceAlarms)),
     ],
   };
 }
 
-function alarmsOf(instance: InstanceState): string[] {
-  return [...instance.trackers.flatMap(trackerAlarm), ...strangerAlarms(instance)];
+function getInstanceAlarms(instance: InstanceState): string[] {
+  return [...instance.trackers.flatMap(formatTrackerAlarm), ...formatConflictAlarms(instance)];
 }
 
-function instanceState(report: InstanceReport, { problemOf, config }: Known): InstanceState {
+function buildInstanceState(report: InstanceReport, { getTrackerProblem, config }: StateInputs): InstanceState {
   const configured = config?.instances.find(({ name }) => name === report.name);
   const { vips, transitions = 0, trackers = [], owners = [], strangers = [] } = report;
   return {
     ...report,
     vips: [...vips],
     owners: [...owners],
-    strangers: strangers.map((one) => ({ ...one, addresses: [...one.addresses] })),
+    strangers: strangers.map((stranger) => ({ ...stranger, addresses: [...stranger.addresses] })),
     transitions,
-    trackers: trackers.map((one) => ({ ...one, error: problemOf(one.kind, one.name) })),
-    ...(configured === undefined ? {} : { speech: speechOf(configured) }),
+    trackers: trackers.map((tracker) => ({ ...tracker, error: getTrackerProblem(tracker.kind, tracker.name) })),
+    ...(configured === undefined ? {} : { speech: getVrrpParameters(configured) }),
   };
 }

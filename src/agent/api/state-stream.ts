@@ -1,12 +1,12 @@
 /** `GET /v1/state/stream`: the state once, then what has changed in it, as often as asked for. */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
-import { difference } from '../../model/status/json-patch.ts';
+import { createPatch } from '../../model/status/json-patch.ts';
 import type { StreamLine } from '../../model/status/state-stream.ts';
 import type { Clock } from '../kernel/clock.ts';
 
 /** How often may be asked for, ms. */
-export const STREAM_PACE = { least: 250, usual: 1_000, most: 60_000 } as const;
+export const STREAM_INTERVAL_MS = { min: 250, usual: 1_000, max: 60_000 } as const;
 
 export interface StateStreamOptions {
   readonly clock: Clock;
@@ -19,20 +19,20 @@ export interface StateStreamOptions {
 
 /** @returns ends it */
 export function streamState({ clock, read, everyMs, write, isBehind }: StateStreamOptions): () => void {
-  let told = read();
-  write({ schema: 1, everyMs, state: told });
+  let lastSent = read();
+  write({ schema: 1, everyMs, state: lastSent });
   let cancel = (): void => {};
-  const arm = (atMs: number): void => {
+  const schedule = (atMs: number): void => {
     cancel = clock.setTimer(atMs, () => {
       if (!isBehind()) {
         const state = read();
-        const patch = difference(told, state);
-        told = state;
+        const patch = createPatch(lastSent, state);
+        lastSent = state;
         write({ patch: patch ?? {} });
       }
-      arm(Math.max(clock.now(), atMs + everyMs));
+      schedule(Math.max(clock.now(), atMs + everyMs));
     });
   };
-  arm(clock.now() + everyMs);
+  schedule(clock.now() + everyMs);
   return () => cancel();
 }

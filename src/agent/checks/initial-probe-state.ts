@@ -5,93 +5,109 @@
  */
 
 import type { Config } from '../../model/config/config.ts';
-import { desiredTable } from '../ipvs/table/desired-table.ts';
+import { buildDesiredTable } from '../ipvs/table/desired-table.ts';
 import { destinationKey, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
 import type { ProbePlan, ProbeSpec } from './health/probe-plan.ts';
-import type { Initial, Prober } from './prober.ts';
+import type { InitialProbeState, Prober } from './prober.ts';
 
 /** What the checks of a realserver, which may be others now, have said of it; undefined: it was not asked. */
-export type Former = (service: string, realserver: string) => Omit<Initial, 'weight'> | undefined;
+export type PreviousHealthLookup = (
+  service: string,
+  realserver: string,
+) => Omit<InitialProbeState, 'weight'> | undefined;
 
 /** Of the probes that a prober has now: to be asked before it gets others. */
-export function formerOf(prober: Pick<Prober, 'plan' | 'judge'>, nowMs: number): Former {
-  const known = new Map(prober.plan.judged.map((one) => [keyOf(one.service, one.realserver), one.probes]));
+export function snapshotHealth(
+  prober: Pick<Prober, 'plan' | 'getCombinedHealth'>,
+  nowMs: number,
+): PreviousHealthLookup {
+  const probesByRealserver = new Map(
+    prober.plan.destinations.map((judged) => [toRealserverKey(judged.service, judged.realserver), judged.probes]),
+  );
   return (service, realserver) => {
-    const probes = known.get(keyOf(service, realserver));
+    const probes = probesByRealserver.get(toRealserverKey(service, realserver));
     if (probes === undefined) return undefined;
-    const { verdict, sinceMs } = prober.judge(probes);
+    const { verdict, sinceMs } = prober.getCombinedHealth(probes);
     return { verdict, forMs: probes.length === 0 ? 0 : nowMs - sinceMs };
   };
 }
 
 /** @param former - null: the agent has just started, and what is missing in a known service had failed; later it is new */
-export function adopted(
+export function buildInitialStates(
   config: Config,
-  { judged }: ProbePlan,
+  { destinations }: ProbePlan,
   kernel: readonly ServiceEntry[],
-  former: Former | null,
-): (spec: ProbeSpec) => Initial {
-  const weights = kernelWeights(config, kernel);
+  getPrevious: PreviousHealthLookup | null,
+): (spec: ProbeSpec) => InitialProbeState {
+  const weights = getKernelWeights(config, kernel);
   const afterMs = new Map(config.services.map(({ name, onFail }) => [name, onFail.afterMs]));
-  const missingMs = (service: string): number | null => (former === null ? (afterMs.get(service) ?? 0) : null);
-  const found = new Map<string, Initial>();
-  for (const { service, realserver, probes } of judged) {
-    const weight = weights.get(keyOf(service, realserver));
-    const initial = asKnown(former?.(service, realserver), weight) ?? byWeight(weight, missingMs(service));
+  const getMissingMs = (service: string): number | null => (getPrevious === null ? (afterMs.get(service) ?? 0) : null);
+  const initialStates = new Map<string, InitialProbeState>();
+  for (const { service, realserver, probes } of destinations) {
+    const weight = weights.get(toRealserverKey(service, realserver));
+    const initial =
+      inferFromPrevious(getPrevious?.(service, realserver), weight) ?? inferFromWeight(weight, getMissingMs(service));
     if (initial === undefined) continue;
-    for (const key of probes) found.set(key, better(found.get(key), initial));
+    for (const key of probes) initialStates.set(key, mergeInitialStates(initialStates.get(key), initial));
   }
   return ({ key, check }) => {
-    const { verdict, weight, forMs } = found.get(key) ?? { verdict: 'unknown', weight: null, forMs: 0 };
-    const isSet = verdict === 'up' && check.kind === 'script' && check.setsWeight;
-    return { verdict, weight: isSet && weight !== 0 ? weight : null, forMs };
+    const { verdict, weight, forMs } = initialStates.get(key) ?? { verdict: 'unknown', weight: null, forMs: 0 };
+    const setsWeight = verdict === 'up' && check.kind === 'script' && check.setsWeight;
+    return { verdict, weight: setsWeight && weight !== 0 ? weight : null, forMs };
   };
 }
 
-type Found = number | 'missing' | undefined;
+type KernelWeight = number | 'missing' | undefined;
 
-function asKnown(known: ReturnType<Former>, weight: Found): Initial | undefined {
-  if (known === undefined || known.verdict === 'unknown') return undefined;
-  return { ...known, weight: typeof weight === 'number' ? weight : null };
+function inferFromPrevious(
+  previous: ReturnType<PreviousHealthLookup>,
+  weight: KernelWeight,
+): InitialProbeState | undefined {
+  if (previous === undefined || previous.verdict === 'unknown') return undefined;
+  return { ...previous, weight: typeof weight === 'number' ? weight : null };
 }
 
 /** @param missingMs - for how long what is missing has failed, at the least: `on_fail` has taken it out; null: it is new */
-function byWeight(weight: Found, missingMs: number | null): Initial | undefined {
+function inferFromWeight(weight: KernelWeight, missingMs: number | null): InitialProbeState | undefined {
   if (weight === 'missing') return missingMs === null ? undefined : { verdict: 'down', weight: null, forMs: missingMs };
   return weight === undefined ? undefined : { verdict: weight > 0 ? 'up' : 'down', weight, forMs: 0 };
 }
 
 /** Of all whom a probe judges: one that serves anywhere is up, and the highest weight counts. */
-function better(left: Initial | undefined, right: Initial): Initial {
+function mergeInitialStates(left: InitialProbeState | undefined, right: InitialProbeState): InitialProbeState {
   if (left === undefined || left.verdict !== right.verdict) return left?.verdict === 'up' ? left : right;
   return { ...right, weight: Math.max(left.weight ?? 0, right.weight ?? 0), forMs: Math.max(left.forMs, right.forMs) };
 }
 
 /** By service and realserver, of services that the kernel knows; the highest of all listeners. */
-function kernelWeights(config: Config, kernel: readonly ServiceEntry[]): ReadonlyMap<string, number | 'missing'> {
+function getKernelWeights(config: Config, kernel: readonly ServiceEntry[]): ReadonlyMap<string, number | 'missing'> {
   const entries = new Map(kernel.map((entry) => [serviceKey(entry.service.id), entry]));
-  const found = new Map<string, number | 'missing'>();
+  const highestWeights = new Map<string, number | 'missing'>();
   const judge = () => ({ verdict: 'up', forMs: 0 }) as const;
   const names = new Map(config.services.map(({ name, realservers }) => [name, realservers]));
-  for (const { name, service, destinations } of desiredTable(config, { judge, overrides: [], wallMs: 0 })) {
+  for (const { name, service, destinations } of buildDesiredTable(config, {
+    getHealth: judge,
+    overrides: [],
+    wallMs: 0,
+  })) {
     const entry = entries.get(serviceKey(service.id));
     if (entry === undefined) continue;
-    const weights = weightsOf(entry);
+    const weights = getDestinationWeights(entry);
     for (const [index, destination] of destinations.entries()) {
-      const key = keyOf(name, names.get(name)?.[index]?.name ?? '');
-      const before = found.get(key);
+      const key = toRealserverKey(name, names.get(name)?.[index]?.name ?? '');
+      const before = highestWeights.get(key);
       const weight = weights.get(destinationKey(destination)) ?? 'missing';
-      if (before === undefined || before === 'missing') found.set(key, weight);
-      else if (weight !== 'missing') found.set(key, Math.max(before, weight));
+      if (before === undefined || before === 'missing') highestWeights.set(key, weight);
+      else if (weight !== 'missing') highestWeights.set(key, Math.max(before, weight));
     }
   }
-  return found;
+  return highestWeights;
 }
 
-function weightsOf(entry: ServiceEntry): ReadonlyMap<string, number> {
+function getDestinationWeights(entry: ServiceEntry): ReadonlyMap<string, number> {
   return new Map(entry.destinations.map(({ destination }) => [destinationKey(destination), destination.weight]));
 }
 
-function keyOf(service: string, realserver: string): string {
+function toRealserverKey(service: string, realserver: string): string {
   return `${service}\n${realserver}`;
 }

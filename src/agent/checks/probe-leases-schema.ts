@@ -1,6 +1,6 @@
 /** What was lent to in-path probes, as it is kept for the running kernel. */
 import type { Leases } from '../ipvs/table/leases.ts';
-import { decimal, integer, nullable, object, record, type Shape } from '../runtime/validator.ts';
+import { decimal, integer, nullable, object, record, type Schema } from '../runtime/validator.ts';
 
 export interface StoredLeases {
   /** By path. */
@@ -14,6 +14,6 @@ const leases = record(
     number: integer(0, 0xffff_ffff),
     unwantedSince: nullable(decimal(0, Number.MAX_SAFE_INTEGER)),
   }),
-) as Shape<Leases>;
+) as Schema<Leases>;
 
-export const leasesShape = object({ marks: leases, ports: record(leases) }) as Shape<StoredLeases>;
+export const leasesSchema = object({ marks: leases, ports: record(leases) }) as Schema<StoredLeases>;

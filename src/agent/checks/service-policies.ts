@@ -3,103 +3,111 @@
 import type { Config } from '../../model/config/config.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
-import { policyStateOf } from '../api/policy-report.ts';
-import type { Policy } from '../ipvs/table/desired-table.ts';
+import { buildPolicyState } from '../api/policy-report.ts';
+import type { ServicePolicy } from '../ipvs/table/desired-table.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
-import { failOpenRules } from './health/fail-open.ts';
+import { computeFailOpenRules } from './health/fail-open.ts';
 import type { Quorum } from './health/quorum.ts';
-import { type Vision, visionOf } from './health/reachability.ts';
-import { type ServiceNews, serviceNews } from './health/service-events.ts';
+import { evaluateReachability, type Reachability } from './health/reachability.ts';
+import { listServiceChanges, type ServiceChange } from './health/service-events.ts';
 import {
-  afterLook,
-  isHeld,
-  type Member,
+  createServiceHealth,
+  isKeptByFailOpen,
+  type ServiceHealth,
+  type ServiceMember,
   type ServiceRules,
-  type ServiceStanding,
-  startingStanding,
+  updateServiceHealth,
 } from './health/service-health.ts';
-import { adoptedStanding, resumed, weightsIn, weightsSetByChecks } from './initial-service-state.ts';
-import { Members, type MembersOptions, type Sight } from './service-members.ts';
+import {
+  findCheckControlledWeights,
+  indexKernelWeights,
+  inferServiceHealth,
+  resumeSlowStarts,
+} from './initial-service-state.ts';
+import { type MemberSnapshot, ServiceMembers, type ServiceMembersOptions } from './service-members.ts';
 
-export interface PoliciesOptions extends MembersOptions {
+export interface ServicePoliciesOptions extends ServiceMembersOptions {
   /** What people and commands were told of a quorum last, also by a former process. */
-  readonly toldQuorum: (service: string) => Quorum;
-  readonly onNews: (news: ServiceNews) => void;
+  readonly getNotifiedQuorum: (service: string) => Quorum;
+  readonly onEvent: (event: ServiceChange) => void;
   /** After a look at a service of which something has changed. */
-  readonly onLook: (service: ServiceConfig, members: readonly Member[], standing: ServiceStanding) => void;
+  readonly onEvaluated: (service: ServiceConfig, members: readonly ServiceMember[], standing: ServiceHealth) => void;
 }
 
-interface Held {
+interface ServiceRecord {
   readonly service: ServiceConfig;
   readonly rules: ServiceRules;
-  standing: ServiceStanding;
+  health: ServiceHealth;
   /** Weights that a slow start of a former process may have lowered; it would be over by then. */
-  readonly found: { readonly weights: Map<string, number>; readonly untilMs: number };
+  readonly adopted: { readonly weights: Map<string, number>; readonly untilMs: number };
   /** What the standing was made of; null: nothing yet. */
-  sight: Sight | null;
+  snapshot: MemberSnapshot | null;
   /** What was told of it last, and on what that rests. */
-  told: { readonly on: readonly unknown[]; readonly state: PolicyState } | null;
+  reported: { readonly inputs: readonly unknown[]; readonly state: PolicyState } | null;
 }
 
-export class Policies {
-  readonly #options: PoliciesOptions;
-  readonly #members: Members;
-  #services = new Map<string, Held>();
+export class ServicePolicies {
+  readonly #options: ServicePoliciesOptions;
+  readonly #members: ServiceMembers;
+  #services = new Map<string, ServiceRecord>();
 
-  constructor(options: PoliciesOptions) {
+  constructor(options: ServicePoliciesOptions) {
     this.#options = options;
-    this.#members = new Members(options);
+    this.#members = new ServiceMembers(options);
   }
 
   /** Services that stay go on as they were; one that is new here starts from what the kernel has of it. */
   configure(config: Config | null, kernel: readonly ServiceEntry[]): void {
     const before = this.#services;
     const nowMs = this.#options.clock.now();
-    const weights = weightsIn(kernel);
+    const weights = indexKernelWeights(kernel);
     this.#services = new Map(
       (config?.services ?? []).map((service) => {
-        const known = before.get(service.name)?.standing;
-        const told = this.#options.toldQuorum(service.name);
-        const standing = known ?? startingStanding(nowMs, adoptedStanding(service, weights, nowMs, told));
-        const found = {
-          weights: known ? new Map<string, number>() : weightsSetByChecks(service, weights),
+        const previousHealth = before.get(service.name)?.health;
+        const notifiedQuorum = this.#options.getNotifiedQuorum(service.name);
+        const health =
+          previousHealth ?? createServiceHealth(nowMs, inferServiceHealth(service, weights, nowMs, notifiedQuorum));
+        const adopted = {
+          weights: previousHealth ? new Map<string, number>() : findCheckControlledWeights(service, weights),
           untilMs: nowMs + service.slowStartMs,
         };
-        return [service.name, { service, rules: rulesOf(service), standing, found, sight: null, told: null }];
+        return [service.name, { service, rules: buildRules(service), health, adopted, snapshot: null, reported: null }];
       }),
     );
   }
 
-  look(): void {
-    const { clock, onNews, onLook } = this.#options;
+  evaluate(): void {
+    const { clock, onEvent, onEvaluated } = this.#options;
     const nowMs = clock.now();
-    this.#members.hear();
-    for (const held of this.#services.values()) {
-      const { service, rules, found } = held;
-      const sight = this.#members.sightOf(service);
+    this.#members.refreshOverrides();
+    for (const record of this.#services.values()) {
+      const { service, rules, adopted } = record;
+      const snapshot = this.#members.getSnapshot(service);
       // Only fail-open ends by the mere passing of time.
-      if (sight === held.sight && held.standing.failOpen.open === null) continue;
-      held.sight = sight;
+      if (snapshot === record.snapshot && record.health.failOpen.open === null) continue;
+      record.snapshot = snapshot;
       const before =
-        nowMs < found.untilMs ? resumed(held.standing, service, found.weights, sight.members, nowMs) : held.standing;
-      held.standing = afterLook(before, rules, sight.members, sight.sorry, nowMs);
-      for (const news of serviceNews(service, rules, before, held.standing)) onNews(news);
-      onLook(service, sight.members, held.standing);
+        nowMs < adopted.untilMs
+          ? resumeSlowStarts(record.health, service, adopted.weights, snapshot.members, nowMs)
+          : record.health;
+      record.health = updateServiceHealth(before, rules, snapshot.members, snapshot.sorry, nowMs);
+      for (const event of listServiceChanges(service, rules, before, record.health)) onEvent(event);
+      onEvaluated(service, snapshot.members, record.health);
     }
   }
 
   /** Another object whenever something is known of it that its realservers' weights follow from. */
-  standingOf(name: string): ServiceStanding | undefined {
-    return this.#services.get(name)?.standing;
+  getHealth(name: string): ServiceHealth | undefined {
+    return this.#services.get(name)?.health;
   }
 
   /** @param nowMs - on the agent's clock */
-  policyOf(name: string, nowMs: number): Policy {
-    const standing = this.standingOf(name);
+  getPolicy(name: string, nowMs: number): ServicePolicy {
+    const health = this.getHealth(name);
     return {
-      isHeld: (realserver) => standing !== undefined && isHeld(standing, realserver),
-      servedMs: (realserver) => nowMs - (standing?.servingSince.get(realserver) ?? nowMs),
-      sorryServes: standing?.sorryServes ?? false,
+      isFailOpen: (realserver) => health !== undefined && isKeptByFailOpen(health, realserver),
+      servedMs: (realserver) => nowMs - (health?.servingSince.get(realserver) ?? nowMs),
+      isSorryActive: health?.isSorryActive ?? false,
     };
   }
 
@@ -107,47 +115,48 @@ export class Policies {
    * What has not changed stays the same object: the state stream looks for that.
    * @param wallOf - epoch ms of a time on the agent's monotonic clock
    */
-  states(wallOf: (monotonicMs: number) => number): PolicyState[] {
+  states(toEpochMs: (monotonicMs: number) => number): PolicyState[] {
     const nowMs = this.#options.clock.now();
-    const offset = wallOf(0);
-    return [...this.#services.values()].map((held) => {
-      const { service, standing, told } = held;
-      const sorry = this.#members.sorryOf(service);
-      const on = [standing, sorry, offset];
+    const offset = toEpochMs(0);
+    return [...this.#services.values()].map((record) => {
+      const { service, health, reported } = record;
+      const sorry = this.#members.getSorryHealth(service);
+      const inputs = [health, sorry, offset];
       // Only a slow start ends by the mere passing of time.
-      if (told?.state.rising.length === 0 && on.every((one, place) => one === told.on[place])) return told.state;
-      const state = policyStateOf(service, standing, sorry, nowMs, wallOf);
-      held.told = { on, state };
+      if (reported?.state.rising.length === 0 && inputs.every((item, index) => item === reported.inputs[index]))
+        return reported.state;
+      const state = buildPolicyState(service, health, sorry, nowMs, toEpochMs);
+      record.reported = { inputs, state };
       return state;
     });
   }
 
   /** The probes that judge a realserver, or the sorry server, in a service. */
-  probesOf(service: string, realserver: string): readonly string[] {
-    return this.#members.probesOf(service, realserver);
+  getProbeKeys(service: string, realserver: string): readonly string[] {
+    return this.#members.getProbeKeys(service, realserver);
   }
 
   /** How well each service is seen from here. */
-  visions(): ReadonlyMap<string, Vision> {
+  getReachability(): ReadonlyMap<string, Reachability> {
     const nowMs = this.#options.clock.now();
     return new Map(
-      [...this.#services].map(([name, { standing, rules, sight }]) => [
+      [...this.#services].map(([name, { health, rules, snapshot }]) => [
         name,
-        sight === null ? 'poor' : visionOf(standing, rules, sight.wanted, nowMs),
+        snapshot === null ? 'poor' : evaluateReachability(health, rules, snapshot.enabledCount, nowMs),
       ]),
     );
   }
 
   /** Whether too little is left of a service to be hard on one that flaps. */
-  isDesperate(service: string): boolean {
-    return this.#services.get(service)?.standing.quorum === 'down';
+  hasLostQuorum(service: string): boolean {
+    return this.#services.get(service)?.health.quorum === 'down';
   }
 }
 
-function rulesOf(service: ServiceConfig): ServiceRules {
+function buildRules(service: ServiceConfig): ServiceRules {
   return {
     quorum: service.quorum,
-    failOpen: failOpenRules(service),
+    failOpen: computeFailOpenRules(service),
     startsUp: service.start === 'up',
     hasSorry: service.sorry !== null,
   };

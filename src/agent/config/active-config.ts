@@ -1,12 +1,12 @@
 /** The configuration in force: put there one at a time, and the former one again when disk, kernel or VRRP process refuses it. */
 
-import { Refusal } from '../runtime/http-error.ts';
+import { HttpError } from '../runtime/http-error.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { StoredConfig } from './config-schema.ts';
 import { ConfigStore } from './config-store.ts';
-import { completed } from './upgrade-config.ts';
+import { upgradeConfig } from './upgrade-config.ts';
 
-export interface InForceOptions {
+export interface ActiveConfigOptions {
   /** config.json; last-good.json stands beside it. */
   readonly configPath: string;
   readonly journal: Journal;
@@ -16,14 +16,14 @@ export interface InForceOptions {
   readonly onConfirmed: (stored: StoredConfig) => void;
 }
 
-export class InForce {
-  readonly #options: InForceOptions;
+export class ActiveConfig {
+  readonly #options: ActiveConfigOptions;
   readonly #store: ConfigStore;
   #stored: StoredConfig | null = null;
   #error: string | null = null;
   #installing: Promise<void> = Promise.resolve();
 
-  constructor(options: InForceOptions) {
+  constructor(options: ActiveConfigOptions) {
     this.#options = options;
     this.#store = new ConfigStore(options.configPath, options.journal);
   }
@@ -39,9 +39,9 @@ export class InForce {
 
   /** What the disk has, at the start: it is in force from then on. */
   load(): StoredConfig | null {
-    const { stored: kept, error } = this.#store.load();
-    const stored = kept && completed(kept);
-    if (error !== null) this.#options.journal.note('error', 'config', error);
+    const { stored: loaded, error } = this.#store.load();
+    const stored = loaded && upgradeConfig(loaded);
+    if (error !== null) this.#options.journal.log('error', 'config', error);
     this.#stored = stored;
     this.#error = error;
     return stored;
@@ -49,29 +49,29 @@ export class InForce {
 
   /** @throws Refusal */
   install(next: StoredConfig): Promise<void> {
-    const mine = this.#installing.then(() => this.#install(completed(next)));
-    this.#installing = mine.catch(() => {});
-    return mine;
+    const result = this.#installing.then(() => this.#install(upgradeConfig(next)));
+    this.#installing = result.catch(() => {});
+    return result;
   }
 
   async #install(next: StoredConfig): Promise<void> {
     const { journal, onConfirmed } = this.#options;
-    const before = this.#stored;
-    if (before !== null && next.generation < before.generation) {
-      throw new Refusal(409, `generation ${next.generation} is older than ${before.generation}, which is in force`);
+    const previous = this.#stored;
+    if (previous !== null && next.generation < previous.generation) {
+      throw new HttpError(409, `generation ${next.generation} is older than ${previous.generation}, which is in force`);
     }
     const problems = await this.#tryConfig(next);
     if (problems.length === 0) {
-      this.#store.confirm(next);
+      this.#store.saveLastGood(next);
       this.#error = null;
       onConfirmed(next);
-      journal.note('notice', 'config', `configuration ${next.generation} is in force`, { hash: next.hash });
+      journal.log('notice', 'config', `configuration ${next.generation} is in force`, { hash: next.hash });
       return;
     }
     this.#error = `configuration ${next.generation} was rolled back: ${problems.join('; ')}`;
-    journal.note('error', 'config', this.#error, { hash: next.hash });
-    await this.#tryConfig(before);
-    throw new Refusal(422, this.#error);
+    journal.log('error', 'config', this.#error, { hash: next.hash });
+    await this.#tryConfig(previous);
+    throw new HttpError(422, this.#error);
   }
 
   async #tryConfig(next: StoredConfig | null): Promise<readonly string[]> {

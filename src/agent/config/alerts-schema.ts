@@ -10,7 +10,7 @@ import {
   object,
   oneOf,
   record,
-  type Shape,
+  type Schema,
   text,
 } from '../runtime/validator.ts';
 
@@ -20,7 +20,7 @@ const headerValue = matching((value) => /^[\t\u0020-\u007e\u0080-\u00ff]*$/.test
 const mailbox = matching((value) => /^[^\s@<>,]+@[^\s@<>,]+$/.test(value), 'a mail address');
 const url = matching((value) => /^https?:\/\//.test(value) && URL.canParse(value), 'an http or https URL');
 
-export const alertsShape: Shape<AlertsConfig> = object({
+export const alertsSchema: Schema<AlertsConfig> = object({
   smtp: nullable(
     object({
       server: text,

@@ -5,7 +5,7 @@
 
 import { type Address, parseAddress } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
-import { inPathProtocol } from '../../model/config/in-path-probes.ts';
+import { getInPathProtocol } from '../../model/config/in-path-probes.ts';
 import type { CheckConfig } from '../../model/config/virtual-service.ts';
 import { weight } from '../overrides/override-schema.ts';
 import {
@@ -20,13 +20,13 @@ import {
   oneOf,
   optional,
   record,
-  type Shape,
+  type Schema,
   text,
   variant,
 } from '../runtime/validator.ts';
 import { encodeQuery, RECORD_TYPES, type RecordType } from '../wire/dns.ts';
-import { alertsShape } from './alerts-schema.ts';
-import { instanceShape, syncGroupShape, vipShape } from './instance-schema.ts';
+import { alertsSchema } from './alerts-schema.ts';
+import { instanceSchema, syncGroupSchema, vipSchema } from './instance-schema.ts';
 
 /** A configuration as it is sent and stored. */
 export interface StoredConfig {
@@ -58,7 +58,7 @@ function isRegex(source: string): boolean {
   }
 }
 
-function isName(value: string): boolean {
+function isDomainName(value: string): boolean {
   try {
     return encodeQuery(0, { name: value, type: 'A' }).length > 0;
   } catch {
@@ -84,7 +84,7 @@ const kind = variant({
   https: object({ ...expectation, sni: nullable(text), verify: flag, expiresWithinMs: nullable(duration) }),
   smtp: object({ helo: nullable(text) }),
   dns: object({
-    name: matching((value) => isName(value), 'a domain name'),
+    name: matching((value) => isDomainName(value), 'a domain name'),
     type: oneOf(...(Object.keys(RECORD_TYPES) as RecordType[])),
     expect: nullable(text),
   }),
@@ -93,7 +93,7 @@ const kind = variant({
   file: object({ path: text }),
 });
 
-const check: Shape<CheckConfig> = ((value: unknown, path: string) => {
+const check: Schema<CheckConfig> = ((value: unknown, path: string) => {
   const problem = both(
     kind,
     object({
@@ -115,10 +115,10 @@ const check: Shape<CheckConfig> = ((value: unknown, path: string) => {
     }),
   )(value, path);
   if (problem !== undefined) return problem;
-  const { kind: asked, target } = value as CheckConfig;
-  if (target.via === 'rip' || inPathProtocol(asked) !== null) return undefined;
-  return `${path}: a ${asked} check cannot go via: vip`;
-}) as Shape<CheckConfig>;
+  const { kind: checkKind, target } = value as CheckConfig;
+  if (target.via === 'rip' || getInPathProtocol(checkKind) !== null) return undefined;
+  return `${path}: a ${checkKind} check cannot go via: vip`;
+}) as Schema<CheckConfig>;
 
 const destination = object({
   name,
@@ -179,10 +179,10 @@ const script = object({
 /** Only what the two processes read. */
 const config = object({
   cluster: text,
-  directors: list(object({ name, dips: list(object({ interface: name, address })), vips: list(vipShape) })),
+  directors: list(object({ name, dips: list(object({ interface: name, address })), vips: list(vipSchema) })),
   scripts: list(script),
-  instances: list(instanceShape),
-  syncGroups: list(syncGroupShape),
+  instances: list(instanceSchema),
+  syncGroups: list(syncGroupSchema),
   sync: object({
     enabled: flag,
     interface: nullable(name),
@@ -199,9 +199,9 @@ const config = object({
     probeMarks: object({ base: integer(0, 0xffff_ffff), prefixLength: integer(0, 32) }),
   }),
   services: list(service),
-  alerts: alertsShape,
+  alerts: alertsSchema,
   metrics: optional(object({ port: nullable(port), interface: nullable(name), textfile: nullable(text) })),
-}) as Shape<Config>;
+}) as Schema<Config>;
 
 const stored = object({
   generation: integer(0, Number.MAX_SAFE_INTEGER),
@@ -210,10 +210,10 @@ const stored = object({
   config,
 });
 
-export const storedConfigShape: Shape<StoredConfig> = (value, path) => {
+export const storedConfigSchema: Schema<StoredConfig> = (value, path) => {
   const problem = stored(value, path);
   if (problem !== undefined) return problem;
-  const { self, config: inside } = value as StoredConfig;
-  const isKnown = inside.directors.some((director) => director.name === self);
+  const { self, config: parsedConfig } = value as StoredConfig;
+  const isKnown = parsedConfig.directors.some((director) => director.name === self);
   return isKnown ? undefined : `${path}.self: ${self} is none of the configuration's directors`;
 };

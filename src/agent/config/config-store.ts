@@ -3,19 +3,19 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { accept } from '../runtime/validator.ts';
+import { validate } from '../runtime/validator.ts';
 import type { StoredConfig } from './config-schema.ts';
-import { storedConfigShape } from './config-schema.ts';
+import { storedConfigSchema } from './config-schema.ts';
 
 export class ConfigStore {
   readonly path: string;
-  readonly #lastGood: string;
+  readonly #lastGoodPath: string;
   readonly #journal: Journal;
 
   /** @param path - of config.json; last-good.json stands beside it */
   constructor(path: string, journal: Journal) {
     this.path = path;
-    this.#lastGood = join(path, '..', 'last-good.json');
+    this.#lastGoodPath = join(path, '..', 'last-good.json');
     this.#journal = journal;
   }
 
@@ -23,8 +23,8 @@ export class ConfigStore {
   load(): { readonly stored: StoredConfig | null; readonly error: string | null } {
     const [current, error] = this.#read(this.path);
     if (current !== null || error === null) return { stored: current, error };
-    const [lastGood, second] = this.#read(this.#lastGood);
-    if (second !== null) this.#journal.note('error', 'config', second);
+    const [lastGood, lastGoodError] = this.#read(this.#lastGoodPath);
+    if (lastGoodError !== null) this.#journal.log('error', 'config', lastGoodError);
     if (lastGood !== null) this.#restore(lastGood);
     return { stored: lastGood, error };
   }
@@ -36,11 +36,11 @@ export class ConfigStore {
   }
 
   /** Remembers `stored` as one that works. */
-  confirm(stored: StoredConfig): void {
+  saveLastGood(stored: StoredConfig): void {
     try {
-      writeJson(this.#lastGood, stored);
+      writeJson(this.#lastGoodPath, stored);
     } catch (error) {
-      this.#journal.note('error', 'config', `${this.#lastGood} cannot be written: ${(error as Error).message}`);
+      this.#journal.log('error', 'config', `${this.#lastGoodPath} cannot be written: ${(error as Error).message}`);
     }
   }
 
@@ -49,14 +49,14 @@ export class ConfigStore {
     try {
       this.save(lastGood);
     } catch (error) {
-      this.#journal.note('error', 'config', `${this.path} cannot be written: ${(error as Error).message}`);
+      this.#journal.log('error', 'config', `${this.path} cannot be written: ${(error as Error).message}`);
     }
   }
 
   #read(path: string): [StoredConfig | null, string | null] {
     try {
       const value = readJson(path);
-      return [value === undefined ? null : accept(storedConfigShape, value, 'config'), null];
+      return [value === undefined ? null : validate(storedConfigSchema, value, 'config'), null];
     } catch (error) {
       return [null, `${path} cannot be used: ${(error as Error).message}`];
     }

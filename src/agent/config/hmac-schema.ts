@@ -1,21 +1,21 @@
 /** The shapes of how advertisements are protected: as it is stored, and as an earlier configuration has it. */
-import { HMAC_KEY, hmacKey } from '../../model/config/hmac-key.ts';
-import { list, matching, nullable, object, oneOf, record, type Shape, text } from '../runtime/validator.ts';
-import type { Rings } from '../vrrp/protocol/key-rotation.ts';
+import { HMAC_KEY_FORMAT, parseHmacKey } from '../../model/config/hmac-key.ts';
+import { list, matching, nullable, object, oneOf, record, type Schema, text } from '../runtime/validator.ts';
+import type { KeyRotations } from '../vrrp/protocol/key-rotation.ts';
 
-export const hmacKeyShape = matching((value) => !('problem' in hmacKey(value)), `a key of ${HMAC_KEY}`);
+export const hmacKeySchema = matching((value) => !('problem' in parseHmacKey(value)), `a key of ${HMAC_KEY_FORMAT}`);
 const mode = oneOf('receive', 'permissive', 'enforce');
 
-const protection = nullable(object({ mode, key: hmacKeyShape }));
+const hmacSettings = nullable(object({ mode, key: hmacKeySchema }));
 
-export const ringsShape: Shape<Rings> = record(
-  object({ wanted: protection, sends: protection, former: list(protection) }),
+export const rotationStatesSchema: Schema<KeyRotations> = record(
+  object({ wanted: hmacSettings, sends: hmacSettings, former: list(hmacSettings) }),
 );
 
 /** Of an instance in a configuration. */
-export const hmacShape = nullable(object({ key: object({ value: hmacKeyShape }), mode }));
+export const hmacSchema = nullable(object({ key: object({ value: hmacKeySchema }), mode }));
 
 /** Only what is read of it. */
-export const protectedConfigShape = object({
-  config: object({ instances: list(object({ name: text, hmac: hmacShape })) }),
+export const hmacConfigSchema = object({
+  config: object({ instances: list(object({ name: text, hmac: hmacSchema })) }),
 });

@@ -4,7 +4,7 @@
  */
 import { type Address, parseAddress } from '../../model/address.ts';
 import { decimal, flag, integer, list, matching, nullable, object, oneOf, text } from '../runtime/validator.ts';
-import { hmacShape } from './hmac-schema.ts';
+import { hmacSchema } from './hmac-schema.ts';
 
 const name = matching((value) => value !== '' && value.length <= 255, 'a name');
 const address = matching<Address>((value) => parseAddress(value) === value, 'an IP address in canonical form');
@@ -12,7 +12,7 @@ const address = matching<Address>((value) => parseAddress(value) === value, 'an 
 const duration = decimal(0, 31_622_400_000);
 const count = integer(0, 1_000);
 
-export const vipShape = object({
+export const vipSchema = object({
   address,
   prefixLength: integer(0, 128),
   interface: nullable(name),
@@ -35,13 +35,13 @@ const notify = object({
   user: name,
 });
 
-export const instanceShape = object({
+export const instanceSchema = object({
   name,
   vrid: integer(1, 255),
   version: oneOf(2, 3),
   family: oneOf(4, 6),
-  vips: list(vipShape),
-  extraVips: list(vipShape),
+  vips: list(vipSchema),
+  extraVips: list(vipSchema),
   speakers: list(object({ director: name, interface: name, source: nullable(address), priority: integer(1, 255) })),
   foreignPeers: list(address),
   transport: oneOf('unicast', 'multicast'),
@@ -50,7 +50,7 @@ export const instanceShape = object({
   advertIntervalMs: decimal(10, 255_000),
   checksum: oneOf('pseudo-header', 'plain'),
   authentication: nullable(object({ pass: object({ value: text }) })),
-  hmac: hmacShape,
+  hmac: hmacSchema,
   preempt: flag,
   preemptDelayMs: duration,
   virtualMac: object({ enabled: flag, transmitFrom: oneOf('virtual', 'base') }),
@@ -74,4 +74,4 @@ export const instanceShape = object({
   alert: flag,
 });
 
-export const syncGroupShape = object({ name, members: list(name), notify, alert: flag });
+export const syncGroupSchema = object({ name, members: list(name), notify, alert: flag });

@@ -2,22 +2,27 @@
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { StoredConfig } from './config-schema.ts';
 
-type Learnt = Pick<ServiceConfig, 'slowStartMs' | 'failOpenShare' | 'sorry' | 'notify' | 'onlyWhenMaster'>;
+type NewerServiceFields = Pick<ServiceConfig, 'slowStartMs' | 'failOpenShare' | 'sorry' | 'notify' | 'onlyWhenMaster'>;
 
-const NONE: Learnt = {
+const SERVICE_DEFAULTS: NewerServiceFields = {
   slowStartMs: 0,
   failOpenShare: 1,
   sorry: null,
   notify: { up: null, down: null, user: 'lvs-script' },
   onlyWhenMaster: false,
 };
-const NO_QUORUM: Omit<ServiceConfig['quorum'], 'weight'> = { hysteresis: 0, up: null, down: null, onStop: 'none' };
+const QUORUM_DEFAULTS: Omit<ServiceConfig['quorum'], 'weight'> = {
+  hysteresis: 0,
+  up: null,
+  down: null,
+  onStop: 'none',
+};
 
-export function completed(stored: StoredConfig): StoredConfig {
+export function upgradeConfig(stored: StoredConfig): StoredConfig {
   const services = stored.config.services.map((service) => ({
-    ...NONE,
+    ...SERVICE_DEFAULTS,
     ...service,
-    quorum: { ...NO_QUORUM, ...service.quorum },
+    quorum: { ...QUORUM_DEFAULTS, ...service.quorum },
   }));
   return { ...stored, config: { ...stored.config, services } };
 }

@@ -4,71 +4,75 @@
  */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
-import { OWN_HOLD } from '../../model/status/hold.ts';
+import { AGENT_HOLD_OWNER } from '../../model/status/hold.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import { SERVED_MS } from '../peer-sync/outdated-config-hold.ts';
-import type { Service } from '../peer-sync/peer-masters.ts';
-import { Exchange, type ExchangeOptions } from '../peer-sync/peer-sync.ts';
-import { Refusal } from '../runtime/http-error.ts';
+import { PEER_MASTER_HOLD_MS } from '../peer-sync/outdated-config-hold.ts';
+import type { PeerMasterStatus } from '../peer-sync/peer-masters.ts';
+import { PeerSync, type PeerSyncOptions } from '../peer-sync/peer-sync.ts';
+import { HttpError } from '../runtime/http-error.ts';
 import type { ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
-import type { Left } from './automatic-step-down.ts';
+import type { Deferral } from './automatic-step-down.ts';
 import type { HoldRecord } from './hold-schema.ts';
-import { Holds, holdTold } from './hold-store.ts';
+import { HoldStore, toVrrpHold } from './hold-store.ts';
 
-export interface StandbyOptions extends Omit<ExchangeOptions, 'keyPath'> {
+export interface HoldManagerOptions extends Omit<PeerSyncOptions, 'keyPath'> {
   /** Of holds.json and exchange.key. */
   readonly stateFolder: string;
   /** Instances that are left to a director that sees more. */
-  readonly left: () => readonly Left[];
+  readonly getDeferrals: () => readonly Deferral[];
   /** @returns whether the VRRP process was there to be told */
   readonly send: (message: ToVrrp) => boolean;
 }
 
-export class Standby {
-  readonly exchange: Exchange;
-  readonly #options: StandbyOptions;
-  readonly #holds: Holds;
+export class HoldManager {
+  readonly peerSync: PeerSync;
+  readonly #options: HoldManagerOptions;
+  readonly #store: HoldStore;
   readonly #startedMs: number;
   #stored: StoredConfig | null = null;
   /** What the VRRP process was told last. */
-  #told = '';
+  #lastSent = '';
 
-  constructor(options: StandbyOptions) {
+  constructor(options: HoldManagerOptions) {
     const { clock, journal, stateFolder } = options;
     this.#options = options;
     this.#startedMs = clock.now();
-    this.#holds = new Holds({
+    this.#store = new HoldStore({
       path: `${stateFolder}/holds.json`,
       journal,
       wall: () => clock.wall(),
-      outlasts: (hold) => this.#outlasts(hold),
+      isExtended: (hold) => this.#isExtended(hold),
     });
-    this.exchange = new Exchange({
+    this.peerSync = new PeerSync({
       ...options,
       keyPath: `${stateFolder}/exchange.key`,
-      onNews: () => {
-        this.#tell();
-        options.onNews();
+      onChange: () => {
+        this.#sendIfChanged();
+        options.onChange();
       },
     });
   }
 
   configure(stored: StoredConfig | null): void {
     this.#stored = stored;
-    this.exchange.configure(stored);
+    this.peerSync.configure(stored);
   }
 
   /** All, with what the agent holds itself for. */
   get holds(): NonNullable<AgentState['holds']> {
-    const { behind } = this.exchange;
-    const old = behind === null ? [] : [{ instance: null, ...behind }];
-    const own = [...old, ...this.#options.left()].map((one) => ({ ...one, owner: OWN_HOLD, until: null }));
-    const asked = this.#holding().map(({ whileServed, until, ...hold }) => ({
+    const { outdatedConfig } = this.peerSync;
+    const outdatedHolds = outdatedConfig === null ? [] : [{ instance: null, ...outdatedConfig }];
+    const automatic = [...outdatedHolds, ...this.#options.getDeferrals()].map((item) => ({
+      ...item,
+      owner: AGENT_HOLD_OWNER,
+      until: null,
+    }));
+    const requested = this.#getActiveHolds().map(({ whileServed, until, ...hold }) => ({
       ...hold,
       ...(whileServed === undefined ? {} : { whileServed: [...whileServed] }),
       until: until <= this.#options.clock.wall() ? null : until,
     }));
-    return [...asked, ...own];
+    return [...requested, ...automatic];
   }
 
   /**
@@ -79,12 +83,14 @@ export class Standby {
   hold(hold: HoldRecord, comes = false): void {
     const { instance } = hold;
     const { config, self } = this.#stored ?? {};
-    const here = config?.instances.filter(({ speakers }) => speakers.some(({ director }) => director === self));
-    if (!comes && instance !== null && !here?.some(({ name }) => name === instance)) {
-      throw new Refusal(404, `there is no instance ${instance} here`);
+    const localInstances = config?.instances.filter(({ speakers }) =>
+      speakers.some(({ director }) => director === self),
+    );
+    if (!comes && instance !== null && !localInstances?.some(({ name }) => name === instance)) {
+      throw new HttpError(404, `there is no instance ${instance} here`);
     }
-    this.#holds.add(hold);
-    this.#tell();
+    this.#store.add(hold);
+    this.#sendIfChanged();
   }
 
   /**
@@ -92,56 +98,59 @@ export class Standby {
    * @returns how many held. @throws Error when it cannot be written
    */
   release(instance: string | null, owner: string | null): number {
-    const released = this.#holds.release(instance, owner).length;
-    const isWaived = instance === null && owner === null && this.exchange.waive();
-    this.#tell();
+    const released = this.#store.release(instance, owner).length;
+    const isWaived = instance === null && owner === null && this.peerSync.releaseOutdatedHold();
+    this.#sendIfChanged();
     return released + (isWaived ? 1 : 0);
   }
 
   /** Forgets what has run out. */
   expire(): void {
-    if (this.#holds.expire()) this.#tell();
+    if (this.#store.expire()) this.#sendIfChanged();
   }
 
   /** What the VRRP process has to know on a new connection. */
-  greeting(): ToVrrp {
-    const message = this.#message();
-    this.#told = JSON.stringify(message.holds);
+  getInitialMessage(): ToVrrp {
+    const message = this.#buildMessage();
+    this.#lastSent = JSON.stringify(message.holds);
     return message;
   }
 
-  #holding(): readonly HoldRecord[] {
-    return this.#holds.all.filter((hold) => this.#serviceOf(hold) !== 'not served');
+  #getActiveHolds(): readonly HoldRecord[] {
+    return this.#store.all.filter((hold) => this.#getPeerMasterStatus(hold) !== 'not served');
   }
 
   /** After a start, until the others were heard, it may be true still. */
-  #outlasts(hold: HoldRecord): boolean {
-    const service = this.#serviceOf(hold);
-    const isNew = this.#options.clock.now() - this.#startedMs < SERVED_MS;
-    return service === 'served' || (service === 'unknown' && isNew);
+  #isExtended(hold: HoldRecord): boolean {
+    const status = this.#getPeerMasterStatus(hold);
+    const isStarting = this.#options.clock.now() - this.#startedMs < PEER_MASTER_HOLD_MS;
+    return status === 'served' || (status === 'unknown' && isStarting);
   }
 
-  #serviceOf({ whileServed }: HoldRecord): Service | null {
-    return whileServed === undefined ? null : this.exchange.serviceOf(whileServed);
+  #getPeerMasterStatus({ whileServed }: HoldRecord): PeerMasterStatus | null {
+    return whileServed === undefined ? null : this.peerSync.getPeerMasterStatus(whileServed);
   }
 
-  #message(): Extract<ToVrrp, { type: 'holds' }> {
+  #buildMessage(): Extract<ToVrrp, { type: 'holds' }> {
     const { clock } = this.#options;
     const offsetMs = clock.wall() - clock.now();
-    const asked = this.#holding().map((hold) => {
-      const until = Math.max(hold.until, this.#serviceOf(hold) === 'served' ? clock.wall() + SERVED_MS : 0);
-      return holdTold({ ...hold, until }, (epochMs) => Math.round(epochMs - offsetMs));
+    const requested = this.#getActiveHolds().map((hold) => {
+      const until = Math.max(
+        hold.until,
+        this.#getPeerMasterStatus(hold) === 'served' ? clock.wall() + PEER_MASTER_HOLD_MS : 0,
+      );
+      return toVrrpHold({ ...hold, until }, (epochMs) => Math.round(epochMs - offsetMs));
     });
     // Where nobody is heard any more, to see badly is better than not to serve.
-    const left = this.#options
-      .left()
+    const deferrals = this.#options
+      .getDeferrals()
       .map(({ instance, reason }) => ({ instance, reason, untilMs: null, endsAlone: true }));
-    return { type: 'holds', holds: [...asked, ...this.exchange.holds(), ...left] };
+    return { type: 'holds', holds: [...requested, ...this.peerSync.holds(), ...deferrals] };
   }
 
-  #tell(): void {
-    const message = this.#message();
+  #sendIfChanged(): void {
+    const message = this.#buildMessage();
     const text = JSON.stringify(message.holds);
-    if (text !== this.#told && this.#options.send(message)) this.#told = text;
+    if (text !== this.#lastSent && this.#options.send(message)) this.#lastSent = text;
   }
 }

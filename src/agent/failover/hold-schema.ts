@@ -1,5 +1,5 @@
 /** Holds as they are kept on disk and asked for over the control socket. */
-import { decimal, flag, list, matching, nullable, object, optional, type Shape, text } from '../runtime/validator.ts';
+import { decimal, flag, list, matching, nullable, object, optional, type Schema, text } from '../runtime/validator.ts';
 
 /** Somebody's wish that instances of this director do not become MASTER. */
 export interface HoldRecord {
@@ -22,7 +22,7 @@ export interface HoldRecord {
 const time = decimal(0, Number.MAX_SAFE_INTEGER);
 const name = matching((value) => value !== '' && value.length <= 255, 'a name');
 
-export const holdsShape: Shape<readonly HoldRecord[]> = list(
+export const holdsSchema: Schema<readonly HoldRecord[]> = list(
   object({
     instance: nullable(name),
     owner: name,
@@ -34,19 +34,19 @@ export const holdsShape: Shape<readonly HoldRecord[]> = list(
 );
 
 /** 10 min: longer than an apply takes from one director to the next, short enough for a night in which nobody looks. */
-export const HOLD_MS = 600_000;
-const LONGEST_HOLD_MS = 86_400_000;
+export const DEFAULT_HOLD_MS = 600_000;
+const MAX_HOLD_MS = 86_400_000;
 
-export const holdRequestShape = object({
+export const holdRequestSchema = object({
   instance: optional(nullable(name)),
   owner: name,
   reason: optional(nullable(text)),
   /** @default HOLD_MS */
-  forMs: optional(decimal(1, LONGEST_HOLD_MS)),
+  forMs: optional(decimal(1, MAX_HOLD_MS)),
   whileServed: optional(list(text)),
   /** The instance may come with the next configuration only. @default false */
   comes: optional(flag),
 });
 
 /** Of no instance in particular: of all. Of no owner in particular: whoever holds. */
-export const releaseRequestShape = object({ instance: optional(nullable(name)), owner: optional(nullable(name)) });
+export const releaseRequestSchema = object({ instance: optional(nullable(name)), owner: optional(nullable(name)) });

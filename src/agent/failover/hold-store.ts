@@ -2,39 +2,45 @@
 
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { accept } from '../runtime/validator.ts';
+import { validate } from '../runtime/validator.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
-import { type HoldRecord, holdsShape } from './hold-schema.ts';
+import { type HoldRecord, holdsSchema } from './hold-schema.ts';
 
-export interface HoldsOptions {
+export interface HoldStoreOptions {
   readonly path: string;
   readonly journal: Journal;
   /** Epoch ms. */
   readonly wall: () => number;
   /** Its reason is true, so that it lasts beyond its time. */
-  readonly outlasts: (hold: HoldRecord) => boolean;
+  readonly isExtended: (hold: HoldRecord) => boolean;
 }
 
-export class Holds {
-  readonly #options: HoldsOptions;
+export class HoldStore {
+  readonly #options: HoldStoreOptions;
   #all: readonly HoldRecord[];
 
-  constructor(options: HoldsOptions) {
+  constructor(options: HoldStoreOptions) {
     this.#options = options;
-    this.#all = read(options);
+    this.#all = readHolds(options);
   }
 
   /** Those that are not over. */
   get all(): readonly HoldRecord[] {
-    return this.#all.filter((one) => !this.#isOver(one));
+    return this.#all.filter((holdRecord) => !this.#isExpired(holdRecord));
   }
 
   /** Takes the place of what the same owner held of the same instance. @throws Error when it cannot be written; then nothing has changed */
   add(hold: HoldRecord): void {
     const { instance, owner, reason, until } = hold;
-    this.#replace([...this.#all.filter((one) => one.instance !== instance || one.owner !== owner), hold]);
-    const why = `${owner}${reason === null ? '' : `: ${reason}`}`;
-    this.#note(instance, `${nameOf(instance)} held as BACKUP until ${new Date(until).toISOString()} (${why})`);
+    this.#save([
+      ...this.#all.filter((holdRecord) => holdRecord.instance !== instance || holdRecord.owner !== owner),
+      hold,
+    ]);
+    const origin = `${owner}${reason === null ? '' : `: ${reason}`}`;
+    this.#log(
+      instance,
+      `${formatHoldSubject(instance)} held as BACKUP until ${new Date(until).toISOString()} (${origin})`,
+    );
   }
 
   /**
@@ -43,66 +49,66 @@ export class Holds {
    * @returns those that no longer hold. @throws Error when it cannot be written
    */
   release(instance: string | null, owner: string | null): readonly HoldRecord[] {
-    const isMeant = (one: HoldRecord): boolean =>
-      (instance === null || one.instance === instance) && (owner === null || one.owner === owner);
-    return this.#end(isMeant, 'was released');
+    const matches = (holdRecord: HoldRecord): boolean =>
+      (instance === null || holdRecord.instance === instance) && (owner === null || holdRecord.owner === owner);
+    return this.#remove(matches, 'was released');
   }
 
   /** Forgets what has run out. @returns whether anything has */
   expire(): boolean {
     try {
-      return this.#end((one) => this.#isOver(one), 'has run out').length > 0;
+      return this.#remove((holdRecord) => this.#isExpired(holdRecord), 'has run out').length > 0;
     } catch {
       return false; // The disk is full: it no longer holds all the same, and is forgotten later.
     }
   }
 
-  #isOver(hold: HoldRecord): boolean {
-    return hold.until <= this.#options.wall() && !this.#options.outlasts(hold);
+  #isExpired(hold: HoldRecord): boolean {
+    return hold.until <= this.#options.wall() && !this.#options.isExtended(hold);
   }
 
-  #end(isOver: (one: HoldRecord) => boolean, how: string): readonly HoldRecord[] {
-    const gone = this.#all.filter(isOver);
-    if (gone.length === 0) return [];
-    this.#replace(this.#all.filter((one) => !gone.includes(one)));
-    for (const { instance, owner } of gone) {
-      this.#note(instance, `the hold of ${instance ?? 'all instances'} by ${owner} ${how}`);
+  #remove(shouldRemove: (holdRecord: HoldRecord) => boolean, outcome: string): readonly HoldRecord[] {
+    const removed = this.#all.filter(shouldRemove);
+    if (removed.length === 0) return [];
+    this.#save(this.#all.filter((holdRecord) => !removed.includes(holdRecord)));
+    for (const { instance, owner } of removed) {
+      this.#log(instance, `the hold of ${instance ?? 'all instances'} by ${owner} ${outcome}`);
     }
-    return gone;
+    return removed;
   }
 
-  #note(instance: string | null, message: string): void {
-    this.#options.journal.note('notice', 'vrrp', message, instance === null ? {} : { instance });
+  #log(instance: string | null, message: string): void {
+    this.#options.journal.log('notice', 'vrrp', message, instance === null ? {} : { instance });
   }
 
-  #replace(holds: readonly HoldRecord[]): void {
+  #save(holds: readonly HoldRecord[]): void {
     writeJson(this.#options.path, holds);
     this.#all = holds;
   }
 }
 
 /** In the VRRP process's terms. @param monotonicOf turns epoch into monotonic ms */
-export function holdTold(
+export function toVrrpHold(
   { instance, owner, reason, until }: Omit<HoldRecord, 'since'>,
-  monotonicOf: (epochMs: number) => number,
+  toMonotonicMs: (epochMs: number) => number,
 ): Hold {
   return {
     instance,
     reason: `release by ${owner}${reason === null ? '' : ` (${reason})`}`,
-    untilMs: monotonicOf(until),
+    untilMs: toMonotonicMs(until),
     endsAlone: false,
   };
 }
 
-function nameOf(instance: string | null): string {
+function formatHoldSubject(instance: string | null): string {
   return instance === null ? 'all instances are' : `${instance} is`;
 }
 
-function read({ path, journal }: HoldsOptions): readonly HoldRecord[] {
+function readHolds({ path, journal }: HoldStoreOptions): readonly HoldRecord[] {
   try {
-    return accept(holdsShape, readJson(path) ?? [], 'holds');
+    return validate(holdsSchema, readJson(path) ?? [], 'holds');
   } catch (error) {
-    journal.note('error', 'vrrp', `${path} is not readable, nothing is held: ${(error as Error).message}`);
+    journal.log('error', 'vrrp', `${path} is not readable, nothing is held: ${(error as Error).message}`);
     return [];
   }
 }

@@ -4,133 +4,135 @@
  */
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import { type RingPaths, readRings } from '../config/hmac-state-file.ts';
+import { type HmacStatePaths, readHmacState } from '../config/hmac-state-file.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { writeJson } from '../runtime/json-file.ts';
 import {
-  agreed,
-  isAgreed,
-  protectionOf,
-  type Ring,
-  type Rings,
-  ringFor,
-  settled,
-  signingKey,
+  finishRotation,
+  getHmacSettings,
+  getSigningKey,
+  isSendingWantedKey,
+  type KeyRotations,
+  type KeyRotation as Ring,
+  startRotation,
+  switchToWantedKey,
 } from '../vrrp/protocol/key-rotation.ts';
 import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 
 /** All have agreed for so long, and for so long nothing of the former kind was heard: the exchange tells things once a second. */
-const SETTLE_MS = 60_000;
+const RETIRE_DELAY_MS = 60_000;
 /** A speaker that lvsctl does not manage is changed by hand. */
-const SETTLE_FOREIGN_MS = 600_000;
+const RETIRE_DELAY_FOREIGN_MS = 600_000;
 /** One apply takes no longer; then something is wrong, and is told. */
-const AGREE_MS = 60_000;
+const SYNC_TIMEOUT_MS = 60_000;
 
-export interface ProtectionsOptions {
-  readonly paths: RingPaths;
+export interface KeyRotationOptions {
+  readonly paths: HmacStatePaths;
   readonly clock: Clock;
   readonly journal: Journal;
   /** Whether another director has told that it has this configuration. */
-  readonly has: (director: string, stored: StoredConfig) => boolean;
+  readonly peerHasConfig: (director: string, stored: StoredConfig) => boolean;
   readonly reports: () => readonly InstanceReport[];
   readonly send: (message: ToVrrp) => unknown;
 }
 
-export class Protections {
-  readonly #options: ProtectionsOptions;
-  #rings: Rings;
+export class KeyRotation {
+  readonly #options: KeyRotationOptions;
+  #states: KeyRotations;
   #stored: StoredConfig | null = null;
   /** Since when each is as it is, CLOCK_MONOTONIC ms. */
-  readonly #since = new Map<string, number>();
+  readonly #changedAtMs = new Map<string, number>();
 
-  constructor(options: ProtectionsOptions) {
+  constructor(options: KeyRotationOptions) {
     this.#options = options;
-    this.#rings = this.#read();
+    this.#states = this.#read();
   }
 
   /** Another configuration: before the VRRP process is told of it. */
-  follow(stored: StoredConfig | null): void {
+  configure(stored: StoredConfig | null): void {
     this.#stored = stored;
-    for (const { name } of this.#instances()) this.#since.set(name, this.#since.get(name) ?? this.#options.clock.now());
-    this.#change((_name, ring, instance) => ringFor(ring, protectionOf(instance)));
+    for (const { name } of this.#getLocalInstances())
+      this.#changedAtMs.set(name, this.#changedAtMs.get(name) ?? this.#options.clock.now());
+    this.#update((_name, state, instance) => startRotation(state, getHmacSettings(instance)));
   }
 
   /** Something was heard of the others, or time has passed. */
-  judge(): void {
-    this.#change((name, ring, instance) => {
-      if (ring === undefined) return ringFor(undefined, protectionOf(instance));
-      if (!isAgreed(ring)) return this.#without(instance).length === 0 ? agreed(ring) : ring;
-      return ring.former.length > 0 && this.#isQuiet(name, instance) ? settled(ring) : ring;
+  advance(): void {
+    this.#update((name, state, instance) => {
+      if (state === undefined) return startRotation(undefined, getHmacSettings(instance));
+      if (!isSendingWantedKey(state))
+        return this.#findOutdatedPeers(instance).length === 0 ? switchToWantedKey(state) : state;
+      return state.former.length > 0 && this.#canRetireOldKeys(name, instance) ? finishRotation(state) : state;
     });
   }
 
   /** What an operator should know, one sentence each. */
   alarms(): string[] {
     const nowMs = this.#options.clock.now();
-    return this.#instances().flatMap((instance) => {
-      const ring = this.#rings[instance.name];
-      const sinceMs = this.#since.get(instance.name) ?? nowMs;
-      if (ring === undefined || isAgreed(ring) || nowMs - sinceMs < AGREE_MS) return [];
-      const missing = this.#without(instance);
+    return this.#getLocalInstances().flatMap((instance) => {
+      const state = this.#states[instance.name];
+      const sinceMs = this.#changedAtMs.get(instance.name) ?? nowMs;
+      if (state === undefined || isSendingWantedKey(state) || nowMs - sinceMs < SYNC_TIMEOUT_MS) return [];
+      const missing = this.#findOutdatedPeers(instance);
       return [
-        `${instance.name} still ${spoken(ring)} as before: ${missing.join(' and ')} has not told that it has this configuration`,
+        `${instance.name} still ${describeSigning(state)} as before: ${missing.join(' and ')} has not told that it has this configuration`,
       ];
     });
   }
 
-  #change(next: (name: string, ring: Ring | undefined, instance: InstanceConfig) => Ring): void {
-    const before = this.#rings;
-    const entries = this.#instances().map((instance) => {
-      const ring = before[instance.name];
-      return [instance.name, next(instance.name, ring, instance)] as const;
+  #update(next: (name: string, state: Ring | undefined, instance: InstanceConfig) => Ring): void {
+    const before = this.#states;
+    const entries = this.#getLocalInstances().map((instance) => {
+      const state = before[instance.name];
+      return [instance.name, next(instance.name, state, instance)] as const;
     });
-    const changed = entries.filter(([name, ring]) => before[name] !== ring);
+    const changed = entries.filter(([name, state]) => before[name] !== state);
     if (changed.length === 0 && entries.length === Object.keys(before).length) return;
-    this.#rings = Object.fromEntries(entries);
-    for (const [name, ring] of changed) this.#note(name, before[name], ring);
+    this.#states = Object.fromEntries(entries);
+    for (const [name, state] of changed) this.#logChange(name, before[name], state);
     this.#write();
     this.#options.send({ type: 'protections' });
   }
 
-  #note(instance: string, before: Ring | undefined, after: Ring): void {
+  #logChange(instance: string, before: Ring | undefined, after: Ring): void {
     const { clock, journal } = this.#options;
-    this.#since.set(instance, clock.now());
+    this.#changedAtMs.set(instance, clock.now());
     if (before === undefined) return;
-    const say = (message: string): void => journal.note('notice', 'vrrp', `${instance} ${message}`, { instance });
-    if (isAgreed(before) && !isAgreed(after))
-      say(`${spoken(after)} as before until all directors have this configuration`);
-    if (!isAgreed(before) && isAgreed(after)) say(`${spoken(after)} from now on`);
-    if (before.former.length > 0 && after.former.length === 0) say('believes no former kind of advertisement any more');
+    const log = (message: string): void => journal.log('notice', 'vrrp', `${instance} ${message}`, { instance });
+    if (isSendingWantedKey(before) && !isSendingWantedKey(after))
+      log(`${describeSigning(after)} as before until all directors have this configuration`);
+    if (!isSendingWantedKey(before) && isSendingWantedKey(after)) log(`${describeSigning(after)} from now on`);
+    if (before.former.length > 0 && after.former.length === 0) log('believes no former kind of advertisement any more');
   }
 
-  #isQuiet(name: string, { foreignPeers }: InstanceConfig): boolean {
+  #canRetireOldKeys(name: string, { foreignPeers }: InstanceConfig): boolean {
     const { clock, reports } = this.#options;
-    const settleMs = foreignPeers.length > 0 ? SETTLE_FOREIGN_MS : SETTLE_MS;
-    const formerAt = reports().find((one) => one.name === name)?.hmac?.formerAt ?? null;
-    const sinceMs = this.#since.get(name) ?? clock.now();
-    return clock.now() - sinceMs >= settleMs && (formerAt === null || clock.wall() - formerAt >= settleMs);
+    const delayMs = foreignPeers.length > 0 ? RETIRE_DELAY_FOREIGN_MS : RETIRE_DELAY_MS;
+    const formerAt = reports().find((report) => report.name === name)?.hmac?.formerAt ?? null;
+    const sinceMs = this.#changedAtMs.get(name) ?? clock.now();
+    return clock.now() - sinceMs >= delayMs && (formerAt === null || clock.wall() - formerAt >= delayMs);
   }
 
   /** Those of this director. */
-  #instances(): readonly InstanceConfig[] {
+  #getLocalInstances(): readonly InstanceConfig[] {
     const { config, self } = this.#stored ?? {};
     return config?.instances.filter(({ speakers }) => speakers.some(({ director }) => director === self)) ?? [];
   }
 
   /** Other directors of an instance that have not told that they have this configuration. */
-  #without({ speakers }: InstanceConfig): string[] {
+  #findOutdatedPeers({ speakers }: InstanceConfig): string[] {
     const stored = this.#stored;
     const others = speakers.map(({ director }) => director).filter((director) => director !== stored?.self);
-    return stored === null ? others : others.filter((director) => !this.#options.has(director, stored));
+    return stored === null ? others : others.filter((director) => !this.#options.peerHasConfig(director, stored));
   }
 
-  #read(): Rings {
+  #read(): KeyRotations {
     const { paths, journal } = this.#options;
     try {
-      return readRings(paths) ?? {};
+      return readHmacState(paths) ?? {};
     } catch (error) {
-      journal.note('error', 'vrrp', `how advertisements were signed is not known: ${(error as Error).message}`);
+      journal.log('error', 'vrrp', `how advertisements were signed is not known: ${(error as Error).message}`);
       return {};
     }
   }
@@ -138,14 +140,14 @@ export class Protections {
   #write(): void {
     const { paths, journal } = this.#options;
     try {
-      writeJson(paths.rings, this.#rings);
+      writeJson(paths.hmacState, this.#states);
     } catch (error) {
-      journal.note('error', 'vrrp', `${paths.rings} cannot be written: ${(error as Error).message}`);
+      journal.log('error', 'vrrp', `${paths.hmacState} cannot be written: ${(error as Error).message}`);
     }
   }
 }
 
-function spoken(ring: Ring): string {
-  const key = signingKey(ring);
+function describeSigning(state: Ring): string {
+  const key = getSigningKey(state);
   return key === null ? 'sends unsigned' : `signs with key ${key.id}`;
 }

@@ -1,10 +1,10 @@
 /** The shape of the relays that are kept on disk. */
 
 import { type Address, parseAddress } from '../../model/address.ts';
-import type { RelayOrder } from '../ipvs/table/relay.ts';
-import { decimal, list, matching, object, type Shape, text } from '../runtime/validator.ts';
+import type { RelayRequest } from '../ipvs/table/relay.ts';
+import { decimal, list, matching, object, type Schema, text } from '../runtime/validator.ts';
 
-export const relayOrdersShape: Shape<readonly RelayOrder[]> = list(
+export const relaysSchema: Schema<readonly RelayRequest[]> = list(
   object({
     instance: text,
     director: text,

@@ -10,9 +10,9 @@ import type { Clock } from '../kernel/clock.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { TrackerState } from '../vrrp/protocol/supervisor-messages.ts';
 
-const LOOK_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 /** stat(2) of what is not there. */
-const ABSENT: readonly string[] = ['ENOENT', 'ENOTDIR'];
+const NOT_FOUND_CODES: readonly string[] = ['ENOENT', 'ENOTDIR'];
 
 export interface TrackedFilesOptions {
   readonly clock: Clock;
@@ -20,7 +20,7 @@ export interface TrackedFilesOptions {
   readonly onChange: () => void;
 }
 
-interface Watched {
+interface WatchedFile {
   readonly path: string;
   state: TrackerState;
   /** Why it cannot be looked at, or null. */
@@ -28,14 +28,14 @@ interface Watched {
   watcher: FSWatcher | undefined;
   /** Which folder is watched: device, inode, and when it was made. */
   folder: string | undefined;
-  isLooking: boolean;
+  isChecking: boolean;
   /** Something happened during a look. */
   isStale: boolean;
 }
 
 export class TrackedFiles {
   readonly #options: TrackedFilesOptions;
-  readonly #watched = new Map<string, Watched>();
+  readonly #watched = new Map<string, WatchedFile>();
   #cancelTimer: () => void = () => {};
 
   constructor(options: TrackedFilesOptions) {
@@ -44,22 +44,22 @@ export class TrackedFiles {
 
   /** Takes another set of paths; those that stay go on. */
   configure(paths: readonly string[]): void {
-    for (const [path, watched] of this.#watched) if (!paths.includes(path)) this.#drop(watched);
+    for (const [path, watched] of this.#watched) if (!paths.includes(path)) this.#remove(watched);
     for (const path of paths) {
       if (this.#watched.has(path)) continue;
-      const watched: Watched = {
+      const watched: WatchedFile = {
         path,
         state: 'unknown',
         problem: null,
         watcher: undefined,
         folder: undefined,
-        isLooking: false,
+        isChecking: false,
         isStale: false,
       };
       this.#watched.set(path, watched);
-      void this.#look(watched);
+      void this.#check(watched);
     }
-    this.#arm();
+    this.#schedulePoll();
   }
 
   states(): Record<string, TrackerState> {
@@ -72,43 +72,43 @@ export class TrackedFiles {
 
   stop(): void {
     this.#cancelTimer();
-    for (const watched of this.#watched.values()) this.#drop(watched);
+    for (const watched of this.#watched.values()) this.#remove(watched);
   }
 
-  #drop(watched: Watched): void {
+  #remove(watched: WatchedFile): void {
     this.#watched.delete(watched.path);
     watched.watcher?.close();
     watched.watcher = undefined;
   }
 
-  #arm(): void {
+  #schedulePoll(): void {
     this.#cancelTimer();
     if (this.#watched.size === 0) return;
     const { clock } = this.#options;
-    this.#cancelTimer = clock.setTimer(clock.now() + LOOK_MS, () => {
-      for (const watched of this.#watched.values()) void this.#look(watched);
-      this.#arm();
+    this.#cancelTimer = clock.setTimer(clock.now() + POLL_INTERVAL_MS, () => {
+      for (const watched of this.#watched.values()) void this.#check(watched);
+      this.#schedulePoll();
     });
   }
 
   /** One look at a time: a file system that does not answer gathers no queue. */
-  async #look(watched: Watched): Promise<void> {
+  async #check(watched: WatchedFile): Promise<void> {
     watched.isStale = true;
-    if (watched.isLooking) return;
-    watched.isLooking = true;
+    if (watched.isChecking) return;
+    watched.isChecking = true;
     while (watched.isStale && this.#watched.get(watched.path) === watched) {
       watched.isStale = false;
       // Watched first: what happens between the two is then told.
-      await this.#follow(watched);
-      const found = await existence(watched.path);
+      await this.#watchFolder(watched);
+      const found = await statFile(watched.path);
       if (this.#watched.get(watched.path) !== watched) break;
-      this.#settle(watched, found);
+      this.#updateState(watched, found);
     }
-    watched.isLooking = false;
+    watched.isChecking = false;
   }
 
   /** Watches the folder as it is now, if it is there. */
-  async #follow(watched: Watched): Promise<void> {
+  async #watchFolder(watched: WatchedFile): Promise<void> {
     const path = dirname(watched.path);
     const found = await stat(path).catch(() => undefined);
     const folder = found === undefined ? undefined : `${found.dev}:${found.ino}:${found.birthtimeMs}`;
@@ -121,50 +121,50 @@ export class TrackedFiles {
       const name = basename(watched.path);
       watched.watcher = watch(path, { persistent: false }, (_event, changed) => {
         // The folder itself is gone: a new one may well get its number.
-        if (changed === basename(path)) this.#unfollow(watched);
-        if (changed === name || changed === basename(path)) void this.#look(watched);
+        if (changed === basename(path)) this.#unwatchFolder(watched);
+        if (changed === name || changed === basename(path)) void this.#check(watched);
       });
-      watched.watcher.on('error', () => this.#unfollow(watched));
+      watched.watcher.on('error', () => this.#unwatchFolder(watched));
     } catch (error) {
       const { message } = error as Error;
-      const said = `${path} cannot be watched: ${message}; it is looked at every ${LOOK_MS / 1000} s`;
-      this.#options.journal.note('warning', 'tracker', said, { file: watched.path });
+      const warning = `${path} cannot be watched: ${message}; it is looked at every ${POLL_INTERVAL_MS / 1000} s`;
+      this.#options.journal.log('warning', 'tracker', warning, { file: watched.path });
     }
   }
 
   /** To be watched anew at the next look. */
-  #unfollow(watched: Watched): void {
+  #unwatchFolder(watched: WatchedFile): void {
     watched.watcher?.close();
     watched.watcher = undefined;
     watched.folder = undefined;
   }
 
-  #settle(watched: Watched, found: Found): void {
+  #updateState(watched: WatchedFile, found: FileStatus): void {
     const { journal, onChange } = this.#options;
     const { path, state: before } = watched;
     if (found.problem !== null && found.problem !== watched.problem)
-      journal.note('warning', 'tracker', `file ${path} cannot be looked at: ${found.problem}`, { file: path });
+      journal.log('warning', 'tracker', `file ${path} cannot be looked at: ${found.problem}`, { file: path });
     watched.problem = found.problem;
     // What cannot be looked at stays what it was.
     if (found.state === null || found.state === before) return;
     watched.state = found.state;
-    if (found.state === 'down') journal.note('warning', 'tracker', `file ${path} exists`, { file: path });
-    else if (before === 'down') journal.note('notice', 'tracker', `file ${path} is gone`, { file: path });
+    if (found.state === 'down') journal.log('warning', 'tracker', `file ${path} exists`, { file: path });
+    else if (before === 'down') journal.log('notice', 'tracker', `file ${path} is gone`, { file: path });
     onChange();
   }
 }
 
-interface Found {
+interface FileStatus {
   readonly state: 'up' | 'down' | null;
   readonly problem: string | null;
 }
 
-async function existence(path: string): Promise<Found> {
+async function statFile(path: string): Promise<FileStatus> {
   try {
     await stat(path);
     return { state: 'down', problem: null };
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException;
-    return ABSENT.includes(code) ? { state: 'up', problem: null } : { state: null, problem: message };
+    return NOT_FOUND_CODES.includes(code) ? { state: 'up', problem: null } : { state: null, problem: message };
   }
 }

@@ -1,6 +1,6 @@
 /** Runs the scripts that VRRP instances watch, each at its interval, and keeps their states. */
 import type { TrackScriptConfig } from '../../model/config/vrrp-instance.ts';
-import { afterRun, type TrackerStanding } from '../checks/health/script-tracker.ts';
+import { type ScriptTrackerState, updateScriptTracker } from '../checks/health/script-tracker.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { TrackerState } from '../vrrp/protocol/supervisor-messages.ts';
@@ -18,11 +18,11 @@ export interface TrackedScriptsOptions {
   readonly onChange: () => void;
 }
 
-interface Watched {
+interface WatchedScript {
   readonly script: TrackScriptConfig;
   readonly text: string;
   readonly aborter: AbortController;
-  standing: TrackerStanding;
+  status: ScriptTrackerState;
   /** Why its last run failed, or null. */
   problem: string | null;
   cancelTimer: () => void;
@@ -30,7 +30,7 @@ interface Watched {
 
 export class TrackedScripts {
   readonly #options: TrackedScriptsOptions;
-  readonly #watched = new Map<string, Watched>();
+  readonly #watched = new Map<string, WatchedScript>();
 
   constructor(options: TrackedScriptsOptions) {
     this.#options = options;
@@ -40,14 +40,14 @@ export class TrackedScripts {
   configure(scripts: readonly TrackScriptConfig[]): void {
     const before = new Map(this.#watched);
     const texts = new Map(scripts.map((script) => [script.name, JSON.stringify(script)]));
-    for (const [name, { text }] of before) if (texts.get(name) !== text) this.#drop(name);
+    for (const [name, { text }] of before) if (texts.get(name) !== text) this.#remove(name);
     for (const script of scripts) {
       if (this.#watched.has(script.name)) continue;
       const watched = {
         script,
         text: JSON.stringify(script),
         aborter: new AbortController(),
-        standing: standingFrom(script, before.get(script.name)),
+        status: getInitialStatus(script, before.get(script.name)),
         problem: null,
         cancelTimer: () => {},
       };
@@ -59,7 +59,7 @@ export class TrackedScripts {
   /** Unknown until results have settled it: the VRRP process may know it from before, or else starts from the configuration. */
   states(): Record<string, TrackerState> {
     return Object.fromEntries(
-      [...this.#watched].map(([name, { standing }]) => [name, standing.isSettled ? standing.state : 'unknown']),
+      [...this.#watched].map(([name, { status }]) => [name, status.isSettled ? status.state : 'unknown']),
     );
   }
 
@@ -68,34 +68,34 @@ export class TrackedScripts {
   }
 
   stop(): void {
-    for (const name of [...this.#watched.keys()]) this.#drop(name);
+    for (const name of [...this.#watched.keys()]) this.#remove(name);
   }
 
-  #drop(name: string): void {
+  #remove(name: string): void {
     const watched = this.#watched.get(name);
     this.#watched.delete(name);
     watched?.cancelTimer();
     watched?.aborter.abort();
   }
 
-  async #run(watched: Watched): Promise<void> {
+  async #run(watched: WatchedScript): Promise<void> {
     const { clock, run } = this.#options;
     const { script, aborter } = watched;
     const startedMs = clock.now();
     const problem = await run(script, aborter.signal);
     if (aborter.signal.aborted) return;
-    const before = watched.standing;
+    const before = watched.status;
     watched.problem = problem ?? null;
-    watched.standing = afterRun(before, script, problem === undefined);
-    const { state, isSettled } = watched.standing;
-    if (state !== before.state || isSettled !== before.isSettled) this.#tell(script.name, state, problem);
+    watched.status = updateScriptTracker(before, script, problem === undefined);
+    const { state, isSettled } = watched.status;
+    if (state !== before.state || isSettled !== before.isSettled) this.#reportChange(script.name, state, problem);
     watched.cancelTimer = clock.setTimer(startedMs + script.intervalMs, () => void this.#run(watched));
   }
 
-  #tell(name: string, state: TrackerState, problem: string | undefined): void {
+  #reportChange(name: string, state: TrackerState, problem: string | undefined): void {
     const { journal, onChange } = this.#options;
     const cause = problem === undefined ? '' : `: ${problem}`;
-    journal.note(state === 'down' ? 'warning' : 'notice', 'tracker', `script ${name} is ${state}${cause}`, {
+    journal.log(state === 'down' ? 'warning' : 'notice', 'tracker', `script ${name} is ${state}${cause}`, {
       script: name,
     });
     onChange();
@@ -103,8 +103,11 @@ export class TrackedScripts {
 }
 
 /** A script of this name that was watched before has left its state behind, of use if it is the same command. */
-function standingFrom({ run, user, start }: TrackScriptConfig, before: Watched | undefined): TrackerStanding {
-  if (before === undefined) return { state: start, against: 0, isSettled: false };
+function getInitialStatus(
+  { run, user, start }: TrackScriptConfig,
+  before: WatchedScript | undefined,
+): ScriptTrackerState {
+  if (before === undefined) return { state: start, contraryResults: 0, isSettled: false };
   const isSame = before.script.user === user && before.script.run.join('\0') === run.join('\0');
-  return isSame ? { ...before.standing, against: 0 } : { state: 'unknown', against: 0, isSettled: false };
+  return isSame ? { ...before.status, contraryResults: 0 } : { state: 'unknown', contraryResults: 0, isSettled: false };
 }

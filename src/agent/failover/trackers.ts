@@ -3,10 +3,10 @@
  * service lives. Told to it as a whole, and only news: a thousand verdicts may come in one turn of the loop.
  */
 
-import { type Tracked, trackedOn } from '../../model/config/tracked-objects.ts';
+import { listTrackedObjects, type TrackedObjects } from '../../model/config/tracked-objects.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
-import type { Verdict } from '../checks/health/check-state.ts';
-import { serviceTracker } from '../checks/health/service-tracker.ts';
+import type { HealthStatus } from '../checks/health/check-state.ts';
+import { evaluateTrackedService } from '../checks/health/service-tracker.ts';
 import type { Prober } from '../checks/prober.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Clock } from '../kernel/clock.ts';
@@ -19,57 +19,57 @@ export interface TrackersOptions {
   readonly clock: Clock;
   readonly journal: Journal;
   readonly runScript: RunScript;
-  readonly prober: Pick<Prober, 'plan' | 'judge'>;
+  readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth'>;
   /** @returns whether it was sent; what is not is part of the next greeting */
   readonly send: (message: ToVrrp) => boolean;
 }
 
-const NOTHING: Tracked = { scripts: [], services: [], files: [] };
+const NOTHING_TRACKED: TrackedObjects = { scripts: [], services: [], files: [] };
 
 export class Trackers {
   readonly #options: TrackersOptions;
   readonly #scripts: TrackedScripts;
   readonly #files: TrackedFiles;
-  #tracked = NOTHING;
-  #isTelling = false;
+  #tracked = NOTHING_TRACKED;
+  #isScheduled = false;
   /** What the VRRP process was told last. */
-  #told = '';
+  #lastSent = '';
 
   constructor(options: TrackersOptions) {
     const { clock, journal, runScript } = options;
-    const onChange = (): void => this.tell();
+    const onChange = (): void => this.scheduleUpdate();
     this.#options = options;
     this.#scripts = new TrackedScripts({ clock, journal, run: runScript, onChange });
     this.#files = new TrackedFiles({ clock, journal, onChange });
   }
 
   configure(stored: StoredConfig | null): void {
-    this.#tracked = stored === null ? NOTHING : trackedOn(stored.config, stored.self);
+    this.#tracked = stored === null ? NOTHING_TRACKED : listTrackedObjects(stored.config, stored.self);
     this.#scripts.configure(this.#tracked.scripts);
     this.#files.configure(this.#tracked.files);
   }
 
   /** For a VRRP process that knows nothing yet. */
-  greeting(): ToVrrp {
-    const message = this.#message();
-    this.#told = JSON.stringify(message);
+  getInitialMessage(): ToVrrp {
+    const message = this.#buildMessage();
+    this.#lastSent = JSON.stringify(message);
     return message;
   }
 
   /** Tells news at the end of this turn of the loop. */
-  tell(): void {
-    if (this.#isTelling) return;
-    this.#isTelling = true;
+  scheduleUpdate(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     setImmediate(() => {
-      this.#isTelling = false;
-      const message = this.#message();
+      this.#isScheduled = false;
+      const message = this.#buildMessage();
       const text = JSON.stringify(message);
-      if (text !== this.#told && this.#options.send(message)) this.#told = text;
+      if (text !== this.#lastSent && this.#options.send(message)) this.#lastSent = text;
     });
   }
 
   /** Why a script failed last, or a file cannot be looked at; null: there is nothing to say. */
-  problemOf(kind: TrackerKind, name: string): string | null {
+  getProblem(kind: TrackerKind, name: string): string | null {
     const problems = { script: this.#scripts.problems(), file: this.#files.problems(), interface: {}, service: {} };
     const ofKind: Record<string, string | null> = problems[kind];
     return ofKind[name] ?? null;
@@ -80,18 +80,18 @@ export class Trackers {
     this.#files.stop();
   }
 
-  #message(): ToVrrp {
+  #buildMessage(): ToVrrp {
     const scripts = this.#scripts.states();
-    return { type: 'tracking', scripts, services: this.#services(), files: this.#files.states() };
+    return { type: 'tracking', scripts, services: this.#getServiceHealth(), files: this.#files.states() };
   }
 
-  #services(): Record<string, Verdict> {
+  #getServiceHealth(): Record<string, HealthStatus> {
     const { services } = this.#tracked;
     if (services.length === 0) return {};
     const { prober } = this.#options;
-    const judged = Map.groupBy(prober.plan.judged, ({ service }) => service);
-    const verdictOf = (service: ServiceConfig): Verdict =>
-      serviceTracker(service, judged.get(service.name) ?? [], (probes) => prober.judge(probes));
-    return Object.fromEntries(services.map((service) => [service.name, verdictOf(service)]));
+    const judged = Map.groupBy(prober.plan.destinations, ({ service }) => service);
+    const getHealth = (service: ServiceConfig): HealthStatus =>
+      evaluateTrackedService(service, judged.get(service.name) ?? [], (probes) => prober.getCombinedHealth(probes));
+    return Object.fromEntries(services.map((service) => [service.name, getHealth(service)]));
   }
 }

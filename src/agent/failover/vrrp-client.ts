@@ -4,25 +4,32 @@ import type { Config } from '../../model/config/config.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { FromVrrp, InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 
-const KNOWN: readonly FromVrrp['type'][] = ['report', 'transition', 'configured', 'recording', 'relay', 'hand-over'];
-const RECONNECT_MS = 500;
+const MESSAGE_TYPES: readonly FromVrrp['type'][] = [
+  'report',
+  'transition',
+  'configured',
+  'recording',
+  'relay',
+  'hand-over',
+];
+const RECONNECT_DELAY_MS = 500;
 /** It reports once a second; silent for so long, it counts as dead. */
-const SILENCE_MS = 3_000;
+const LIVENESS_TIMEOUT_MS = 3_000;
 /** It answers within a turn of its loop. */
-const CONFIGURE_MS = 3_000;
+const CONFIGURE_TIMEOUT_MS = 3_000;
 /** A recording that ends is written out first. */
-const RECORD_MS = 3_000;
+const RECORD_TIMEOUT_MS = 3_000;
 /** A line without end is no message of ours. */
-const MAX_LINE = 1_048_576;
+const MAX_LINE_LENGTH = 1_048_576;
 
-export interface VrrpLinkOptions {
+export interface VrrpClientOptions {
   readonly path: string;
   readonly clock: Clock;
   /** What is sent on every connection. */
-  readonly greeting: () => readonly ToVrrp[];
+  readonly getInitialMessages: () => readonly ToVrrp[];
   readonly onTransition: (transition: Extract<FromVrrp, { type: 'transition' }>) => void;
   /** How things are on a new connection; every transition after it comes by {@link onTransition}. */
-  readonly onFound: (instances: readonly InstanceReport[]) => void;
+  readonly onFirstReport: (instances: readonly InstanceReport[]) => void;
   readonly onRelay: (relay: Extract<FromVrrp, { type: 'relay' }>) => void;
   readonly onHandOver: (handOver: Extract<FromVrrp, { type: 'hand-over' }>) => void;
   /** Every report, that on a new connection too. */
@@ -33,24 +40,24 @@ export interface VrrpLinkOptions {
 export type Report = Extract<FromVrrp, { type: 'report' }>;
 export type Recording = Extract<FromVrrp, { type: 'recording' }>;
 
-export class VrrpLink {
-  readonly #options: VrrpLinkOptions;
+export class VrrpClient {
+  readonly #options: VrrpClientOptions;
   #socket: Socket | undefined;
   #isConnected = false;
-  #hasFound = false;
+  #hasFirstReport = false;
   #wasAlive = false;
   #report: Report | undefined;
-  #refusal: string | null = null;
+  #configError: string | null = null;
   #connectedMs = 0;
-  #heardMs = Number.NEGATIVE_INFINITY;
+  #lastReceivedMs = Number.NEGATIVE_INFINITY;
   #cancelTimer: () => void = () => {};
   #isStopped = false;
   /** Of whoever waits for `configured`. */
-  #answer: ((error: string | null) => void) | undefined;
+  #resolveConfigure: ((error: string | null) => void) | undefined;
   /** Of whoever waits for `recording`. */
-  #recording: ((recording: Recording | null) => void) | undefined;
+  #resolveRecord: ((recording: Recording | null) => void) | undefined;
 
-  constructor(options: VrrpLinkOptions) {
+  constructor(options: VrrpClientOptions) {
     this.#options = options;
   }
 
@@ -59,7 +66,7 @@ export class VrrpLink {
   }
 
   get isAlive(): boolean {
-    return this.#isConnected && this.#options.clock.now() - this.#heardMs < SILENCE_MS;
+    return this.#isConnected && this.#options.clock.now() - this.#lastReceivedMs < LIVENESS_TIMEOUT_MS;
   }
 
   /** The last report; of a process that has died, what it said last. */
@@ -68,8 +75,8 @@ export class VrrpLink {
   }
 
   /** Why it does not take the configuration in force, or null. */
-  get refusal(): string | null {
-    return this.#refusal;
+  get configError(): string | null {
+    return this.#configError;
   }
 
   get instances(): readonly InstanceReport[] {
@@ -85,13 +92,13 @@ export class VrrpLink {
 
   /** Puts `config` in force there. @returns why it was refused; null also when nobody answers, since it reads the file at its start */
   configure(config: Config): Promise<string | null> {
-    this.#answer?.(null);
+    this.#resolveConfigure?.(null);
     if (!this.send({ type: 'config', config })) return Promise.resolve(null);
     const { clock } = this.#options;
     return new Promise((resolve) => {
-      const cancel = clock.setTimer(clock.now() + CONFIGURE_MS, () => this.#answer?.(null));
-      this.#answer = (error) => {
-        this.#answer = undefined;
+      const cancel = clock.setTimer(clock.now() + CONFIGURE_TIMEOUT_MS, () => this.#resolveConfigure?.(null));
+      this.#resolveConfigure = (error) => {
+        this.#resolveConfigure = undefined;
         cancel();
         resolve(error);
       };
@@ -100,13 +107,13 @@ export class VrrpLink {
 
   /** Starts or ends a recording there. @returns null when nobody answers, or one of an older release */
   record(on: boolean): Promise<Recording | null> {
-    this.#recording?.(null);
+    this.#resolveRecord?.(null);
     if (!this.send({ type: 'record', on })) return Promise.resolve(null);
     const { clock } = this.#options;
     return new Promise((resolve) => {
-      const cancel = clock.setTimer(clock.now() + RECORD_MS, () => this.#recording?.(null));
-      this.#recording = (recording) => {
-        this.#recording = undefined;
+      const cancel = clock.setTimer(clock.now() + RECORD_TIMEOUT_MS, () => this.#resolveRecord?.(null));
+      this.#resolveRecord = (recording) => {
+        this.#resolveRecord = undefined;
         cancel();
         resolve(recording);
       };
@@ -114,10 +121,10 @@ export class VrrpLink {
   }
 
   /** To be called now and then: notices silence. */
-  check(): void {
-    const silentMs = this.#options.clock.now() - Math.max(this.#heardMs, this.#connectedMs);
-    if (this.#isConnected && silentMs >= SILENCE_MS) this.#socket?.destroy();
-    this.#tellAlive();
+  checkLiveness(): void {
+    const silentMs = this.#options.clock.now() - Math.max(this.#lastReceivedMs, this.#connectedMs);
+    if (this.#isConnected && silentMs >= LIVENESS_TIMEOUT_MS) this.#socket?.destroy();
+    this.#reportLiveness();
   }
 
   stop(): void {
@@ -133,16 +140,16 @@ export class VrrpLink {
     let rest = '';
     socket.on('connect', () => {
       this.#isConnected = true;
-      this.#hasFound = false;
+      this.#hasFirstReport = false;
       this.#connectedMs = this.#options.clock.now();
-      this.#heardMs = Number.NEGATIVE_INFINITY;
-      for (const message of this.#options.greeting()) this.send(message);
+      this.#lastReceivedMs = Number.NEGATIVE_INFINITY;
+      for (const message of this.#options.getInitialMessages()) this.send(message);
     });
     socket.on('data', (text: string) => {
       const lines = (rest + text).split('\n');
       rest = lines.pop() ?? '';
       for (const line of lines) this.#receive(line);
-      if (rest.length > MAX_LINE) socket.destroy();
+      if (rest.length > MAX_LINE_LENGTH) socket.destroy();
     });
     // Every error is followed by 'close', which knows what to do.
     socket.on('error', () => {});
@@ -151,39 +158,39 @@ export class VrrpLink {
 
   #onClose(): void {
     this.#isConnected = false;
-    this.#answer?.(null);
-    this.#recording?.(null);
+    this.#resolveConfigure?.(null);
+    this.#resolveRecord?.(null);
     if (this.#isStopped) return;
-    this.#tellAlive();
+    this.#reportLiveness();
     const { clock } = this.#options;
-    this.#cancelTimer = clock.setTimer(clock.now() + RECONNECT_MS, () => this.#connect());
+    this.#cancelTimer = clock.setTimer(clock.now() + RECONNECT_DELAY_MS, () => this.#connect());
   }
 
   #receive(line: string): void {
     const message = parseLine(line);
     if (message === undefined) return;
-    this.#heardMs = this.#options.clock.now();
-    if (message.type === 'report') this.#take(message);
+    this.#lastReceivedMs = this.#options.clock.now();
+    if (message.type === 'report') this.#handleReport(message);
     if (message.type === 'configured') {
-      this.#refusal = message.error;
-      this.#answer?.(message.error);
+      this.#configError = message.error;
+      this.#resolveConfigure?.(message.error);
     }
-    if (message.type === 'recording') this.#recording?.(message);
+    if (message.type === 'recording') this.#resolveRecord?.(message);
     if (message.type === 'transition') this.#options.onTransition(message);
     if (message.type === 'relay') this.#options.onRelay(message);
     if (message.type === 'hand-over') this.#options.onHandOver(message);
-    this.#tellAlive();
+    this.#reportLiveness();
   }
 
-  #take(report: Report): void {
+  #handleReport(report: Report): void {
     this.#report = report;
     this.#options.onReport(report.instances);
-    if (this.#hasFound) return;
-    this.#hasFound = true;
-    this.#options.onFound(report.instances);
+    if (this.#hasFirstReport) return;
+    this.#hasFirstReport = true;
+    this.#options.onFirstReport(report.instances);
   }
 
-  #tellAlive(): void {
+  #reportLiveness(): void {
     const { isAlive } = this;
     if (isAlive === this.#wasAlive) return;
     this.#wasAlive = isAlive;
@@ -196,7 +203,7 @@ function parseLine(line: string): FromVrrp | undefined {
   try {
     const value: unknown = JSON.parse(line);
     const type = typeof value === 'object' && value !== null && 'type' in value ? value.type : undefined;
-    return KNOWN.some((known) => known === type) ? (value as FromVrrp) : undefined;
+    return MESSAGE_TYPES.some((known) => known === type) ? (value as FromVrrp) : undefined;
   } catch {
     return undefined;
   }

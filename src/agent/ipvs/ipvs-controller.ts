@@ -3,304 +3,309 @@
  * the pure rules are in src/agent/checks/health and src/agent/ipvs/table.
  */
 
-import { CheckNotes } from '../checks/check-events.ts';
-import { NO_PROBES, type ProbeSpec, probePlan } from '../checks/health/probe-plan.ts';
-import { adopted, formerOf } from '../checks/initial-probe-state.ts';
+import { CheckEvents } from '../checks/check-events.ts';
+import { buildProbePlan, NO_PROBES, type ProbeSpec } from '../checks/health/probe-plan.ts';
+import { buildInitialStates, snapshotHealth } from '../checks/initial-probe-state.ts';
 import { ProbePaths } from '../checks/probe-paths.ts';
 import { Prober } from '../checks/prober.ts';
-import { inPathProbe } from '../checks/probes/in-path.ts';
+import { createInPathProbe } from '../checks/probes/in-path.ts';
 import type { Probe } from '../checks/probes/probe-factory.ts';
-import { Policies, type PoliciesOptions } from '../checks/service-policies.ts';
+import { ServicePolicies, type ServicePoliciesOptions } from '../checks/service-policies.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Firewall } from '../kernel/firewall.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { OverrideStore } from '../overrides/override-store.ts';
 import type { Journal } from '../runtime/journal.ts';
-import { MasterOnly } from './master-only-services.ts';
-import { Comparisons, RECONCILE_MS } from './reconcile-loop.ts';
-import { KeptSurroundings } from './settings-reconciler.ts';
-import type { Circumstances, DesiredService } from './table/desired-table.ts';
-import { KeptDesired } from './table/desired-table-cache.ts';
-import type { Marking } from './table/fwmark-rules.ts';
-import { overrideFor } from './table/override.ts';
+import { MasterOnlyServices } from './master-only-services.ts';
+import { RECONCILE_INTERVAL_MS, ReconcileLoop } from './reconcile-loop.ts';
+import { SettingsReconciler } from './settings-reconciler.ts';
+import type { DesiredService, TableInputs } from './table/desired-table.ts';
+import { DesiredTableCache } from './table/desired-table-cache.ts';
+import type { FwmarkRule } from './table/fwmark-rules.ts';
+import { findOverride } from './table/override.ts';
 import { isReservedMark } from './table/relay.ts';
-import type { Role } from './table/standby-services.ts';
-import { TableKeeper, type TableKeeperOptions, type TableView } from './table-reconciler.ts';
+import type { InstanceRole } from './table/standby-services.ts';
+import { TableReconciler, type TableReconcilerOptions, type TableView } from './table-reconciler.ts';
 
-export interface BalancingOptions {
+export interface IpvsControllerOptions {
   readonly clock: Clock;
   readonly random: () => number;
   readonly ipvs: Ipvs;
   readonly firewall: Firewall;
   readonly journal: Journal;
-  readonly probeOf: (spec: ProbeSpec) => Probe;
+  readonly createProbe: (spec: ProbeSpec) => Probe;
   readonly overrides: OverrideStore;
   readonly ownershipPath: string;
   /** Of what was lent to in-path probes. */
   readonly leasesPath: string;
-  readonly policy: Pick<PoliciesOptions, 'toldQuorum' | 'onNews' | 'onLook'>;
+  readonly policy: Pick<ServicePoliciesOptions, 'getNotifiedQuorum' | 'onEvent' | 'onEvaluated'>;
   /** What planned hand-overs need beside the configuration's services. */
   readonly relays: {
     readonly services: () => readonly DesiredService[];
-    readonly markings: () => readonly Marking[];
+    readonly markings: () => readonly FwmarkRule[];
   };
-  readonly forgetting: TableKeeperOptions['forgetting'];
-  readonly reschedule: TableKeeperOptions['reschedule'];
-  readonly onVerdict: () => void;
+  readonly forgetting: TableReconcilerOptions['withConnectionExpiry'];
+  readonly reschedule: TableReconcilerOptions['setRescheduling'];
+  readonly onHealthChange: () => void;
   /** After every comparison with the kernel. */
-  readonly onCompared: () => void;
+  readonly onReconciled: () => void;
 }
 
-const NOTHING: readonly DesiredService[] = [];
+const NO_SERVICES: readonly DesiredService[] = [];
 
-export class Balancing {
+export class IpvsController {
   readonly prober: Prober;
-  readonly policies: Policies;
-  readonly #options: BalancingOptions;
-  readonly #table: TableKeeper;
-  readonly #paths: ProbePaths;
-  readonly #surroundings: KeptSurroundings;
-  readonly #comparisons: Comparisons;
-  readonly #masterOnly = new MasterOnly(() => this.#table.view.entries);
-  readonly #desired = new KeptDesired();
+  readonly policies: ServicePolicies;
+  readonly #options: IpvsControllerOptions;
+  readonly #table: TableReconciler;
+  readonly #probePaths: ProbePaths;
+  readonly #settings: SettingsReconciler;
+  readonly #loop: ReconcileLoop;
+  readonly #masterOnly = new MasterOnlyServices(() => this.#table.view.entries);
+  readonly #desiredCache = new DesiredTableCache();
   #stored: StoredConfig | null = null;
-  #compared: readonly DesiredService[] = [];
-  #isUrgent = false;
+  #desiredServices: readonly DesiredService[] = [];
+  #skipsJitter = false;
   /** Another role is to be followed, at the next turn. */
-  #follows = false;
+  #isRoleChangePending = false;
   /** What the kernel had at the start is known. */
   #isAdopted = false;
 
-  constructor(options: BalancingOptions) {
-    const { clock, random, ipvs, firewall, journal, probeOf, ownershipPath, leasesPath, forgetting } = options;
+  constructor(options: IpvsControllerOptions) {
+    const { clock, random, ipvs, firewall, journal, createProbe, ownershipPath, leasesPath, forgetting } = options;
     const wall = (): number => clock.wall();
     this.#options = options;
-    this.#table = new TableKeeper({
+    this.#table = new TableReconciler({
       ipvs,
       journal,
       ownershipPath,
       wall,
-      forgetting,
-      reschedule: options.reschedule,
-      withdrawn: () => this.#masterOnly.withdrawn(this.#stored),
-      isOurs: (id) => id.kind === 'mark' && this.#stored !== null && isReservedMark(this.#stored.config, id.mark),
+      withConnectionExpiry: forgetting,
+      setRescheduling: options.reschedule,
+      withdrawn: () => this.#masterOnly.getWithdrawnKeys(this.#stored),
+      isInternal: (id) => id.kind === 'mark' && this.#stored !== null && isReservedMark(this.#stored.config, id.mark),
     });
-    this.#paths = new ProbePaths({
+    this.#probePaths = new ProbePaths({
       ipvs,
       journal,
       wall,
       leasesPath,
       lameDucks: () => this.#masterOnly.lameDucks,
-      changes: () => this.#table.ownChanges,
+      changes: () => this.#table.internalChangeCount,
     });
-    this.#surroundings = new KeptSurroundings({ clock, journal, ipvs, firewall, retryMs: RECONCILE_MS });
-    this.#comparisons = new Comparisons({
+    this.#settings = new SettingsReconciler({ clock, journal, ipvs, firewall, retryMs: RECONCILE_INTERVAL_MS });
+    this.#loop = new ReconcileLoop({
       clock,
-      onCompared: options.onCompared,
-      compare: (why) => this.#reconcile(why),
-      onTick: () => void this.#surround(false).catch((error: Error) => this.#noteFailure(error)),
-      onFailure: (error) => this.#noteFailure(error),
+      onReconciled: options.onReconciled,
+      reconcile: (reason) => this.#reconcile(reason),
+      onTick: () => void this.#reconcileSettings(false).catch((error: Error) => this.#logFailure(error)),
+      onFailure: (error) => this.#logFailure(error),
     });
-    const notes = new CheckNotes(journal, () => this.prober.plan);
+    const checkEvents = new CheckEvents(journal, () => this.prober.plan);
     // Who has just become MASTER asks at once.
-    const spread = (): number => (this.#isUrgent ? 0 : random());
+    const jitter = (): number => (this.#skipsJitter ? 0 : random());
     this.prober = new Prober({
       clock,
-      random: spread,
-      probeOf: (spec) => (spec.path === undefined ? probeOf(spec) : inPathProbe(spec, this.#paths, probeOf)),
-      damps: ({ key }) => !this.prober.plan.users.get(key)?.some(({ service }) => this.policies.isDesperate(service)),
+      random: jitter,
+      createProbe: (spec) =>
+        spec.path === undefined ? createProbe(spec) : createInPathProbe(spec, this.#probePaths, createProbe),
+      shouldDamp: ({ key }) =>
+        !this.prober.plan.users.get(key)?.some(({ service }) => this.policies.hasLostQuorum(service)),
       isDrained: ({ key }) =>
         (this.prober.plan.users.get(key) ?? []).every(
-          ({ realserver, service }) => overrideFor(options.overrides.all, realserver, service, wall())?.weight === 0,
+          ({ realserver, service }) => findOverride(options.overrides.all, realserver, service, wall())?.weight === 0,
         ),
-      onVerdict: (...news) => {
-        this.because(notes.verdict(...news));
-        options.onVerdict();
+      onHealthChange: (...change) => {
+        this.scheduleReconcile(checkEvents.logHealthChange(...change));
+        options.onHealthChange();
       },
-      onWeight: (...news) => {
-        const cause = notes.weight(...news);
-        if (cause !== null) this.because(cause);
+      onWeightChange: (...change) => {
+        const cause = checkEvents.logWeightChange(...change);
+        if (cause !== null) this.scheduleReconcile(cause);
       },
     });
     const { overrides, policy } = options;
-    this.policies = new Policies({ ...policy, clock, prober: this.prober, overrides: () => overrides.all });
+    this.policies = new ServicePolicies({ ...policy, clock, prober: this.prober, overrides: () => overrides.all });
   }
 
   /** Takes over what the kernel has, then goes on comparing until {@link stop}. */
   async start(stored: StoredConfig | null): Promise<void> {
-    await this.#comparisons.within(async () => {
+    await this.#loop.runExclusive(async () => {
       if (stored?.config.ipvs.onStart === 'flush') await this.#table.flush();
       this.#stored = stored;
-      await this.#comparisons.now('the agent has started');
-      this.#comparisons.told();
-      const surrounded = this.#surround(true);
-      if (stored?.config.services.some(({ mark }) => mark !== null)) await surrounded;
+      await this.#loop.reconcileLocked('the agent has started');
+      this.#loop.notifyReconciled();
+      const settingsDone = this.#reconcileSettings(true);
+      if (stored?.config.services.some(({ mark }) => mark !== null)) await settingsDone;
       // Nobody waits for what no service needs: on a busy host, a firewall's programs take longer than a start may.
-      else surrounded.catch((error: Error) => this.#noteFailure(error));
+      else settingsDone.catch((error: Error) => this.#logFailure(error));
     });
-    this.#comparisons.begin();
+    this.#loop.start();
   }
 
   /** Puts a configuration in force. @returns what the kernel refused, one sentence each */
   configure(stored: StoredConfig | null): Promise<readonly string[]> {
-    return this.#comparisons.within(() => {
-      this.#adopt(stored);
-      return this.#settle('the configuration has changed');
+    return this.#loop.runExclusive(() => {
+      this.#setConfig(stored);
+      return this.#reconcileAll('the configuration has changed');
     });
   }
 
   /** What the VRRP process says of its instances: some services are served by the MASTER alone. */
-  follow(roles: readonly Role[]): void {
-    const isNews = this.#masterOnly.hear(roles, this.#stored);
+  updateRoles(roles: readonly InstanceRole[]): void {
+    const hasChanged = this.#masterOnly.updateRoles(roles, this.#stored);
     // Reports go on coming while one comparison lasts; the last of them counts.
-    if (!isNews || this.#follows || this.#comparisons.isStopped) return;
-    this.#follows = true;
-    this.#comparisons.within(() => this.#followNow()).catch((error: Error) => this.#noteFailure(error));
+    if (!hasChanged || this.#isRoleChangePending || this.#loop.isStopped) return;
+    this.#isRoleChangePending = true;
+    this.#loop.runExclusive(() => this.#applyRoleChange()).catch((error: Error) => this.#logFailure(error));
   }
 
-  async #followNow(): Promise<void> {
-    this.#follows = false;
-    if (this.#comparisons.isStopped) return;
-    this.#isUrgent = true;
+  async #applyRoleChange(): Promise<void> {
+    this.#isRoleChangePending = false;
+    if (this.#loop.isStopped) return;
+    this.#skipsJitter = true;
     try {
-      this.#adopt(this.#stored);
+      this.#setConfig(this.#stored);
     } finally {
-      this.#isUrgent = false;
+      this.#skipsJitter = false;
     }
-    await this.#settle('this director has another role');
+    await this.#reconcileAll('this director has another role');
   }
 
   /** Names of services that are left alone here while another director is MASTER. */
-  get waiting(): readonly string[] {
-    return this.#masterOnly.waiting;
+  get standbyServices(): readonly string[] {
+    return this.#masterOnly.standbyServices;
   }
 
   /** Compares soon, because of something that has happened. */
-  because(cause: string): void {
-    this.#comparisons.because(cause);
+  scheduleReconcile(cause: string): void {
+    this.#loop.schedule(cause);
   }
 
   /** Compares because of something that has happened, and waits for it. */
-  apply(cause: string): Promise<void> {
-    return this.#comparisons.apply(cause);
+  reconcile(cause: string): Promise<void> {
+    return this.#loop.reconcile(cause);
   }
 
   /** The same, and marks of relays that are not there yet. */
-  async applyWithMarks(cause: string): Promise<void> {
-    await Promise.all([this.apply(cause), this.hasMarks ? undefined : this.#surround(true)]);
+  async reconcileWithMarks(cause: string): Promise<void> {
+    await Promise.all([this.reconcile(cause), this.hasMarks ? undefined : this.#reconcileSettings(true)]);
   }
 
   /** Packets get the marks that services and relays want. */
   get hasMarks(): boolean {
-    return this.#stored !== null && this.#surroundings.hasMarks(this.#stored, this.#options.relays.markings());
+    return this.#stored !== null && this.#settings.hasMarks(this.#stored, this.#options.relays.markings());
   }
 
   get view(): TableView {
     const { view } = this.#table;
-    return { ...view, errors: [...view.errors, ...this.#surroundings.errors] };
+    return { ...view, errors: [...view.errors, ...this.#settings.errors] };
   }
 
   /** Of the kernel's connection sync, or null: there is nobody to tell. */
-  get sync(): KeptSurroundings['sync'] {
-    return this.#surroundings.sync;
+  get sync(): SettingsReconciler['sync'] {
+    return this.#settings.sync;
   }
 
   /** What the table was compared with last. */
-  get compared(): readonly DesiredService[] {
-    return this.#compared;
+  get desiredServices(): readonly DesiredService[] {
+    return this.#desiredServices;
   }
 
   /** After a look at the policies. */
-  #wanted(): readonly DesiredService[] {
-    if (this.#stored === null) return NOTHING;
+  #buildDesired(): readonly DesiredService[] {
+    if (this.#stored === null) return NO_SERVICES;
     const { clock, overrides, relays } = this.#options;
     const nowMs = clock.now();
-    const { services } = this.#masterOnly.served(this.#stored);
-    const circumstances: Circumstances = {
-      judge: (service, realserver) => {
-        const { sinceMs, ...judged } = this.prober.judge(this.policies.probesOf(service, realserver));
+    const { services } = this.#masterOnly.getActiveConfig(this.#stored);
+    const inputs: TableInputs = {
+      getHealth: (service, realserver) => {
+        const { sinceMs, ...judged } = this.prober.getCombinedHealth(this.policies.getProbeKeys(service, realserver));
         return { ...judged, forMs: nowMs - sinceMs };
       },
-      policy: (service) => this.policies.policyOf(service, nowMs),
+      policy: (service) => this.policies.getPolicy(service, nowMs),
       overrides: overrides.all,
       wallMs: clock.wall(),
     };
-    const others = [...relays.services(), ...this.#paths.services];
-    return this.#desired.table(services, circumstances, (service) => this.policies.standingOf(service), others);
+    const internalServices = [...relays.services(), ...this.#probePaths.services];
+    return this.#desiredCache.getTable(
+      services,
+      inputs,
+      (service) => this.policies.getHealth(service),
+      internalServices,
+    );
   }
 
   /** Why realservers cannot be asked by the way of clients, a sentence each. */
-  get unasked(): readonly string[] {
-    return this.#paths.problems;
+  get probePathProblems(): readonly string[] {
+    return this.#probePaths.problems;
   }
 
   /** IPVS is programmed, and every check was answered once. */
   get isReady(): boolean {
-    return (
-      this.#stored !== null && this.#isAdopted && this.view.errors.length === 0 && !this.prober.awaitsFirstVerdicts
-    );
+    return this.#stored !== null && this.#isAdopted && this.view.errors.length === 0 && !this.prober.awaitsFirstResults;
   }
 
   /** @param isForGood - no next process goes on with it: what was lent for drains is given back, and `on_stop` holds */
-  async stop(isForGood: boolean): Promise<void> {
-    this.#comparisons.stop();
+  async stop(isPermanent: boolean): Promise<void> {
+    this.#loop.stop();
     this.prober.stop();
-    await this.#comparisons.within(async () => {
-      if (!isForGood) return;
+    await this.#loop.runExclusive(async () => {
+      if (!isPermanent) return;
       this.#options.reschedule(false);
       if (this.#stored?.config.ipvs.onStop === 'flush') await this.#table.clear();
     });
   }
 
   /** Nothing is asked before it is known what the kernel had at the start: that is what the checks begin with. */
-  #adopt(stored: StoredConfig | null, isStart = false): void {
+  #setConfig(stored: StoredConfig | null, isStart = false): void {
     this.#stored = stored;
     if (!this.#isAdopted) return;
     const { entries } = this.#table.view;
-    this.#masterOnly.settle(stored);
-    const config = stored && this.#masterOnly.served(stored);
+    this.#masterOnly.refresh(stored);
+    const config = stored && this.#masterOnly.getActiveConfig(stored);
     this.policies.configure(config, entries);
     if (stored === null || config === null) {
-      this.#paths.configure(NO_PROBES, null);
+      this.#probePaths.configure(NO_PROBES, null);
       this.prober.configure(NO_PROBES);
       return;
     }
-    const plan = probePlan(config, stored.self);
-    this.#paths.configure(plan, stored);
-    const former = isStart ? null : formerOf(this.prober, this.#options.clock.now());
-    this.prober.configure(plan, adopted(config, plan, entries, former));
+    const plan = buildProbePlan(config, stored.self);
+    this.#probePaths.configure(plan, stored);
+    const getPrevious = isStart ? null : snapshotHealth(this.prober, this.#options.clock.now());
+    this.prober.configure(plan, buildInitialStates(config, plan, entries, getPrevious));
   }
 
   /** @returns whether it is known what the kernel had before anything is done to it */
-  async #takeOver(): Promise<boolean> {
+  async #adoptKernelTable(): Promise<boolean> {
     if (this.#isAdopted) return true;
     this.#isAdopted = await this.#table.adopt((this.#stored?.config.services.length ?? 0) > 0);
-    if (this.#isAdopted) this.#adopt(this.#stored, true);
+    if (this.#isAdopted) this.#setConfig(this.#stored, true);
     return this.#isAdopted;
   }
 
-  async #settle(cause: string): Promise<readonly string[]> {
-    await this.#comparisons.now(cause);
-    await this.#surround(true);
-    this.#comparisons.told();
+  async #reconcileAll(cause: string): Promise<readonly string[]> {
+    await this.#loop.reconcileLocked(cause);
+    await this.#reconcileSettings(true);
+    this.#loop.notifyReconciled();
     return this.view.errors;
   }
 
   /** Not in the turns of the table, which must not wait for programs. */
-  async #surround(isUrgent: boolean): Promise<void> {
-    if (this.#stored === null || this.#comparisons.isStopped) return;
-    await this.#surroundings.settle(this.#stored, this.#options.relays.markings(), isUrgent);
+  async #reconcileSettings(isUrgent: boolean): Promise<void> {
+    if (this.#stored === null || this.#loop.isStopped) return;
+    await this.#settings.reconcile(this.#stored, this.#options.relays.markings(), isUrgent);
   }
 
-  #noteFailure({ message }: Error): void {
-    this.#options.journal.note('error', 'agent', `reconciling failed: ${message}`);
+  #logFailure({ message }: Error): void {
+    this.#options.journal.log('error', 'agent', `reconciling failed: ${message}`);
   }
 
-  async #reconcile(why: string | null): Promise<void> {
-    if (!(await this.#takeOver())) return;
-    this.policies.look();
-    this.#compared = this.#wanted();
-    await this.#table.reconcile(this.#compared, why);
+  async #reconcile(reason: string | null): Promise<void> {
+    if (!(await this.#adoptKernelTable())) return;
+    this.policies.evaluate();
+    this.#desiredServices = this.#buildDesired();
+    await this.#table.reconcile(this.#desiredServices, reason);
   }
 }

@@ -3,55 +3,55 @@
 import type { Config } from '../../model/config/config.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
-import { keysOf, type Role, standingBy } from './table/standby-services.ts';
+import { type InstanceRole, listServiceKeys, listStandbyServices } from './table/standby-services.ts';
 
-export class MasterOnly {
+export class MasterOnlyServices {
   /** The table as last read. */
-  readonly #kernel: () => readonly ServiceEntry[];
+  readonly #getEntries: () => readonly ServiceEntry[];
   /** Of this director's instances; null: not known yet. */
-  #roles: readonly Role[] | null = null;
-  #waiting: ReadonlySet<string> = new Set();
+  #roles: readonly InstanceRole[] | null = null;
+  #standby: ReadonlySet<string> = new Set();
 
-  constructor(kernel: () => readonly ServiceEntry[]) {
-    this.#kernel = kernel;
+  constructor(getEntries: () => readonly ServiceEntry[]) {
+    this.#getEntries = getEntries;
   }
 
   /**
    * What the VRRP process says of its instances.
    * @returns whether other services have to wait than do so far; they do from {@link settle} on
    */
-  hear(roles: readonly Role[], stored: StoredConfig | null): boolean {
+  updateRoles(roles: readonly InstanceRole[], stored: StoredConfig | null): boolean {
     this.#roles = roles;
     if (stored === null) return false;
-    const waiting = this.#waitingNow(stored);
-    return waiting.size !== this.#waiting.size || [...waiting].some((name) => !this.#waiting.has(name));
+    const standby = this.#findStandbyServices(stored);
+    return standby.size !== this.#standby.size || [...standby].some((name) => !this.#standby.has(name));
   }
 
-  settle(stored: StoredConfig | null): void {
-    this.#waiting = stored === null ? new Set() : this.#waitingNow(stored);
+  refresh(stored: StoredConfig | null): void {
+    this.#standby = stored === null ? new Set() : this.#findStandbyServices(stored);
   }
 
   /** Names of services. */
-  get waiting(): readonly string[] {
-    return [...this.#waiting];
+  get standbyServices(): readonly string[] {
+    return [...this.#standby];
   }
 
   /** Names of instances that have handed over and still serve what is relayed to them. */
   get lameDucks(): readonly string[] {
-    return this.#roles?.flatMap((one) => (one.lameDuckUntil === undefined ? [] : [one.name])) ?? [];
+    return this.#roles?.flatMap((role) => (role.lameDuckUntil === undefined ? [] : [role.name])) ?? [];
   }
 
   /** The configuration without the services that wait. */
-  served({ config }: StoredConfig): Config {
-    return { ...config, services: config.services.filter(({ name }) => !this.#waiting.has(name)) };
+  getActiveConfig({ config }: StoredConfig): Config {
+    return { ...config, services: config.services.filter(({ name }) => !this.#standby.has(name)) };
   }
 
   /** What the kernel calls those that wait. */
-  withdrawn(stored: StoredConfig | null): ReadonlySet<string> {
-    return new Set(keysOf(stored?.config.services.filter(({ name }) => this.#waiting.has(name)) ?? []));
+  getWithdrawnKeys(stored: StoredConfig | null): ReadonlySet<string> {
+    return new Set(listServiceKeys(stored?.config.services.filter(({ name }) => this.#standby.has(name)) ?? []));
   }
 
-  #waitingNow({ config, self }: StoredConfig): ReadonlySet<string> {
-    return standingBy(config, self, this.#roles, this.#kernel());
+  #findStandbyServices({ config, self }: StoredConfig): ReadonlySet<string> {
+    return listStandbyServices(config, self, this.#roles, this.#getEntries());
   }
 }

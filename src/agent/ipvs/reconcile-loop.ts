@@ -1,32 +1,32 @@
 /** When the kernel's table is compared: at once because of something that has happened, and now and then. One at a time. */
 import type { Clock } from '../kernel/clock.ts';
-import { Turns } from '../runtime/mutex.ts';
+import { Mutex } from '../runtime/mutex.ts';
 
 /**
  * How often, at the least: the kernel does not tell of changes, and what somebody else has changed is mended within a second.
  */
-export const RECONCILE_MS = 500;
+export const RECONCILE_INTERVAL_MS = 500;
 /** A comparison that took long, as the first of a big table on a busy host does, is no measure for the next. */
-const LONGEST_PAUSE_MS = 5_000;
+const MAX_PAUSE_MS = 5_000;
 
-export interface ComparisonsOptions {
+export interface ReconcileLoopOptions {
   readonly clock: Clock;
   /** @param why - what made this necessary; null when nothing is known to have changed */
-  readonly compare: (why: string | null) => Promise<void>;
-  readonly onCompared: () => void;
+  readonly reconcile: (reason: string | null) => Promise<void>;
+  readonly onReconciled: () => void;
   /** After each that comes by the clock. */
   readonly onTick: () => void;
   readonly onFailure: (error: Error) => void;
 }
 
-export class Comparisons {
-  readonly #options: ComparisonsOptions;
-  readonly #turns = new Turns();
+export class ReconcileLoop {
+  readonly #options: ReconcileLoopOptions;
+  readonly #mutex = new Mutex();
   #causes: string[] = [];
   #cancelTick: () => void = () => {};
   #isStopped = false;
 
-  constructor(options: ComparisonsOptions) {
+  constructor(options: ReconcileLoopOptions) {
     this.#options = options;
   }
 
@@ -35,41 +35,41 @@ export class Comparisons {
   }
 
   /** Work that no comparison may come between. */
-  within<T>(work: () => Promise<T>): Promise<T> {
-    return this.#turns.take(work);
+  runExclusive<T>(work: () => Promise<T>): Promise<T> {
+    return this.#mutex.runExclusive(work);
   }
 
   /** Compares now; only {@link within} a turn. It is left to that turn to tell that it was done. */
-  async now(cause: string): Promise<void> {
+  async reconcileLocked(cause: string): Promise<void> {
     this.#causes.push(cause);
-    await this.#compare();
+    await this.#reconcile();
   }
 
   /** Compares soon. */
-  because(cause: string): void {
+  schedule(cause: string): void {
     if (this.#isStopped) return;
     this.#causes.push(cause);
     // Many causes in one turn of the loop make one comparison: the others would find nothing left to do.
-    if (this.#causes.length === 1) void this.#next();
+    if (this.#causes.length === 1) void this.#runOnce();
   }
 
   /** Compares, and waits for it. */
-  async apply(cause: string): Promise<void> {
+  async reconcile(cause: string): Promise<void> {
     this.#causes.push(cause);
-    await this.#next();
+    await this.#runOnce();
   }
 
   /** From now on also by the clock, until {@link stop}. */
-  begin(): void {
+  start(): void {
     const { clock, onTick } = this.#options;
     const started = clock.now();
-    void this.#next().then(() => {
+    void this.#runOnce().then(() => {
       if (this.#isStopped) return;
       onTick();
       // A big table on a small machine is read less often, so that reading never takes more than a quarter of it.
       const nowMs = clock.now();
-      const pauseMs = Math.min(3 * (nowMs - started), LONGEST_PAUSE_MS);
-      this.#cancelTick = clock.setTimer(Math.max(started + RECONCILE_MS, nowMs + pauseMs), () => this.begin());
+      const pauseMs = Math.min(3 * (nowMs - started), MAX_PAUSE_MS);
+      this.#cancelTick = clock.setTimer(Math.max(started + RECONCILE_INTERVAL_MS, nowMs + pauseMs), () => this.start());
     });
   }
 
@@ -79,25 +79,25 @@ export class Comparisons {
     this.#cancelTick();
   }
 
-  told(): void {
-    if (!this.#isStopped) this.#options.onCompared();
+  notifyReconciled(): void {
+    if (!this.#isStopped) this.#options.onReconciled();
   }
 
   /** Never rejects. */
-  async #next(): Promise<void> {
+  async #runOnce(): Promise<void> {
     try {
-      await this.#turns.take(async () => {
-        await this.#compare();
-        this.told();
+      await this.#mutex.runExclusive(async () => {
+        await this.#reconcile();
+        this.notifyReconciled();
       });
     } catch (error) {
       this.#options.onFailure(error as Error);
     }
   }
 
-  async #compare(): Promise<void> {
+  async #reconcile(): Promise<void> {
     if (this.#isStopped) return;
     const causes = this.#causes.splice(0);
-    await this.#options.compare(causes.length === 0 ? null : causes.slice(0, 3).join('; '));
+    await this.#options.reconcile(causes.length === 0 ? null : causes.slice(0, 3).join('; '));
   }
 }

@@ -5,16 +5,16 @@ import type { Clock } from '../kernel/clock.ts';
 import type { Firewall } from '../kernel/firewall.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { Journal } from '../runtime/journal.ts';
-import { Turns } from '../runtime/mutex.ts';
-import { Surroundings } from './ipvs-settings.ts';
-import type { Marking } from './table/fwmark-rules.ts';
+import { Mutex } from '../runtime/mutex.ts';
+import { IpvsSettings } from './ipvs-settings.ts';
+import type { FwmarkRule } from './table/fwmark-rules.ts';
 
 /** What changes rarely, and costs the start of a program to read. */
-const SURROUNDINGS_MS = 10_000;
+const SETTINGS_INTERVAL_MS = 10_000;
 /** Marks of relays follow the role, but not at the moment in which it moves: then there is other work. */
-const MARKS_MS = 2_000;
+const RELAY_MARKS_DELAY_MS = 2_000;
 
-export interface KeptSurroundingsOptions {
+export interface SettingsReconcilerOptions {
   readonly clock: Clock;
   readonly journal: Journal;
   readonly ipvs: Ipvs;
@@ -23,17 +23,17 @@ export interface KeptSurroundingsOptions {
   readonly retryMs: number;
 }
 
-export class KeptSurroundings {
-  readonly #options: KeptSurroundingsOptions;
-  readonly #surroundings: Surroundings;
-  readonly #turns = new Turns();
+export class SettingsReconciler {
+  readonly #options: SettingsReconcilerOptions;
+  readonly #settings: IpvsSettings;
+  readonly #mutex = new Mutex();
   #errors: readonly string[] = [];
-  #unrelayed: string | null = null;
+  #relayMarkError: string | null = null;
   #dueMs = 0;
 
-  constructor(options: KeptSurroundingsOptions) {
+  constructor(options: SettingsReconcilerOptions) {
     this.#options = options;
-    this.#surroundings = new Surroundings(options.ipvs, options.firewall);
+    this.#settings = new IpvsSettings(options.ipvs, options.firewall);
   }
 
   /** What could not be done, one sentence each. */
@@ -42,35 +42,39 @@ export class KeptSurroundings {
   }
 
   /** See {@link Surroundings.sync}. */
-  get sync(): Surroundings['sync'] {
-    return this.#surroundings.sync;
+  get sync(): IpvsSettings['sync'] {
+    return this.#settings.sync;
   }
 
   /** @param relayed - marks of relays */
-  hasMarks({ config }: StoredConfig, relayed: readonly Marking[]): boolean {
-    return this.#surroundings.hasMarks(config, relayed);
+  hasMarks({ config }: StoredConfig, relayMarks: readonly FwmarkRule[]): boolean {
+    return this.#settings.hasMarks(config, relayMarks);
   }
 
   /** One at a time: a program of the firewall may take seconds on a busy host. @param isUrgent - at once, else when it is time */
-  settle(stored: StoredConfig, relayed: readonly Marking[], isUrgent: boolean): Promise<void> {
-    return this.#turns.take(() => this.#settle(stored, relayed, isUrgent));
+  reconcile(stored: StoredConfig, relayMarks: readonly FwmarkRule[], isUrgent: boolean): Promise<void> {
+    return this.#mutex.runExclusive(() => this.#reconcile(stored, relayMarks, isUrgent));
   }
 
-  async #settle({ config, self }: StoredConfig, relayed: readonly Marking[], isUrgent: boolean): Promise<void> {
+  async #reconcile(
+    { config, self }: StoredConfig,
+    relayMarks: readonly FwmarkRule[],
+    isUrgent: boolean,
+  ): Promise<void> {
     const { clock, journal, retryMs } = this.#options;
-    const isOther = this.#unrelayed === null && !this.#surroundings.hasMarks(config, relayed);
-    if (isOther) this.#dueMs = Math.min(this.#dueMs, clock.now() + MARKS_MS);
+    const areMarksStale = this.#relayMarkError === null && !this.#settings.hasMarks(config, relayMarks);
+    if (areMarksStale) this.#dueMs = Math.min(this.#dueMs, clock.now() + RELAY_MARKS_DELAY_MS);
     if (!isUrgent && clock.now() < this.#dueMs) return;
-    const errors = await this.#surroundings.settle(config, self, relayed);
-    for (const error of errors) if (!this.#errors.includes(error)) journal.note('error', 'ipvs', error);
+    const errors = await this.#settings.reconcile(config, self, relayMarks);
+    for (const error of errors) if (!this.#errors.includes(error)) journal.log('error', 'ipvs', error);
     this.#errors = errors;
-    this.#noteUnrelayed(this.#surroundings.unrelayed);
-    this.#dueMs = clock.now() + (errors.length === 0 ? SURROUNDINGS_MS : retryMs);
+    this.#logRelayMarkError(this.#settings.relayMarkError);
+    this.#dueMs = clock.now() + (errors.length === 0 ? SETTINGS_INTERVAL_MS : retryMs);
   }
 
-  #noteUnrelayed(why: string | null): void {
-    if (why !== null && why !== this.#unrelayed)
-      this.#options.journal.note('warning', 'ipvs', `a hand-over to this director would cut connections: ${why}`);
-    this.#unrelayed = why;
+  #logRelayMarkError(error: string | null): void {
+    if (error !== null && error !== this.#relayMarkError)
+      this.#options.journal.log('warning', 'ipvs', `a hand-over to this director would cut connections: ${error}`);
+    this.#relayMarkError = error;
   }
 }

@@ -2,16 +2,16 @@
 
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { IpvsNotLoadedError } from '../kernel/kernel-error.ts';
-import { ownershipShape } from '../overrides/override-schema.ts';
+import { ownershipSchema } from '../overrides/override-schema.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { accept } from '../runtime/validator.ts';
+import { validate } from '../runtime/validator.ts';
 import { destinationKey, type IpvsChange, type ServiceEntry, type ServiceId, serviceKey } from '../wire/ipvs.ts';
 import type { DesiredService } from './table/desired-table.ts';
-import type { Ownership } from './table/ownership.ts';
-import { keepsReusedPorts } from './table/reused-ports.ts';
-import { strandsUdp } from './table/stale-udp-flows.ts';
-import { plan } from './table/table-diff.ts';
+import type { TableOwnership } from './table/ownership.ts';
+import { hasEntriesAtZeroWeight } from './table/reused-ports.ts';
+import { leavesStaleUdpFlows } from './table/stale-udp-flows.ts';
+import { planTableChanges } from './table/table-diff.ts';
 
 export interface TableView {
   /** As last read. */
@@ -21,7 +21,7 @@ export interface TableView {
   readonly errors: readonly string[];
 }
 
-export interface TableKeeperOptions {
+export interface TableReconcilerOptions {
   readonly ipvs: Ipvs;
   readonly journal: Journal;
   readonly wall: () => number;
@@ -30,35 +30,35 @@ export interface TableKeeperOptions {
   /** Keys of services that this director stands by for. */
   readonly withdrawn: () => ReadonlySet<string>;
   /** Ours by what it is: of these nothing is remembered, so that nothing has to wait for the disk. */
-  readonly isOurs: (id: ServiceId) => boolean;
+  readonly isInternal: (id: ServiceId) => boolean;
   /** While it lasts, the kernel forgets the connections of what is deleted. */
-  readonly forgetting: <T>(work: () => Promise<T>) => Promise<T>;
+  readonly withConnectionExpiry: <T>(work: () => Promise<T>) => Promise<T>;
   /** Told whether reused source ports would stay with a destination at weight 0, whenever that may have changed. */
-  readonly reschedule: (isOn: boolean) => void;
+  readonly setRescheduling: (isOn: boolean) => void;
 }
 
 /** One that is ours by what it is, and no longer wanted, goes with all that is left of it: see DRAIN_MS in relay.ts. */
-const LETTING_GO = { timeoutMs: 0, waitForPersistent: false } as const;
+const REMOVE_IMMEDIATELY = { timeoutMs: 0, waitForPersistent: false } as const;
 
 /** Changes named one by one in the journal; of more only the number. */
-const NAMED_CHANGES = 5;
+const MAX_LOGGED_CHANGES = 5;
 
-export class TableKeeper {
-  readonly #options: TableKeeperOptions;
+export class TableReconciler {
+  readonly #options: TableReconcilerOptions;
   /** Keys of those that are ours by what they are. */
-  readonly #unremembered = new Set<string>();
-  #owned: Ownership;
+  readonly #internalKeys = new Set<string>();
+  #owned: TableOwnership;
   /** As it was written last. */
-  #remembered: string;
+  #savedOwnership: string;
   #view: TableView = { entries: [], leaving: [], errors: [] };
   /** Between which there was nothing to do, and nothing is once time has passed: both are the same objects while they say the same. */
-  #settled: { readonly desired: readonly DesiredService[]; readonly entries: readonly ServiceEntry[] } | null = null;
-  #ownChanges = 0;
+  #converged: { readonly desired: readonly DesiredService[]; readonly entries: readonly ServiceEntry[] } | null = null;
+  #internalChangeCount = 0;
 
-  constructor(options: TableKeeperOptions) {
+  constructor(options: TableReconcilerOptions) {
     this.#options = options;
     this.#owned = readOwnership(options);
-    this.#remembered = JSON.stringify(this.#owned);
+    this.#savedOwnership = JSON.stringify(this.#owned);
   }
 
   get view(): TableView {
@@ -66,8 +66,8 @@ export class TableKeeper {
   }
 
   /** Grows whenever something that is ours by what it is had to be changed. */
-  get ownChanges(): number {
-    return this.#ownChanges;
+  get internalChangeCount(): number {
+    return this.#internalChangeCount;
   }
 
   /**
@@ -82,7 +82,7 @@ export class TableKeeper {
     } catch (error) {
       if (!isNeeded || error instanceof IpvsNotLoadedError) return true;
       const errors = [(error as Error).message];
-      this.#tellErrors(errors);
+      this.#logErrors(errors);
       this.#view = { ...this.#view, errors };
       return false;
     }
@@ -92,28 +92,28 @@ export class TableKeeper {
   async flush(): Promise<void> {
     try {
       await this.#options.ipvs.flush();
-      this.#options.journal.note('notice', 'ipvs', 'the IPVS table was emptied, as on_start: flush asks for');
+      this.#options.journal.log('notice', 'ipvs', 'the IPVS table was emptied, as on_start: flush asks for');
     } catch (error) {
-      this.#options.journal.note('error', 'ipvs', (error as Error).message);
+      this.#options.journal.log('error', 'ipvs', (error as Error).message);
     }
   }
 
   /** @param why - what made this necessary, for the journal; null when nothing is known to have changed */
-  async reconcile(desired: readonly DesiredService[], why: string | null): Promise<TableView> {
+  async reconcile(desired: readonly DesiredService[], reason: string | null): Promise<TableView> {
     // A director without services may well have no ip_vs.
-    const { isOurs } = this.#options;
-    const isLeft = this.#view.entries.some(({ service }) => isOurs(service.id));
-    if (desired.length === 0 && Object.keys(this.#owned).length === 0 && !isLeft) {
+    const { isInternal } = this.#options;
+    const hasInternalEntries = this.#view.entries.some(({ service }) => isInternal(service.id));
+    if (desired.length === 0 && Object.keys(this.#owned).length === 0 && !hasInternalEntries) {
       this.#view = { entries: [], leaving: [], errors: [] };
       return this.#view;
     }
     let errors: readonly string[];
     try {
-      errors = await this.#pass(desired, why);
+      errors = await this.#applyDifference(desired, reason);
     } catch (error) {
       errors = [(error as Error).message];
     }
-    this.#tellErrors(errors);
+    this.#logErrors(errors);
     this.#view = { ...this.#view, errors };
     return this.#view;
   }
@@ -125,72 +125,80 @@ export class TableKeeper {
     await this.#options.ipvs.apply(ours.map(({ service }) => ({ op: 'delete-service', id: service.id })));
   }
 
-  async #pass(desired: readonly DesiredService[], why: string | null): Promise<readonly string[]> {
-    const { ipvs, wall, isOurs, withdrawn, forgetting } = this.#options;
+  async #applyDifference(desired: readonly DesiredService[], reason: string | null): Promise<readonly string[]> {
+    const { ipvs, wall, isInternal, withdrawn, withConnectionExpiry } = this.#options;
     const entries = await ipvs.read();
-    if (desired === this.#settled?.desired && entries === this.#settled.entries) return [];
-    this.#settled = null;
-    const ids = entries.map(({ service }) => service.id).filter(isOurs);
-    const found = Object.fromEntries(ids.map((id) => [serviceKey(id), { drain: LETTING_GO, leaving: {} }]));
-    const { changes, owned, leaving } = plan(desired, entries, { ...found, ...this.#owned }, wall(), withdrawn());
-    for (const id of [...ids, ...desired.map(({ service }) => service.id).filter(isOurs)])
-      this.#unremembered.add(serviceKey(id));
+    if (desired === this.#converged?.desired && entries === this.#converged.entries) return [];
+    this.#converged = null;
+    const ids = entries.map(({ service }) => service.id).filter(isInternal);
+    const internalOwnership = Object.fromEntries(
+      ids.map((id) => [serviceKey(id), { drain: REMOVE_IMMEDIATELY, leaving: {} }]),
+    );
+    const { changes, owned, leaving } = planTableChanges(
+      desired,
+      entries,
+      { ...internalOwnership, ...this.#owned },
+      wall(),
+      withdrawn(),
+    );
+    for (const id of [...ids, ...desired.map(({ service }) => service.id).filter(isInternal)])
+      this.#internalKeys.add(serviceKey(id));
     if (changes.length === 0) {
-      this.#own(owned);
-      this.#see(entries, desired, leaving);
-      if (leaving.length === 0) this.#settled = { desired, entries };
+      this.#setOwnership(owned);
+      this.#updateView(entries, desired, leaving);
+      if (leaving.length === 0) this.#converged = { desired, entries };
       return [];
     }
     // Ours from before it is made: a crash in between must not leave an entry that nobody owns.
-    this.#own({ ...this.#owned, ...owned });
-    if (changes.map(idOf).some(isOurs)) this.#ownChanges += 1;
+    this.#setOwnership({ ...this.#owned, ...owned });
+    if (changes.map(getServiceId).some(isInternal)) this.#internalChangeCount += 1;
     // Also beforehand: a destination that is deleted while this is on loses its connections.
-    this.#reschedule(entries, desired);
+    this.#updateRescheduling(entries, desired);
     const apply = () => ipvs.apply(changes);
-    const results = await (strandsUdp(changes, desired, entries) ? forgetting(apply) : apply());
+    const results = await (leavesStaleUdpFlows(changes, desired, entries) ? withConnectionExpiry(apply) : apply());
     const errors = results.flatMap((error) => (error === undefined ? [] : [error.message]));
-    if (errors.length === 0) this.#own(owned);
-    this.#tellChanges(changes, why);
-    this.#see(await ipvs.read(), desired, leaving);
+    if (errors.length === 0) this.#setOwnership(owned);
+    this.#logChanges(changes, reason);
+    this.#updateView(await ipvs.read(), desired, leaving);
     return errors;
   }
 
-  #see(entries: TableView['entries'], desired: readonly DesiredService[], leaving: TableView['leaving']): void {
+  #updateView(entries: TableView['entries'], desired: readonly DesiredService[], leaving: TableView['leaving']): void {
     this.#view = { ...this.#view, entries, leaving };
-    this.#reschedule(entries, desired);
+    this.#updateRescheduling(entries, desired);
   }
 
-  #reschedule(entries: TableView['entries'], desired: readonly DesiredService[]): void {
-    this.#options.reschedule(keepsReusedPorts(entries, desired, (key) => key in this.#owned));
+  #updateRescheduling(entries: TableView['entries'], desired: readonly DesiredService[]): void {
+    this.#options.setRescheduling(hasEntriesAtZeroWeight(entries, desired, (key) => key in this.#owned));
   }
 
-  #own(owned: Ownership): void {
+  #setOwnership(owned: TableOwnership): void {
     this.#owned = owned;
-    const lasting = Object.fromEntries(Object.entries(owned).filter(([key]) => !this.#unremembered.has(key)));
-    const text = JSON.stringify(lasting);
-    if (text === this.#remembered) return;
-    this.#remembered = text;
-    writeJson(this.#options.ownershipPath, lasting);
+    const persistent = Object.fromEntries(Object.entries(owned).filter(([key]) => !this.#internalKeys.has(key)));
+    const text = JSON.stringify(persistent);
+    if (text === this.#savedOwnership) return;
+    this.#savedOwnership = text;
+    writeJson(this.#options.ownershipPath, persistent);
   }
 
-  #tellChanges(changes: readonly IpvsChange[], why: string | null): void {
+  #logChanges(changes: readonly IpvsChange[], reason: string | null): void {
     const { journal } = this.#options;
-    const isOnlyLess = changes.every(({ op }) => op === 'delete-service' || op === 'delete-destination');
-    const cause = why ?? (isOnlyLess ? 'drained, or out of time' : 'something else has changed the table');
-    const named = changes.slice(0, NAMED_CHANGES).map(describeChange).join('; ');
-    const more = changes.length > NAMED_CHANGES ? `; and ${changes.length - NAMED_CHANGES} more` : '';
-    journal.note('info', 'ipvs', `IPVS: ${named}${more} (${cause})`, { changes: changes.length });
+    const isOnlyRemovals = changes.every(({ op }) => op === 'delete-service' || op === 'delete-destination');
+    const cause = reason ?? (isOnlyRemovals ? 'drained, or out of time' : 'something else has changed the table');
+    const named = changes.slice(0, MAX_LOGGED_CHANGES).map(describeChange).join('; ');
+    const more = changes.length > MAX_LOGGED_CHANGES ? `; and ${changes.length - MAX_LOGGED_CHANGES} more` : '';
+    journal.log('info', 'ipvs', `IPVS: ${named}${more} (${cause})`, { changes: changes.length });
   }
 
-  #tellErrors(errors: readonly string[]): void {
+  #logErrors(errors: readonly string[]): void {
     const { journal } = this.#options;
     const known = new Set(this.#view.errors);
-    for (const error of errors.slice(0, NAMED_CHANGES)) if (!known.has(error)) journal.note('error', 'ipvs', error);
-    if (errors.length === 0 && known.size > 0) journal.note('notice', 'ipvs', 'IPVS is as it should be again');
+    for (const error of errors.slice(0, MAX_LOGGED_CHANGES)) if (!known.has(error)) journal.log('error', 'ipvs', error);
+    if (errors.length === 0 && known.size > 0) journal.log('notice', 'ipvs', 'IPVS is as it should be again');
   }
 }
 
-function idOf(change: IpvsChange): ServiceId {
+function getServiceId(change: IpvsChange): ServiceId {
   return 'service' in change ? change.service.id : change.id;
 }
 
@@ -210,11 +218,11 @@ function describeChange(change: IpvsChange): string {
 }
 
 /** A file that cannot be read owns nothing: what the configuration names is ours all the same. */
-function readOwnership({ ownershipPath, journal }: TableKeeperOptions): Ownership {
+function readOwnership({ ownershipPath, journal }: TableReconcilerOptions): TableOwnership {
   try {
-    return accept(ownershipShape, readJson(ownershipPath) ?? {}, 'ownership');
+    return validate(ownershipSchema, readJson(ownershipPath) ?? {}, 'ownership');
   } catch (error) {
-    journal.note('error', 'agent', `${ownershipPath} is not readable and was passed over: ${(error as Error).message}`);
+    journal.log('error', 'agent', `${ownershipPath} is not readable and was passed over: ${(error as Error).message}`);
     return {};
   }
 }

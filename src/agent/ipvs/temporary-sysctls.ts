@@ -5,130 +5,135 @@
 import type { Sysctls } from '../kernel/sysctls.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { accept, object, record, text } from '../runtime/validator.ts';
+import { object, record, text, validate } from '../runtime/validator.ts';
 
-interface Lent {
+interface SysctlChange {
   readonly before: string;
   readonly now: string;
 }
 
 type Settings = Readonly<Record<string, string>>;
 
-const lentShape = record(object({ before: text, now: text }));
+const changesSchema = record(object({ before: text, now: text }));
 
 /** lvsctl reads a host's sysctls first and its agent's state afterwards: what is given back in between must not look like drift. */
-const TOLD_AFTER_MS = 10_000;
+const REPORT_AFTER_RESTORE_MS = 10_000;
 
-export class LentSysctls {
+export class TemporarySysctls {
   readonly #sysctls: Sysctls;
   readonly #journal: Journal;
   readonly #path: string;
-  readonly #lasting: (name: string) => string | undefined;
-  #lent: Readonly<Record<string, Lent>>;
+  readonly #getConfiguredValue: (name: string) => string | undefined;
+  #changes: Readonly<Record<string, SysctlChange>>;
   /** What a former process wanted, until this one says something of it. */
   readonly #inherited: Map<string, string>;
   #wanted: Settings = {};
   /** Of each piece of work that is under way. */
-  readonly #passing: Settings[] = [];
-  readonly #givenBack = new Map<string, { readonly lent: Lent; readonly atMs: number }>();
+  readonly #scoped: Settings[] = [];
+  readonly #restored = new Map<string, { readonly change: SysctlChange; readonly atMs: number }>();
   /** The last failure: it may come again every second. */
-  #told = '';
+  #lastError = '';
 
   /** @param lasting - what the topology says of a setting: it may come to want for good what was lent */
-  constructor(sysctls: Sysctls, journal: Journal, path: string, lasting: (name: string) => string | undefined) {
-    this.#lasting = lasting;
+  constructor(
+    sysctls: Sysctls,
+    journal: Journal,
+    path: string,
+    getConfiguredValue: (name: string) => string | undefined,
+  ) {
+    this.#getConfiguredValue = getConfiguredValue;
     this.#sysctls = sysctls;
     this.#journal = journal;
     this.#path = path;
-    this.#lent = readLent(path, journal);
-    this.#inherited = new Map(Object.entries(this.#lent).map(([name, { now }]) => [name, now]));
+    this.#changes = readChanges(path, journal);
+    this.#inherited = new Map(Object.entries(this.#changes).map(([name, { now }]) => [name, now]));
   }
 
   /** What is set for a while, or was until a moment ago, by name. */
-  get all(): Readonly<Record<string, Lent>> {
-    const recent = [...this.#givenBack].filter(([, { atMs }]) => performance.now() - atMs < TOLD_AFTER_MS);
-    return { ...Object.fromEntries(recent.map(([name, { lent }]) => [name, lent])), ...this.#lent };
+  get all(): Readonly<Record<string, SysctlChange>> {
+    const recent = [...this.#restored].filter(([, { atMs }]) => performance.now() - atMs < REPORT_AFTER_RESTORE_MS);
+    return { ...Object.fromEntries(recent.map(([name, { change }]) => [name, change])), ...this.#changes };
   }
 
   /** Makes exactly these differ from what they were; a setting that somebody else has given a third value is left to him. */
-  settle(wanted: Settings): void {
+  setWanted(wanted: Settings): void {
     this.#inherited.clear();
     this.#wanted = wanted;
-    this.#bringAbout();
+    this.#reconcile();
   }
 
   /** These too, until what it returns is called, once. */
-  lend(settings: Settings): () => void {
+  acquire(settings: Settings): () => void {
     for (const name of Object.keys(settings)) this.#inherited.delete(name);
-    this.#passing.push(settings);
-    this.#bringAbout();
+    this.#scoped.push(settings);
+    this.#reconcile();
     return () => {
-      this.#passing.splice(this.#passing.indexOf(settings), 1);
-      this.#bringAbout();
+      this.#scoped.splice(this.#scoped.indexOf(settings), 1);
+      this.#reconcile();
     };
   }
 
   /** These too, while the work lasts. */
-  async during<T>(settings: Settings, work: () => Promise<T>): Promise<T> {
-    const giveBack = this.lend(settings);
+  async runWith<T>(settings: Settings, work: () => Promise<T>): Promise<T> {
+    const restore = this.acquire(settings);
     try {
       return await work();
     } finally {
-      giveBack();
+      restore();
     }
   }
 
-  #bringAbout(): void {
-    const wanted: Settings = Object.assign(Object.fromEntries(this.#inherited), this.#wanted, ...this.#passing);
-    for (const [name, lent] of Object.entries(this.#lent)) {
-      if (wanted[name] === lent.now) this.#renew(name, lent);
-      else this.#giveBack(name, lent);
+  #reconcile(): void {
+    const wanted: Settings = Object.assign(Object.fromEntries(this.#inherited), this.#wanted, ...this.#scoped);
+    for (const [name, change] of Object.entries(this.#changes)) {
+      if (wanted[name] === change.now) this.#reapply(name, change);
+      else this.#restore(name, change);
     }
     for (const [name, now] of Object.entries(wanted)) {
-      if (this.#lent[name] !== undefined) continue;
+      if (this.#changes[name] !== undefined) continue;
       const before = this.#sysctls.read(name);
       if (before === undefined || before === now) continue;
-      this.#keep({ ...this.#lent, [name]: { before, now } }); // before it is changed: a crash in between must not lose it
+      this.#save({ ...this.#changes, [name]: { before, now } }); // before it is changed: a crash in between must not lose it
       this.#write(name, now);
     }
   }
 
   /** `sysctl --system` may have put it back too early; but what a former process wanted may be long over. */
-  #renew(name: string, { before, now }: Lent): void {
+  #reapply(name: string, { before, now }: SysctlChange): void {
     if (!this.#inherited.has(name) && this.#sysctls.read(name) === before) this.#write(name, now);
   }
 
-  #giveBack(name: string, lent: Lent): void {
-    if (this.#sysctls.read(name) === lent.now && this.#lasting(name) !== lent.now) {
-      if (!this.#write(name, lent.before)) return;
-      this.#givenBack.set(name, { lent, atMs: performance.now() });
+  #restore(name: string, change: SysctlChange): void {
+    if (this.#sysctls.read(name) === change.now && this.#getConfiguredValue(name) !== change.now) {
+      if (!this.#write(name, change.before)) return;
+      this.#restored.set(name, { change, atMs: performance.now() });
     }
-    const { [name]: _, ...rest } = this.#lent;
-    this.#keep(rest);
+    const { [name]: _, ...rest } = this.#changes;
+    this.#save(rest);
   }
 
   #write(name: string, value: string): boolean {
     const error = this.#sysctls.write(name, value);
-    if (error !== undefined && error.message !== this.#told) this.#journal.note('error', 'agent', error.message);
-    this.#told = error?.message ?? '';
+    if (error !== undefined && error.message !== this.#lastError) this.#journal.log('error', 'agent', error.message);
+    this.#lastError = error?.message ?? '';
     return error === undefined;
   }
 
-  #keep(lent: Readonly<Record<string, Lent>>): void {
-    this.#lent = lent;
+  #save(changes: Readonly<Record<string, SysctlChange>>): void {
+    this.#changes = changes;
     try {
-      writeJson(this.#path, lent);
+      writeJson(this.#path, changes);
     } catch (error) {
-      this.#journal.note('error', 'agent', `${this.#path} cannot be written: ${(error as Error).message}`);
+      this.#journal.log('error', 'agent', `${this.#path} cannot be written: ${(error as Error).message}`);
     }
   }
 }
 
-function readLent(path: string, journal: Journal): Readonly<Record<string, Lent>> {
+function readChanges(path: string, journal: Journal): Readonly<Record<string, SysctlChange>> {
   try {
-    return accept(lentShape, readJson(path) ?? {}, 'sysctls');
+    return validate(changesSchema, readJson(path) ?? {}, 'sysctls');
   } catch (error) {
-    journal.note('error', 'agent', `${path} is not readable and was passed over: ${(error as Error).message}`);
+    journal.log('error', 'agent', `${path} is not readable and was passed over: ${(error as Error).message}`);
     return {};
   }
 }

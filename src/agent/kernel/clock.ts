@@ -14,7 +14,7 @@ export interface Clock {
 }
 
 /** setTimeout overflows into "at once" beyond this (2^31 − 1 ms); longer timers are taken in steps. */
-const LONGEST_TIMEOUT_MS = 2_147_483_647;
+const MAX_TIMEOUT_MS = 2_147_483_647;
 
 function monotonicMs(): number {
   const [seconds, nanoseconds] = process.hrtime();
@@ -25,7 +25,7 @@ function setTimer(atMs: number, fn: () => void): () => void {
   let handle: NodeJS.Timeout;
   const arm = (): void => {
     const delayMs = Math.max(0, atMs - monotonicMs());
-    handle = setTimeout(delayMs > LONGEST_TIMEOUT_MS ? arm : fn, Math.min(delayMs, LONGEST_TIMEOUT_MS));
+    handle = setTimeout(delayMs > MAX_TIMEOUT_MS ? arm : fn, Math.min(delayMs, MAX_TIMEOUT_MS));
   };
   arm();
   return () => clearTimeout(handle);

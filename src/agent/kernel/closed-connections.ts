@@ -7,10 +7,10 @@ import { createSocket } from 'node:dgram';
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Address, addressBytes, addressFromBytes, familyOf } from '../../model/address.ts';
-import { endingMessages, type SyncedConnection } from '../wire/ipvs-sync.ts';
+import { type Address, addressFromBytes, addressToBytes, getFamily } from '../../model/address.ts';
+import { encodeExpiryMessages, type SyncedConnection } from '../wire/ipvs-sync.ts';
 
-export interface SyncPlace {
+export interface SyncEndpoint {
   /** Where this host's daemons speak. */
   readonly device: string;
   readonly address: Address;
@@ -21,49 +21,50 @@ export interface SyncPlace {
 
 export interface ClosedConnections {
   /** Resolves when those to these addresses are forgotten: after a second, if there were any. @throws Error */
-  forget(vips: readonly Address[], place: SyncPlace): Promise<void>;
+  expire(vips: readonly Address[], endpoint: SyncEndpoint): Promise<void>;
 }
 
 /** The second of the messages, and what the kernel's timers may add. */
-const FORGOTTEN_MS = 1_100;
+const EXPIRY_WAIT_MS = 1_100;
 
-const TABLE = '/proc/net/ip_vs_conn';
+const CONNECTION_TABLE_PATH = '/proc/net/ip_vs_conn';
 /** Whoever waits for this has little time: of a very big table only the beginning is read. */
-const LONGEST_MS = 500;
+const MAX_READ_MS = 500;
 
 export const systemClosedConnections: ClosedConnections = {
-  async forget(vips, place) {
-    const closed = await closedIn(vips);
+  async expire(vips, endpoint) {
+    const closed = await readClosedConnections(vips);
     if (closed.length === 0) return;
-    await say(endingMessages(place.id, closed), place);
-    await pause(FORGOTTEN_MS);
+    await sendToLocalDaemon(encodeExpiryMessages(endpoint.id, closed), endpoint);
+    await pause(EXPIRY_WAIT_MS);
   },
 };
 
-async function closedIn(vips: readonly Address[]): Promise<SyncedConnection[]> {
-  const untilMs = performance.now() + LONGEST_MS;
-  const listeners = new Set(vips.map(kernelAddress));
+async function readClosedConnections(vips: readonly Address[]): Promise<SyncedConnection[]> {
+  const untilMs = performance.now() + MAX_READ_MS;
+  const listeners = new Set(vips.map(formatKernelAddress));
   const found: SyncedConnection[] = [];
-  const lines = createInterface({ input: createReadStream(TABLE, 'latin1') });
+  const lines = createInterface({ input: createReadStream(CONNECTION_TABLE_PATH, 'latin1') });
   for await (const line of lines) {
-    const connection = closedConnection(line, listeners);
+    const connection = parseClosedConnection(line, listeners);
     if (connection !== undefined) found.push(connection);
     if (performance.now() > untilMs) break;
   }
   return found;
 }
 
-const CLOSED = /^(FIN_WAIT|TIME_WAIT|CLOSE|CLOSE_WAIT|LAST_ACK)$/;
+const CLOSED_STATES = /^(FIN_WAIT|TIME_WAIT|CLOSE|CLOSE_WAIT|LAST_ACK)$/;
 
 /** @param listeners - as the kernel writes addresses @returns undefined: it is none of them, or has not ended */
-export function closedConnection(line: string, listeners: ReadonlySet<string>): SyncedConnection | undefined {
+export function parseClosedConnection(line: string, listeners: ReadonlySet<string>): SyncedConnection | undefined {
   const [protocol, client = '', clientPort = '', virtual = '', virtualPort = '', destination = '', port = '', state] =
     line.trimStart().split(/\s+/);
-  if (protocol !== 'TCP' || !listeners.has(virtual) || state === undefined || !CLOSED.test(state)) return undefined;
+  if (protocol !== 'TCP' || !listeners.has(virtual) || state === undefined || !CLOSED_STATES.test(state))
+    return undefined;
   return {
-    client: addressIn(client),
-    virtual: addressIn(virtual),
-    destination: addressIn(destination),
+    client: parseKernelAddress(client),
+    virtual: parseKernelAddress(virtual),
+    destination: parseKernelAddress(destination),
     clientPort: Number.parseInt(clientPort, 16),
     virtualPort: Number.parseInt(virtualPort, 16),
     destinationPort: Number.parseInt(port, 16),
@@ -71,40 +72,43 @@ export function closedConnection(line: string, listeners: ReadonlySet<string>): 
 }
 
 /** `0A4D0164`, `2001:0db8:0000:…` (ip_vs_conn.c, ip_vs_conn_seq_show). */
-function kernelAddress(address: Address): string {
-  const hex = Buffer.from(addressBytes(address)).toString('hex');
-  return familyOf(address) === 4 ? hex.toUpperCase() : (hex.match(/.{4}/g) ?? []).join(':');
+function formatKernelAddress(address: Address): string {
+  const hex = Buffer.from(addressToBytes(address)).toString('hex');
+  return getFamily(address) === 4 ? hex.toUpperCase() : (hex.match(/.{4}/g) ?? []).join(':');
 }
 
-function addressIn(text: string): Address {
+function parseKernelAddress(text: string): Address {
   return addressFromBytes(Buffer.from(text.replaceAll(':', ''), 'hex'));
 }
 
 /** The kernel's daemon is an ordinary thread, and what does not find room in its socket (208 KiB) is lost. */
-const AT_ONCE = 16;
-const BREATH_MS = 4;
+const BURST_SIZE = 16;
+const BURST_PAUSE_MS = 4;
 
 /** With a TTL of 0 nothing of it leaves this host. */
-async function say(messages: readonly Uint8Array[], { device, address, group, port }: SyncPlace): Promise<void> {
-  const isIpv4 = familyOf(group) === 4;
+async function sendToLocalDaemon(
+  messages: readonly Uint8Array[],
+  { device, address, group, port }: SyncEndpoint,
+): Promise<void> {
+  const isIpv4 = getFamily(group) === 4;
   const socket = createSocket(isIpv4 ? 'udp4' : 'udp6');
-  const broken = new Promise<never>((_resolve, reject) => socket.on('error', reject));
+  const socketError = new Promise<never>((_resolve, reject) => socket.on('error', reject));
   const send = (message: Uint8Array) =>
     new Promise<void>((resolve, reject) => {
       socket.send(message, port, group, (error) => (error === null ? resolve() : reject(error)));
     });
-  const all = async (): Promise<void> => {
+  const sendAll = async (): Promise<void> => {
     await new Promise<void>((resolve) => socket.bind(isIpv4 ? { address, port: 0 } : { port: 0 }, resolve));
     socket.setMulticastInterface(isIpv4 ? address : `::%${device}`);
     socket.setMulticastTTL(0);
     socket.setMulticastLoopback(true);
-    for (let sent = 0; sent < messages.length; sent += AT_ONCE) {
-      if (sent > 0) await pause(BREATH_MS);
-      await Promise.all(messages.slice(sent, sent + AT_ONCE).map(send));
+    for (let sent = 0; sent < messages.length; sent += BURST_SIZE) {
+      if (sent > 0) await pause(BURST_PAUSE_MS);
+      await Promise.all(messages.slice(sent, sent + BURST_SIZE).map(send));
     }
   };
   try {
-    await Promise.race([broken, all()]);
+    await Promise.race([socketError, sendAll()]);
   } finally {
     socket.close();
   }

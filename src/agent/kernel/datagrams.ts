@@ -1,6 +1,6 @@
 /** UDP datagrams between the agents of a cluster. */
 import { createSocket } from 'node:dgram';
-import { type Address, familyOf, parseAddress } from '../../model/address.ts';
+import { type Address, getFamily, parseAddress } from '../../model/address.ts';
 
 export interface DatagramHandlers {
   onOpen(): void;
@@ -22,7 +22,7 @@ export interface Datagrams {
 
 export const systemDatagrams: Datagrams = {
   open({ address, port }, { onOpen, onDatagram, onError }) {
-    const socket = createSocket(familyOf(address) === 4 ? { type: 'udp4' } : { type: 'udp6', ipv6Only: true });
+    const socket = createSocket(getFamily(address) === 4 ? { type: 'udp4' } : { type: 'udp6', ipv6Only: true });
     let isClosed = false;
     const close = (): void => {
       if (isClosed) return;

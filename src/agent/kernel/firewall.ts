@@ -19,10 +19,10 @@ export interface Firewall {
   /** What is there of ours; what another has put among them is left out. @throws KernelError */
   read(): Promise<readonly MarkRule[]>;
   /** Whether the kernel has exactly these and nothing else among them. @throws KernelError */
-  holds(rules: readonly MarkRule[]): Promise<boolean>;
+  hasExactly(rules: readonly MarkRule[]): Promise<boolean>;
 }
 
-export function sameRules(left: readonly (MarkRule | undefined)[], right: readonly MarkRule[]): boolean {
+export function areSameRules(left: readonly (MarkRule | undefined)[], right: readonly MarkRule[]): boolean {
   return (
     left.length === right.length &&
     right.every(({ address, protocol, port, mark, midstream = false }, index) => {

@@ -8,6 +8,6 @@ export interface FrameSender {
    */
   sendFrame(interfaceName: string, frame: Uint8Array): KernelError | undefined;
   /** The interface's own MAC (6 bytes), or undefined when there is no such interface or it has none. */
-  macOf(interfaceName: string): Uint8Array | undefined;
+  getMac(interfaceName: string): Uint8Array | undefined;
   close(): void;
 }

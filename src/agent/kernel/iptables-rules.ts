@@ -1,5 +1,5 @@
 /** Our chain as text for `iptables-legacy-restore --noflush`, and back from `iptables-legacy-save`. Pure. */
-import { familyOf, hostPrefix, parseAddress } from '../../model/address.ts';
+import { getFamily, getHostPrefix, parseAddress } from '../../model/address.ts';
 import type { MarkRule } from './firewall.ts';
 
 export const IPTABLES_CHAIN = 'LVS-AGENT';
@@ -10,7 +10,7 @@ const JUMP = `PREROUTING -j ${IPTABLES_CHAIN}`;
  * if `saved` (what `iptables-legacy-save -t mangle` told) has none. Without rules chain and jump go.
  * @returns undefined when nothing of ours is to be written or removed.
  */
-export function iptablesScript(rules: readonly MarkRule[], saved: string): string | undefined {
+export function buildIptablesScript(rules: readonly MarkRule[], saved: string): string | undefined {
   const lines = saved.split('\n');
   const hasChain = lines.some((line) => line.startsWith(`:${IPTABLES_CHAIN} `));
   const jumps = lines.filter((line) => line === `-A ${JUMP}`).length;
@@ -20,7 +20,7 @@ export function iptablesScript(rules: readonly MarkRule[], saved: string): strin
     '*mangle',
     // With --noflush this empties a chain that is there already.
     `:${IPTABLES_CHAIN} - [0:0]`,
-    ...rules.map((rule) => `-A ${IPTABLES_CHAIN} ${iptablesRule(rule)}`),
+    ...rules.map((rule) => `-A ${IPTABLES_CHAIN} ${formatIptablesRule(rule)}`),
     ...Array.from({ length: removals }, () => `-D ${JUMP}`),
     ...(rules.length > 0 && jumps === 0 ? [`-A ${JUMP}`] : []),
     ...(rules.length === 0 ? [`-X ${IPTABLES_CHAIN}`] : []),
@@ -30,10 +30,10 @@ export function iptablesScript(rules: readonly MarkRule[], saved: string): strin
 }
 
 /** As iptables-save writes it, so that text compares. */
-function iptablesRule({ address, protocol, port, mark, midstream }: MarkRule): string {
+function formatIptablesRule({ address, protocol, port, mark, midstream }: MarkRule): string {
   const options = [...(port === 0 ? [] : [`--dport ${port}`]), ...(midstream ? [MIDSTREAM] : [])];
   const match = options.length === 0 ? '' : ` -m ${protocol} ${options.join(' ')}`;
-  return `-d ${address}/${hostPrefix(address)} -p ${protocol}${match} -j MARK --set-xmark 0x${mark.toString(16)}/0xffffffff`;
+  return `-d ${address}/${getHostPrefix(address)} -p ${protocol}${match} -j MARK --set-xmark 0x${mark.toString(16)}/0xffffffff`;
 }
 
 /** What `! --syn` is saved as. */
@@ -53,13 +53,13 @@ export function parseIptablesRules(saved: string): (MarkRule | undefined)[] {
 function parseRule(text: string): MarkRule | undefined {
   const [, addressText = '', prefix, protocolText, port = '0', flags, mark = ''] = RULE.exec(text) ?? [];
   const address = parseAddress(addressText);
-  const protocol = (['tcp', 'udp', 'sctp'] as const).find((one) => one === protocolText);
-  if (address === undefined || protocol === undefined || Number(prefix) !== hostPrefix(address)) return undefined;
+  const protocol = (['tcp', 'udp', 'sctp'] as const).find((candidate) => candidate === protocolText);
+  if (address === undefined || protocol === undefined || Number(prefix) !== getHostPrefix(address)) return undefined;
   const rule = { address, protocol, port: Number(port), mark: Number.parseInt(mark, 16) };
   return flags === undefined ? rule : { ...rule, midstream: true };
 }
 
 /** The rules of one family. */
-export function ofFamily(rules: readonly MarkRule[], family: 4 | 6): readonly MarkRule[] {
-  return rules.filter(({ address }) => familyOf(address) === family);
+export function filterByFamily(rules: readonly MarkRule[], family: 4 | 6): readonly MarkRule[] {
+  return rules.filter(({ address }) => getFamily(address) === family);
 }

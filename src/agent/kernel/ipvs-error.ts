@@ -16,24 +16,24 @@ const OPERATIONS: Readonly<Record<IpvsChange['op'], string>> = {
 };
 
 /** @returns undefined for a change that was done. */
-export function changeError(change: IpvsChange, answer: Acknowledgement | undefined): KernelError | undefined {
-  if (answer === undefined || answer.errno === 0) return undefined;
-  const detail = answer.text ?? reason(change, answer.errno);
+export function toChangeError(change: IpvsChange, ack: Acknowledgement | undefined): KernelError | undefined {
+  if (ack === undefined || ack.errno === 0) return undefined;
+  const detail = ack.text ?? explainErrno(change, ack.errno);
   return new KernelError({
     operation: OPERATIONS[change.op],
-    target: target(change),
-    errno: answer.errno,
+    target: describeTarget(change),
+    errno: ack.errno,
     detail,
   });
 }
 
-function target(change: IpvsChange): string {
+function describeTarget(change: IpvsChange): string {
   if ('service' in change) return serviceKey(change.service.id);
   const service = serviceKey(change.id);
   return 'destination' in change ? `${service} → ${destinationKey(change.destination)}` : service;
 }
 
-function reason(change: IpvsChange, errno: number): string | undefined {
+function explainErrno(change: IpvsChange, errno: number): string | undefined {
   if ('service' in change && errno === ENOENT) {
     const module = `ip_vs_${change.service.scheduler}`;
     return `the kernel has no scheduler ${change.service.scheduler}; load it: modprobe ${module}`;

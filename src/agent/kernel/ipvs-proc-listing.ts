@@ -3,7 +3,7 @@
  * it says of a service is compared with what it said before, never understood: only the service's own name is.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
-import { addressBytes, familyOf } from '../../model/address.ts';
+import { addressToBytes, getFamily } from '../../model/address.ts';
 import type { ServiceId } from '../wire/ipvs.ts';
 
 const PATH = '/proc/net/ip_vs';
@@ -18,7 +18,7 @@ export class ListingReader {
   readonly #path: string;
   #bytes = Buffer.alloc(16 * PAGE_BYTES);
   /** As it was understood last. */
-  #told = Buffer.alloc(0);
+  #lastContent = Buffer.alloc(0);
   #listing: Listing = new Map();
 
   constructor(path = PATH) {
@@ -28,10 +28,10 @@ export class ListingReader {
   /** The same object as before where it says the same; empty where there is none. */
   read(): Listing {
     const length = this.#fill();
-    const now = this.#bytes.subarray(0, length);
-    if (now.equals(this.#told)) return this.#listing;
-    this.#told = Buffer.from(now);
-    this.#listing = listingIn(this.#told.toString('latin1'));
+    const content = this.#bytes.subarray(0, length);
+    if (content.equals(this.#lastContent)) return this.#listing;
+    this.#lastContent = Buffer.from(content);
+    this.#listing = parseListing(this.#lastContent.toString('latin1'));
     return this.#listing;
   }
 
@@ -57,7 +57,7 @@ export class ListingReader {
 }
 
 /** A service is a line that begins at the margin, and those below it that do not. */
-export function listingIn(text: string): Listing {
+export function parseListing(text: string): Listing {
   const listing = new Map<string, string>();
   for (const part of text.split(/\n(?=\S)/)) {
     const name = part.slice(0, part.indexOf(' ', 5));
@@ -68,10 +68,10 @@ export function listingIn(text: string): Listing {
 }
 
 /** `TCP  0A4D0164:0050`, `UDP  [2001:0db8:0000:0000:0000:0000:0000:0001]:0035`, `FWM  00000005`. */
-export function listedName(id: ServiceId): string {
+export function formatListedName(id: ServiceId): string {
   if (id.kind === 'mark') return `FWM  ${hex(id.mark, 8)}`;
-  const bytes = Buffer.from(addressBytes(id.address)).toString('hex');
-  const address = familyOf(id.address) === 4 ? bytes.toUpperCase() : `[${bytes.match(/.{4}/g)?.join(':')}]`;
+  const bytes = Buffer.from(addressToBytes(id.address)).toString('hex');
+  const address = getFamily(id.address) === 4 ? bytes.toUpperCase() : `[${bytes.match(/.{4}/g)?.join(':')}]`;
   return `${id.protocol.toUpperCase()}  ${address}:${hex(id.port, 4)}`;
 }
 

@@ -1,7 +1,7 @@
 /** A request that the kernel refused: the facts, and the one place that puts them into words. */
 import { getSystemErrorName } from 'node:util';
 
-export interface KernelErrorFacts {
+export interface KernelErrorDetails {
   /** What was asked, as a verb with its object's kind: `add address`, `read IPVS table`. */
   readonly operation: string;
   /** On what: `10.77.1.100/32 dev eth1`, `tcp 10.77.1.100:80`. */
@@ -20,16 +20,17 @@ export class KernelError extends Error {
   readonly code: string;
   readonly detail: string | undefined;
 
-  constructor(facts: KernelErrorFacts) {
-    const code = errnoName(facts.errno);
-    const reason = facts.detail === undefined ? code : facts.errno === 0 ? facts.detail : `${facts.detail} (${code})`;
-    super(`cannot ${facts.operation}${facts.target === '' ? '' : ` ${facts.target}`}: ${reason}`);
+  constructor(details: KernelErrorDetails) {
+    const code = getErrnoName(details.errno);
+    const reason =
+      details.detail === undefined ? code : details.errno === 0 ? details.detail : `${details.detail} (${code})`;
+    super(`cannot ${details.operation}${details.target === '' ? '' : ` ${details.target}`}: ${reason}`);
     this.name = 'KernelError';
-    this.operation = facts.operation;
-    this.target = facts.target;
-    this.errno = facts.errno;
+    this.operation = details.operation;
+    this.target = details.target;
+    this.errno = details.errno;
     this.code = code;
-    this.detail = facts.detail;
+    this.detail = details.detail;
   }
 }
 
@@ -42,7 +43,7 @@ export class IpvsNotLoadedError extends KernelError {
 }
 
 /** `ENODEV` of 19. */
-export function errnoName(errno: number): string {
+export function getErrnoName(errno: number): string {
   if (errno === 0) return 'ERROR';
   try {
     return getSystemErrorName(-errno);

@@ -20,7 +20,7 @@ const GROUPS = { link: 1, ipv4Address: 5, ipv6Address: 9 } as const;
 /** Bursts (10,000 events were seen with nothing lost) fit; beyond it {@link NetlinkEventHandlers.onLost}. */
 const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
 /** Datagrams a wakeup, so that a storm of events does not keep timers waiting. */
-const READS_A_WAKEUP = 64;
+const MAX_READS_PER_WAKEUP = 64;
 
 export interface NetlinkEventHandlers {
   /** Its payload is overwritten by the next read. */
@@ -31,15 +31,15 @@ export interface NetlinkEventHandlers {
 
 /** @returns stops listening. @throws KernelError */
 export function watchRtnetlink(rawio: Rawio, handlers: NetlinkEventHandlers): () => void {
-  const asked = { operation: 'watch interfaces and addresses', target: '' };
+  const context = { operation: 'watch interfaces and addresses', target: '' };
   const fd = rawio.socket(AF_NETLINK, SOCK_RAW, NETLINK_ROUTE);
-  if (fd < 0) throw new KernelError({ ...asked, errno: -fd });
+  if (fd < 0) throw new KernelError({ ...context, errno: -fd });
   const state: Watch = { open: true, overrun: false };
   const failed = subscribe(rawio, fd);
   const poll = failed < 0 ? failed : rawio.poll(fd, READABLE, () => read(rawio, fd, state, handlers));
   if (typeof poll === 'number') {
     rawio.close(fd);
-    throw new KernelError({ ...asked, errno: -poll });
+    throw new KernelError({ ...context, errno: -poll });
   }
   return () => {
     if (!state.open) return;
@@ -51,18 +51,18 @@ export function watchRtnetlink(rawio: Rawio, handlers: NetlinkEventHandlers): ()
 
 /** @returns 0 or −errno. */
 function subscribe(rawio: Rawio, fd: number): number {
-  const word = (value: number): Uint8Array => new Uint8Array(Uint32Array.of(value).buffer);
-  rawio.setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, word(RECEIVE_BUFFER_BYTES));
+  const encodeU32 = (value: number): Uint8Array => new Uint8Array(Uint32Array.of(value).buffer);
+  rawio.setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, encodeU32(RECEIVE_BUFFER_BYTES));
   // Bound to a port of the kernel's choice: the kernel's broadcasts leave out port 0, the sender's own, which an unbound socket has.
   const bound = rawio.bind(fd, new Writer(12).u16Host(AF_NETLINK).zeros(10).done());
   if (bound < 0) return bound;
   const joined = Object.values(GROUPS).map((group) =>
-    rawio.setsockopt(fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, word(group)),
+    rawio.setsockopt(fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, encodeU32(group)),
   );
   return Math.min(...joined);
 }
 
-const into = new Uint8Array(65_536);
+const receiveBuffer = new Uint8Array(65_536);
 
 interface Watch {
   open: boolean;
@@ -75,8 +75,8 @@ interface Watch {
  * would miss what is dropped meanwhile (net/netlink/af_netlink.c, NETLINK_S_CONGESTED). What is queued is old news, and skipped.
  */
 function read(rawio: Rawio, fd: number, watch: Watch, handlers: NetlinkEventHandlers): void {
-  for (let count = 0; watch.open && count < READS_A_WAKEUP; count++) {
-    const length = rawio.recvmsg(fd, into, null, null, 0);
+  for (let count = 0; watch.open && count < MAX_READS_PER_WAKEUP; count++) {
+    const length = rawio.recvmsg(fd, receiveBuffer, null, null, 0);
     if (length === -EAGAIN) {
       if (watch.overrun) {
         watch.overrun = false;
@@ -85,7 +85,7 @@ function read(rawio: Rawio, fd: number, watch: Watch, handlers: NetlinkEventHand
       return;
     }
     if (length < 0) watch.overrun = true;
-    else if (!watch.overrun) deliver(into.subarray(0, length), handlers);
+    else if (!watch.overrun) deliver(receiveBuffer.subarray(0, length), handlers);
   }
 }
 

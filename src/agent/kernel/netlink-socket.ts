@@ -38,9 +38,9 @@ const RECEIVE_BYTES = 65_536;
 /** Answers to one batch; each is at most some 100 bytes, in a socket buffer that counts about 1 KiB. */
 const RECEIVE_BUFFER_BYTES = 8 * 1024 * 1024;
 /** A dump that the table changed under is read again this often. */
-const DUMP_TRIES = 5;
+const MAX_DUMP_ATTEMPTS = 5;
 /** Numbers start again before they leave 31 bits, never within a batch. */
-const LAST_SEQUENCE = 0x7fff_ffff;
+const MAX_SEQUENCE = 0x7fff_ffff;
 
 export interface NetlinkRequest {
   readonly type: number;
@@ -49,7 +49,7 @@ export interface NetlinkRequest {
 }
 
 /** Facts of an error that the socket cannot know. */
-export interface Asked {
+export interface RequestContext {
   readonly operation: string;
   readonly target: string;
 }
@@ -60,14 +60,14 @@ export interface Dump {
 }
 
 /** In their order, with views of their payloads. @throws MalformedError */
-export function messagesOf({ datagrams }: Dump): NetlinkMessage[] {
+export function decodeDump({ datagrams }: Dump): NetlinkMessage[] {
   return datagrams.flatMap((datagram) => decodeMessages(datagram).filter(({ type }) => type !== NLMSG_DONE));
 }
 
 export class NetlinkSocket {
   readonly #rawio: Rawio;
   readonly #fd: number;
-  readonly #into = new Uint8Array(RECEIVE_BYTES);
+  readonly #receiveBuffer = new Uint8Array(RECEIVE_BYTES);
   #sequence = 0;
 
   /** @throws KernelError */
@@ -86,29 +86,29 @@ export class NetlinkSocket {
   }
 
   /** One request with an acknowledgement, and the answer before it if the kernel gives one. @throws KernelError */
-  request(request: NetlinkRequest, asked: Asked): NetlinkMessage | undefined {
-    const sequence = this.#send([{ ...request, flags: request.flags | NLM_F_REQUEST | NLM_F_ACK }], asked);
-    let answer: NetlinkMessage | undefined;
-    for (const message of this.#answers(asked)) {
+  request(request: NetlinkRequest, context: RequestContext): NetlinkMessage | undefined {
+    const sequence = this.#send([{ ...request, flags: request.flags | NLM_F_REQUEST | NLM_F_ACK }], context);
+    let reply: NetlinkMessage | undefined;
+    for (const message of this.#readReplies(context)) {
       if (message.sequence !== sequence) continue;
       if (message.type === NLMSG_ERROR) {
-        refuse(decodeAcknowledgement(message), asked);
+        throwIfFailed(decodeAcknowledgement(message), context);
         break;
       }
-      answer = { ...message, payload: message.payload.slice() };
+      reply = { ...message, payload: message.payload.slice() };
     }
-    return answer;
+    return reply;
   }
 
   /**
    * @param before what the same request was answered the last time
    * @returns `before` itself when the answer is the same to the byte. @throws KernelError, also when the table kept changing (EINTR).
    */
-  dump(request: NetlinkRequest, asked: Asked, before?: Dump): Dump {
+  dump(request: NetlinkRequest, context: RequestContext, before?: Dump): Dump {
     for (let tries = 1; ; tries++) {
-      const dumped = this.#dumpOnce(request, asked, before);
+      const dumped = this.#dumpOnce(request, context, before);
       if (dumped !== null) return dumped;
-      if (tries === DUMP_TRIES) throw new KernelError({ ...asked, errno: EINTR, detail: 'it kept changing' });
+      if (tries === MAX_DUMP_ATTEMPTS) throw new KernelError({ ...context, errno: EINTR, detail: 'it kept changing' });
     }
   }
 
@@ -117,15 +117,15 @@ export class NetlinkSocket {
    * goes on with the next.
    * @returns one acknowledgement a request, errno 0 when done. @throws KernelError when the socket itself failed.
    */
-  batch(requests: readonly NetlinkRequest[], asked: Asked): Acknowledgement[] {
+  batch(requests: readonly NetlinkRequest[], context: RequestContext): Acknowledgement[] {
     const results = requests.map((): Acknowledgement => ({ errno: 0, text: undefined }));
     if (requests.length === 0) return results;
     const marked = requests.map((request, index) => ({
       ...request,
       flags: request.flags | NLM_F_REQUEST | (index === requests.length - 1 ? NLM_F_ACK : 0),
     }));
-    const last = this.#send(marked, asked);
-    for (const message of this.#answers(asked)) {
+    const last = this.#send(marked, context);
+    for (const message of this.#readReplies(context)) {
       const index = message.sequence - (last - requests.length + 1);
       if (message.type !== NLMSG_ERROR || !(index in results)) continue;
       results[index] = decodeAcknowledgement(message);
@@ -139,58 +139,59 @@ export class NetlinkSocket {
   }
 
   /** null: the table changed meanwhile. */
-  #dumpOnce(request: NetlinkRequest, asked: Asked, before: Dump | undefined): Dump | null {
-    const sequence = this.#send([{ ...request, flags: request.flags | NLM_F_REQUEST | NLM_F_DUMP }], asked);
+  #dumpOnce(request: NetlinkRequest, context: RequestContext, before: Dump | undefined): Dump | null {
+    const sequence = this.#send([{ ...request, flags: request.flags | NLM_F_REQUEST | NLM_F_DUMP }], context);
     const datagrams: Uint8Array[] = [];
     let interrupted = false;
     for (;;) {
-      const datagram = this.#receive(asked);
-      const end = endOfDump(datagram, sequence);
+      const datagram = this.#receive(context);
+      const end = scanDumpDatagram(datagram, sequence);
       if (end === null) continue;
       interrupted ||= end.interrupted;
       const known = before?.datagrams[datagrams.length];
-      datagrams.push(known !== undefined && isSame(known, datagram) ? known : datagram.slice());
+      datagrams.push(known !== undefined && hasSameBytes(known, datagram) ? known : datagram.slice());
       if (!end.last) continue;
-      refuse(end.acknowledgement, asked);
+      throwIfFailed(end.acknowledgement, context);
       if (interrupted) return null;
-      const isKnown =
-        before?.datagrams.length === datagrams.length && datagrams.every((one, at) => one === before.datagrams[at]);
-      return isKnown ? before : { datagrams };
+      const isUnchanged =
+        before?.datagrams.length === datagrams.length &&
+        datagrams.every((uint8Array, at) => uint8Array === before.datagrams[at]);
+      return isUnchanged ? before : { datagrams };
     }
   }
 
   /** @returns the sequence number of the last request; those before count up to it. */
-  #send(requests: readonly NetlinkRequest[], asked: Asked): number {
-    if (this.#sequence + requests.length >= LAST_SEQUENCE) this.#sequence = 0;
+  #send(requests: readonly NetlinkRequest[], context: RequestContext): number {
+    if (this.#sequence + requests.length >= MAX_SEQUENCE) this.#sequence = 0;
     const messages = requests.map(({ type, flags, payload }) => {
       this.#sequence += 1;
       return { type, flags, sequence: this.#sequence, payload };
     });
     const sent = this.#rawio.sendmsg(this.#fd, encodeMessages(messages), null, null, 0);
-    if (sent < 0) throw new KernelError({ ...asked, errno: -sent });
+    if (sent < 0) throw new KernelError({ ...context, errno: -sent });
     return this.#sequence;
   }
 
   /** Views of the receive buffer: one is overwritten when the datagram after its own is read. */
-  *#answers(asked: Asked): Generator<NetlinkMessage, void> {
-    for (;;) yield* decodeMessages(this.#receive(asked));
+  *#readReplies(context: RequestContext): Generator<NetlinkMessage, void> {
+    for (;;) yield* decodeMessages(this.#receive(context));
   }
 
-  #receive(asked: Asked): Uint8Array {
-    const length = this.#rawio.recvmsg(this.#fd, this.#into, null, null, 0);
+  #receive(context: RequestContext): Uint8Array {
+    const length = this.#rawio.recvmsg(this.#fd, this.#receiveBuffer, null, null, 0);
     if (length < 0) {
       const detail = length === -EAGAIN ? 'the kernel did not answer' : undefined;
-      throw new KernelError({ ...asked, errno: -length, detail });
+      throw new KernelError({ ...context, errno: -length, detail });
     }
-    return this.#into.subarray(0, length);
+    return this.#receiveBuffer.subarray(0, length);
   }
 }
 
-function refuse({ errno, text }: Acknowledgement, asked: Asked): void {
-  if (errno !== 0) throw new KernelError({ ...asked, errno, detail: text });
+function throwIfFailed({ errno, text }: Acknowledgement, context: RequestContext): void {
+  if (errno !== 0) throw new KernelError({ ...context, errno, detail: text });
 }
 
-interface EndOfDump {
+interface DumpProgress {
   readonly last: boolean;
   readonly interrupted: boolean;
   readonly acknowledgement: Acknowledgement;
@@ -200,7 +201,7 @@ interface EndOfDump {
  * Takes the sequence numbers off a datagram, so that it can be compared with an earlier one, and tells whether it is the last.
  * null: it answers something else.
  */
-function endOfDump(datagram: Uint8Array, sequence: number): EndOfDump | null {
+function scanDumpDatagram(datagram: Uint8Array, sequence: number): DumpProgress | null {
   let interrupted = false;
   for (let at = 0; at + NLMSG_HEADER <= datagram.length; at += align(Math.max(getU32(datagram, at), NLMSG_HEADER))) {
     if (getU32(datagram, at + 8) !== sequence) return null;
@@ -222,6 +223,6 @@ function endOfDump(datagram: Uint8Array, sequence: number): EndOfDump | null {
 
 const DONE: Acknowledgement = { errno: 0, text: undefined };
 
-function isSame(known: Uint8Array, datagram: Uint8Array): boolean {
+function hasSameBytes(known: Uint8Array, datagram: Uint8Array): boolean {
   return known.length === datagram.length && Buffer.compare(known, datagram) === 0;
 }

@@ -3,7 +3,7 @@ import type { FrameSender } from './frame-sender.ts';
 import { KernelError } from './kernel-error.ts';
 import { AF_PACKET, SOCK_RAW } from './linux-abi.ts';
 import type { Rawio } from './rawio.ts';
-import { packetSockaddr } from './socket-address.ts';
+import { encodePacketSockaddr } from './socket-address.ts';
 
 /** @throws KernelError */
 export function openFrameSender(rawio: Rawio): FrameSender {
@@ -12,13 +12,13 @@ export function openFrameSender(rawio: Rawio): FrameSender {
   if (fd < 0) throw new KernelError({ operation: 'open packet socket', target: '', errno: -fd });
   return {
     sendFrame: (interfaceName, frame) => {
-      const asked = { operation: 'send frame', target: `dev ${interfaceName}` };
+      const context = { operation: 'send frame', target: `dev ${interfaceName}` };
       const ifindex = rawio.ifIndex(interfaceName);
-      if (ifindex < 0) return new KernelError({ ...asked, errno: -ifindex, detail: 'no such interface' });
-      const result = rawio.sendmsg(fd, frame, packetSockaddr(ifindex), null, 0);
-      return result < 0 ? new KernelError({ ...asked, errno: -result }) : undefined;
+      if (ifindex < 0) return new KernelError({ ...context, errno: -ifindex, detail: 'no such interface' });
+      const result = rawio.sendmsg(fd, frame, encodePacketSockaddr(ifindex), null, 0);
+      return result < 0 ? new KernelError({ ...context, errno: -result }) : undefined;
     },
-    macOf: (interfaceName) => {
+    getMac: (interfaceName) => {
       const mac = new Uint8Array(6);
       return rawio.ifMac(fd, interfaceName, mac) < 0 ? undefined : mac;
     },

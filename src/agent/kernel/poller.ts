@@ -16,13 +16,13 @@ export const EPOLLONESHOT = 0x4000_0000;
 /** Said once for each change, so that nothing has to be armed anew. */
 export const EPOLLET = 0x8000_0000 | 0;
 
-const READY_AT_ONCE = 64;
-const LAST_TOKEN = 0x7fff_ffff;
+const MAX_READY_EVENTS = 64;
+const MAX_TOKEN = 0x7fff_ffff;
 
 export class Poller {
   readonly #rawio: Rawio;
   readonly #handlers = new Map<number, (events: number) => void>();
-  readonly #ready = new Int32Array(2 * READY_AT_ONCE);
+  readonly #ready = new Int32Array(2 * MAX_READY_EVENTS);
   #epoll = -1;
   #watch: PollHandle | undefined;
   #token = 0;
@@ -34,7 +34,7 @@ export class Poller {
   /** @returns a token for {@link forget}, or −errno */
   watch(fd: number, events: number, handler: (events: number) => void): number {
     const watch = this.#open();
-    do this.#token = this.#token === LAST_TOKEN ? 1 : this.#token + 1;
+    do this.#token = this.#token === MAX_TOKEN ? 1 : this.#token + 1;
     while (this.#handlers.has(this.#token));
     const result = this.#rawio.epollAdd(this.#epoll, fd, events, this.#token);
     if (result < 0) return result;
@@ -44,7 +44,7 @@ export class Poller {
   }
 
   /** Whoever calls it closes the descriptor, too: that is what ends the kernel's part of it. */
-  forget(token: number): void {
+  unwatch(token: number): void {
     if (this.#handlers.delete(token) && this.#handlers.size === 0 && this.#watch !== undefined)
       this.#rawio.pollRef(this.#watch, 0);
   }
@@ -53,7 +53,7 @@ export class Poller {
   #open(): PollHandle {
     if (this.#watch !== undefined) return this.#watch;
     this.#epoll = this.#rawio.epoll();
-    const watch = this.#epoll < 0 ? this.#epoll : this.#rawio.poll(this.#epoll, READABLE, () => this.#tell());
+    const watch = this.#epoll < 0 ? this.#epoll : this.#rawio.poll(this.#epoll, READABLE, () => this.#dispatch());
     if (typeof watch === 'number') throw new KernelError({ operation: 'watch sockets', target: '', errno: -watch });
     this.#rawio.pollRef(watch, 0);
     this.#watch = watch;
@@ -61,7 +61,7 @@ export class Poller {
   }
 
   /** What is left is told at the loop's next turn: the watch goes on saying so. */
-  #tell(): void {
+  #dispatch(): void {
     const count = this.#rawio.epollWait(this.#epoll, this.#ready);
     for (let at = 0; at < 2 * count; at += 2) this.#handlers.get(this.#ready[at] ?? 0)?.(this.#ready[at + 1] ?? 0);
   }

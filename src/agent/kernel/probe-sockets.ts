@@ -2,9 +2,9 @@
  * Sockets that speak with one peer, for probes: UDP, and echo of ICMP or ICMPv6. The kernel drops what others send, and tells of
  * every ICMP error about what was sent (IP_RECVERR, ip(7)): Node's own sockets hear of a closed port, never of a host that is gone.
  */
-import { type Address, type Family, familyOf } from '../../model/address.ts';
+import { type Address, type Family, getFamily } from '../../model/address.ts';
 import { ECHO_REPLY } from '../wire/icmp-echo.ts';
-import { errnoName } from './kernel-error.ts';
+import { getErrnoName } from './kernel-error.ts';
 import {
   AF_INET,
   AF_INET6,
@@ -25,9 +25,9 @@ import {
   SOL_SOCKET,
 } from './linux-abi.ts';
 import { type Rawio, READABLE } from './rawio.ts';
-import { inetSockaddr } from './socket-address.ts';
+import { encodeInetSockaddr } from './socket-address.ts';
 
-export interface Peer {
+export interface ProbePeer {
   readonly kind: 'udp' | 'echo';
   readonly address: Address;
   /** 0 for echo. */
@@ -38,55 +38,55 @@ export interface Peer {
   readonly mark: number | null;
 }
 
-export interface PeerHandlers {
+export interface ProbeSocketHandlers {
   /** A datagram of the peer; of echo an ICMP message without its IP header. */
   onData(bytes: Uint8Array): void;
   /** `ECONNREFUSED`: the socket could not be made, or something could not be sent, or came back as an ICMP error. Once; it is closed then. @param isUnsent - it failed here, before anything was sent */
   onError(code: string, isUnsent: boolean): void;
 }
 
-export interface PeerSocket {
+export interface ProbeSocket {
   send(bytes: Uint8Array): void;
   close(): void;
 }
 
-export interface PeerSockets {
+export interface ProbeSockets {
   /** Never throws; may call `onError` before it returns. */
-  open(peer: Peer, handlers: PeerHandlers): PeerSocket;
+  open(peer: ProbePeer, handlers: ProbeSocketHandlers): ProbeSocket;
 }
 
 /** More than any datagram. One for all: what came is copied out at once. */
-const into = new Uint8Array(65_536);
+const receiveBuffer = new Uint8Array(65_536);
 /** Of one socket in one turn, so that a flood does not keep the others waiting. */
-const READS_A_WAKEUP = 16;
+const MAX_READS_PER_WAKEUP = 16;
 const ON = new Uint8Array(Int32Array.of(1).buffer);
-const CLOSED: PeerSocket = { send: () => {}, close: () => {} };
+const CLOSED: ProbeSocket = { send: () => {}, close: () => {} };
 
-export function openPeerSockets(rawio: Rawio): PeerSockets {
+export function openProbeSockets(rawio: Rawio): ProbeSockets {
   return {
     open(peer, handlers) {
-      const family = familyOf(peer.address);
-      const fd = connected(rawio, peer, family);
+      const family = getFamily(peer.address);
+      const fd = openConnectedSocket(rawio, peer, family);
       if (fd < 0) {
-        handlers.onError(errnoName(-fd), true);
+        handlers.onError(getErrnoName(-fd), true);
         return CLOSED;
       }
       let isOpen = true;
       const fail = (errno: number, isUnsent: boolean): void => {
         close();
-        handlers.onError(errnoName(errno), isUnsent);
+        handlers.onError(getErrnoName(errno), isUnsent);
       };
       const poll = rawio.poll(fd, READABLE, () => {
-        for (let count = 0; isOpen && count < READS_A_WAKEUP; count++) {
-          const length = rawio.recvmsg(fd, into, null, null, 0);
+        for (let count = 0; isOpen && count < MAX_READS_PER_WAKEUP; count++) {
+          const length = rawio.recvmsg(fd, receiveBuffer, null, null, 0);
           if (length === -EAGAIN) return;
           if (length < 0) fail(-length, false);
-          else handlers.onData(messageIn(into.slice(0, length), peer.kind, family));
+          else handlers.onData(stripIpHeader(receiveBuffer.slice(0, length), peer.kind, family));
         }
       });
       if (typeof poll === 'number') {
         rawio.close(fd);
-        handlers.onError(errnoName(-poll), true);
+        handlers.onError(getErrnoName(-poll), true);
         return CLOSED;
       }
       function close(): void {
@@ -108,12 +108,12 @@ export function openPeerSockets(rawio: Rawio): PeerSockets {
 }
 
 /** raw(7): of IPv4 the header comes along, of IPv6 it does not. */
-function messageIn(bytes: Uint8Array, kind: Peer['kind'], family: Family): Uint8Array {
+function stripIpHeader(bytes: Uint8Array, kind: ProbePeer['kind'], family: Family): Uint8Array {
   return kind === 'echo' && family === 4 ? bytes.subarray(((bytes[0] ?? 0) & 15) * 4) : bytes;
 }
 
 /** @returns its descriptor, or −errno */
-function connected(rawio: Rawio, { kind, address, port, from, mark }: Peer, family: Family): number {
+function openConnectedSocket(rawio: Rawio, { kind, address, port, from, mark }: ProbePeer, family: Family): number {
   const domain = family === 4 ? AF_INET : AF_INET6;
   const fd =
     kind === 'udp'
@@ -122,7 +122,7 @@ function connected(rawio: Rawio, { kind, address, port, from, mark }: Peer, fami
   if (fd < 0) return fd;
   const any = (family === 4 ? '0.0.0.0' : '::') as Address;
   const steps = [
-    () => (kind === 'udp' ? 0 : onlyReplies(rawio, fd, family)),
+    () => (kind === 'udp' ? 0 : setEchoReplyFilter(rawio, fd, family)),
     () =>
       family === 4
         ? rawio.setsockopt(fd, IPPROTO_IP, IP_RECVERR, ON)
@@ -130,8 +130,8 @@ function connected(rawio: Rawio, { kind, address, port, from, mark }: Peer, fami
     // Of several that share a port each hears its own peer: the kernel takes the one that is connected to the sender.
     () => (from === null || from.port === 0 ? 0 : rawio.setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, ON)),
     () => (mark === null ? 0 : rawio.setsockopt(fd, SOL_SOCKET, SO_MARK, new Uint8Array(Uint32Array.of(mark).buffer))),
-    () => (from === null ? 0 : rawio.bind(fd, inetSockaddr(from.address ?? any, from.port, 0))),
-    () => rawio.connect(fd, inetSockaddr(address, port, 0)),
+    () => (from === null ? 0 : rawio.bind(fd, encodeInetSockaddr(from.address ?? any, from.port, 0))),
+    () => rawio.connect(fd, encodeInetSockaddr(address, port, 0)),
   ];
   for (const step of steps) {
     const result = step();
@@ -143,7 +143,7 @@ function connected(rawio: Rawio, { kind, address, port, from, mark }: Peer, fami
 }
 
 /** A bit set keeps a type out (RFC 3542 section 3.2); errors come another way. */
-function onlyReplies(rawio: Rawio, fd: number, family: Family): number {
+function setEchoReplyFilter(rawio: Rawio, fd: number, family: Family): number {
   const type = ECHO_REPLY[family];
   const filter = new Uint32Array(family === 4 ? 1 : 8).fill(0xffff_ffff);
   filter[type >> 5] = (0xffff_ffff & ~(1 << (type & 31))) >>> 0;

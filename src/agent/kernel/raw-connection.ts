@@ -3,13 +3,13 @@
  * processor time, most of it for what a probe never asks of it.
  */
 
-import { errnoName } from './kernel-error.ts';
+import { getErrnoName } from './kernel-error.ts';
 import { EAGAIN } from './linux-abi.ts';
 import { EPOLLERR, EPOLLHUP, EPOLLIN, EPOLLOUT, EPOLLRDHUP } from './poller.ts';
 import type { Rawio } from './rawio.ts';
 
 /** What a probe needs of a connection; Node's sockets have it, too. */
-export interface Line {
+export interface ProbeConnection {
   on(event: 'data', listener: (data: Buffer) => void): unknown;
   /** The other side has said all. */
   on(event: 'end', listener: () => void): unknown;
@@ -19,11 +19,11 @@ export interface Line {
 
 const RECEIVE_BYTES = 65_536;
 /** One for all: what is received is copied before anybody sees it. */
-const received = new Uint8Array(RECEIVE_BYTES);
+const receiveBuffer = new Uint8Array(RECEIVE_BYTES);
 
 type Listener = (value?: unknown) => void;
 
-export class RawLine implements Line {
+export class RawConnection implements ProbeConnection {
   readonly #rawio: Rawio;
   readonly #fd: number;
   readonly #listeners: { data?: Listener; end?: Listener; error?: Listener } = {};
@@ -48,7 +48,7 @@ export class RawLine implements Line {
   }
 
   /** Of the poller, which says each change once. */
-  ready(events: number): void {
+  handleEvents(events: number): void {
     if ((events & EPOLLOUT) !== 0 && this.#unsent !== undefined) this.#flush();
     if ((events & ~EPOLLOUT) !== 0) this.#read(events);
   }
@@ -70,24 +70,24 @@ export class RawLine implements Line {
 
   /** An end that stands behind what is there needs no question of its own; a reset does. */
   #read(events: number): void {
-    const isLast = (events & (EPOLLRDHUP | EPOLLHUP)) !== 0;
+    const isPeerClosed = (events & (EPOLLRDHUP | EPOLLHUP)) !== 0;
     const hasFailed = (events & EPOLLERR) !== 0;
     let length = RECEIVE_BYTES;
     // Less than there was room for: that was all (epoll(7), on edge-triggered events).
     while ((length === RECEIVE_BYTES || (hasFailed && length > 0)) && !this.#isClosed) {
-      length = this.#rawio.recvmsg(this.#fd, received, null, null, 0);
-      if (length > 0) this.#listeners.data?.(Buffer.from(received.subarray(0, length)));
+      length = this.#rawio.recvmsg(this.#fd, receiveBuffer, null, null, 0);
+      if (length > 0) this.#listeners.data?.(Buffer.from(receiveBuffer.subarray(0, length)));
     }
     if (this.#isClosed || length === -EAGAIN) return;
     if (length < 0) this.#fail(-length);
-    else if (length === 0 || isLast) this.#listeners.end?.();
+    else if (length === 0 || isPeerClosed) this.#listeners.end?.();
   }
 
   #fail(errno: number): void {
-    const code = errnoName(errno);
+    const code = getErrnoName(errno);
     if (!this.#isClosed) this.#listeners.error?.(Object.assign(new Error(code), { code }));
   }
 }
 
 /** What a line is watched for from its beginning. */
-export const LINE_EVENTS = EPOLLIN | EPOLLOUT | EPOLLRDHUP;
+export const CONNECTION_EVENTS = EPOLLIN | EPOLLOUT | EPOLLRDHUP;

@@ -1,5 +1,5 @@
 /** {@link Addresses} on the real kernel, by rtnetlink. */
-import { familyOf } from '../../model/address.ts';
+import { getFamily } from '../../model/address.ts';
 import { MalformedError } from '../wire/byte-cursor.ts';
 import { type NetlinkMessage, NLM_F_CREATE, NLM_F_REPLACE } from '../wire/netlink.ts';
 import {
@@ -17,7 +17,7 @@ import type { AddressEvents, Addresses, AddressRequest, KernelAddress, Link } fr
 import { KernelError } from './kernel-error.ts';
 import { EADDRNOTAVAIL, ENODEV, NETLINK_ROUTE } from './linux-abi.ts';
 import { watchRtnetlink } from './netlink-events.ts';
-import { type Asked, messagesOf, NetlinkSocket } from './netlink-socket.ts';
+import { decodeDump, NetlinkSocket, type RequestContext } from './netlink-socket.ts';
 import type { Rawio } from './rawio.ts';
 
 /** @throws KernelError */
@@ -26,7 +26,7 @@ export function openAddresses(rawio: Rawio): Addresses {
   const watches = new Set<() => void>();
   return {
     links: () =>
-      messagesOf(
+      decodeDump(
         socket.dump(
           { type: RTM_GETLINK, flags: 0, payload: encodeLinkDump() },
           { operation: 'list interfaces', target: '' },
@@ -34,7 +34,7 @@ export function openAddresses(rawio: Rawio): Addresses {
       )
         .filter(({ type }) => type === RTM_NEWLINK)
         .map(({ payload }) => decodeLink(payload)),
-    addresses: () => list(socket),
+    addresses: () => listAddresses(socket),
     add: (request) => add(rawio, socket, request),
     awaitUsable: (added) => awaitUsable(socket, added),
     remove: (target) => remove(rawio, socket, target),
@@ -57,31 +57,31 @@ export function openAddresses(rawio: Rawio): Addresses {
   };
 }
 
-function list(socket: NetlinkSocket): KernelAddress[] {
-  return messagesOf(
+function listAddresses(socket: NetlinkSocket): KernelAddress[] {
+  return decodeDump(
     socket.dump(
       { type: RTM_GETADDR, flags: 0, payload: encodeAddressDump() },
       { operation: 'list addresses', target: '' },
     ),
   )
     .filter(({ type }) => type === RTM_NEWADDR)
-    .map(({ payload }) => kernelAddress(decodeAddress(payload)));
+    .map(({ payload }) => toKernelAddress(decodeAddress(payload)));
 }
 
 /** Counted, not timed: while a virtual machine stands still its clock runs on, and the kernel's work queue does not. */
-const MOST_NAPS = 50;
-const NAP_MS = 1;
+const MAX_SLEEPS = 50;
+const SLEEP_MS = 1;
 /** Nobody wakes who waits on it. */
-const NAP = new Int32Array(new SharedArrayBuffer(4));
+const SLEEP_CELL = new Int32Array(new SharedArrayBuffer(4));
 
 function awaitUsable(socket: NetlinkSocket, added: readonly Pick<AddressRequest, 'address'>[]): boolean {
-  const awaited = new Set(added.map(({ address }) => address).filter((address) => familyOf(address) === 6));
+  const awaited = new Set(added.map(({ address }) => address).filter((address) => getFamily(address) === 6));
   if (awaited.size === 0) return true;
   try {
-    const there = list(socket).filter(({ address }) => awaited.has(address));
-    for (let naps = 0; !areLocal(socket, there); naps += 1) {
-      if (naps === MOST_NAPS) return false;
-      Atomics.wait(NAP, 0, 0, NAP_MS);
+    const present = listAddresses(socket).filter(({ address }) => awaited.has(address));
+    for (let sleeps = 0; !haveLocalRoutes(socket, present); sleeps += 1) {
+      if (sleeps === MAX_SLEEPS) return false;
+      Atomics.wait(SLEEP_CELL, 0, 0, SLEEP_MS);
     }
     return true;
   } catch (error) {
@@ -91,24 +91,24 @@ function awaitUsable(socket: NetlinkSocket, added: readonly Pick<AddressRequest,
 }
 
 /** The address itself does not tell: without duplicate address detection it is never tentative. */
-function areLocal(socket: NetlinkSocket, addresses: readonly KernelAddress[]): boolean {
+function haveLocalRoutes(socket: NetlinkSocket, addresses: readonly KernelAddress[]): boolean {
   const request = { type: RTM_GETROUTE, flags: 0, payload: encodeLocalRouteDump() };
   const dump = socket.dump(request, { operation: 'list local routes', target: '' });
-  const routes = messagesOf(dump).flatMap(({ payload }) => decodeLocalRoute(payload) ?? []);
-  return addresses.every((one) =>
-    routes.some(({ address, ifindex }) => address === one.address && ifindex === one.ifindex),
+  const routes = decodeDump(dump).flatMap(({ payload }) => decodeLocalRoute(payload) ?? []);
+  return addresses.every((item) =>
+    routes.some(({ address, ifindex }) => address === item.address && ifindex === item.ifindex),
   );
 }
 
 /** The kernel's stamps count jiffies since boot, which CLOCK_MONOTONIC does, too. */
-function kernelAddress({ createdCs, updatedCs, ...rest }: AddressMessage): KernelAddress {
+function toKernelAddress({ createdCs, updatedCs, ...rest }: AddressMessage): KernelAddress {
   return { ...rest, createdAtMs: createdCs * 10, refreshedAtMs: updatedCs * 10 };
 }
 
 function add(rawio: Rawio, socket: NetlinkSocket, request: AddressRequest): KernelError | undefined {
   const payload = (ifindex: number): Uint8Array => encodeAddress({ ...request, ifindex });
   const flags = NLM_F_CREATE | NLM_F_REPLACE;
-  return attempt(rawio, socket, request, 'add address', { type: RTM_NEWADDR, flags, payload });
+  return tryCommand(rawio, socket, request, 'add address', { type: RTM_NEWADDR, flags, payload });
 }
 
 function remove(
@@ -118,28 +118,31 @@ function remove(
 ): KernelError | undefined {
   const payload = (ifindex: number): Uint8Array =>
     encodeAddress({ ...target, ifindex, scope: 'global', label: null, broadcast: null, validSeconds: null });
-  const error = attempt(rawio, socket, target, 'remove address', { type: RTM_DELADDR, flags: 0, payload });
+  const error = tryCommand(rawio, socket, target, 'remove address', { type: RTM_DELADDR, flags: 0, payload });
   return error?.errno === EADDRNOTAVAIL || error?.errno === ENODEV ? undefined : error;
 }
 
-interface AddressOrder {
+interface AddressCommand {
   readonly type: number;
   readonly flags: number;
   readonly payload: (ifindex: number) => Uint8Array;
 }
 
-function attempt(
+function tryCommand(
   rawio: Rawio,
   socket: NetlinkSocket,
-  what: Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>,
+  target: Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>,
   operation: string,
-  order: AddressOrder,
+  command: AddressCommand,
 ): KernelError | undefined {
-  const asked: Asked = { operation, target: `${what.address}/${what.prefixLength} dev ${what.interface}` };
-  const ifindex = rawio.ifIndex(what.interface);
-  if (ifindex < 0) return new KernelError({ ...asked, errno: -ifindex, detail: 'no such interface' });
+  const context: RequestContext = {
+    operation,
+    target: `${target.address}/${target.prefixLength} dev ${target.interface}`,
+  };
+  const ifindex = rawio.ifIndex(target.interface);
+  if (ifindex < 0) return new KernelError({ ...context, errno: -ifindex, detail: 'no such interface' });
   try {
-    socket.request({ type: order.type, flags: order.flags, payload: order.payload(ifindex) }, asked);
+    socket.request({ type: command.type, flags: command.flags, payload: command.payload(ifindex) }, context);
     return undefined;
   } catch (error) {
     if (error instanceof KernelError) return error;
@@ -153,7 +156,7 @@ function dispatch({ type, payload }: NetlinkMessage, events: AddressEvents): voi
       const link: Link = decodeLink(payload);
       events.onLink(link, type === RTM_NEWLINK ? 'new' : 'deleted');
     } else if (type === RTM_NEWADDR || type === RTM_DELADDR) {
-      const address = kernelAddress(decodeAddress(payload));
+      const address = toKernelAddress(decodeAddress(payload));
       events.onAddress(address, type === RTM_NEWADDR ? 'new' : 'deleted');
     }
   } catch (error) {

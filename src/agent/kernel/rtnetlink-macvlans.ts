@@ -13,7 +13,7 @@ import {
 import { KernelError } from './kernel-error.ts';
 import { EAFNOSUPPORT, ENODEV, EOPNOTSUPP, NETLINK_ROUTE } from './linux-abi.ts';
 import type { Macvlan, Macvlans } from './macvlans.ts';
-import { type Asked, type NetlinkRequest, NetlinkSocket } from './netlink-socket.ts';
+import { type NetlinkRequest, NetlinkSocket, type RequestContext } from './netlink-socket.ts';
 import type { Rawio } from './rawio.ts';
 
 /** @throws KernelError */
@@ -22,8 +22,8 @@ export function openMacvlans(rawio: Rawio): Macvlans {
   return {
     add: (macvlan) => add(rawio, socket, macvlan),
     setUp: (name, up) => {
-      const asked = { operation: up ? 'set up interface' : 'set down interface', target: name };
-      return attempt(socket, { type: RTM_NEWLINK, flags: 0, payload: encodeUp(name, up) }, asked);
+      const context = { operation: up ? 'set up interface' : 'set down interface', target: name };
+      return tryRequest(socket, { type: RTM_NEWLINK, flags: 0, payload: encodeUp(name, up) }, context);
     },
     remove: (index) => remove(socket, index),
     close: () => socket.close(),
@@ -36,42 +36,46 @@ export function openMacvlans(rawio: Rawio): Macvlans {
  */
 function add(rawio: Rawio, socket: NetlinkSocket, macvlan: Macvlan): KernelError | undefined {
   const { name, base, mac } = macvlan;
-  const asked: Asked = { operation: 'make interface', target: `${name} on ${base}` };
+  const context: RequestContext = { operation: 'make interface', target: `${name} on ${base}` };
   const baseIndex = rawio.ifIndex(base);
-  if (baseIndex < 0) return new KernelError({ ...asked, errno: -baseIndex, detail: 'no such interface' });
+  if (baseIndex < 0) return new KernelError({ ...context, errno: -baseIndex, detail: 'no such interface' });
   const payload = encodeMacvlan({ name, baseIndex, mac });
-  const refused = attempt(socket, { type: RTM_NEWLINK, flags: NLM_F_CREATE | NLM_F_EXCL, payload }, asked);
-  if (refused !== undefined) return explained(refused, asked);
-  const failed = complete(socket, macvlan, asked);
-  if (failed !== undefined) remove(socket, rawio.ifIndex(name));
-  return failed;
+  const createError = tryRequest(socket, { type: RTM_NEWLINK, flags: NLM_F_CREATE | NLM_F_EXCL, payload }, context);
+  if (createError !== undefined) return explainCreateError(createError, context);
+  const configureError = configure(socket, macvlan, context);
+  if (configureError !== undefined) remove(socket, rawio.ifIndex(name));
+  return configureError;
 }
 
-function complete(socket: NetlinkSocket, { name, alias, ipv4 }: Macvlan, asked: Asked): KernelError | undefined {
+function configure(
+  socket: NetlinkSocket,
+  { name, alias, ipv4 }: Macvlan,
+  context: RequestContext,
+): KernelError | undefined {
   const change = (payload: Uint8Array): NetlinkRequest => ({ type: RTM_NEWLINK, flags: 0, payload });
-  const marked = attempt(socket, change(encodeAlias(name, alias)), asked);
-  if (marked !== undefined) return marked;
-  const set = attempt(socket, change(encodeIpv4Settings(name, ipv4)), asked);
-  if (set !== undefined) return set;
-  const silent = attempt(socket, change(encodeNoIpv6Address(name)), asked);
+  const aliasError = tryRequest(socket, change(encodeAlias(name, alias)), context);
+  if (aliasError !== undefined) return aliasError;
+  const ipv4Error = tryRequest(socket, change(encodeIpv4Settings(name, ipv4)), context);
+  if (ipv4Error !== undefined) return ipv4Error;
+  const ipv6Error = tryRequest(socket, change(encodeNoIpv6Address(name)), context);
   // a kernel without IPv6, or one that does not use it on this interface
-  return silent?.errno === EAFNOSUPPORT ? undefined : silent;
+  return ipv6Error?.errno === EAFNOSUPPORT ? undefined : ipv6Error;
 }
 
 function remove(socket: NetlinkSocket, index: number): KernelError | undefined {
-  const asked = { operation: 'remove interface', target: `number ${index}` };
-  const error = attempt(socket, { type: RTM_DELLINK, flags: 0, payload: encodeLinkRemoval(index) }, asked);
+  const context = { operation: 'remove interface', target: `number ${index}` };
+  const error = tryRequest(socket, { type: RTM_DELLINK, flags: 0, payload: encodeLinkRemoval(index) }, context);
   return error?.errno === ENODEV ? undefined : error;
 }
 
-function explained(error: KernelError, asked: Asked): KernelError {
+function explainCreateError(error: KernelError, context: RequestContext): KernelError {
   if (error.errno !== EOPNOTSUPP) return error;
-  return new KernelError({ ...asked, errno: EOPNOTSUPP, detail: 'this kernel has no macvlan' });
+  return new KernelError({ ...context, errno: EOPNOTSUPP, detail: 'this kernel has no macvlan' });
 }
 
-function attempt(socket: NetlinkSocket, request: NetlinkRequest, asked: Asked): KernelError | undefined {
+function tryRequest(socket: NetlinkSocket, request: NetlinkRequest, context: RequestContext): KernelError | undefined {
   try {
-    socket.request(request, asked);
+    socket.request(request, context);
     return undefined;
   } catch (error) {
     if (error instanceof KernelError) return error;

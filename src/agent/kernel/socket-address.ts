@@ -1,5 +1,5 @@
 /** Socket addresses and control messages as bytes: struct sockaddr_*, mreqn, pktinfo (uapi/linux/in.h, in6.h, if_packet.h). */
-import { type Address, addressBytes, addressFromBytes, type Family } from '../../model/address.ts';
+import { type Address, addressFromBytes, addressToBytes, type Family } from '../../model/address.ts';
 import { Writer } from '../wire/byte-cursor.ts';
 import { AF_INET, AF_INET6, AF_PACKET, AF_UNIX, IP_PKTINFO, IPPROTO_IP, IPPROTO_IPV6 } from './linux-abi.ts';
 
@@ -8,15 +8,15 @@ const IPV6_PKTINFO = 50;
 const CMSG_HEADER = 16;
 
 /** @param scopeId the interface of a link-local IPv6 address, else 0. */
-export function inetSockaddr(address: Address, port: number, scopeId: number): Uint8Array {
-  const bytes = addressBytes(address);
+export function encodeInetSockaddr(address: Address, port: number, scopeId: number): Uint8Array {
+  const bytes = addressToBytes(address);
   const out = new Writer(28).u16Host(bytes.length === 4 ? AF_INET : AF_INET6).u16(port);
   if (bytes.length === 4) return out.bytes(bytes).zeros(8).done();
   return out.u32(0).bytes(bytes).u32Host(scopeId).done();
 }
 
 /** The address of a sockaddr_in or sockaddr_in6 that the kernel filled. */
-export function sockaddrAddress(sockaddr: Uint8Array, family: Family): Address {
+export function decodeSockaddr(sockaddr: Uint8Array, family: Family): Address {
   return addressFromBytes(family === 4 ? sockaddr.subarray(4, 8) : sockaddr.subarray(8, 24));
 }
 
@@ -24,12 +24,12 @@ export function sockaddrAddress(sockaddr: Uint8Array, family: Family): Address {
  * sockaddr_ll with only the interface: a frame that is sent carries everything else.
  * @param etherType - to receive; 0: nothing
  */
-export function packetSockaddr(ifindex: number, etherType = 0): Uint8Array {
+export function encodePacketSockaddr(ifindex: number, etherType = 0): Uint8Array {
   return new Writer(20).u16Host(AF_PACKET).u16(etherType).u32Host(ifindex).zeros(12).done();
 }
 
 /** A path, or an abstract name written with a leading `@`. */
-export function unixSockaddr(path: string): Uint8Array {
+export function encodeUnixSockaddr(path: string): Uint8Array {
   const name = new TextEncoder().encode(path);
   if (path.startsWith('@')) name[0] = 0;
   return new Writer(110)
@@ -40,15 +40,15 @@ export function unixSockaddr(path: string): Uint8Array {
 }
 
 /** ip_mreqn or ipv6_mreq: a group on an interface. */
-export function membership(group: Address, ifindex: number): Uint8Array {
-  const bytes = addressBytes(group);
+export function encodeMembership(group: Address, ifindex: number): Uint8Array {
+  const bytes = addressToBytes(group);
   const out = new Writer(20).bytes(bytes);
   return (bytes.length === 4 ? out.zeros(4) : out).u32Host(ifindex).done();
 }
 
 /** A control message that fixes a packet's source address and interface. */
-export function packetInfo(source: Address, ifindex: number): Uint8Array {
-  const bytes = addressBytes(source);
+export function encodePacketInfo(source: Address, ifindex: number): Uint8Array {
+  const bytes = addressToBytes(source);
   const isV4 = bytes.length === 4;
   const length = CMSG_HEADER + (isV4 ? 12 : 20);
   const header = new Writer(40)

@@ -4,20 +4,20 @@
  */
 import type { Sysctls } from './sysctls.ts';
 
-const WANTED = 'net.ipv4.vs.sync_sock_size';
-const LIMIT = 'net.core.rmem_max';
+const SYNC_SOCK_SIZE = 'net.ipv4.vs.sync_sock_size';
+const RMEM_MAX = 'net.core.rmem_max';
 
 /** @param start - begins and ends within the call, so that nobody else sees the limit raised */
-export function withSyncRoom(sysctls: Sysctls, start: () => void): void {
-  const [wanted, limit] = [sysctls.read(WANTED), sysctls.read(LIMIT)];
+export function withRaisedBufferLimit(sysctls: Sysctls, start: () => void): void {
+  const [wanted, limit] = [sysctls.read(SYNC_SOCK_SIZE), sysctls.read(RMEM_MAX)];
   const isRaised =
     wanted !== undefined &&
     limit !== undefined &&
     Number(wanted) > Number(limit) &&
-    sysctls.write(LIMIT, wanted) === undefined;
+    sysctls.write(RMEM_MAX, wanted) === undefined;
   try {
     start();
   } finally {
-    if (isRaised) sysctls.write(LIMIT, limit);
+    if (isRaised) sysctls.write(RMEM_MAX, limit);
   }
 }

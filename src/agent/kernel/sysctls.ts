@@ -12,14 +12,14 @@ export interface Sysctls {
 export const systemSysctls: Sysctls = {
   read(name) {
     try {
-      return readFileSync(pathOf(name), 'utf8').trim().replaceAll(/\s+/g, ' ');
+      return readFileSync(toProcPath(name), 'utf8').trim().replaceAll(/\s+/g, ' ');
     } catch {
       return undefined;
     }
   },
   write(name, value) {
     try {
-      writeFileSync(pathOf(name), value);
+      writeFileSync(toProcPath(name), value);
       return undefined;
     } catch (error) {
       const { errno = 0, message } = error as NodeJS.ErrnoException;
@@ -29,6 +29,6 @@ export const systemSysctls: Sysctls = {
 };
 
 /** A slash in a name stands for a dot in an interface's. */
-function pathOf(name: string): string {
+function toProcPath(name: string): string {
   return resolve('/proc/sys', name.replaceAll('.', '\0').replaceAll('/', '.').replaceAll('\0', '/'));
 }

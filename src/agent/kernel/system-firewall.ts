@@ -1,10 +1,10 @@
 /** {@link Firewall} on the real system: nftables where the kernel has it, else iptables-legacy (the other flavour is nftables, too). */
 
 import type { Family } from '../../model/address.ts';
-import { type Firewall, type MarkRule, sameRules } from './firewall.ts';
-import { iptablesScript, ofFamily, parseIptablesRules } from './iptables-rules.ts';
+import { areSameRules, type Firewall, type MarkRule } from './firewall.ts';
+import { buildIptablesScript, filterByFamily, parseIptablesRules } from './iptables-rules.ts';
 import { KernelError } from './kernel-error.ts';
-import { NFT_TABLE, nftScript, parseNftRules } from './nftables-rules.ts';
+import { buildNftScript, NFT_TABLE, parseNftRules } from './nftables-rules.ts';
 import { type ProgramResult, runProgram } from './run-program.ts';
 
 interface Backend {
@@ -16,19 +16,19 @@ interface Backend {
 export function openFirewall(): Firewall {
   let chosen: Promise<Backend> | undefined;
   const backend = (): Promise<Backend> => {
-    chosen ??= hasNftables().then((yes) => (yes ? nftables : openIptables()));
+    chosen ??= hasNftables().then((isAvailable) => (isAvailable ? nftables : openIptables()));
     return chosen;
   };
   return {
-    apply: async (rules) => (await backend()).apply(ordered(rules)),
+    apply: async (rules) => (await backend()).apply(sortByFamily(rules)),
     read: async () => (await (await backend()).read()).filter((rule) => rule !== undefined),
-    holds: async (rules) => sameRules(await (await backend()).read(), ordered(rules)),
+    hasExactly: async (rules) => areSameRules(await (await backend()).read(), sortByFamily(rules)),
   };
 }
 
 /** IPv4 before IPv6, else as they were: two tables in iptables, and so everywhere. */
-function ordered(rules: readonly MarkRule[]): readonly MarkRule[] {
-  return [...ofFamily(rules, 4), ...ofFamily(rules, 6)];
+function sortByFamily(rules: readonly MarkRule[]): readonly MarkRule[] {
+  return [...filterByFamily(rules, 4), ...filterByFamily(rules, 6)];
 }
 
 /** Checked with the kernel, not by a version: a kernel may have nf_tables without the inet family. Changes nothing. */
@@ -37,11 +37,11 @@ async function hasNftables(): Promise<boolean> {
 }
 
 const nftables: Backend = {
-  apply: async (rules) => failure('nft', await runProgram('nft', ['-f', '-'], nftScript(rules))),
+  apply: async (rules) => toError('nft', await runProgram('nft', ['-f', '-'], buildNftScript(rules))),
   read: async () => {
     const result = await runProgram('nft', ['-j', 'list', 'table', ...NFT_TABLE]);
     if (result.status !== 0 && /No such file or directory/.test(result.stderr)) return [];
-    const error = failure('nft', result);
+    const error = toError('nft', result);
     if (error !== undefined) throw error;
     return parseNftRules(result.stdout);
   },
@@ -56,18 +56,18 @@ const FAMILIES = [
 function openIptables(): Backend {
   /** Families whose table has nothing of ours. */
   const clean = new Set<Family>();
-  const note = (family: Family, rules: readonly unknown[]) => {
+  const trackClean = (family: Family, rules: readonly unknown[]) => {
     if (rules.length === 0) clean.add(family);
     else clean.delete(family);
   };
   return {
     apply: async (rules) => {
       for (const [family, program] of FAMILIES) {
-        const wanted = ofFamily(rules, family);
+        const wanted = filterByFamily(rules, family);
         if (wanted.length === 0 && clean.has(family)) continue;
-        const error = await replace(program, wanted);
+        const error = await replaceRules(program, wanted);
         if (error !== undefined) return error;
-        note(family, wanted);
+        trackClean(family, wanted);
       }
       return undefined;
     },
@@ -75,10 +75,10 @@ function openIptables(): Backend {
       const found: (MarkRule | undefined)[] = [];
       for (const [family, program] of FAMILIES) {
         if (clean.has(family)) continue;
-        const saved = await save(program);
+        const saved = await readMangleTable(program);
         if (!(saved instanceof KernelError)) {
           const rules = parseIptablesRules(saved);
-          note(family, rules);
+          trackClean(family, rules);
           found.push(...rules);
         } else if (family === 4) throw saved;
       }
@@ -87,21 +87,21 @@ function openIptables(): Backend {
   };
 }
 
-async function replace(program: string, wanted: readonly MarkRule[]): Promise<KernelError | undefined> {
-  const saved = await save(program);
+async function replaceRules(program: string, wanted: readonly MarkRule[]): Promise<KernelError | undefined> {
+  const saved = await readMangleTable(program);
   // A host without IPv6 has no such table, and needs none.
   if (saved instanceof KernelError) return wanted.length === 0 ? undefined : saved;
-  const script = iptablesScript(wanted, saved);
+  const script = buildIptablesScript(wanted, saved);
   if (script === undefined) return undefined;
-  return failure(program, await runProgram(`${program}-restore`, ['--noflush', '-w', '5'], script));
+  return toError(program, await runProgram(`${program}-restore`, ['--noflush', '-w', '5'], script));
 }
 
-async function save(program: string): Promise<string | KernelError> {
+async function readMangleTable(program: string): Promise<string | KernelError> {
   const result = await runProgram(`${program}-save`, ['-t', 'mangle']);
-  return failure(program, result) ?? result.stdout;
+  return toError(program, result) ?? result.stdout;
 }
 
-function failure(program: string, { status, stderr }: ProgramResult): KernelError | undefined {
+function toError(program: string, { status, stderr }: ProgramResult): KernelError | undefined {
   if (status === 0) return undefined;
   const detail = status === null ? `${program} did not end in time` : stderr.trim().split('\n')[0] || `exit ${status}`;
   return new KernelError({ operation: 'mark packets with', target: program, errno: 0, detail });

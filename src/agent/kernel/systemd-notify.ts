@@ -1,7 +1,7 @@
 /** What systemd is told (sd_notify(3)). */
 import { AF_UNIX, SOCK_DGRAM } from './linux-abi.ts';
 import type { Rawio } from './rawio.ts';
-import { unixSockaddr } from './socket-address.ts';
+import { encodeUnixSockaddr } from './socket-address.ts';
 
 export interface ServiceManager {
   /** READY=1: start-up is over. */
@@ -23,18 +23,18 @@ export interface ServiceManager {
 export function openServiceManager(rawio: Rawio, environment: NodeJS.ProcessEnv): ServiceManager {
   const path = environment['NOTIFY_SOCKET'];
   const watchdogUs = Number(environment['WATCHDOG_USEC'] ?? 0);
-  const tell = (text: string): void => {
+  const notify = (text: string): void => {
     if (path === undefined || path === '') return;
     const fd = rawio.socket(AF_UNIX, SOCK_DGRAM, 0);
     if (fd < 0) return;
-    rawio.sendmsg(fd, new TextEncoder().encode(text), unixSockaddr(path), null, 0);
+    rawio.sendmsg(fd, new TextEncoder().encode(text), encodeUnixSockaddr(path), null, 0);
     rawio.close(fd);
   };
   return {
-    ready: () => tell('READY=1'),
-    watchdog: () => tell('WATCHDOG=1'),
-    status: (line) => tell(`STATUS=${line.replaceAll('\n', ' ')}`),
-    stopping: () => tell('STOPPING=1'),
+    ready: () => notify('READY=1'),
+    watchdog: () => notify('WATCHDOG=1'),
+    status: (line) => notify(`STATUS=${line.replaceAll('\n', ' ')}`),
+    stopping: () => notify('STOPPING=1'),
     watchdogIntervalMs: watchdogUs > 0 ? watchdogUs / 2000 : null,
   };
 }

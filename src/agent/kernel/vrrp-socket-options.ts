@@ -26,7 +26,7 @@ import {
   SO_BINDTODEVICE,
   SOL_SOCKET,
 } from './linux-abi.ts';
-import { membership } from './socket-address.ts';
+import { encodeMembership } from './socket-address.ts';
 import type { VrrpSocketOptions } from './vrrp-socket.ts';
 
 interface SocketOption {
@@ -44,57 +44,57 @@ const CHECKSUM_OFFSET = 6;
 
 const ANY_V4 = '0.0.0.0' as Address;
 
-export function vrrpSocketOptions(options: VrrpSocketOptions, ifindex: number): readonly SocketOption[] {
+export function listVrrpSocketOptions(options: VrrpSocketOptions, ifindex: number): readonly SocketOption[] {
   const device = new TextEncoder().encode(`${options.interface}\0`);
   // First: a packet of another interface must not slip in before it.
   const bound = { level: SOL_SOCKET, name: SO_BINDTODEVICE, value: device };
-  return [bound, ...(options.family === 4 ? optionsV4(options, ifindex) : optionsV6(options, ifindex))];
+  return [bound, ...(options.family === 4 ? listIpv4Options(options, ifindex) : listIpv6Options(options, ifindex))];
 }
 
-function optionsV4({ group, transport, sendsOnly }: VrrpSocketOptions, ifindex: number): SocketOption[] {
+function listIpv4Options({ group, transport, sendsOnly }: VrrpSocketOptions, ifindex: number): SocketOption[] {
   const set = (name: number, value: number | Uint8Array): SocketOption => ({
     level: IPPROTO_IP,
     name,
-    value: typeof value === 'number' ? word(value) : value,
+    value: typeof value === 'number' ? encodeInt(value) : value,
   });
-  const both = [set(IP_TTL, VRRP_TTL), set(IP_TOS, VRRP_TOS), set(IP_PKTINFO, 1), set(IP_RECVTTL, 1)];
-  if (transport === 'unicast') return [...both, set(IP_MULTICAST_ALL, 0)];
+  const common = [set(IP_TTL, VRRP_TTL), set(IP_TOS, VRRP_TOS), set(IP_PKTINFO, 1), set(IP_RECVTTL, 1)];
+  if (transport === 'unicast') return [...common, set(IP_MULTICAST_ALL, 0)];
   return [
-    ...both,
+    ...common,
     set(IP_MULTICAST_TTL, VRRP_TTL),
     set(IP_MULTICAST_LOOP, 0),
     // Only groups that this very socket joined, not those of every socket of the host.
     set(IP_MULTICAST_ALL, 0),
-    set(IP_MULTICAST_IF, membership(ANY_V4, ifindex)),
-    ...(sendsOnly ? [] : [set(IP_ADD_MEMBERSHIP, membership(group, ifindex))]),
+    set(IP_MULTICAST_IF, encodeMembership(ANY_V4, ifindex)),
+    ...(sendsOnly ? [] : [set(IP_ADD_MEMBERSHIP, encodeMembership(group, ifindex))]),
   ];
 }
 
-function optionsV6({ group, transport, sendsOnly }: VrrpSocketOptions, ifindex: number): SocketOption[] {
+function listIpv6Options({ group, transport, sendsOnly }: VrrpSocketOptions, ifindex: number): SocketOption[] {
   const set = (name: number, value: number | Uint8Array): SocketOption => ({
     level: IPPROTO_IPV6,
     name,
-    value: typeof value === 'number' ? word(value) : value,
+    value: typeof value === 'number' ? encodeInt(value) : value,
   });
-  const both = [
+  const common = [
     set(IPV6_UNICAST_HOPS, VRRP_TTL),
     set(IPV6_TCLASS, VRRP_TOS),
     set(IPV6_CHECKSUM, CHECKSUM_OFFSET),
     set(IPV6_RECVPKTINFO, 1),
     set(IPV6_RECVHOPLIMIT, 1),
   ];
-  if (transport === 'unicast') return [...both, set(IPV6_MULTICAST_ALL, 0)];
+  if (transport === 'unicast') return [...common, set(IPV6_MULTICAST_ALL, 0)];
   return [
-    ...both,
+    ...common,
     set(IPV6_MULTICAST_HOPS, VRRP_TTL),
     set(IPV6_MULTICAST_LOOP, 0),
     set(IPV6_MULTICAST_ALL, 0),
     set(IPV6_MULTICAST_IF, ifindex),
     // A link-local source would else have to be on the very interface that it is sent from.
-    sendsOnly ? set(IPV6_FREEBIND, 1) : set(IPV6_ADD_MEMBERSHIP, membership(group, ifindex)),
+    sendsOnly ? set(IPV6_FREEBIND, 1) : set(IPV6_ADD_MEMBERSHIP, encodeMembership(group, ifindex)),
   ];
 }
 
-function word(value: number): Uint8Array {
+function encodeInt(value: number): Uint8Array {
   return new Uint8Array(Int32Array.of(value).buffer);
 }

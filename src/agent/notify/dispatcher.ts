@@ -7,16 +7,21 @@ import type { Journal } from '../runtime/journal.ts';
 import type { RunProgram } from '../runtime/script-runner.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { Alerter } from './alerts/alerter.ts';
-import { type Judgements, judgementsOf, remembered, verdictChanges } from './alerts/health-changes.ts';
+import {
+  buildHealthSnapshot,
+  findHealthChanges,
+  type HealthSnapshot,
+  keepKnownHealth,
+} from './alerts/health-changes.ts';
 import { Spool } from './alerts/spool.ts';
-import { ToldStore } from './last-notified-store.ts';
+import { LastNotifiedStore } from './last-notified-store.ts';
 import { Notifier } from './scripts/notifier.ts';
-import { ServiceNotices } from './scripts/service-notifier.ts';
-import { type Move, Moves, type Transition } from './state-changes.ts';
-import { StrangerNotes } from './unknown-router-events.ts';
-import { subjectsOf } from './vrrp-subject.ts';
+import { ServiceNotifier } from './scripts/service-notifier.ts';
+import { type StateChange, StateChangeTracker, type Transition } from './state-changes.ts';
+import { UnknownRouterEvents } from './unknown-router-events.ts';
+import { listVrrpSubjects } from './vrrp-subject.ts';
 
-export interface NoticesOptions {
+export interface NotificationDispatcherOptions {
   readonly clock: Clock;
   readonly random: () => number;
   readonly journal: Journal;
@@ -28,90 +33,90 @@ export interface NoticesOptions {
   readonly runtimeFolder: string;
 }
 
-export class Notices {
-  readonly services: ServiceNotices;
-  readonly #options: NoticesOptions;
-  readonly #moves: Moves;
+export class NotificationDispatcher {
+  readonly services: ServiceNotifier;
+  readonly #options: NotificationDispatcherOptions;
+  readonly #transitions: StateChangeTracker;
   readonly #notifier: Notifier;
   readonly #alerter: Alerter;
-  readonly #strangers: StrangerNotes;
+  readonly #unknownRouters: UnknownRouterEvents;
   /** null: the next look is where changes are counted from. */
-  #judgements: Judgements | null = null;
-  #isJudging = false;
+  #health: HealthSnapshot | null = null;
+  #isScheduled = false;
 
-  constructor(options: NoticesOptions) {
+  constructor(options: NotificationDispatcherOptions) {
     const { clock, random, journal, runProgram, stateFolder } = options;
     this.#options = options;
-    const toldIn = (file: string): ToldStore => new ToldStore(join(stateFolder, file), journal);
-    this.#notifier = new Notifier({ clock, journal, run: runProgram, told: toldIn('notified.json') });
+    const openStore = (file: string): LastNotifiedStore => new LastNotifiedStore(join(stateFolder, file), journal);
+    this.#notifier = new Notifier({ clock, journal, run: runProgram, lastNotified: openStore('notified.json') });
     const spool = new Spool({ folder: join(stateFolder, 'alerts'), journal, wall: () => clock.wall() });
-    this.services = new ServiceNotices(options);
-    this.#alerter = new Alerter({ clock, random, journal, spool, told: toldIn('alerted.json') });
-    this.#strangers = new StrangerNotes(journal);
-    this.#moves = new Moves((move) => this.#onMove(move));
+    this.services = new ServiceNotifier(options);
+    this.#alerter = new Alerter({ clock, random, journal, spool, lastNotified: openStore('alerted.json') });
+    this.#unknownRouters = new UnknownRouterEvents(journal);
+    this.#transitions = new StateChangeTracker((change) => this.#onStateChange(change));
   }
 
   configure(stored: StoredConfig | null): void {
     if (stored === null) return;
     const { config, self } = stored;
-    const where = { cluster: config.cluster, director: self };
-    const subjects = subjectsOf(config, self);
-    this.#notifier.configure(where, subjects);
-    this.services.configure(where, config);
-    this.#alerter.configure(where, config.alerts);
-    this.#moves.configure(subjects, this.#options.clock.wall());
+    const origin = { cluster: config.cluster, director: self };
+    const subjects = listVrrpSubjects(config, self);
+    this.#notifier.configure(origin, subjects);
+    this.services.configure(origin, config);
+    this.#alerter.configure(origin, config.alerts);
+    this.#transitions.configure(subjects, this.#options.clock.wall());
   }
 
-  transition(transition: Transition): void {
+  onTransition(transition: Transition): void {
     const { instance, from, to, cause, at } = transition;
     const level = to === 'FAULT' ? 'warning' : 'notice';
     const message = `${instance}: ${from} → ${to} (${cause})`;
     this.#options.journal.record(level, 'vrrp', message, { instance, from, to }, at);
-    this.#moves.transition(transition);
+    this.#transitions.onTransition(transition);
   }
 
   /** What the VRRP process says on a new connection. */
-  found(instances: readonly InstanceReport[]): void {
+  onConnected(instances: readonly InstanceReport[]): void {
     const { clock, journal } = this.#options;
     for (const { name, state, cause, since } of instances) {
       const when = new Date(since).toISOString();
       journal.record('info', 'vrrp', `${name} is ${state} since ${when} (${cause})`, { instance: name, to: state });
     }
-    this.#moves.found(instances, clock.wall());
+    this.#transitions.onConnected(instances, clock.wall());
   }
 
   /** What the VRRP process says once a second. */
-  reported(instances: readonly InstanceReport[]): void {
-    this.#strangers.take(instances);
+  onReport(instances: readonly InstanceReport[]): void {
+    this.#unknownRouters.onReport(instances);
   }
 
   /** Compares the verdicts with those of the last look. */
-  judge(): void {
-    if (!this.#alerter.isOn) {
-      this.#judgements = null;
+  checkHealthChanges(): void {
+    if (!this.#alerter.isEnabled) {
+      this.#health = null;
       return;
     }
     const { clock, prober } = this.#options;
-    const before = this.#judgements;
-    const now = judgementsOf(prober.plan, (key) => prober.standing(key));
-    this.#judgements = before === null ? now : remembered(before, now);
+    const before = this.#health;
+    const now = buildHealthSnapshot(prober.plan, (key) => prober.standing(key));
+    this.#health = before === null ? now : keepKnownHealth(before, now);
     if (before === null) return;
-    for (const change of verdictChanges(before, this.#judgements)) this.#alerter.takeVerdict(change, clock.wall());
+    for (const change of findHealthChanges(before, this.#health)) this.#alerter.onHealthChange(change, clock.wall());
   }
 
   /** At the end of this turn of the loop: a thousand verdicts may come in one. */
-  judgeSoon(): void {
-    if (this.#isJudging) return;
-    this.#isJudging = true;
+  scheduleHealthChanges(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     setImmediate(() => {
-      this.#isJudging = false;
-      this.judge();
+      this.#isScheduled = false;
+      this.checkHealthChanges();
     });
   }
 
   /** No instance is known to be anything but stopped. */
   get areStopped(): boolean {
-    return this.#moves.areStopped;
+    return this.#transitions.areStopped;
   }
 
   /** Why somebody is not told. */
@@ -119,17 +124,17 @@ export class Notices {
     return this.#alerter.problems;
   }
 
-  async stop(isForGood: boolean): Promise<void> {
+  async stop(isPermanent: boolean): Promise<void> {
     const { clock } = this.#options;
     await Promise.all([
-      this.#notifier.stop(isForGood, clock.wall()),
-      this.services.stop(isForGood),
-      this.#alerter.stop(isForGood),
+      this.#notifier.stop(isPermanent, clock.wall()),
+      this.services.stop(isPermanent),
+      this.#alerter.stop(isPermanent),
     ]);
   }
 
-  #onMove(move: Move): void {
-    this.#notifier.take(move);
-    this.#alerter.take(move);
+  #onStateChange(change: StateChange): void {
+    this.#notifier.onStateChange(change);
+    this.#alerter.onStateChange(change);
   }
 }

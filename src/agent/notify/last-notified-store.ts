@@ -1,71 +1,73 @@
 /** Which state of what was told last, kept across restarts: a small file, written whole. */
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { accept, list, object, oneOf, record, text } from '../runtime/validator.ts';
-import type { Told } from './vrrp-subject.ts';
+import { list, object, oneOf, record, text, validate } from '../runtime/validator.ts';
+import type { NotifiedState } from './vrrp-subject.ts';
 
-export interface LastTold {
-  readonly state: Told;
+export interface LastNotified {
+  readonly state: NotifiedState;
   /** What is still to be done to tell it, by name; empty when all is done. */
   readonly left: readonly string[];
 }
 
-const toldShape = record(object({ state: oneOf('MASTER', 'BACKUP', 'FAULT', 'STOP', 'UP', 'DOWN'), left: list(text) }));
+const lastNotifiedSchema = record(
+  object({ state: oneOf('MASTER', 'BACKUP', 'FAULT', 'STOP', 'UP', 'DOWN'), left: list(text) }),
+);
 
-export class ToldStore {
+export class LastNotifiedStore {
   readonly #path: string;
   readonly #journal: Journal;
-  readonly #told: Map<string, LastTold>;
-  readonly #soon: (write: () => void) => void;
-  #isDue = false;
+  readonly #entries: Map<string, LastNotified>;
+  readonly #scheduleWrite: (write: () => void) => void;
+  #isDirty = false;
 
   /** @param soon - when it is written; at once, unless so much is told that many changes shall be one write */
-  constructor(path: string, journal: Journal, soon: (write: () => void) => void = (write) => write()) {
+  constructor(path: string, journal: Journal, scheduleWrite: (write: () => void) => void = (write) => write()) {
     this.#path = path;
     this.#journal = journal;
-    this.#soon = soon;
-    this.#told = new Map(Object.entries(this.#read()));
+    this.#scheduleWrite = scheduleWrite;
+    this.#entries = new Map(Object.entries(this.#read()));
   }
 
-  last(key: string): LastTold | undefined {
-    return this.#told.get(key);
+  get(key: string): LastNotified | undefined {
+    return this.#entries.get(key);
   }
 
   /** @param told - undefined forgets it */
-  set(key: string, told: LastTold | undefined): void {
-    const before = this.#told.get(key);
-    if (JSON.stringify(before) === JSON.stringify(told)) return;
-    if (told === undefined) this.#told.delete(key);
-    else this.#told.set(key, told);
-    this.#writeSoon();
+  set(key: string, entry: LastNotified | undefined): void {
+    const before = this.#entries.get(key);
+    if (JSON.stringify(before) === JSON.stringify(entry)) return;
+    if (entry === undefined) this.#entries.delete(key);
+    else this.#entries.set(key, entry);
+    this.#markDirty();
   }
 
   /** Forgets what nobody speaks of any more. */
-  keep(isKept: (key: string) => boolean): void {
-    const gone = [...this.#told.keys()].filter((key) => !isKept(key));
-    for (const key of gone) this.#told.delete(key);
-    if (gone.length > 0) this.#writeSoon();
+  retain(isKept: (key: string) => boolean): void {
+    const removed = [...this.#entries.keys()].filter((key) => !isKept(key));
+    for (const key of removed) this.#entries.delete(key);
+    if (removed.length > 0) this.#markDirty();
   }
 
   /** Writes what is due. */
   flush(): void {
-    if (!this.#isDue) return;
-    this.#isDue = false;
+    if (!this.#isDirty) return;
+    this.#isDirty = false;
     this.#write();
   }
 
-  #writeSoon(): void {
-    if (this.#isDue) return;
-    this.#isDue = true;
-    this.#soon(() => this.flush());
+  #markDirty(): void {
+    if (this.#isDirty) return;
+    this.#isDirty = true;
+    this.#scheduleWrite(() => this.flush());
   }
 
-  #read(): Readonly<Record<string, LastTold>> {
+  #read(): Readonly<Record<string, LastNotified>> {
     try {
-      return accept(toldShape, readJson(this.#path) ?? {}, 'told');
+      return validate(lastNotifiedSchema, readJson(this.#path) ?? {}, 'told');
     } catch (error) {
-      const why = (error as Error).message;
-      this.#journal.note('error', 'agent', `${this.#path} is not readable, so what was told last is unknown: ${why}`);
+      const reason = (error as Error).message;
+      this.#journal.log('error', 'agent', `${this.#path} is not readable, so what was told last is unknown: ${reason}`);
       return {};
     }
   }
@@ -73,9 +75,9 @@ export class ToldStore {
   /** A disk that is full keeps nobody from being told. */
   #write(): void {
     try {
-      writeJson(this.#path, Object.fromEntries(this.#told));
+      writeJson(this.#path, Object.fromEntries(this.#entries));
     } catch (error) {
-      this.#journal.note('error', 'agent', `${this.#path} cannot be written: ${(error as Error).message}`);
+      this.#journal.log('error', 'agent', `${this.#path} cannot be written: ${(error as Error).message}`);
     }
   }
 }

@@ -3,11 +3,11 @@
  * while the link stands; with each new connection comes a report of how things are, whatever was missed before it.
  */
 import type { FromVrrp, InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
-import { groupState, type Subject, subjectKey, type Told, toldState } from './vrrp-subject.ts';
+import { getGroupState, type NotifiedState, toNotifiedState, toSubjectKey, type VrrpSubject } from './vrrp-subject.ts';
 
-export interface Move<S = Subject> {
+export interface StateChange<S = VrrpSubject> {
   readonly subject: S;
-  readonly to: Told;
+  readonly to: NotifiedState;
   /** One sentence. */
   readonly cause: string;
   /** Of an instance as it advertises; 0 for a group, as keepalived has it. */
@@ -19,17 +19,17 @@ export interface Move<S = Subject> {
 }
 
 export type Transition = Extract<FromVrrp, { type: 'transition' }>;
-type News = Omit<Move, 'subject' | 'to'>;
+type ChangeDetails = Omit<StateChange, 'subject' | 'to'>;
 
-export class Moves {
-  readonly #onMove: (move: Move) => void;
-  #subjects: readonly Subject[] = [];
+export class StateChangeTracker {
+  readonly #onChange: (change: StateChange) => void;
+  #subjects: readonly VrrpSubject[] = [];
   /** No longer in the configuration; the VRRP process has yet to end them. */
-  #leaving: readonly Subject[] = [];
-  readonly #states = new Map<string, Told | undefined>();
+  #removed: readonly VrrpSubject[] = [];
+  readonly #states = new Map<string, NotifiedState | undefined>();
 
-  constructor(onMove: (move: Move) => void) {
-    this.#onMove = onMove;
+  constructor(onChange: (change: StateChange) => void) {
+    this.#onChange = onChange;
   }
 
   /** No instance is known to be anything else. */
@@ -37,51 +37,52 @@ export class Moves {
     return [...this.#states.values()].every((state) => state === 'STOP');
   }
 
-  configure(subjects: readonly Subject[], now: number): void {
-    const names = new Set(subjects.map(subjectKey));
-    const gone = [...this.#subjects, ...this.#leaving].filter((one) => !names.has(subjectKey(one)));
+  configure(subjects: readonly VrrpSubject[], now: number): void {
+    const names = new Set(subjects.map(toSubjectKey));
+    const removed = [...this.#subjects, ...this.#removed].filter((subject) => !names.has(toSubjectKey(subject)));
     this.#subjects = subjects;
-    this.#leaving = gone.filter(({ type, name }) => type === 'INSTANCE' && this.#states.has(name));
-    const news = { cause: 'no longer in the configuration', priority: 0, at: now, seen: 'transition' } as const;
-    for (const subject of gone) if (subject.type === 'GROUP') this.#onMove({ subject, to: 'STOP', ...news });
+    this.#removed = removed.filter(({ type, name }) => type === 'INSTANCE' && this.#states.has(name));
+    const details = { cause: 'no longer in the configuration', priority: 0, at: now, seen: 'transition' } as const;
+    for (const subject of removed) if (subject.type === 'GROUP') this.#onChange({ subject, to: 'STOP', ...details });
   }
 
-  transition({ instance, to, cause, at, priority = 0 }: Transition): void {
-    const state = toldState(to);
+  onTransition({ instance, to, cause, at, priority = 0 }: Transition): void {
+    const state = toNotifiedState(to);
     this.#states.set(instance, state);
-    this.#tell(instance, state, { cause, priority, at, seen: 'transition' });
+    this.#emit(instance, state, { cause, priority, at, seen: 'transition' });
     if (state === 'STOP') this.#forget(instance);
   }
 
   /** The first report of a connection. */
-  found(instances: readonly InstanceReport[], now: number): void {
-    const reports = new Map(instances.map((one) => [one.name, one]));
-    const expected = [...this.#subjects, ...this.#leaving].flatMap(({ members }) => members);
+  onConnected(instances: readonly InstanceReport[], now: number): void {
+    const reports = new Map(instances.map((instance) => [instance.name, instance]));
+    const expected = [...this.#subjects, ...this.#removed].flatMap(({ members }) => members);
     this.#states.clear();
     const names = [...new Set([...reports.keys(), ...expected])];
-    for (const name of names) this.#states.set(name, toldState(reports.get(name)?.state ?? 'INIT'));
+    for (const name of names) this.#states.set(name, toNotifiedState(reports.get(name)?.state ?? 'INIT'));
     for (const name of names) {
       const { cause = 'the VRRP process has no such instance', priority = 0, since = now } = reports.get(name) ?? {};
-      this.#tell(name, this.#states.get(name), { cause, priority, at: since, seen: 'found' });
+      this.#emit(name, this.#states.get(name), { cause, priority, at: since, seen: 'found' });
       if (!reports.has(name)) this.#forget(name);
     }
   }
 
-  #tell(instance: string, state: Told | undefined, news: News): void {
-    for (const subject of [...this.#subjects, ...this.#leaving]) {
+  #emit(instance: string, state: NotifiedState | undefined, details: ChangeDetails): void {
+    for (const subject of [...this.#subjects, ...this.#removed]) {
       if (!subject.members.includes(instance)) continue;
       if (subject.type === 'INSTANCE') {
-        if (state !== undefined) this.#onMove({ subject, to: state, ...news });
+        if (state !== undefined) this.#onChange({ subject, to: state, ...details });
         continue;
       }
-      const to = groupState(subject.members.map((member) => this.#states.get(member)));
-      if (to !== undefined) this.#onMove({ subject, to, ...news, cause: `${instance}: ${news.cause}`, priority: 0 });
+      const to = getGroupState(subject.members.map((member) => this.#states.get(member)));
+      if (to !== undefined)
+        this.#onChange({ subject, to, ...details, cause: `${instance}: ${details.cause}`, priority: 0 });
     }
   }
 
   #forget(instance: string): void {
-    if (!this.#leaving.some(({ name }) => name === instance)) return;
-    this.#leaving = this.#leaving.filter(({ name }) => name !== instance);
+    if (!this.#removed.some(({ name }) => name === instance)) return;
+    this.#removed = this.#removed.filter(({ name }) => name !== instance);
     this.#states.delete(instance);
   }
 }

@@ -1,19 +1,19 @@
 /** What the agent keeps on disk beside its configuration. */
 import type { Override } from '../ipvs/table/override.ts';
-import type { Removal } from '../ipvs/table/override-set.ts';
-import type { Ownership } from '../ipvs/table/ownership.ts';
-import { decimal, flag, integer, list, nullable, object, record, type Shape, text } from '../runtime/validator.ts';
+import type { Tombstone } from '../ipvs/table/override-set.ts';
+import type { TableOwnership } from '../ipvs/table/ownership.ts';
+import { decimal, flag, integer, list, nullable, object, record, type Schema, text } from '../runtime/validator.ts';
 
 const time = decimal(0, Number.MAX_SAFE_INTEGER);
 
-export const ownershipShape: Shape<Ownership> = record(
+export const ownershipSchema: Schema<TableOwnership> = record(
   object({ drain: object({ timeoutMs: time, waitForPersistent: flag }), leaving: record(time) }),
 );
 
 /** The kernel's weights: 0 … 2³¹ − 1. */
 export const weight = integer(0, 2_147_483_647);
 
-export const overridesShape: Shape<readonly Override[]> = list(
+export const overridesSchema: Schema<readonly Override[]> = list(
   object({
     realserver: text,
     service: nullable(text),
@@ -25,6 +25,6 @@ export const overridesShape: Shape<readonly Override[]> = list(
   }),
 );
 
-export const removalsShape: Shape<readonly Removal[]> = list(
+export const removalsSchema: Schema<readonly Tombstone[]> = list(
   object({ realserver: text, service: nullable(text), since: time }),
 );

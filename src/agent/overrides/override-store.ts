@@ -1,19 +1,19 @@
 /** What operators have said of realservers, kept across restarts of agent and machine. */
 
-import { canonicalJson } from '../../model/config/canonical-json.ts';
+import { toCanonicalJson } from '../../model/config/canonical-json.ts';
 import {
   hasExpired,
-  isSameSubject,
+  isSameOverrideTarget,
   type Override,
-  type Subject,
+  type OverrideTarget,
   withOverrides,
   withoutOverrides,
 } from '../ipvs/table/override.ts';
-import { merged, removalsOf, renewed, type Said } from '../ipvs/table/override-set.ts';
+import { createTombstones, mergeOverrides, type OverrideSet, stampOverrides } from '../ipvs/table/override-set.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { accept, type Shape } from '../runtime/validator.ts';
-import { overridesShape, removalsShape } from './override-schema.ts';
+import { type Schema, validate } from '../runtime/validator.ts';
+import { overridesSchema, removalsSchema } from './override-schema.ts';
 
 export interface OverrideStoreOptions {
   /** Of overrides.json, and of removals.json: two files, so that an earlier release still reads the first. */
@@ -23,38 +23,38 @@ export interface OverrideStoreOptions {
   readonly wall: () => number;
 }
 
-export interface Learnt {
+export interface MergeResult {
   readonly added: readonly Override[];
-  readonly gone: readonly Override[];
+  readonly removed: readonly Override[];
   /** Also when something was only taken back that was not known here. */
-  readonly isNews: boolean;
+  readonly hasChanged: boolean;
 }
 
 export class OverrideStore {
   readonly #options: OverrideStoreOptions;
-  #said: Said;
+  #overrideSet: OverrideSet;
 
   constructor(options: OverrideStoreOptions) {
     this.#options = options;
-    const overrides = read(options, OVERRIDES, overridesShape, 'drains are lost');
-    const removals = read(options, REMOVALS, removalsShape, 'what was taken back is forgotten');
+    const overrides = readList(options, OVERRIDES_FILE, overridesSchema, 'drains are lost');
+    const removals = readList(options, REMOVALS_FILE, removalsSchema, 'what was taken back is forgotten');
     // A crash between the two writes has left both what was said and that it was taken back.
-    this.#said = merged({ overrides, removals }, NOTHING, options.wall());
+    this.#overrideSet = mergeOverrides({ overrides, removals }, EMPTY_SET, options.wall());
   }
 
   get all(): readonly Override[] {
-    return this.#said.overrides;
+    return this.#overrideSet.overrides;
   }
 
   /** Also what was taken back. */
-  get said(): Said {
-    return this.#said;
+  get overrideSet(): OverrideSet {
+    return this.#overrideSet;
   }
 
   /** @throws when it cannot be written; then nothing has changed */
   add(added: readonly Override[]): void {
-    const overrides = withOverrides(this.all, renewed(added, this.#said));
-    this.#replace(merged(this.#said, { overrides, removals: [] }, this.#options.wall()));
+    const overrides = withOverrides(this.all, stampOverrides(added, this.#overrideSet));
+    this.#save(mergeOverrides(this.#overrideSet, { overrides, removals: [] }, this.#options.wall()));
   }
 
   /**
@@ -64,64 +64,68 @@ export class OverrideStore {
   remove(
     realservers: readonly string[],
     services: readonly (string | null)[] | null,
-    unheard: readonly Subject[] = [],
+    remoteTargets: readonly OverrideTarget[] = [],
   ): readonly Override[] {
     const kept = withoutOverrides(this.all, realservers, services);
-    const gone = this.all.filter((one) => !kept.includes(one));
+    const removed = this.all.filter((override) => !kept.includes(override));
     const wallMs = this.#options.wall();
-    const others = unheard.filter((one) => !gone.some((known) => isSameSubject(known, one)));
-    const removals = removalsOf([...gone, ...others.map((one) => ({ ...one, since: 0 }))], wallMs);
-    if (removals.length > 0) this.#replace(merged(this.#said, { overrides: [], removals }, wallMs));
-    return gone;
+    const others = remoteTargets.filter((subject) => !removed.some((known) => isSameOverrideTarget(known, subject)));
+    const removals = createTombstones([...removed, ...others.map((subject) => ({ ...subject, since: 0 }))], wallMs);
+    if (removals.length > 0) this.#save(mergeOverrides(this.#overrideSet, { overrides: [], removals }, wallMs));
+    return removed;
   }
 
   /** @returns those whose time is over, which are forgotten. @throws when it cannot be written */
   expire(wallMs: number): readonly Override[] {
-    const gone = this.all.filter((one) => hasExpired(one, wallMs));
-    if (gone.length > 0) this.#replace(merged(this.#said, NOTHING, wallMs));
-    return gone;
+    const removed = this.all.filter((override) => hasExpired(override, wallMs));
+    if (removed.length > 0) this.#save(mergeOverrides(this.#overrideSet, EMPTY_SET, wallMs));
+    return removed;
   }
 
   /** Takes in what another director knows. @throws when it cannot be written */
-  learn(heard: Said): Learnt {
+  merge(remote: OverrideSet): MergeResult {
     const before = this.all;
-    const said = merged(this.#said, heard, this.#options.wall());
-    const added = missingIn(before, said.overrides);
-    const gone = missingIn(said.overrides, before);
-    const isNews = added.length > 0 || gone.length > 0 || missingIn(this.#said.removals, said.removals).length > 0;
-    if (isNews) this.#replace(said);
-    return { added, gone, isNews };
+    const overrideSet = mergeOverrides(this.#overrideSet, remote, this.#options.wall());
+    const added = findMissing(before, overrideSet.overrides);
+    const removed = findMissing(overrideSet.overrides, before);
+    const hasChanged =
+      added.length > 0 ||
+      removed.length > 0 ||
+      findMissing(this.#overrideSet.removals, overrideSet.removals).length > 0;
+    if (hasChanged) this.#save(overrideSet);
+    return { added, removed, hasChanged };
   }
 
-  #replace(said: Said): void {
+  #save(overrideSet: OverrideSet): void {
     const { folder } = this.#options;
-    if (said.removals.length > 0 || this.#said.removals.length > 0) writeJson(`${folder}/${REMOVALS}`, said.removals);
-    writeJson(`${folder}/${OVERRIDES}`, said.overrides);
-    this.#said = said;
+    if (overrideSet.removals.length > 0 || this.#overrideSet.removals.length > 0)
+      writeJson(`${folder}/${REMOVALS_FILE}`, overrideSet.removals);
+    writeJson(`${folder}/${OVERRIDES_FILE}`, overrideSet.overrides);
+    this.#overrideSet = overrideSet;
   }
 }
 
-const OVERRIDES = 'overrides.json';
-const REMOVALS = 'removals.json';
-const NOTHING: Said = { overrides: [], removals: [] };
+const OVERRIDES_FILE = 'overrides.json';
+const REMOVALS_FILE = 'removals.json';
+const EMPTY_SET: OverrideSet = { overrides: [], removals: [] };
 
 /** Those of `list` that `known` does not have just so. */
-function missingIn<T>(known: readonly T[], list: readonly T[]): T[] {
-  const texts = new Set(known.map(canonicalJson));
-  return list.filter((one) => !texts.has(canonicalJson(one)));
+function findMissing<T>(known: readonly T[], list: readonly T[]): T[] {
+  const texts = new Set(known.map(toCanonicalJson));
+  return list.filter((nonNullable) => !texts.has(toCanonicalJson(nonNullable)));
 }
 
-function read<T>(
+function readList<T>(
   { folder, journal }: OverrideStoreOptions,
   name: string,
-  shape: Shape<readonly T[]>,
-  loss: string,
+  schema: Schema<readonly T[]>,
+  consequence: string,
 ): readonly T[] {
   const path = `${folder}/${name}`;
   try {
-    return accept(shape, readJson(path) ?? [], name.replace('.json', ''));
+    return validate(schema, readJson(path) ?? [], name.replace('.json', ''));
   } catch (error) {
-    journal.note('error', 'override', `${path} is not readable, ${loss}: ${(error as Error).message}`);
+    journal.log('error', 'override', `${path} is not readable, ${consequence}: ${(error as Error).message}`);
     return [];
   }
 }

@@ -1,21 +1,21 @@
 /** HMAC-SHA256 (RFC 2104) behind a datagram: 32 bytes over all before them. */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 
-const SEAL_BYTES = 32;
+const SIGNATURE_BYTES = 32;
 
-export function sealed(bytes: Uint8Array, key: Uint8Array): Uint8Array {
-  return Buffer.concat([bytes, sealOf(bytes, key)]);
+export function signDatagram(bytes: Uint8Array, key: Uint8Array): Uint8Array {
+  return Buffer.concat([bytes, computeSignature(bytes, key)]);
 }
 
 /** What is in it, or undefined when none of the keys has sealed it. Takes the same time wherever a seal differs. */
-export function opened(datagram: Uint8Array, keys: readonly Uint8Array[]): Uint8Array | undefined {
-  if (datagram.length < SEAL_BYTES) return undefined;
-  const bytes = datagram.subarray(0, -SEAL_BYTES);
-  const seal = datagram.subarray(-SEAL_BYTES);
-  return keys.some((key) => timingSafeEqual(sealOf(bytes, key), seal)) ? bytes : undefined;
+export function verifyDatagram(datagram: Uint8Array, keys: readonly Uint8Array[]): Uint8Array | undefined {
+  if (datagram.length < SIGNATURE_BYTES) return undefined;
+  const bytes = datagram.subarray(0, -SIGNATURE_BYTES);
+  const signature = datagram.subarray(-SIGNATURE_BYTES);
+  return keys.some((key) => timingSafeEqual(computeSignature(bytes, key), signature)) ? bytes : undefined;
 }
 
-function sealOf(bytes: Uint8Array, key: Uint8Array): Buffer {
+function computeSignature(bytes: Uint8Array, key: Uint8Array): Buffer {
   return createHmac('sha256', key).update(bytes).digest();
 }
 

@@ -6,12 +6,12 @@
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import type { Peer } from './peer-state.ts';
-import { masterAmong } from './peer-state.ts';
+import { findMasterPeer } from './peer-state.ts';
 
 /** What holds as long as another serves: a supervisor that has died says nothing more; it is told anew every second. */
-export const SERVED_MS = 15_000;
+export const PEER_MASTER_HOLD_MS = 15_000;
 
-export interface Fenced {
+export interface OutdatedHoldInputs {
   readonly reason: string;
   /** Those that this director takes part in. */
   readonly instances: readonly Pick<InstanceConfig, 'name' | 'vips'>[];
@@ -20,13 +20,13 @@ export interface Fenced {
   readonly nowMs: number;
 }
 
-export function fence({ reason, instances, peers, sinceMs, nowMs }: Fenced): Hold[] {
+export function buildOutdatedHolds({ reason, instances, peers, sinceMs, nowMs }: OutdatedHoldInputs): Hold[] {
   const served = instances.filter(({ vips }) => {
     const addresses = vips.map(({ address }) => address);
-    return masterAmong(addresses, peers, sinceMs, nowMs) !== undefined;
+    return findMasterPeer(addresses, peers, sinceMs, nowMs) !== undefined;
   });
   return [
     { instance: null, reason, untilMs: null, endsAlone: true },
-    ...served.map(({ name }) => ({ instance: name, reason, untilMs: nowMs + SERVED_MS, endsAlone: false })),
+    ...served.map(({ name }) => ({ instance: name, reason, untilMs: nowMs + PEER_MASTER_HOLD_MS, endsAlone: false })),
   ];
 }

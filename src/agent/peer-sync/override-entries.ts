@@ -1,48 +1,48 @@
 /** What operators said of realservers, as datagrams carry it. Pure. */
 import type { Override } from '../ipvs/table/override.ts';
-import type { Said } from '../ipvs/table/override-set.ts';
-import { type ExchangeEntry, encodeEntry } from '../wire/peer-message.ts';
+import type { OverrideSet } from '../ipvs/table/override-set.ts';
+import { encodeEntry, type PeerOverrideEntry } from '../wire/peer-message.ts';
 
 /** With headers and the rest of the message still one packet on any network. An entry that is longer travels alone, in pieces. */
-const ENTRIES_BYTES = 1_000;
+const MAX_ENTRIES_BYTES = 1_000;
 
 /** Longer ones were never taken from an operator by this release. */
-const [LONGEST_NAME, LONGEST_REASON] = [255, 1_000] as const;
+const [MAX_NAME_LENGTH, MAX_REASON_LENGTH] = [255, 1_000] as const;
 
-export function entriesOf({ overrides, removals }: Said): ExchangeEntry[] {
-  const takenBack = { weight: null, owner: '', reason: null, until: null };
+export function toEntries({ overrides, removals }: OverrideSet): PeerOverrideEntry[] {
+  const tombstoneFields = { weight: null, owner: '', reason: null, until: null };
   return [
-    ...overrides.map((one) => ({
-      ...one,
-      owner: one.owner.slice(0, LONGEST_NAME),
-      reason: one.reason?.slice(0, LONGEST_REASON) ?? null,
+    ...overrides.map((override) => ({
+      ...override,
+      owner: override.owner.slice(0, MAX_NAME_LENGTH),
+      reason: override.reason?.slice(0, MAX_REASON_LENGTH) ?? null,
     })),
-    ...removals.map((one) => ({ ...one, ...takenBack })),
+    ...removals.map((removal) => ({ ...removal, ...tombstoneFields })),
   ];
 }
 
-export function saidIn(entries: readonly ExchangeEntry[]): Said {
-  const isOverride = (one: ExchangeEntry): one is ExchangeEntry & Override => one.weight !== null;
+export function toOverrideSet(entries: readonly PeerOverrideEntry[]): OverrideSet {
+  const isOverride = (entry: PeerOverrideEntry): entry is PeerOverrideEntry & Override => entry.weight !== null;
   return {
     overrides: entries.filter(isOverride),
     removals: entries
-      .filter((one) => !isOverride(one))
+      .filter((entry) => !isOverride(entry))
       .map(({ realserver, service, since }) => ({ realserver, service, since })),
   };
 }
 
 /** As many entries a datagram as fit, in their order. */
-export function packed(entries: readonly ExchangeEntry[]): ExchangeEntry[][] {
-  const parcels: ExchangeEntry[][] = [];
-  let room = 0;
+export function batchEntries(entries: readonly PeerOverrideEntry[]): PeerOverrideEntry[][] {
+  const batches: PeerOverrideEntry[][] = [];
+  let freeBytes = 0;
   for (const entry of entries) {
     const bytes = encodeEntry(entry).length;
-    if (bytes > room) {
-      parcels.push([]);
-      room = ENTRIES_BYTES;
+    if (bytes > freeBytes) {
+      batches.push([]);
+      freeBytes = MAX_ENTRIES_BYTES;
     }
-    parcels.at(-1)?.push(entry);
-    room -= bytes;
+    batches.at(-1)?.push(entry);
+    freeBytes -= bytes;
   }
-  return parcels;
+  return batches;
 }

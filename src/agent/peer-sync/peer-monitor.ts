@@ -1,8 +1,8 @@
 /** What follows for this director from what it hears, and what of it was told in the journal already. */
 import type { Journal } from '../runtime/journal.ts';
-import { isSilent, newerThan, type Peer } from './peer-state.ts';
+import { findNewerPeer, isSilent, type Peer } from './peer-state.ts';
 
-export interface Moment {
+export interface SyncTimes {
   /** CLOCK_MONOTONIC ms. */
   readonly nowMs: number;
   readonly wallMs: number;
@@ -10,11 +10,11 @@ export interface Moment {
   readonly sinceMs: number;
 }
 
-export class Judgement {
+export class PeerMonitor {
   readonly #journal: Journal;
   /** Generations up to this one are no reason to hold: somebody has said so. */
-  #waived = 0;
-  #behind: { readonly reason: string; readonly since: number } | null = null;
+  #ignoredGeneration = 0;
+  #outdatedConfig: { readonly reason: string; readonly since: number } | null = null;
   #silent: ReadonlySet<string> = new Set();
 
   constructor(journal: Journal) {
@@ -22,46 +22,46 @@ export class Judgement {
   }
 
   /** Since when this director is held for its old configuration, and why; null: it is not. */
-  get behind(): { readonly reason: string; readonly since: number } | null {
-    return this.#behind;
+  get outdatedConfig(): { readonly reason: string; readonly since: number } | null {
+    return this.#outdatedConfig;
   }
 
   /** What is known to be newer now holds no more. @returns whether it did */
-  waive(generation: number, peers: readonly Peer[], moment: Moment): boolean {
-    if (this.#behind === null) return false;
-    this.#waived = newerThan(generation, peers)?.generation ?? 0;
-    this.judge(generation, peers, moment);
+  releaseOutdatedHold(generation: number, peers: readonly Peer[], times: SyncTimes): boolean {
+    if (this.#outdatedConfig === null) return false;
+    this.#ignoredGeneration = findNewerPeer(generation, peers)?.generation ?? 0;
+    this.evaluate(generation, peers, times);
     return true;
   }
 
-  judge(generation: number, peers: readonly Peer[], moment: Moment): void {
-    this.#judgeAge(generation, peers, moment.wallMs);
-    this.#judgeSilence(peers, moment);
+  evaluate(generation: number, peers: readonly Peer[], times: SyncTimes): void {
+    this.#checkGeneration(generation, peers, times.wallMs);
+    this.#checkSilence(peers, times);
   }
 
-  #judgeAge(generation: number, peers: readonly Peer[], wallMs: number): void {
-    const newest = newerThan(Math.max(generation, this.#waived), peers);
+  #checkGeneration(generation: number, peers: readonly Peer[], wallMs: number): void {
+    const newest = findNewerPeer(Math.max(generation, this.#ignoredGeneration), peers);
     if (newest === null) {
-      if (this.#behind !== null) {
-        this.#journal.note('notice', 'config', 'no longer held for an old configuration', { generation });
+      if (this.#outdatedConfig !== null) {
+        this.#journal.log('notice', 'config', 'no longer held for an old configuration', { generation });
       }
-      this.#behind = null;
+      this.#outdatedConfig = null;
       return;
     }
-    const { director, generation: theirs } = newest;
-    const reason = `generation ${theirs} of the configuration, which ${director} has (ours is ${generation})`;
-    if (this.#behind === null) {
-      this.#journal.note('warning', 'config', `no instance becomes MASTER before there is ${reason}`, { director });
+    const { director, generation: peerGeneration } = newest;
+    const reason = `generation ${peerGeneration} of the configuration, which ${director} has (ours is ${generation})`;
+    if (this.#outdatedConfig === null) {
+      this.#journal.log('warning', 'config', `no instance becomes MASTER before there is ${reason}`, { director });
     }
-    this.#behind = { reason, since: this.#behind?.since ?? wallMs };
+    this.#outdatedConfig = { reason, since: this.#outdatedConfig?.since ?? wallMs };
   }
 
-  #judgeSilence(peers: readonly Peer[], { nowMs, sinceMs }: Moment): void {
-    const silent = new Set(peers.filter((one) => isSilent(one, sinceMs, nowMs)).map(({ director }) => director));
+  #checkSilence(peers: readonly Peer[], { nowMs, sinceMs }: SyncTimes): void {
+    const silent = new Set(peers.filter((peer) => isSilent(peer, sinceMs, nowMs)).map(({ director }) => director));
     for (const { director } of peers) {
       if (silent.has(director) === this.#silent.has(director)) continue;
-      if (silent.has(director)) this.#journal.note('warning', 'agent', `${director} is not heard from`, { director });
-      else this.#journal.note('notice', 'agent', `${director} is heard from again`, { director });
+      if (silent.has(director)) this.#journal.log('warning', 'agent', `${director} is not heard from`, { director });
+      else this.#journal.log('notice', 'agent', `${director} is heard from again`, { director });
     }
     this.#silent = silent;
   }

@@ -1,24 +1,24 @@
 /** The other directors, and what of all that comes in under their addresses is believed. */
 
 import type { Address } from '../../model/address.ts';
-import type { ExchangePoint } from '../../model/config/peer-sync.ts';
+import type { PeerSyncEndpoint } from '../../model/config/peer-sync.ts';
 import type { Clock } from '../kernel/clock.ts';
-import { overridesShape } from '../overrides/override-schema.ts';
+import { overridesSchema } from '../overrides/override-schema.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { MalformedError } from '../wire/byte-cursor.ts';
-import { decodeExchange, type ExchangeMessage } from '../wire/peer-message.ts';
-import { saidIn } from './override-entries.ts';
-import { doubtOf, isNews, isSilent, type Own, type Peer } from './peer-state.ts';
+import { decodePeerMessage, type PeerSyncMessage } from '../wire/peer-message.ts';
+import { toOverrideSet } from './override-entries.ts';
+import { findMessageProblem, isNewMessage, isSilent, type LocalState, type Peer } from './peer-state.ts';
 
 /** Somebody has said something that is believed. */
-export interface Word {
+export interface AcceptedMessage {
   readonly peer: Peer;
-  readonly entries: ExchangeMessage['entries'];
+  readonly entries: PeerSyncMessage['entries'];
   /** It has started since it was heard last. */
-  readonly isNew: boolean;
+  readonly hasRestarted: boolean;
 }
 
-export class Hearing {
+export class PeerReceiver {
   readonly #clock: Clock;
   readonly #journal: Journal;
   #peers: ReadonlyMap<string, Peer> = new Map();
@@ -39,51 +39,54 @@ export class Hearing {
   }
 
   /** Who is heard from now on; those who stay are not forgotten. */
-  follow(points: readonly ExchangePoint[]): void {
+  setPeers(points: readonly PeerSyncEndpoint[]): void {
     if (this.#peers.size === 0) this.#sinceMs = this.#clock.now();
     this.#peers = new Map(
       points.map((point) => {
         const known = this.#peers.get(point.director);
-        return [point.director, known?.address === point.address ? known : { ...point, heard: null, refused: null }];
+        return [
+          point.director,
+          known?.address === point.address ? known : { ...point, lastMessage: null, lastRejection: null },
+        ];
       }),
     );
   }
 
   /** @param bytes undefined: what came was sealed with none of our keys. @returns undefined: it is not believed, or is a repetition */
-  take(bytes: Uint8Array | undefined, source: Address, own: Own): Word | undefined {
+  receive(bytes: Uint8Array | undefined, source: Address, local: LocalState): AcceptedMessage | undefined {
     const peer = this.peers.find(({ address }) => address === source);
     if (peer === undefined) return undefined;
-    const message = bytes === undefined ? ANOTHER_KEY : messageIn(bytes);
-    if (typeof message === 'string') return this.#refuse(peer, message);
-    if (!isNews(message, peer.heard, this.#clock.now())) return undefined;
-    const doubt = doubtOf(message, own, peer.director, this.#clock.wall());
-    return doubt === null ? this.#believe(peer, message) : this.#refuse(peer, doubt);
+    const message = bytes === undefined ? WRONG_KEY : parseMessage(bytes);
+    if (typeof message === 'string') return this.#reject(peer, message);
+    if (!isNewMessage(message, peer.lastMessage, this.#clock.now())) return undefined;
+    const problem = findMessageProblem(message, local, peer.director, this.#clock.wall());
+    return problem === null ? this.#accept(peer, message) : this.#reject(peer, problem);
   }
 
-  #believe(peer: Peer, { entries, cluster: _, director, ...rest }: ExchangeMessage): Word {
-    const heard: Peer = { ...peer, heard: { ...rest, atMs: this.#clock.now() }, refused: null };
-    this.#peers = new Map(this.#peers).set(director, heard);
-    return { peer: heard, entries, isNew: peer.heard?.startedAt !== rest.startedAt };
+  #accept(peer: Peer, { entries, cluster: _, director, ...rest }: PeerSyncMessage): AcceptedMessage {
+    const updated: Peer = { ...peer, lastMessage: { ...rest, atMs: this.#clock.now() }, lastRejection: null };
+    this.#peers = new Map(this.#peers).set(director, updated);
+    return { peer: updated, entries, hasRestarted: peer.lastMessage?.startedAt !== rest.startedAt };
   }
 
   /** What was sealed with a former key, or forged, does not outweigh what was believed just before. */
-  #refuse(peer: Peer, why: string): undefined {
-    const { director, heard, refused } = peer;
-    if (heard !== null && !isSilent(peer, this.#sinceMs, this.#clock.now())) return;
-    if (refused?.why !== why) {
-      this.#journal.note('warning', 'agent', `what ${director} says is not believed: ${why}`, { director });
+  #reject(peer: Peer, reason: string): undefined {
+    const { director, lastMessage, lastRejection } = peer;
+    if (lastMessage !== null && !isSilent(peer, this.#sinceMs, this.#clock.now())) return;
+    if (lastRejection?.reason !== reason) {
+      this.#journal.log('warning', 'agent', `what ${director} says is not believed: ${reason}`, { director });
     }
-    this.#peers = new Map(this.#peers).set(director, { ...peer, refused: { atMs: this.#clock.now(), why } });
+    this.#peers = new Map(this.#peers).set(director, { ...peer, lastRejection: { atMs: this.#clock.now(), reason } });
   }
 }
 
-const ANOTHER_KEY = 'it seals with another key; apply gives all directors the same';
+const WRONG_KEY = 'it seals with another key; apply gives all directors the same';
 
 /** Or why there is none. */
-function messageIn(bytes: Uint8Array): ExchangeMessage | string {
+function parseMessage(bytes: Uint8Array): PeerSyncMessage | string {
   try {
-    const message = decodeExchange(bytes);
-    return overridesShape(saidIn(message.entries).overrides, 'entries') ?? message;
+    const message = decodePeerMessage(bytes);
+    return overridesSchema(toOverrideSet(message.entries).overrides, 'entries') ?? message;
   } catch (error) {
     if (error instanceof MalformedError) return error.message;
     throw error;

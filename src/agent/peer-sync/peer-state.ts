@@ -1,21 +1,21 @@
 /** What is known of the other directors: who was heard when, whom to believe, and what that means for this one. Pure. */
-import type { ExchangePoint } from '../../model/config/peer-sync.ts';
-import type { ExchangeMessage } from '../wire/peer-message.ts';
+import type { PeerSyncEndpoint } from '../../model/config/peer-sync.ts';
+import type { PeerSyncMessage } from '../wire/peer-message.ts';
 
-export interface Peer extends ExchangePoint {
+export interface Peer extends PeerSyncEndpoint {
   /** The last message that was believed; null: none yet. */
-  readonly heard: Heard | null;
+  readonly lastMessage: PeerMessage | null;
   /** The last that was not, if none was believed since; and why, as a sentence's end. */
-  readonly refused: { readonly atMs: number; readonly why: string } | null;
+  readonly lastRejection: { readonly atMs: number; readonly reason: string } | null;
 }
 
-export interface Heard extends Omit<ExchangeMessage, 'cluster' | 'director' | 'entries'> {
+export interface PeerMessage extends Omit<PeerSyncMessage, 'cluster' | 'director' | 'entries'> {
   /** CLOCK_MONOTONIC ms. */
   readonly atMs: number;
 }
 
 /** What this director is, in the same terms. */
-export interface Own {
+export interface LocalState {
   readonly cluster: string;
   readonly generation: number;
   readonly hash: string;
@@ -27,75 +27,89 @@ export interface Own {
 }
 
 /** How far two directors' clocks may be apart: what is older is a repetition of something overheard. */
-const CLOCKS_MS = 60_000;
+const MAX_CLOCK_SKEW_MS = 60_000;
 /** By then whatever was overheard is too old to be repeated, and a sender whose clock went back may count from there. */
-const FORGET_MS = 2 * CLOCKS_MS;
+const REPLAY_WINDOW_MS = 2 * MAX_CLOCK_SKEW_MS;
 /** Ten messages lost in a row are no accident. */
-const SILENT_MS = 10_000;
+const PEER_TIMEOUT_MS = 10_000;
 
 /** Why a message is not believed; null: it is. Its seal has been checked. */
-export function doubtOf(message: ExchangeMessage, { cluster }: Own, director: string, wallMs: number): string | null {
+export function findMessageProblem(
+  message: PeerSyncMessage,
+  { cluster }: LocalState,
+  director: string,
+  wallMs: number,
+): string | null {
   if (message.cluster !== cluster) return `it belongs to cluster ${message.cluster}`;
   if (message.director !== director) return `it calls itself ${message.director}`;
-  const apartMs = message.sentAt - wallMs;
-  if (Math.abs(apartMs) <= CLOCKS_MS) return null;
-  return `its clock is ${Math.round(Math.abs(apartMs) / 1000)} s ${apartMs > 0 ? 'ahead' : 'behind'}: set the clocks (NTP)`;
+  const skewMs = message.sentAt - wallMs;
+  if (Math.abs(skewMs) <= MAX_CLOCK_SKEW_MS) return null;
+  return `its clock is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead' : 'behind'}: set the clocks (NTP)`;
 }
 
 /** Not a repetition. A sender that starts anew counts anew; what an older process of it said never comes again. */
-export function isNews(message: ExchangeMessage, heard: Heard | null, nowMs: number): boolean {
-  if (heard === null || nowMs - heard.atMs > FORGET_MS) return true;
-  if (message.startedAt !== heard.startedAt) return message.startedAt > heard.startedAt;
-  return message.counter > heard.counter;
+export function isNewMessage(message: PeerSyncMessage, lastMessage: PeerMessage | null, nowMs: number): boolean {
+  if (lastMessage === null || nowMs - lastMessage.atMs > REPLAY_WINDOW_MS) return true;
+  if (message.startedAt !== lastMessage.startedAt) return message.startedAt > lastMessage.startedAt;
+  return message.counter > lastMessage.counter;
 }
 
-export function isSilent({ heard }: Peer, sinceMs: number, nowMs: number): boolean {
-  return nowMs - (heard?.atMs ?? sinceMs) >= SILENT_MS;
+export function isSilent({ lastMessage }: Peer, sinceMs: number, nowMs: number): boolean {
+  return nowMs - (lastMessage?.atMs ?? sinceMs) >= PEER_TIMEOUT_MS;
 }
 
 /** The peer with the newest configuration, if that is newer than `generation`. */
-export function newerThan(generation: number, peers: readonly Peer[]): { director: string; generation: number } | null {
+export function findNewerPeer(
+  generation: number,
+  peers: readonly Peer[],
+): { director: string; generation: number } | null {
   const newest = peers
-    .flatMap(({ director, heard }) => (heard === null ? [] : [{ director, generation: heard.generation }]))
+    .flatMap(({ director, lastMessage }) =>
+      lastMessage === null ? [] : [{ director, generation: lastMessage.generation }],
+    )
     .reduce((a, b) => (b.generation > a.generation ? b : a), { director: '', generation });
   return newest.generation > generation ? newest : null;
 }
 
 /** Who says, and is heard, that it is MASTER of a virtual router with one of these addresses. */
-export function masterAmong(
+export function findMasterPeer(
   vips: readonly string[],
   peers: readonly Peer[],
   sinceMs: number,
   nowMs: number,
 ): Peer | undefined {
   return peers.find(
-    (peer) => !isSilent(peer, sinceMs, nowMs) && peer.heard?.masters.some((address) => vips.includes(address)),
+    (peer) => !isSilent(peer, sinceMs, nowMs) && peer.lastMessage?.masters.some((address) => vips.includes(address)),
   );
 }
 
 /** Whether one knows the same of configuration and realservers. */
-export function agrees({ heard }: Peer, own: Own): boolean {
+export function isInSync({ lastMessage }: Peer, local: LocalState): boolean {
   return (
-    heard !== null && heard.generation === own.generation && heard.hash === own.hash && heard.digest === own.digest
+    lastMessage !== null &&
+    lastMessage.generation === local.generation &&
+    lastMessage.hash === local.hash &&
+    lastMessage.digest === local.digest
   );
 }
 
 /** What an operator should know, one sentence each. @param sinceMs from when on they are listened for */
-export function peerAlarms(peers: readonly Peer[], own: Own, sinceMs: number, nowMs: number): string[] {
+export function getPeerAlarms(peers: readonly Peer[], local: LocalState, sinceMs: number, nowMs: number): string[] {
   return peers.flatMap((peer) => {
-    const { director, heard, refused } = peer;
-    if (refused !== null && nowMs - refused.atMs < SILENT_MS) return [`${director} is not believed: ${refused.why}`];
+    const { director, lastMessage, lastRejection } = peer;
+    if (lastRejection !== null && nowMs - lastRejection.atMs < PEER_TIMEOUT_MS)
+      return [`${director} is not believed: ${lastRejection.reason}`];
     if (isSilent(peer, sinceMs, nowMs)) {
-      const seconds = Math.round((nowMs - (heard?.atMs ?? sinceMs)) / 1000);
+      const seconds = Math.round((nowMs - (lastMessage?.atMs ?? sinceMs)) / 1000);
       return [`${director} was not heard from for ${seconds} s`];
     }
-    return heard === null ? [] : differences(director, heard, own);
+    return lastMessage === null ? [] : describeConfigMismatch(director, lastMessage, local);
   });
 }
 
-function differences(director: string, { generation, hash }: Heard, own: Own): string[] {
-  if (generation !== own.generation) {
-    return [`${director} has generation ${generation} of the configuration, this director ${own.generation}`];
+function describeConfigMismatch(director: string, { generation, hash }: PeerMessage, local: LocalState): string[] {
+  if (generation !== local.generation) {
+    return [`${director} has generation ${generation} of the configuration, this director ${local.generation}`];
   }
-  return hash === own.hash ? [] : [`${director} has another configuration under generation ${generation}`];
+  return hash === local.hash ? [] : [`${director} has another configuration under generation ${generation}`];
 }

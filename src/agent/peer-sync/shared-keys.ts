@@ -4,24 +4,24 @@
  * with both and believes both, so that a key is replaced one director at a time and nobody falls silent.
  */
 import { readFileSync, statSync } from 'node:fs';
-import { keyInFile } from '../../model/config/peer-sync.ts';
+import { parseKeyFile } from '../../model/config/peer-sync.ts';
 import { sha256 } from './datagram-signature.ts';
 
 /** How long a former key counts: longer than the apply that replaces it. */
-const FORMER_MS = 3_600_000;
+const PREVIOUS_KEY_LIFETIME_MS = 3_600_000;
 
 interface Key {
   readonly id: string;
   readonly hex: string;
 }
 
-export class ExchangeKeys {
+export class PeerSyncKeys {
   readonly #path: string;
   readonly #wall: () => number;
   #current: Key | null = null;
   /** What was current before the file was replaced, while this process ran. */
-  #before: { readonly key: Key; readonly until: number } | null = null;
-  #former: Key | null = null;
+  #replaced: { readonly key: Key; readonly until: number } | null = null;
+  #previousOnDisk: Key | null = null;
   #error: string | null = null;
 
   /** @param path the former key is at `<path>.former`. */
@@ -33,18 +33,18 @@ export class ExchangeKeys {
 
   /** The file as it is now. Taken away, it goes on counting until there is another. */
   refresh(): void {
-    const [key, error] = read(this.#path);
+    const [key, error] = readKey(this.#path);
     this.#error = error;
-    this.#former = isYoung(`${this.#path}.former`, this.#wall()) ? read(`${this.#path}.former`)[0] : null;
+    this.#previousOnDisk = isRecent(`${this.#path}.former`, this.#wall()) ? readKey(`${this.#path}.former`)[0] : null;
     if (key === null || key.id === this.#current?.id) return;
-    if (this.#current !== null) this.#before = { key: this.#current, until: this.#wall() + FORMER_MS };
+    if (this.#current !== null) this.#replaced = { key: this.#current, until: this.#wall() + PREVIOUS_KEY_LIFETIME_MS };
     this.#current = key;
   }
 
   /** What everything is sealed with and opened by, the newest first; none without a key. */
   get all(): readonly Uint8Array[] {
-    const before = this.#before !== null && this.#before.until > this.#wall() ? this.#before.key : null;
-    const known = [this.#current, before, this.#former].filter((key) => key !== null);
+    const before = this.#replaced !== null && this.#replaced.until > this.#wall() ? this.#replaced.key : null;
+    const known = [this.#current, before, this.#previousOnDisk].filter((key) => key !== null);
     return [...new Set(known.map(({ hex }) => hex))].map((hex) => Buffer.from(hex, 'hex'));
   }
 
@@ -59,13 +59,13 @@ export class ExchangeKeys {
   }
 }
 
-function isYoung(path: string, wallMs: number): boolean {
-  return (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0) > wallMs - FORMER_MS;
+function isRecent(path: string, wallMs: number): boolean {
+  return (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0) > wallMs - PREVIOUS_KEY_LIFETIME_MS;
 }
 
-function read(path: string): [Key, null] | [null, string] {
+function readKey(path: string): [Key, null] | [null, string] {
   try {
-    const key = keyInFile(readFileSync(path, 'utf8'), sha256);
+    const key = parseKeyFile(readFileSync(path, 'utf8'), sha256);
     return key === undefined ? [null, `${path} is damaged; remove it and apply`] : [key, null];
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;

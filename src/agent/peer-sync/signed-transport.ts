@@ -1,15 +1,15 @@
 /** Sealed datagrams from and to this director's own address: opened as soon as address and key are there, and again when not. */
 
 import type { Address } from '../../model/address.ts';
-import { EXCHANGE_PORT } from '../../model/config/peer-sync.ts';
+import { PEER_SYNC_PORT } from '../../model/config/peer-sync.ts';
 import type { DatagramSocket, Datagrams } from '../kernel/datagrams.ts';
-import { opened, sealed } from './datagram-signature.ts';
-import { ExchangeKeys } from './shared-keys.ts';
+import { signDatagram, verifyDatagram } from './datagram-signature.ts';
+import { PeerSyncKeys } from './shared-keys.ts';
 
 /** No message of ours is longer. */
-const LONGEST_DATAGRAM = 16_384;
+const MAX_DATAGRAM_BYTES = 16_384;
 
-export interface PostOptions {
+export interface SignedTransportOptions {
   readonly datagrams: Datagrams;
   readonly keyPath: string;
   readonly wall: () => number;
@@ -17,26 +17,26 @@ export interface PostOptions {
   readonly onMessage: (bytes: Uint8Array | undefined, source: Address) => void;
 }
 
-export class SealedPost {
-  readonly #options: PostOptions;
-  readonly #keys: ExchangeKeys;
+export class SignedTransport {
+  readonly #options: SignedTransportOptions;
+  readonly #keys: PeerSyncKeys;
   #open: { readonly at: Address; readonly socket: DatagramSocket } | null = null;
   #problem: string | null = null;
 
-  constructor(options: PostOptions) {
+  constructor(options: SignedTransportOptions) {
     this.#options = options;
-    this.#keys = new ExchangeKeys(options.keyPath, options.wall);
+    this.#keys = new PeerSyncKeys(options.keyPath, options.wall);
   }
 
   /** Reads the key again, and has a socket at `address` if there is a key; undefined: none. */
-  follow(address: Address | undefined): void {
+  bind(address: Address | undefined): void {
     this.#keys.refresh();
     const wanted = this.hasKey ? address : undefined;
     if (this.#open?.at === wanted) return;
     this.close();
     if (wanted === undefined) return;
     const socket = this.#options.datagrams.open(
-      { address: wanted, port: EXCHANGE_PORT },
+      { address: wanted, port: PEER_SYNC_PORT },
       {
         onOpen: () => {
           this.#problem = null;
@@ -54,7 +54,7 @@ export class SealedPost {
 
   /** Once a key, the former first: who has both needs no third, who has one only is not puzzled by the other. */
   send(bytes: Uint8Array, to: Address): void {
-    for (const key of this.#keys.all.toReversed()) this.#open?.socket.send(sealed(bytes, key), to);
+    for (const key of this.#keys.all.toReversed()) this.#open?.socket.send(signDatagram(bytes, key), to);
   }
 
   get hasKey(): boolean {
@@ -78,6 +78,7 @@ export class SealedPost {
   }
 
   #receive(datagram: Uint8Array, source: Address): void {
-    if (datagram.length <= LONGEST_DATAGRAM) this.#options.onMessage(opened(datagram, this.#keys.all), source);
+    if (datagram.length <= MAX_DATAGRAM_BYTES)
+      this.#options.onMessage(verifyDatagram(datagram, this.#keys.all), source);
   }
 }

@@ -8,69 +8,69 @@ import { dirname } from 'node:path';
 import type { AgentEvent } from '../../model/status/event.ts';
 
 /** Lines of a file. */
-const FULL = 1_000;
-const WAIT_MS = 500;
+const MAX_LINES_PER_FILE = 1_000;
+const FLUSH_DELAY_MS = 500;
 
 export class EventFile {
   readonly #path: string;
-  readonly #complain: (message: string) => void;
-  #waiting: string[] = [];
+  readonly #onError: (message: string) => void;
+  #buffer: string[] = [];
   #timer: NodeJS.Timeout | undefined;
   #writing: Promise<void> = Promise.resolve();
   #lines = 0;
-  #isBroken = false;
+  #hasFailed = false;
 
   /** @param complain - once, when it cannot be written; events go on without it */
-  constructor(path: string, complain: (message: string) => void) {
+  constructor(path: string, onError: (message: string) => void) {
     this.#path = path;
-    this.#complain = complain;
+    this.#onError = onError;
   }
 
   /** What was written, the oldest first. Lines that are none, as a crash may leave them, are passed over. */
   read(): AgentEvent[] {
-    const [older, newer] = [`${this.#path}.1`, this.#path].map(eventsIn);
+    const [older, newer] = [`${this.#path}.1`, this.#path].map(readEvents);
     this.#lines = newer?.length ?? 0;
     return [...(older ?? []), ...(newer ?? [])];
   }
 
   add(event: AgentEvent): void {
-    this.#waiting.push(`${JSON.stringify(event)}\n`);
+    this.#buffer.push(`${JSON.stringify(event)}\n`);
     this.#timer ??= setTimeout(() => {
       this.#writing = this.#writing.then(() => this.#write());
-    }, WAIT_MS).unref();
+    }, FLUSH_DELAY_MS).unref();
   }
 
   /** What waits is written now: nobody comes back to do it. */
-  async end(): Promise<void> {
+  async close(): Promise<void> {
     clearTimeout(this.#timer);
     await this.#writing;
-    const lines = this.#taken();
+    const lines = this.#takeBuffer();
     if (lines.length === 0) return;
     this.#try(() => {
       mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 });
-      if (this.#isFull(lines)) renameSync(this.#path, `${this.#path}.1`);
+      if (this.#countAndCheckFull(lines)) renameSync(this.#path, `${this.#path}.1`);
       appendFileSync(this.#path, lines.join(''), { mode: 0o600 });
     });
   }
 
   async #write(): Promise<void> {
-    const lines = this.#taken();
+    const lines = this.#takeBuffer();
     try {
-      if (this.#isFull(lines)) await rename(this.#path, `${this.#path}.1`);
+      if (this.#countAndCheckFull(lines)) await rename(this.#path, `${this.#path}.1`);
       await appendFile(this.#path, lines.join(''), { mode: 0o600 });
-      this.#isBroken = false;
+      this.#hasFailed = false;
     } catch (error) {
-      this.#fail(error);
+      this.#reportFailure(error);
     }
   }
 
-  #taken(): string[] {
+  #takeBuffer(): string[] {
     this.#timer = undefined;
-    return this.#waiting.splice(0);
+    return this.#buffer.splice(0);
   }
 
-  #isFull(lines: readonly string[]): boolean {
-    const isFull = this.#lines >= FULL;
+  #countAndCheckFull(lines: readonly string[]): boolean {
+    const isFull = this.#lines >= MAX_LINES_PER_FILE;
     this.#lines = (isFull ? 0 : this.#lines) + lines.length;
     return isFull;
   }
@@ -79,31 +79,31 @@ export class EventFile {
     try {
       work();
     } catch (error) {
-      this.#fail(error);
+      this.#reportFailure(error);
     }
   }
 
-  #fail(error: unknown): void {
-    if (!this.#isBroken) this.#complain(`events are not kept: ${(error as Error).message}`);
-    this.#isBroken = true;
+  #reportFailure(error: unknown): void {
+    if (!this.#hasFailed) this.#onError(`events are not kept: ${(error as Error).message}`);
+    this.#hasFailed = true;
   }
 }
 
-function eventsIn(path: string): AgentEvent[] {
+function readEvents(path: string): AgentEvent[] {
   let text: string;
   try {
     text = readFileSync(path, 'utf8');
   } catch {
     return [];
   }
-  return text.split('\n').flatMap((line) => eventOf(line) ?? []);
+  return text.split('\n').flatMap((line) => parseEvent(line) ?? []);
 }
 
-function eventOf(line: string): AgentEvent | undefined {
+function parseEvent(line: string): AgentEvent | undefined {
   try {
     const event = JSON.parse(line) as Partial<AgentEvent> | null;
-    const isWhole = typeof event?.seq === 'number' && typeof event.at === 'number' && typeof event.message === 'string';
-    return isWhole && typeof event.fields === 'object' ? (event as AgentEvent) : undefined;
+    const isValid = typeof event?.seq === 'number' && typeof event.at === 'number' && typeof event.message === 'string';
+    return isValid && typeof event.fields === 'object' ? (event as AgentEvent) : undefined;
   } catch {
     return undefined;
   }

@@ -1,5 +1,5 @@
 /** A request that cannot be granted; `status` as HTTP has it (RFC 9110 section 15). */
-export class Refusal extends Error {
+export class HttpError extends Error {
   override name = 'Refusal';
   readonly status: number;
 

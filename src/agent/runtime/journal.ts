@@ -8,36 +8,36 @@ import type { AgentEvent } from '../../model/status/event.ts';
 const PRIORITY = { error: 3, warning: 4, notice: 5, info: 6 } as const;
 
 /** Events that are kept for those who come later. */
-const KEPT = 1_000;
+const MAX_EVENTS = 1_000;
 
 /** Where events outlive the process; see event-file.ts. */
-export interface Kept {
+export interface EventStore {
   read(): readonly AgentEvent[];
   add(event: AgentEvent): void;
 }
 
-export type Fields = AgentEvent['fields'];
+export type EventFields = AgentEvent['fields'];
 
 export class Journal {
   readonly #events: AgentEvent[] = [];
-  readonly #followers = new Set<(event: AgentEvent) => void>();
+  readonly #subscribers = new Set<(event: AgentEvent) => void>();
   readonly #write: (line: string) => void;
   readonly #wall: () => number;
-  readonly #kept: Kept | undefined;
+  readonly #store: EventStore | undefined;
   #seq = 0;
   director = '';
 
-  constructor(write: (line: string) => void, wall: () => number, kept?: Kept) {
+  constructor(write: (line: string) => void, wall: () => number, store?: EventStore) {
     this.#write = write;
     this.#wall = wall;
-    this.#kept = kept;
-    this.#events.push(...(kept?.read() ?? []).slice(-KEPT));
+    this.#store = store;
+    this.#events.push(...(store?.read() ?? []).slice(-MAX_EVENTS));
     this.#seq = Math.max(0, ...this.#events.map(({ seq }) => seq));
   }
 
   /** Writes a line and tells the followers. */
-  note(level: AgentEvent['level'], kind: AgentEvent['kind'], message: string, fields: Fields = {}): void {
-    this.#write(journalLine(this.record(level, kind, message, fields)));
+  log(level: AgentEvent['level'], kind: AgentEvent['kind'], message: string, fields: EventFields = {}): void {
+    this.#write(formatJournalLine(this.record(level, kind, message, fields)));
   }
 
   /**
@@ -48,14 +48,14 @@ export class Journal {
     level: AgentEvent['level'],
     kind: AgentEvent['kind'],
     message: string,
-    fields: Fields = {},
+    fields: EventFields = {},
     at = this.#wall(),
   ): AgentEvent {
     const event = { seq: ++this.#seq, at, director: this.director, level, kind, message, fields };
     this.#events.push(event);
-    if (this.#events.length > KEPT) this.#events.shift();
-    this.#kept?.add(event);
-    for (const follower of this.#followers) follower(event);
+    if (this.#events.length > MAX_EVENTS) this.#events.shift();
+    this.#store?.add(event);
+    for (const subscriber of this.#subscribers) subscriber(event);
     return event;
   }
 
@@ -65,23 +65,23 @@ export class Journal {
   }
 
   /** @returns stops following */
-  follow(follower: (event: AgentEvent) => void): () => void {
-    this.#followers.add(follower);
-    return () => this.#followers.delete(follower);
+  subscribe(subscriber: (event: AgentEvent) => void): () => void {
+    this.#subscribers.add(subscriber);
+    return () => this.#subscribers.delete(subscriber);
   }
 }
 
-function journalLine({ level, kind, message, fields }: AgentEvent): string {
-  const pairs = Object.entries({ kind, ...fields }).map(([key, value]) => ` ${key}=${quoted(String(value))}`);
-  return `<${PRIORITY[level]}>${oneLine(message)}${pairs.join('')}\n`;
+function formatJournalLine({ level, kind, message, fields }: AgentEvent): string {
+  const pairs = Object.entries({ kind, ...fields }).map(([key, value]) => ` ${key}=${quoteValue(String(value))}`);
+  return `<${PRIORITY[level]}>${toSingleLine(message)}${pairs.join('')}\n`;
 }
 
-function quoted(value: string): string {
+function quoteValue(value: string): string {
   return /^[\w.:/[\]+-]+$/.test(value) ? value : JSON.stringify(value);
 }
 
 /** A second line would lose the priority, and let a realserver's answer write into the journal. */
-function oneLine(text: string): string {
+function toSingleLine(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is to be kept out
   return text.replace(/[\u0000-\u001f\u007f]+/g, ' ');
 }

@@ -18,27 +18,27 @@ export function readJson(path: string): unknown {
 /** Readable by its owner only: a configuration holds keys. @throws the error of a failed write (a full disk) */
 export function writeJson(path: string, value: unknown): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-  const beside = `${path}.new`;
-  const file = openSync(beside, 'w', 0o600);
+  const temporaryPath = `${path}.new`;
+  const file = openSync(temporaryPath, 'w', 0o600);
   try {
     writeFileSync(file, `${JSON.stringify(value)}\n`);
     fsyncSync(file);
   } finally {
     closeSync(file);
   }
-  renameSync(beside, path);
+  renameSync(temporaryPath, path);
 }
 
 /** The same without holding up the loop; two writes of one file must not overlap. */
-export async function writeJsonAside(path: string, value: unknown): Promise<void> {
+export async function writeJsonAsync(path: string, value: unknown): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  const beside = `${path}.new`;
-  const file = await open(beside, 'w', 0o600);
+  const temporaryPath = `${path}.new`;
+  const file = await open(temporaryPath, 'w', 0o600);
   try {
     await file.writeFile(`${JSON.stringify(value)}\n`);
     await file.sync();
   } finally {
     await file.close();
   }
-  await rename(beside, path);
+  await rename(temporaryPath, path);
 }

@@ -2,15 +2,15 @@
 import { readFileSync, realpathSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 
-export interface OwnRelease {
+export interface RunningRelease {
   readonly hash: string;
   readonly version: string;
 }
 
 /** @param here the folder of the running bundle; `development` in a clone. */
-export function ownRelease(here: string): OwnRelease {
+export function readRunningRelease(bundleFolder: string): RunningRelease {
   try {
-    const folder = realpathSync(here);
+    const folder = realpathSync(bundleFolder);
     return { hash: basename(folder), version: readFileSync(resolve(folder, 'version'), 'utf8').trim() };
   } catch {
     return { hash: 'development', version: 'development' };

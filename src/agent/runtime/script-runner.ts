@@ -4,7 +4,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { RunScript } from '../failover/tracked-scripts.ts';
-import { unsafeAsRoot } from './root-script-check.ts';
+import { findRootScriptProblem } from './root-script-check.ts';
 
 export interface Program {
   /** The absolute path of a program, and its arguments. */
@@ -17,7 +17,7 @@ export interface Program {
   readonly keepsOutput?: boolean;
 }
 
-export interface Ended {
+export interface ProgramResult {
   /** Why it failed, or undefined. */
   readonly problem: string | undefined;
   /** null: it was not started, or did not end by itself or in time. */
@@ -27,48 +27,48 @@ export interface Ended {
 }
 
 /** Never rejects. The signal ends the program at once. */
-export type RunProgram = (program: Program, signal: AbortSignal) => Promise<Ended>;
+export type RunProgram = (program: Program, signal: AbortSignal) => Promise<ProgramResult>;
 
 /** From the polite signal to the one that cannot be caught. */
-const GRACE_MS = 1_000;
+const KILL_GRACE_MS = 1_000;
 /** What a program has written may still be on its way when it is gone. */
-const LAST_WORDS_MS = 250;
+const OUTPUT_TIMEOUT_MS = 250;
 /** Characters of what it writes. */
-const KEPT_OUTPUT = 4_000;
+const MAX_OUTPUT_CHARS = 4_000;
 /** What a journal line can take of that. */
-const SHOWN_OUTPUT = 400;
+const MAX_LOGGED_CHARS = 400;
 
 const ENVIRONMENT = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', LANG: 'C.UTF-8' };
 
 /** @param helper - path of lvs-run */
-export function programRunner(helper: string): RunProgram {
+export function createProgramRunner(helper: string): RunProgram {
   return (program, signal) => {
-    const unsafe = program.user === 'root' ? unsafeAsRoot(program.run) : undefined;
+    const unsafe = program.user === 'root' ? findRootScriptProblem(program.run) : undefined;
     if (unsafe !== undefined) return Promise.resolve({ problem: unsafe, exitCode: null, output: '' });
-    return run(helper, program, signal);
+    return execute(helper, program, signal);
   };
 }
 
 /** @param helper - path of lvs-run */
-export function scriptRunner(helper: string): RunScript {
-  const runProgram = programRunner(helper);
+export function createScriptRunner(helper: string): RunScript {
+  const runProgram = createProgramRunner(helper);
   return async (script, signal) => (await runProgram(script, signal)).problem;
 }
 
-function run(helper: string, program: Program, signal: AbortSignal): Promise<Ended> {
-  const { promise, resolve } = Promise.withResolvers<Ended>();
+function execute(helper: string, program: Program, signal: AbortSignal): Promise<ProgramResult> {
+  const { promise, resolve } = Promise.withResolvers<ProgramResult>();
   const path = program.run[0] ?? '';
   if (signal.aborted) return Promise.resolve({ problem: `${path} was not started`, exitCode: null, output: '' });
   let child: ChildProcess;
   try {
-    child = start(helper, program);
+    child = spawnProgram(helper, program);
   } catch (error) {
     // what spawn does not tell by an event: a program that is being written (ETXTBSY), no memory, a NUL in an argument
     const problem = `${path} could not be started: ${(error as Error).message}`;
     return Promise.resolve({ problem, exitCode: null, output: '' });
   }
   let output = '';
-  let verdict: string | undefined;
+  let killReason: string | undefined;
   let hasEnded = false;
   const signalGroup = (name: NodeJS.Signals): void => {
     try {
@@ -77,41 +77,41 @@ function run(helper: string, program: Program, signal: AbortSignal): Promise<End
       // It has ended by itself meanwhile.
     }
   };
-  let killer: NodeJS.Timeout | undefined;
-  const end = (why: string): void => {
-    verdict ??= why;
+  let killTimer: NodeJS.Timeout | undefined;
+  const terminate = (reason: string): void => {
+    killReason ??= reason;
     signalGroup('SIGTERM');
-    killer ??= setTimeout(() => signalGroup('SIGKILL'), GRACE_MS);
+    killTimer ??= setTimeout(() => signalGroup('SIGKILL'), KILL_GRACE_MS);
   };
   const expire = (): void => {
-    if (!hasEnded) end(`${path} did not end within ${program.timeoutMs} ms`);
+    if (!hasEnded) terminate(`${path} did not end within ${program.timeoutMs} ms`);
   };
   // After a stall of this process the end of a script may be known only now, and timers come first.
   const timer = setTimeout(() => setImmediate(expire), program.timeoutMs);
-  const abort = (): void => end(`${path} was stopped`);
+  const abort = (): void => terminate(`${path} was stopped`);
   signal.addEventListener('abort', abort, { once: true });
-  const finish = (code: number | null, problemOf: () => string | undefined): void => {
+  const finish = (code: number | null, getProblem: () => string | undefined): void => {
     hasEnded = true;
     clearTimeout(timer);
-    clearTimeout(killer);
+    clearTimeout(killTimer);
     signal.removeEventListener('abort', abort);
     // Children that outlive the program keep nothing: the group goes with it.
     signalGroup('SIGKILL');
-    void lastWords(child).then(() => {
-      const exitCode = verdict === undefined && !isRefusal(code, output) ? code : null;
-      resolve({ problem: verdict ?? problemOf(), exitCode, output });
+    void waitForOutput(child).then(() => {
+      const exitCode = killReason === undefined && !isHelperFailure(code, output) ? code : null;
+      resolve({ problem: killReason ?? getProblem(), exitCode, output });
     });
   };
   for (const stream of [child.stdout, child.stderr])
     stream?.setEncoding('utf8').on('data', (text: string) => {
-      output = `${output}${text}`.slice(-KEPT_OUTPUT);
+      output = `${output}${text}`.slice(-MAX_OUTPUT_CHARS);
     });
   child.once('error', (error) => finish(null, () => `${path} could not be started: ${error.message}`));
-  child.once('exit', (code, by) => finish(code, () => exitProblem(path, code, by, output)));
+  child.once('exit', (code, exitSignal) => finish(code, () => describeExit(path, code, exitSignal, output)));
   return promise;
 }
 
-function start(helper: string, { run: argv, user, environment, keepsOutput }: Program): ChildProcess {
+function spawnProgram(helper: string, { run: argv, user, environment, keepsOutput }: Program): ChildProcess {
   // root keeps what the unit has left the agent; lvs-run is for everybody else.
   const [file = '', ...args] = user === 'root' ? argv : [helper, user, '--', ...argv];
   return spawn(file, args, {
@@ -123,14 +123,14 @@ function start(helper: string, { run: argv, user, environment, keepsOutput }: Pr
 }
 
 /** The words of lvs-run, which could not become the user or start the program. */
-function isRefusal(code: number | null, output: string): boolean {
+function isHelperFailure(code: number | null, output: string): boolean {
   return code !== null && code >= 125 && code <= 127 && output.startsWith('lvs-run: ');
 }
 
 /** Waits until both pipes are read; one that somebody has taken along is not waited for. */
-function lastWords(child: ChildProcess): Promise<void> {
+function waitForOutput(child: ChildProcess): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
-  const timer = setTimeout(resolve, LAST_WORDS_MS);
+  const timer = setTimeout(resolve, OUTPUT_TIMEOUT_MS);
   child.once('close', () => resolve());
   return promise.finally(() => {
     clearTimeout(timer);
@@ -139,8 +139,15 @@ function lastWords(child: ChildProcess): Promise<void> {
   });
 }
 
-function exitProblem(program: string, code: number | null, by: string | null, output: string): string | undefined {
+function describeExit(
+  program: string,
+  code: number | null,
+  exitSignal: string | null,
+  output: string,
+): string | undefined {
   if (code === 0) return undefined;
-  const said = output.trim() === '' ? '' : `: ${output.trim().slice(-SHOWN_OUTPUT)}`;
-  return code === null ? `${program} was ended by ${by}${said}` : `${program} ended with ${code}${said}`;
+  const outputSuffix = output.trim() === '' ? '' : `: ${output.trim().slice(-MAX_LOGGED_CHARS)}`;
+  return code === null
+    ? `${program} was ended by ${exitSignal}${outputSuffix}`
+    : `${program} ended with ${code}${outputSuffix}`;
 }

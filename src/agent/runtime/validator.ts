@@ -3,96 +3,96 @@
  * path, or undefined; unknown keys are let through, so that a newer lvsctl can speak to an older agent.
  */
 
-export type Shape<T> = {
+export type Schema<T> = {
   (value: unknown, path: string): string | undefined;
   /** Carries the type only. */
   readonly of?: T;
 };
 
-export type Shaped<S> = S extends Shape<infer T> ? T : never;
+export type Infer<S> = S extends Schema<infer T> ? T : never;
 
 /** What came from outside is not what it must be. */
-export class ShapeError extends Error {
+export class ValidationError extends Error {
   override name = 'ShapeError';
 }
 
 /** @throws ShapeError */
-export function accept<T>(shape: Shape<T>, value: unknown, path: string): T {
-  const problem = shape(value, path);
-  if (problem !== undefined) throw new ShapeError(problem);
+export function validate<T>(schema: Schema<T>, value: unknown, path: string): T {
+  const problem = schema(value, path);
+  if (problem !== undefined) throw new ValidationError(problem);
   return value as T;
 }
 
-function where(isRight: (value: unknown) => boolean, expected: string) {
-  return (value: unknown, path: string) => (isRight(value) ? undefined : `${path}: expected ${expected}`);
+function fromPredicate(isValid: (value: unknown) => boolean, expected: string) {
+  return (value: unknown, path: string) => (isValid(value) ? undefined : `${path}: expected ${expected}`);
 }
 
-export const text: Shape<string> = where((value) => typeof value === 'string', 'a string');
-export const flag: Shape<boolean> = where((value) => typeof value === 'boolean', 'true or false');
+export const text: Schema<string> = fromPredicate((value) => typeof value === 'string', 'a string');
+export const flag: Schema<boolean> = fromPredicate((value) => typeof value === 'boolean', 'true or false');
 
-export function integer(low: number, high: number): Shape<number> {
-  const isRight = (value: unknown): boolean => Number.isInteger(value) && Number(value) >= low && Number(value) <= high;
-  return where(isRight, `a whole number from ${low} to ${high}`);
+export function integer(low: number, high: number): Schema<number> {
+  const isValid = (value: unknown): boolean => Number.isInteger(value) && Number(value) >= low && Number(value) <= high;
+  return fromPredicate(isValid, `a whole number from ${low} to ${high}`);
 }
 
-export function decimal(low: number, high: number): Shape<number> {
-  const isRight = (value: unknown): boolean => typeof value === 'number' && value >= low && value <= high;
-  return where(isRight, `a number from ${low} to ${high}`);
+export function decimal(low: number, high: number): Schema<number> {
+  const isValid = (value: unknown): boolean => typeof value === 'number' && value >= low && value <= high;
+  return fromPredicate(isValid, `a number from ${low} to ${high}`);
 }
 
-export function oneOf<const T extends string | number | boolean | null>(...values: readonly T[]): Shape<T> {
-  return where((value) => values.includes(value as T), values.map(String).join(' or '));
+export function oneOf<const T extends string | number | boolean | null>(...values: readonly T[]): Schema<T> {
+  return fromPredicate((value) => values.includes(value as T), values.map(String).join(' or '));
 }
 
-export function matching<T extends string = string>(isRight: (text: string) => boolean, expected: string): Shape<T> {
-  return where((value) => typeof value === 'string' && isRight(value), expected);
+export function matching<T extends string = string>(isValid: (text: string) => boolean, expected: string): Schema<T> {
+  return fromPredicate((value) => typeof value === 'string' && isValid(value), expected);
 }
 
-export function nullable<T>(shape: Shape<T>): Shape<T | null> {
-  return (value, path) => (value === null ? undefined : shape(value, path));
+export function nullable<T>(schema: Schema<T>): Schema<T | null> {
+  return (value, path) => (value === null ? undefined : schema(value, path));
 }
 
-export function optional<T>(shape: Shape<T>): Shape<T | undefined> {
-  return (value, path) => (value === undefined ? undefined : shape(value, path));
+export function optional<T>(schema: Schema<T>): Schema<T | undefined> {
+  return (value, path) => (value === undefined ? undefined : schema(value, path));
 }
 
-export function list<T>(shape: Shape<T>, atLeast = 0): Shape<readonly T[]> {
+export function list<T>(schema: Schema<T>, atLeast = 0): Schema<readonly T[]> {
   return (value, path) => {
     if (!Array.isArray(value)) return `${path}: expected a list`;
     if (value.length < atLeast) return `${path}: expected at least ${atLeast} entries`;
-    return first(value, (entry, index) => shape(entry, `${path}[${index}]`));
+    return findFirstProblem(value, (entry, index) => schema(entry, `${path}[${index}]`));
   };
 }
 
-export function record<T>(shape: Shape<T>): Shape<Readonly<Record<string, T>>> {
+export function record<T>(schema: Schema<T>): Schema<Readonly<Record<string, T>>> {
   return (value, path) => {
     if (!isObject(value)) return `${path}: expected an object`;
-    return first(Object.entries(value), ([key, entry]) => shape(entry, `${path}.${key}`));
+    return findFirstProblem(Object.entries(value), ([key, entry]) => schema(entry, `${path}.${key}`));
   };
 }
 
-type Fields = Readonly<Record<string, Shape<unknown>>>;
+type Fields = Readonly<Record<string, Schema<unknown>>>;
 
-export function object<F extends Fields>(fields: F): Shape<{ readonly [K in keyof F]: Shaped<F[K]> }> {
+export function object<F extends Fields>(fields: F): Schema<{ readonly [K in keyof F]: Infer<F[K]> }> {
   const entries = Object.entries(fields);
   return (value, path) => {
     if (!isObject(value)) return `${path}: expected an object`;
-    return first(entries, ([key, shape]) =>
-      shape(Object.hasOwn(value, key) ? value[key] : undefined, `${path}.${key}`),
+    return findFirstProblem(entries, ([key, schema]) =>
+      schema(Object.hasOwn(value, key) ? value[key] : undefined, `${path}.${key}`),
     );
   };
 }
 
 /** An object whose field `kind` says which of these shapes it has. */
-export function variant<M extends Readonly<Record<string, Shape<unknown>>>>(kinds: M): Shape<Shaped<M[keyof M]>> {
+export function variant<M extends Readonly<Record<string, Schema<unknown>>>>(kinds: M): Schema<Infer<M[keyof M]>> {
   return (value, path) => {
     const kind = isObject(value) ? value['kind'] : undefined;
-    const shape = typeof kind === 'string' && Object.hasOwn(kinds, kind) ? kinds[kind] : undefined;
-    return shape === undefined ? `${path}.kind: expected ${Object.keys(kinds).join(' or ')}` : shape(value, path);
+    const schema = typeof kind === 'string' && Object.hasOwn(kinds, kind) ? kinds[kind] : undefined;
+    return schema === undefined ? `${path}.kind: expected ${Object.keys(kinds).join(' or ')}` : schema(value, path);
   };
 }
 
-export function both<A, B>(left: Shape<A>, right: Shape<B>): Shape<A & B> {
+export function both<A, B>(left: Schema<A>, right: Schema<B>): Schema<A & B> {
   return (value, path) => left(value, path) ?? right(value, path);
 }
 
@@ -100,9 +100,9 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function first<T>(values: readonly T[], problemOf: (value: T, index: number) => string | undefined) {
+function findFirstProblem<T>(values: readonly T[], getProblem: (value: T, index: number) => string | undefined) {
   for (const [index, value] of values.entries()) {
-    const problem = problemOf(value, index);
+    const problem = getProblem(value, index);
     if (problem !== undefined) return problem;
   }
   return undefined;

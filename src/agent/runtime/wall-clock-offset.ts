@@ -4,7 +4,7 @@ import type { Clock } from '../kernel/clock.ts';
 /** What two readings of two clocks may lie apart; more, and one of them was set. */
 const CLOCK_STEP_MS = 100;
 
-export class WallOffset {
+export class WallClockOffset {
   readonly #clock: Clock;
   #offsetMs = 0;
 
@@ -13,7 +13,7 @@ export class WallOffset {
   }
 
   /** @returns monotonic ms ⇒ ms since the epoch, as of now */
-  reading(): (ms: number) => number {
+  getConverter(): (ms: number) => number {
     const now = this.#clock.wall() - this.#clock.now();
     if (Math.abs(now - this.#offsetMs) > CLOCK_STEP_MS) this.#offsetMs = now;
     const offsetMs = this.#offsetMs;

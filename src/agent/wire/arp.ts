@@ -7,9 +7,9 @@
  * | hardware 1 | protocol 0x0800 | 6 | 4 | operation 1 or 2 | sender MAC (6) | sender IP (4) | target MAC (6) | target IP (4) |
  * ```
  */
-import { type Address, addressBytes, addressFromBytes } from '../../model/address.ts';
+import { type Address, addressFromBytes, addressToBytes } from '../../model/address.ts';
 import { Reader } from './byte-cursor.ts';
-import { macText } from './mac.ts';
+import { formatMac } from './mac.ts';
 
 const BROADCAST = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff];
 const ETHERTYPE_ARP = [0x08, 0x06];
@@ -27,9 +27,9 @@ const FRAME_BYTES = 42;
  * @param mac of the sending interface, or the virtual MAC
  * @throws RangeError when `mac` has not 6 bytes or `address` is not IPv4.
  */
-export function gratuitousArp(mac: Uint8Array, address: Address): Uint8Array {
-  const ip = checked(mac, address);
-  return request(mac, ip, BROADCAST, ip);
+export function encodeGratuitousArp(mac: Uint8Array, address: Address): Uint8Array {
+  const ip = validateAndGetIp(mac, address);
+  return encodeRequest(mac, ip, BROADCAST, ip);
 }
 
 /**
@@ -37,8 +37,8 @@ export function gratuitousArp(mac: Uint8Array, address: Address): Uint8Array {
  * @param mac of the sending interface
  * @throws RangeError when `mac` has not 6 bytes or `address` is not IPv4.
  */
-export function arpProbe(mac: Uint8Array, address: Address): Uint8Array {
-  return request(mac, NO_ADDRESS, NO_MAC, checked(mac, address));
+export function encodeArpProbe(mac: Uint8Array, address: Address): Uint8Array {
+  return encodeRequest(mac, NO_ADDRESS, NO_MAC, validateAndGetIp(mac, address));
 }
 
 /** What a neighbour says of itself; `address` is 0.0.0.0 in a probe. */
@@ -60,18 +60,23 @@ export function parseArpSender(frame: Uint8Array): ArpSender | undefined {
   if (![...ETHERTYPE_ARP, ...HARDWARE_AND_PROTOCOL].every((byte, index) => fixed[index] === byte)) return undefined;
   const operation = reader.u16();
   if (operation !== 1 && operation !== 2) return undefined;
-  return { mac: macText(reader.bytes(6)), address: addressFromBytes(reader.bytes(4)) };
+  return { mac: formatMac(reader.bytes(6)), address: addressFromBytes(reader.bytes(4)) };
 }
 
-function checked(mac: Uint8Array, address: Address): Uint8Array {
-  const ip = addressBytes(address);
+function validateAndGetIp(mac: Uint8Array, address: Address): Uint8Array {
+  const ip = addressToBytes(address);
   if (mac.length !== 6) throw new RangeError(`a MAC address has 6 bytes, not ${mac.length}`);
   if (ip.length !== 4) throw new RangeError(`ARP is for IPv4, not for ${address}`);
   return ip;
 }
 
 /** To everybody, {@link FRAME_BYTES} long. */
-function request(mac: Uint8Array, sender: Iterable<number>, targetMac: Iterable<number>, target: Iterable<number>) {
+function encodeRequest(
+  mac: Uint8Array,
+  sender: Iterable<number>,
+  targetMac: Iterable<number>,
+  target: Iterable<number>,
+) {
   return Uint8Array.from([
     ...BROADCAST,
     ...mac,

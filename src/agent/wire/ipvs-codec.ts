@@ -2,14 +2,14 @@
  * IPVS over generic netlink (uapi/linux/ip_vs.h; net/netfilter/ipvs/ip_vs_ctl.c): services and destinations ⇄ attributes.
  * Everything is in host order but addresses and ports, and the IPv4 netmask.
  */
-import { type Address, addressBytes, addressFromBytes, type Family, familyOf } from '../../model/address.ts';
+import { type Address, addressFromBytes, addressToBytes, type Family, getFamily } from '../../model/address.ts';
 import { MalformedError, Writer } from './byte-cursor.ts';
 import { decodeGeneric } from './genetlink.ts';
 import {
   type DestinationEntry,
   type DestinationId,
   type Forwarding,
-  familyOfService,
+  getServiceFamily,
   type IpvsChange,
   type IpvsDestination,
   type IpvsService,
@@ -76,20 +76,20 @@ export function encodeDestinationDump(id: ServiceId): Uint8Array {
 }
 
 function putIdentity(out: AttributeWriter, id: ServiceId): void {
-  out.u16(SERVICE_ATTR.family, FAMILIES[familyOfService(id)]);
+  out.u16(SERVICE_ATTR.family, FAMILIES[getServiceFamily(id)]);
   if (id.kind === 'mark') {
     out.u32(SERVICE_ATTR.mark, id.mark);
     return;
   }
   out
     .u16(SERVICE_ATTR.protocol, PROTOCOLS[id.protocol])
-    .raw(SERVICE_ATTR.address, addressBytes(id.address), INET_ADDRESS_BYTES)
+    .raw(SERVICE_ATTR.address, addressToBytes(id.address), INET_ADDRESS_BYTES)
     .u16Network(SERVICE_ATTR.port, id.port);
 }
 
 function putService(out: AttributeWriter, service: IpvsService): void {
   const { id, persistence } = service;
-  const family = familyOfService(id);
+  const family = getServiceFamily(id);
   const flags =
     (persistence === null ? 0 : FLAG.persistent) |
     (service.onePacket ? FLAG.onePacket : 0) |
@@ -139,7 +139,7 @@ function decodeIdentity(family: Family, attributes: Attributes): ServiceId {
   if (attributes.get(SERVICE_ATTR.mark) !== undefined) {
     return { kind: 'mark', mark: attributes.u32(SERVICE_ATTR.mark), family };
   }
-  const address = decodeInetAddress(attributes.need(SERVICE_ATTR.address), family);
+  const address = decodeInetAddress(attributes.getRequired(SERVICE_ATTR.address), family);
   return {
     kind: 'address',
     protocol: decodeProtocol(attributes.u16(SERVICE_ATTR.protocol)),
@@ -150,8 +150,8 @@ function decodeIdentity(family: Family, attributes: Attributes): ServiceId {
 
 function putDestinationIdentity(out: AttributeWriter, { address, port }: DestinationId): void {
   out
-    .u16(DESTINATION_ATTR.family, FAMILIES[familyOf(address)])
-    .raw(DESTINATION_ATTR.address, addressBytes(address), INET_ADDRESS_BYTES)
+    .u16(DESTINATION_ATTR.family, FAMILIES[getFamily(address)])
+    .raw(DESTINATION_ATTR.address, addressToBytes(address), INET_ADDRESS_BYTES)
     .u16Network(DESTINATION_ATTR.port, port);
 }
 
@@ -172,14 +172,14 @@ function putDestination(out: AttributeWriter, destination: IpvsDestination): voi
 /** @throws MalformedError */
 export function decodeDestination(payload: Uint8Array, serviceFamily: Family): DestinationEntry {
   const attributes = decodeGeneric(payload).attributes.nested(CMD_ATTR.destination);
-  const told =
+  const familyNumber =
     attributes.get(DESTINATION_ATTR.family) === undefined ? undefined : attributes.u16(DESTINATION_ATTR.family);
-  const family = told === undefined ? serviceFamily : decodeFamily(told);
+  const family = familyNumber === undefined ? serviceFamily : decodeFamily(familyNumber);
   const forward = FORWARDING[attributes.u32(DESTINATION_ATTR.forward) & FORWARDING_MASK];
   if (forward === undefined) throw new MalformedError('unknown forwarding method');
   return {
     destination: {
-      address: decodeInetAddress(attributes.need(DESTINATION_ATTR.address), family),
+      address: decodeInetAddress(attributes.getRequired(DESTINATION_ATTR.address), family),
       port: attributes.u16Network(DESTINATION_ATTR.port),
       forward,
       weight: attributes.u32(DESTINATION_ATTR.weight),
@@ -190,7 +190,7 @@ export function decodeDestination(payload: Uint8Array, serviceFamily: Family): D
     active: attributes.u32(DESTINATION_ATTR.active),
     inactive: attributes.u32(DESTINATION_ATTR.inactive),
     persistent: attributes.u32(DESTINATION_ATTR.persistent),
-    ...decodeFigures(attributes.nested(DESTINATION_ATTR.stats64)),
+    ...decodeStatsAndRates(attributes.nested(DESTINATION_ATTR.stats64)),
   };
 }
 
@@ -206,7 +206,7 @@ function decodeTunnel(attributes: Attributes): Tunnel {
   };
 }
 
-function decodeFigures(attributes: Attributes): Pick<DestinationEntry, 'stats' | 'rates'> {
+function decodeStatsAndRates(attributes: Attributes): Pick<DestinationEntry, 'stats' | 'rates'> {
   const [stats, rates] = [decodeStats(attributes), decodeStats(attributes, RATES_ATTR)];
   return Object.values(rates).some((rate) => rate > 0) ? { stats, rates } : { stats };
 }

@@ -1,5 +1,5 @@
 /** IPVS's kernel-wide settings over generic netlink: version, timeouts, connection sync daemons. See ipvs-codec.ts. */
-import { addressBytes, addressFromBytes, familyOf } from '../../model/address.ts';
+import { addressFromBytes, addressToBytes, getFamily } from '../../model/address.ts';
 import { MalformedError } from './byte-cursor.ts';
 import { decodeGeneric } from './genetlink.ts';
 import type { IpvsTimeouts, SyncDaemon } from './ipvs.ts';
@@ -50,7 +50,7 @@ export function encodeStartDaemon(daemon: SyncDaemon): Uint8Array {
       .u32(DAEMON_ATTR.id, daemon.id);
     if (daemon.maxlen !== 0) out.u16(DAEMON_ATTR.maxlen, daemon.maxlen);
     out
-      .raw(familyOf(daemon.group) === 4 ? DAEMON_ATTR.group : DAEMON_ATTR.group6, addressBytes(daemon.group))
+      .raw(getFamily(daemon.group) === 4 ? DAEMON_ATTR.group : DAEMON_ATTR.group6, addressToBytes(daemon.group))
       .u16(DAEMON_ATTR.port, daemon.port)
       .u8(DAEMON_ATTR.ttl, daemon.ttl);
   });
@@ -74,14 +74,14 @@ export function decodeDaemon(payload: Uint8Array): SyncDaemon {
     interface: attributes.text(DAEMON_ATTR.interface),
     id: attributes.u32(DAEMON_ATTR.id),
     maxlen: attributes.u16(DAEMON_ATTR.maxlen),
-    group: addressFromBytes(groupBytes(attributes)),
+    group: addressFromBytes(getGroupBytes(attributes)),
     port: attributes.u16(DAEMON_ATTR.port),
     ttl: attributes.u8(DAEMON_ATTR.ttl),
   };
 }
 
-function groupBytes(attributes: Attributes): Uint8Array {
-  const bytes = attributes.get(DAEMON_ATTR.group) ?? attributes.need(DAEMON_ATTR.group6);
+function getGroupBytes(attributes: Attributes): Uint8Array {
+  const bytes = attributes.get(DAEMON_ATTR.group) ?? attributes.getRequired(DAEMON_ATTR.group6);
   if (bytes.length !== 4 && bytes.length !== 16) throw new MalformedError(`group address of ${bytes.length} bytes`);
   return bytes;
 }

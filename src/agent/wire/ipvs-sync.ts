@@ -8,7 +8,7 @@
  *  mark (32) | timeout in seconds (32) | addresses: client, virtual, destination
  * ```
  */
-import { type Address, addressBytes, familyOf } from '../../model/address.ts';
+import { type Address, addressToBytes, getFamily } from '../../model/address.ts';
 import { Writer } from './byte-cursor.ts';
 
 export interface SyncedConnection {
@@ -31,26 +31,32 @@ const FLAGS = 0x0100 | 0x0080 | 0x0003;
 /** The least there is: none means the state's usual time. */
 const TIMEOUT_SECONDS = 1;
 /** Every daemon that listens takes so much, however short the messages are that it is to send (start_sync_thread, min_mtu). */
-const MOST_BYTES = 1024;
+const MAX_MESSAGE_BYTES = 1024;
 
 /** @returns messages that have a kernel forget these TCP connections after a second; one or more for each family */
-export function endingMessages(syncId: number, connections: readonly SyncedConnection[]): Uint8Array[] {
+export function encodeExpiryMessages(syncId: number, connections: readonly SyncedConnection[]): Uint8Array[] {
   return [4, 6].flatMap((family) => {
     const [size, type] = family === 4 ? [36, TYPE_4] : [72, TYPE_6];
-    const most = Math.floor((MOST_BYTES - HEADER_LENGTH) / size);
-    const own = connections.filter(({ virtual }) => familyOf(virtual) === family);
-    return Array.from({ length: Math.ceil(own.length / most) }, (_, index) => {
-      const some = own.slice(index * most, (index + 1) * most);
-      const length = HEADER_LENGTH + some.length * size;
-      const writer = new Writer(length).u8(0).u8(syncId).u16(length).u8(some.length).u8(VERSION).u16(0);
-      for (const one of some) connection(writer, type, size, one);
+    const perMessage = Math.floor((MAX_MESSAGE_BYTES - HEADER_LENGTH) / size);
+    const sameFamily = connections.filter(({ virtual }) => getFamily(virtual) === family);
+    return Array.from({ length: Math.ceil(sameFamily.length / perMessage) }, (_, index) => {
+      const batch = sameFamily.slice(index * perMessage, (index + 1) * perMessage);
+      const length = HEADER_LENGTH + batch.length * size;
+      const writer = new Writer(length).u8(0).u8(syncId).u16(length).u8(batch.length).u8(VERSION).u16(0);
+      for (const connection of batch) writeConnection(writer, type, size, connection);
       return writer.done();
     });
   });
 }
 
-function connection(writer: Writer, type: number, size: number, one: SyncedConnection): void {
+function writeConnection(writer: Writer, type: number, size: number, connection: SyncedConnection): void {
   writer.u8(type).u8(TCP).u16(size).u32(FLAGS).u16(CLOSED);
-  writer.u16(one.clientPort).u16(one.virtualPort).u16(one.destinationPort).u32(0).u32(TIMEOUT_SECONDS);
-  for (const address of [one.client, one.virtual, one.destination]) writer.bytes(addressBytes(address));
+  writer
+    .u16(connection.clientPort)
+    .u16(connection.virtualPort)
+    .u16(connection.destinationPort)
+    .u32(0)
+    .u32(TIMEOUT_SECONDS);
+  for (const address of [connection.client, connection.virtual, connection.destination])
+    writer.bytes(addressToBytes(address));
 }

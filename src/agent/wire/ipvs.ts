@@ -2,7 +2,7 @@
  * IPVS as values: services, destinations, counters, and changes to the kernel's table. What the kernel calls a service is one
  * listener or one firewall mark (ipvsadm(8)); how it travels is in ipvs-codec.ts.
  */
-import { type Address, type Family, familyOf } from '../../model/address.ts';
+import { type Address, type Family, getFamily } from '../../model/address.ts';
 
 export type ServiceId =
   | {
@@ -104,8 +104,8 @@ export interface SyncDaemon {
   readonly ttl: number;
 }
 
-export function familyOfService(id: ServiceId): Family {
-  return id.kind === 'mark' ? id.family : familyOf(id.address);
+export function getServiceFamily(id: ServiceId): Family {
+  return id.kind === 'mark' ? id.family : getFamily(id.address);
 }
 
 /** `tcp 10.77.1.100:80`, `tcp [2001:db8::1]:80`, `fwm 5`, `fwm6 5`: one text for one kernel service, for maps and messages. */
@@ -116,5 +116,5 @@ export function serviceKey(id: ServiceId): string {
 
 /** `10.77.1.21:80`, `[2001:db8::1]:80`. */
 export function destinationKey({ address, port }: DestinationId): string {
-  return familyOf(address) === 4 ? `${address}:${port}` : `[${address}]:${port}`;
+  return getFamily(address) === 4 ? `${address}:${port}` : `[${address}]:${port}`;
 }

@@ -10,10 +10,10 @@
  * option: | 2: the target's MAC | length 1 | MAC (6) |
  * ```
  */
-import { type Address, addressBytes, addressFromBytes } from '../../model/address.ts';
+import { type Address, addressFromBytes, addressToBytes } from '../../model/address.ts';
 import { Reader, Writer } from './byte-cursor.ts';
 import { internetChecksum } from './checksum.ts';
-import { macText } from './mac.ts';
+import { formatMac } from './mac.ts';
 
 const ALL_NODES = Uint8Array.from([0xff, 0x02, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1]);
 /** ff02::1:ff00:0/104, completed by the last three bytes of an address (RFC 4291 section 2.7.1). */
@@ -39,8 +39,8 @@ const MESSAGE_BYTES = 24;
  * @returns the whole frame, 86 bytes
  * @throws RangeError when `mac` has not 6 bytes or `address` is not IPv6.
  */
-export function neighbourAdvertisement(mac: Uint8Array, address: Address): Uint8Array {
-  const ip = checked(mac, address);
+export function encodeNeighbourAdvertisement(mac: Uint8Array, address: Address): Uint8Array {
+  const ip = validateAndGetIp(mac, address);
   const message = new Writer(32)
     .u8(NEIGHBOUR_ADVERTISEMENT)
     .u8(0)
@@ -50,7 +50,7 @@ export function neighbourAdvertisement(mac: Uint8Array, address: Address): Uint8
     .u8(TARGET_LINK_LAYER_ADDRESS)
     .u8(1)
     .bytes(mac);
-  return frameOf(mac, ip, ALL_NODES, message);
+  return buildFrame(mac, ip, ALL_NODES, message);
 }
 
 /**
@@ -60,10 +60,15 @@ export function neighbourAdvertisement(mac: Uint8Array, address: Address): Uint8
  * @returns the whole frame, 78 bytes
  * @throws RangeError when `mac` has not 6 bytes or `address` is not IPv6.
  */
-export function duplicateSolicitation(mac: Uint8Array, address: Address): Uint8Array {
-  const ip = checked(mac, address);
+export function encodeDadSolicitation(mac: Uint8Array, address: Address): Uint8Array {
+  const ip = validateAndGetIp(mac, address);
   const message = new Writer(MESSAGE_BYTES).u8(NEIGHBOUR_SOLICITATION).u8(0).u16(0).u32(0).bytes(ip);
-  return frameOf(mac, UNSPECIFIED, Uint8Array.from([...SOLICITED_NODE.subarray(0, 13), ...ip.subarray(13)]), message);
+  return buildFrame(
+    mac,
+    UNSPECIFIED,
+    Uint8Array.from([...SOLICITED_NODE.subarray(0, 13), ...ip.subarray(13)]),
+    message,
+  );
 }
 
 export interface NeighbourClaim {
@@ -80,14 +85,14 @@ export interface NeighbourClaim {
 export function parseNeighbourAdvertisement(message: Uint8Array): NeighbourClaim | undefined {
   if (message.length < MESSAGE_BYTES || message[0] !== NEIGHBOUR_ADVERTISEMENT || message[1] !== 0) return undefined;
   const target = message.subarray(8, MESSAGE_BYTES);
-  const options = optionsIn(new Reader(message.subarray(MESSAGE_BYTES)));
+  const options = parseOptions(new Reader(message.subarray(MESSAGE_BYTES)));
   if (target[0] === 0xff || options === undefined) return undefined;
   const mac = options.find(({ type, bytes }) => type === TARGET_LINK_LAYER_ADDRESS && bytes.length === 6)?.bytes;
-  return { address: addressFromBytes(target), mac: mac === undefined ? null : macText(mac) };
+  return { address: addressFromBytes(target), mac: mac === undefined ? null : formatMac(mac) };
 }
 
 /** undefined: one has length 0, or goes beyond the end. */
-function optionsIn(reader: Reader): { readonly type: number; readonly bytes: Uint8Array }[] | undefined {
+function parseOptions(reader: Reader): { readonly type: number; readonly bytes: Uint8Array }[] | undefined {
   const options = [];
   while (reader.remaining > 0) {
     if (reader.remaining < 8) return undefined;
@@ -99,15 +104,15 @@ function optionsIn(reader: Reader): { readonly type: number; readonly bytes: Uin
   return options;
 }
 
-function checked(mac: Uint8Array, address: Address): Uint8Array {
-  const ip = addressBytes(address);
+function validateAndGetIp(mac: Uint8Array, address: Address): Uint8Array {
+  const ip = addressToBytes(address);
   if (mac.length !== 6) throw new RangeError(`a MAC address has 6 bytes, not ${mac.length}`);
   if (ip.length !== 16) throw new RangeError(`neighbour discovery is for IPv6, not for ${address}`);
   return ip;
 }
 
 /** With the message's checksum over the pseudo-header (RFC 8200 section 8.1), to a group where Ethernet carries it (RFC 2464 section 7). */
-function frameOf(mac: Uint8Array, source: Uint8Array, destination: Uint8Array, message: Writer): Uint8Array {
+function buildFrame(mac: Uint8Array, source: Uint8Array, destination: Uint8Array, message: Writer): Uint8Array {
   const pseudoHeader = new Writer(40).bytes(source).bytes(destination).u32(message.length).u32(ICMPV6).done();
   message.patchU16(2, internetChecksum(pseudoHeader, message.done()));
   const frame = new Writer(86).u16(0x3333).bytes(destination.subarray(12)).bytes(mac).u16(ETHERTYPE_IPV6);

@@ -94,11 +94,11 @@ export class AttributeWriter {
   /** A slab's bytes are used once, so what was not written yet is zero. */
   #extend(count: number): number {
     if (this.#length + count > this.#bytes.length) {
-      const begun = this.#bytes.subarray(this.#start, this.#length);
-      this.#bytes = new Uint8Array(Math.max(this.#slabBytes, 2 * (begun.length + count)));
-      this.#bytes.set(begun);
+      const partial = this.#bytes.subarray(this.#start, this.#length);
+      this.#bytes = new Uint8Array(Math.max(this.#slabBytes, 2 * (partial.length + count)));
+      this.#bytes.set(partial);
       this.#start = 0;
-      this.#length = begun.length;
+      this.#length = partial.length;
     }
     const at = this.#length;
     this.#length += count;
@@ -137,17 +137,17 @@ export class Attributes {
   }
 
   /** @throws MalformedError when it is not there; so do all below, and when it is too short. */
-  need(type: number): Uint8Array {
-    const start = this.#place(type, 0);
+  getRequired(type: number): Uint8Array {
+    const start = this.#locate(type, 0);
     return this.#bytes.subarray(start, this.#ends[type]);
   }
 
   u8(type: number): number {
-    return this.#bytes[this.#place(type, 1)] ?? 0;
+    return this.#bytes[this.#locate(type, 1)] ?? 0;
   }
 
   u16(type: number): number {
-    return getU16(this.#bytes, this.#place(type, 2));
+    return getU16(this.#bytes, this.#locate(type, 2));
   }
 
   /** In network order: ports. */
@@ -157,24 +157,24 @@ export class Attributes {
   }
 
   u32(type: number): number {
-    return getU32(this.#bytes, this.#place(type, 4));
+    return getU32(this.#bytes, this.#locate(type, 4));
   }
 
   /** Exact up to 2^53. */
   u64(type: number): number {
-    const at = this.#place(type, 8);
+    const at = this.#locate(type, 8);
     return getU32(this.#bytes, at) + getU32(this.#bytes, at + 4) * 0x1_0000_0000;
   }
 
   text(type: number): string {
-    return decodeText(this.need(type));
+    return decodeText(this.getRequired(type));
   }
 
   nested(type: number): Attributes {
-    return new Attributes(this.need(type));
+    return new Attributes(this.getRequired(type));
   }
 
-  #place(type: number, length: number): number {
+  #locate(type: number, length: number): number {
     const start = this.#starts[type];
     if (start === undefined) throw new MalformedError(`netlink attribute ${type} is missing`);
     if (start + length > (this.#ends[type] ?? 0)) throw new MalformedError(`netlink attribute ${type} is too short`);

@@ -18,7 +18,7 @@
 import { MalformedError, Reader, Writer } from './byte-cursor.ts';
 
 /** What was said of a realserver: a weight in place of the configured one, or that it was taken back. Times are epoch ms. */
-export interface ExchangeEntry {
+export interface PeerOverrideEntry {
   readonly realserver: string;
   /** null: in every service. */
   readonly service: string | null;
@@ -30,7 +30,7 @@ export interface ExchangeEntry {
   readonly until: number | null;
 }
 
-export interface ExchangeMessage {
+export interface PeerSyncMessage {
   readonly cluster: string;
   readonly director: string;
   /** When the sender's process started, epoch ms; with the counter it never repeats. */
@@ -48,19 +48,19 @@ export interface ExchangeMessage {
   readonly masters: readonly string[];
   /** The first address of each virtual router whose services the sender does not see well; null: it does not say. */
   readonly blind: readonly string[] | null;
-  readonly entries: readonly ExchangeEntry[];
+  readonly entries: readonly PeerOverrideEntry[];
 }
 
 const MAGIC = 0x4c56_5358;
 const VERSION = 1;
 const FIXED_BYTES = 40;
 /** Kinds of what comes after the entries. */
-const BLIND = 1;
+const PART_DEGRADED = 1;
 /** Of an entry: bits that say what is null. */
 const [HAS_SERVICE, HAS_WEIGHT, HAS_REASON, HAS_UNTIL] = [1, 2, 4, 8] as const;
 
 /** Everything but the HMAC. Numbers are whole, 0 … 2^53 − 1; weights fit 32 bits, texts 65,535 bytes; up to 255 masters. */
-export function encodeExchange(message: ExchangeMessage): Uint8Array {
+export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   const writer = new Writer(512).u32(MAGIC).u8(VERSION).u8(message.masters.length).u16(message.entries.length);
   writer.u64(message.startedAt).u64(message.counter).u64(message.sentAt).u64(message.generation);
   const { cluster, director, hash, digest, masters } = message;
@@ -70,13 +70,13 @@ export function encodeExchange(message: ExchangeMessage): Uint8Array {
     const blind = new Writer(64);
     for (const address of message.blind) writeText(blind, address);
     const bytes = blind.done();
-    writer.u8(BLIND).u16(bytes.length).bytes(bytes);
+    writer.u8(PART_DEGRADED).u16(bytes.length).bytes(bytes);
   }
   return writer.done();
 }
 
 /** One entry alone: how much room it takes is its length. */
-export function encodeEntry(entry: ExchangeEntry): Uint8Array {
+export function encodeEntry(entry: PeerOverrideEntry): Uint8Array {
   const { service, weight, reason, until } = entry;
   const flags =
     (service === null ? 0 : HAS_SERVICE) |
@@ -96,7 +96,7 @@ export function encodeEntry(entry: ExchangeEntry): Uint8Array {
  * What follows the last entry and is not understood is a later release's, and passed over.
  * @throws MalformedError for what is cut off, of another protocol or version, or no text.
  */
-export function decodeExchange(bytes: Uint8Array): ExchangeMessage {
+export function decodePeerMessage(bytes: Uint8Array): PeerSyncMessage {
   const reader = new Reader(bytes);
   if (reader.remaining < FIXED_BYTES) throw new MalformedError(`${bytes.length} bytes are too few`);
   if (reader.u32() !== MAGIC) throw new MalformedError('not an exchange between directors');
@@ -104,10 +104,10 @@ export function decodeExchange(bytes: Uint8Array): ExchangeMessage {
   if (version !== VERSION) throw new MalformedError(`version ${version} of the exchange is not understood`);
   const [masters, entries] = [reader.u8(), reader.u16()];
   const numbers = {
-    startedAt: whole(reader),
-    counter: whole(reader),
-    sentAt: whole(reader),
-    generation: whole(reader),
+    startedAt: readSafeInteger(reader),
+    counter: readSafeInteger(reader),
+    sentAt: readSafeInteger(reader),
+    generation: readSafeInteger(reader),
   };
   const texts = {
     cluster: readText(reader),
@@ -120,16 +120,16 @@ export function decodeExchange(bytes: Uint8Array): ExchangeMessage {
     ...texts,
     masters: Array.from({ length: masters }, () => readText(reader)),
     entries: Array.from({ length: entries }, () => readEntry(reader)),
-    blind: readBlind(reader),
+    blind: readDegradedPart(reader),
   };
 }
 
-function readBlind(reader: Reader): string[] | null {
+function readDegradedPart(reader: Reader): string[] | null {
   while (reader.remaining >= 3) {
     const [kind, length] = [reader.u8(), reader.u16()];
     if (length > reader.remaining) return null;
     const part = new Reader(reader.bytes(length));
-    if (kind !== BLIND) continue;
+    if (kind !== PART_DEGRADED) continue;
     const addresses: string[] = [];
     while (part.remaining > 0) addresses.push(readText(part));
     return addresses;
@@ -137,9 +137,9 @@ function readBlind(reader: Reader): string[] | null {
   return null;
 }
 
-function readEntry(reader: Reader): ExchangeEntry {
+function readEntry(reader: Reader): PeerOverrideEntry {
   const flags = reader.u8();
-  const [since, until, weight] = [whole(reader), whole(reader), reader.u32()];
+  const [since, until, weight] = [readSafeInteger(reader), readSafeInteger(reader), reader.u32()];
   const [realserver, service, owner, reason] = [readText(reader), readText(reader), readText(reader), readText(reader)];
   return {
     realserver,
@@ -152,7 +152,7 @@ function readEntry(reader: Reader): ExchangeEntry {
   };
 }
 
-function whole(reader: Reader): number {
+function readSafeInteger(reader: Reader): number {
   const value = reader.u64();
   if (value > Number.MAX_SAFE_INTEGER) throw new MalformedError(`${value} is no number of ours`);
   return value;

@@ -1,5 +1,5 @@
 /** rtnetlink (rtnetlink(7)): addresses as values. Everything in host order but the addresses themselves. */
-import { type Address, addressBytes, addressFromBytes, type Family, familyOf } from '../../model/address.ts';
+import { type Address, addressFromBytes, addressToBytes, type Family, getFamily } from '../../model/address.ts';
 import { MalformedError, Reader, Writer } from './byte-cursor.ts';
 import { type Attributes, AttributeWriter, decodeAttributes } from './netlink-attributes.ts';
 
@@ -74,22 +74,22 @@ export function encodeAddressDump(): Uint8Array {
 /** ifaddrmsg: family u8 | prefix u8 | flags u8 | scope u8 | index u32. */
 export function encodeAddress(request: AddressRequestMessage): Uint8Array {
   const { address, broadcast, label, validSeconds } = request;
-  const bytes = addressBytes(address);
+  const bytes = addressToBytes(address);
   const header = new Writer(8)
-    .u8(familyOf(address) === 4 ? AF_INET : AF_INET6)
+    .u8(getFamily(address) === 4 ? AF_INET : AF_INET6)
     .u8(request.prefixLength)
     .u8(0)
     .u8(SCOPES.find(([name]) => name === request.scope)?.[1] ?? 0)
     .u32Host(request.ifindex);
   const attributes = new AttributeWriter().raw(IFA_LOCAL, bytes).raw(IFA_ADDRESS, bytes);
-  if (broadcast !== null) attributes.raw(IFA_BROADCAST, addressBytes(broadcast));
+  if (broadcast !== null) attributes.raw(IFA_BROADCAST, addressToBytes(broadcast));
   if (label !== null) attributes.text(IFA_LABEL, label);
   // A VIP that waits for duplicate address detection (RFC 4862) answers nobody meanwhile; VRRP has settled who owns it.
-  if (familyOf(address) === 6) attributes.u32(IFA_FLAGS, IFA_F_NODAD);
+  if (getFamily(address) === 6) attributes.u32(IFA_FLAGS, IFA_F_NODAD);
   const valid = validSeconds ?? INFINITY_LIFE_TIME;
   // IPv6 would else choose the VIP as source of the host's own traffic (RFC 6724 rule 3 avoids a deprecated address); IPv4 takes
   // the interface's first address, which a VIP is not.
-  const preferred = familyOf(address) === 6 ? 0 : valid;
+  const preferred = getFamily(address) === 6 ? 0 : valid;
   attributes.raw(IFA_CACHEINFO, new Writer(16).u32Host(preferred).u32Host(valid).zeros(8).done());
   return header.bytes(attributes.done()).done();
 }
@@ -109,7 +109,7 @@ export function decodeAddress(payload: Uint8Array): AddressMessage {
     ifindex,
     family,
     // On a point-to-point link IFA_ADDRESS is the peer and IFA_LOCAL ours; IPv6 tells only IFA_ADDRESS without a peer.
-    address: decodeIp(attributes.get(IFA_LOCAL) ?? attributes.need(IFA_ADDRESS), family),
+    address: decodeIp(attributes.get(IFA_LOCAL) ?? attributes.getRequired(IFA_ADDRESS), family),
     prefixLength,
     scope: SCOPES.find(([, number]) => number === scopeNumber)?.[0] ?? 'global',
     label: attributes.get(IFA_LABEL) === undefined ? null : attributes.text(IFA_LABEL),

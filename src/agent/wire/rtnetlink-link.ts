@@ -1,6 +1,6 @@
 /** rtnetlink (rtnetlink(7)): links as values, read and changed. Everything in host order. */
 import { Reader, Writer } from './byte-cursor.ts';
-import { macText } from './mac.ts';
+import { formatMac } from './mac.ts';
 import { type Attributes, AttributeWriter, decodeAttributes } from './netlink-attributes.ts';
 
 export const RTM_NEWLINK = 16;
@@ -82,7 +82,7 @@ export function decodeLink(payload: Uint8Array): LinkMessage {
 /** Only Ethernet's six bytes; tunnels carry an IP address there, loopback zeros. */
 function decodeMac(bytes: Uint8Array | undefined): string {
   if (bytes?.length !== 6 || bytes.every((byte) => byte === 0)) return '';
-  return macText(bytes);
+  return formatMac(bytes);
 }
 
 /** Word that a link is gone may tell less of it. */

@@ -18,7 +18,7 @@
  * version, VRID, 0, and the source address, zeros behind it up to 16 bytes. The IPv4 checksum leaves the trailer out, the IPv6
  * one covers it (src/agent/wire/vrrp.ts).
  */
-import { type Address, addressBytes, type Family, familyOf } from '../../model/address.ts';
+import { type Address, addressToBytes, type Family, getFamily } from '../../model/address.ts';
 
 export const TRAILER_BYTES = 28;
 
@@ -54,24 +54,24 @@ export function splitTrailer(
   family: Family,
 ): { readonly message: Uint8Array; readonly trailer: Uint8Array | null } {
   const length = payload.length - TRAILER_BYTES;
-  if (length < 8 || length !== toldLength(payload, family)) return { message: payload, trailer: null };
+  if (length < 8 || length !== getDeclaredLength(payload, family)) return { message: payload, trailer: null };
   return { message: payload.subarray(0, length), trailer: payload.subarray(length) };
 }
 
 /** As src/agent/wire/vrrp.ts has it: 8 bytes, the addresses, in version 2 the authentication data. */
-function toldLength(payload: Uint8Array, family: Family): number {
+function getDeclaredLength(payload: Uint8Array, family: Family): number {
   const [first = 0, , , count = 0] = payload;
   return 8 + count * (family === 4 ? 4 : 16) + (first >> 4 === 2 ? 8 : 0);
 }
 
 /** The trailer of `message`, whose checksum may be there already or not. */
-export function trailerOf(message: Uint8Array, signing: Signing, hmac: HmacSha256): Uint8Array {
+export function buildTrailer(message: Uint8Array, signing: Signing, hmac: HmacSha256): Uint8Array {
   const bytes = new Uint8Array(TRAILER_BYTES);
   const view = new DataView(bytes.buffer);
   view.setUint8(0, TYPE_HMAC_SHA256);
   view.setUint8(1, signing.keyId);
   view.setBigUint64(4, signing.sequence);
-  bytes.set(macOf(message, bytes, signing.source, signing.key, hmac), MAC_OFFSET);
+  bytes.set(computeMac(message, bytes, signing.source, signing.key, hmac), MAC_OFFSET);
   return bytes;
 }
 
@@ -93,13 +93,13 @@ export function isSignedBy(
   }: { readonly message: Uint8Array; readonly trailer: Uint8Array; readonly source: Address },
   hmac: HmacSha256,
 ): boolean {
-  const expected = macOf(message, trailer, source, key, hmac);
+  const expected = computeMac(message, trailer, source, key, hmac);
   let difference = 0;
   for (const [index, byte] of expected.entries()) difference |= byte ^ (trailer[MAC_OFFSET + index] ?? 0);
   return difference === 0;
 }
 
-function macOf(
+function computeMac(
   message: Uint8Array,
   trailer: Uint8Array,
   source: Address,
@@ -107,7 +107,7 @@ function macOf(
   hmac: HmacSha256,
 ): Uint8Array {
   const bytes = new Uint8Array(PSEUDO_HEADER_BYTES + message.length + TRAILER_BYTES);
-  bytes.set([familyOf(source), (message[0] ?? 0) >> 4, message[1] ?? 0, 0, ...addressBytes(source)]);
+  bytes.set([getFamily(source), (message[0] ?? 0) >> 4, message[1] ?? 0, 0, ...addressToBytes(source)]);
   bytes.set(message, PSEUDO_HEADER_BYTES);
   bytes.fill(0, PSEUDO_HEADER_BYTES + CHECKSUM_OFFSET, PSEUDO_HEADER_BYTES + CHECKSUM_OFFSET + 2);
   bytes.set(trailer.subarray(0, MAC_OFFSET), PSEUDO_HEADER_BYTES + message.length);

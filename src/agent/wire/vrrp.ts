@@ -19,7 +19,7 @@
  * The version 3 checksum over IPv4: RFC 5798 section 5.2.8 puts the pseudo-header in, RFC 9568 section 5.2.8 leaves it out
  * for IPv4. keepalived 2.2.7 and FRR 8.4 send it with, discard it without, and have no switch; newer ones do. The form sent is an option, both are read.
  */
-import { type Address, addressBytes, addressFromBytes, type Family, familyOf } from '../../model/address.ts';
+import { type Address, addressFromBytes, addressToBytes, type Family, getFamily } from '../../model/address.ts';
 import { internetChecksum } from './checksum.ts';
 
 export const VRRP_PROTOCOL = 112;
@@ -28,7 +28,7 @@ const TYPE_ADVERTISEMENT = 1;
 const FIXED_BYTES = 8;
 /** Present in every version 2 packet, authenticated or not (RFC 3768 section 5.3.10). */
 const AUTHENTICATION_BYTES = 8;
-const NOTHING: Uint8Array = new Uint8Array(0);
+const NO_TRAILER: Uint8Array = new Uint8Array(0);
 const MS_PER_SECOND = 1000;
 const MS_PER_CENTISECOND = 10;
 
@@ -75,10 +75,10 @@ export function encodeAdvertisement(
   value: Advertisement,
   form: ChecksumForm,
   endpoints: Endpoints,
-  trailerOf?: (message: Uint8Array) => Uint8Array,
+  makeTrailer?: (message: Uint8Array) => Uint8Array,
 ): Uint8Array {
   checkRanges(value);
-  const addresses = value.addresses.map(addressBytes);
+  const addresses = value.addresses.map(addressToBytes);
   const addressesLength = addresses.reduce((sum, bytes) => sum + bytes.length, 0);
   const bytes = new Uint8Array(FIXED_BYTES + addressesLength + (value.version === 2 ? AUTHENTICATION_BYTES : 0));
   const view = new DataView(bytes.buffer);
@@ -97,9 +97,9 @@ export function encodeAdvertisement(
     bytes.set(address, offset);
     offset += address.length;
   }
-  if (value.version === 2) bytes.set(latin1(value.authentication?.data ?? ''), offset);
-  const trailer = trailerOf?.(bytes) ?? NOTHING;
-  view.setUint16(6, messageChecksum(bytes, trailer, formFor(value.version, form, endpoints), endpoints));
+  if (value.version === 2) bytes.set(encodeLatin1(value.authentication?.data ?? ''), offset);
+  const trailer = makeTrailer?.(bytes) ?? NO_TRAILER;
+  view.setUint16(6, messageChecksum(bytes, trailer, selectChecksumForm(value.version, form, endpoints), endpoints));
   return trailer.length === 0 ? bytes : Uint8Array.from([...bytes, ...trailer]);
 }
 
@@ -108,27 +108,29 @@ export function encodeAdvertisement(
  * @param bytes the message alone
  * @param trailer what followed it
  */
-export function parseAdvertisement(bytes: Uint8Array, endpoints: Endpoints, trailer = NOTHING): ParseResult {
+export function parseAdvertisement(bytes: Uint8Array, endpoints: Endpoints, trailer = NO_TRAILER): ParseResult {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (bytes.length < FIXED_BYTES) return { ok: false, problem: 'truncated' };
   const version = view.getUint8(0) >> 4;
   const vrid = view.getUint8(1);
-  const refuse = (problem: ParseProblem): ParseResult => ({ ok: false, problem, vrid, version });
-  if (version !== 2 && version !== 3) return refuse('version');
-  if ((view.getUint8(0) & 0x0f) !== TYPE_ADVERTISEMENT) return refuse('type');
-  const family = familyOf(endpoints.source);
-  if (version === 2 && family === 6) return refuse('version');
+  const reject = (problem: ParseProblem): ParseResult => ({ ok: false, problem, vrid, version });
+  if (version !== 2 && version !== 3) return reject('version');
+  if ((view.getUint8(0) & 0x0f) !== TYPE_ADVERTISEMENT) return reject('type');
+  const family = getFamily(endpoints.source);
+  if (version === 2 && family === 6) return reject('version');
   const count = view.getUint8(3);
-  if (count === 0) return refuse('no-addresses');
-  if (bytes.length !== messageLength(version, family, count)) return refuse('length');
-  const checksum = matchingChecksum(bytes, trailer, version, endpoints);
-  if (checksum === undefined) return refuse('checksum');
+  if (count === 0) return reject('no-addresses');
+  if (bytes.length !== messageLength(version, family, count)) return reject('length');
+  const checksum = findChecksumForm(bytes, trailer, version, endpoints);
+  if (checksum === undefined) return reject('checksum');
   const advertIntervalMs =
     version === 2 ? view.getUint8(5) * MS_PER_SECOND : (view.getUint16(4) & 0x0fff) * MS_PER_CENTISECOND;
-  if (advertIntervalMs === 0) return refuse('interval');
+  if (advertIntervalMs === 0) return reject('interval');
   const addresses = readAddresses(bytes, family, count);
   const authentication =
-    version === 2 ? { type: view.getUint8(4), data: text(bytes.subarray(bytes.length - AUTHENTICATION_BYTES)) } : null;
+    version === 2
+      ? { type: view.getUint8(4), data: decodeLatin1(bytes.subarray(bytes.length - AUTHENTICATION_BYTES)) }
+      : null;
   const priority = view.getUint8(2);
   return {
     ok: true,
@@ -150,7 +152,7 @@ function readAddresses(bytes: Uint8Array, family: Family, count: number): Addres
 }
 
 /** The form whose checksum is right, or undefined when neither is. */
-function matchingChecksum(
+function findChecksumForm(
   bytes: Uint8Array,
   trailer: Uint8Array,
   version: 2 | 3,
@@ -158,33 +160,33 @@ function matchingChecksum(
 ): ChecksumForm | undefined {
   const stored = ((bytes[6] ?? 0) << 8) | (bytes[7] ?? 0);
   const forms: readonly ChecksumForm[] =
-    version === 2 ? ['plain'] : familyOf(endpoints.source) === 6 ? ['pseudo-header'] : ['pseudo-header', 'plain'];
-  return forms.find((form) => sameChecksum(messageChecksum(bytes, trailer, form, endpoints), stored));
+    version === 2 ? ['plain'] : getFamily(endpoints.source) === 6 ? ['pseudo-header'] : ['pseudo-header', 'plain'];
+  return forms.find((form) => isSameChecksum(messageChecksum(bytes, trailer, form, endpoints), stored));
 }
 
 /** 0x0000 and 0xffff are the same number in ones' complement (RFC 1071 section 1). */
-function sameChecksum(computed: number, stored: number): boolean {
+function isSameChecksum(computed: number, stored: number): boolean {
   return computed === stored || (computed % 0xffff === 0 && stored % 0xffff === 0);
 }
 
 /** Version 2 has no pseudo-header; over IPv6 there always is one (RFC 9568 section 5.2.8). */
-function formFor(version: 2 | 3, form: ChecksumForm, endpoints: Endpoints): ChecksumForm {
+function selectChecksumForm(version: 2 | 3, form: ChecksumForm, endpoints: Endpoints): ChecksumForm {
   if (version === 2) return 'plain';
-  return familyOf(endpoints.source) === 6 ? 'pseudo-header' : form;
+  return getFamily(endpoints.source) === 6 ? 'pseudo-header' : form;
 }
 
 /** A trailer is part of what the kernel sums up over IPv6, and of nothing over IPv4 (as keepalived 2.4.2 has it). */
 function messageChecksum(bytes: Uint8Array, trailer: Uint8Array, form: ChecksumForm, endpoints: Endpoints): number {
   const message = bytes.slice();
   message.fill(0, 6, 8);
-  const parts = familyOf(endpoints.source) === 6 ? [message, trailer] : [message];
+  const parts = getFamily(endpoints.source) === 6 ? [message, trailer] : [message];
   const length = parts.reduce((sum, part) => sum + part.length, 0);
   return form === 'plain' ? internetChecksum(...parts) : internetChecksum(pseudoHeader(endpoints, length), ...parts);
 }
 
 /** IPv4: RFC 5798 section 5.2.8, laid out as TCP's; IPv6: RFC 8200 section 8.1. */
 function pseudoHeader({ source, destination }: Endpoints, length: number): Uint8Array {
-  const [from, to] = [addressBytes(source), addressBytes(destination)];
+  const [from, to] = [addressToBytes(source), addressToBytes(destination)];
   const tail =
     from.length === 4
       ? [0, VRRP_PROTOCOL, length >> 8, length & 0xff]
@@ -194,9 +196,9 @@ function pseudoHeader({ source, destination }: Endpoints, length: number): Uint8
 
 function checkRanges(value: Advertisement): void {
   const unitMs = value.version === 2 ? MS_PER_SECOND : MS_PER_CENTISECOND;
-  const longestMs = value.version === 2 ? 255 * MS_PER_SECOND : 4095 * MS_PER_CENTISECOND;
+  const maxMs = value.version === 2 ? 255 * MS_PER_SECOND : 4095 * MS_PER_CENTISECOND;
   const { advertIntervalMs: interval, vrid, priority, addresses, authentication } = value;
-  if (interval % unitMs !== 0 || interval < unitMs || interval > longestMs)
+  if (interval % unitMs !== 0 || interval < unitMs || interval > maxMs)
     throw new RangeError(`advertisement interval ${interval} ms does not fit version ${value.version}`);
   if (!isByte(vrid) || !isByte(priority)) throw new RangeError(`VRID ${vrid} or priority ${priority} is not a byte`);
   if (addresses.length === 0 || addresses.length > 255)
@@ -211,10 +213,10 @@ function isByte(value: number): boolean {
   return Number.isInteger(value) && value >= 0 && value <= 255;
 }
 
-function latin1(characters: string): Uint8Array {
+function encodeLatin1(characters: string): Uint8Array {
   return Uint8Array.from(characters, (character) => character.charCodeAt(0) & 0xff);
 }
 
-function text(bytes: Uint8Array): string {
+function decodeLatin1(bytes: Uint8Array): string {
   return String.fromCharCode(...bytes).replace(/\0+$/, '');
 }

@@ -1,11 +1,11 @@
 /** Directors that are told the same at once, and asked for their states until it has come true; whoever fails is left behind. */
 import type { AgentState } from '../../model/status/agent-state.ts';
 import type { DirectorAgent } from './director-agent.ts';
-import type { Time } from './failover/failover.ts';
-import { failureOf, HostError, type HostFailure } from './failure.ts';
+import type { PollClock } from './failover/failover.ts';
+import { HostError, type HostFailure, toHostFailure } from './failure.ts';
 
 /** An agent that restarts is back long before. */
-const SILENT_FOR_MS = 30_000;
+const AGENT_TIMEOUT_MS = 30_000;
 
 /** A director that did not do as told, or could not be asked to the end. */
 export interface DirectorFailure extends HostFailure {
@@ -14,14 +14,14 @@ export interface DirectorFailure extends HostFailure {
 }
 
 /** Those that take part, and what each said last. */
-export class DirectorsTold {
+export class DirectorBroadcast {
   readonly failures: DirectorFailure[] = [];
   readonly #agents: Map<string, DirectorAgent>;
-  readonly #time: Time;
+  readonly #time: PollClock;
   readonly #states = new Map<string, AgentState>();
-  readonly #silentSince = new Map<string, number>();
+  readonly #unresponsiveSince = new Map<string, number>();
 
-  constructor(directors: ReadonlyMap<string, DirectorAgent>, time: Time) {
+  constructor(directors: ReadonlyMap<string, DirectorAgent>, time: PollClock) {
     this.#agents = new Map(directors);
     this.#time = time;
   }
@@ -31,22 +31,22 @@ export class DirectorsTold {
     return [...this.#agents.keys()].flatMap((director) => this.#states.get(director) ?? []);
   }
 
-  get silent(): string[] {
-    return [...this.#silentSince.keys()];
+  get unresponsive(): string[] {
+    return [...this.#unresponsiveSince.keys()];
   }
 
   /** Every director that takes part has answered. */
   get isComplete(): boolean {
-    return this.#silentSince.size === 0;
+    return this.#unresponsiveSince.size === 0;
   }
 
   /** None takes part any more. */
-  get isOver(): boolean {
+  get isEmpty(): boolean {
     return this.#agents.size === 0;
   }
 
   /** All at once. Whoever refuses takes part no longer. */
-  async tell(path: string, bodies: readonly object[]): Promise<void> {
+  async send(path: string, bodies: readonly object[]): Promise<void> {
     await Promise.all(
       [...this.#agents].map(async ([director, agent]) => {
         try {
@@ -56,18 +56,18 @@ export class DirectorsTold {
         }
       }),
     );
-    await this.look();
+    await this.poll();
   }
 
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     await Promise.all(
       [...this.#agents].map(async ([director, agent]) => {
         try {
           this.#states.set(director, await agent.state());
-          this.#silentSince.delete(director);
+          this.#unresponsiveSince.delete(director);
         } catch (error) {
           this.#states.delete(director);
-          this.#bear(director, error);
+          this.#handlePollError(director, error);
         }
       }),
     );
@@ -75,7 +75,7 @@ export class DirectorsTold {
 
   /** What fails again is one failure, with all that there is to say of it. */
   fail(director: string, error: unknown, knows = true): void {
-    const failure = failureOf(director, error);
+    const failure = toHostFailure(director, error);
     const index = this.failures.findIndex(({ host }) => host === director);
     const before = this.failures[index];
     if (before === undefined) this.failures.push({ ...failure, knows });
@@ -93,15 +93,15 @@ export class DirectorsTold {
   #drop(director: string, error: unknown, knows: boolean): void {
     this.#agents.delete(director);
     this.#states.delete(director);
-    this.#silentSince.delete(director);
+    this.#unresponsiveSince.delete(director);
     this.fail(director, error, knows);
   }
 
   /** An agent may restart; a connection that broke stays broken. */
-  #bear(director: string, error: unknown): void {
+  #handlePollError(director: string, error: unknown): void {
     const nowMs = this.#time.now();
-    const since = this.#silentSince.get(director) ?? nowMs;
-    this.#silentSince.set(director, since);
-    if (!(error instanceof HostError) || nowMs - since >= SILENT_FOR_MS) this.#drop(director, error, true);
+    const since = this.#unresponsiveSince.get(director) ?? nowMs;
+    this.#unresponsiveSince.set(director, since);
+    if (!(error instanceof HostError) || nowMs - since >= AGENT_TIMEOUT_MS) this.#drop(director, error, true);
   }
 }

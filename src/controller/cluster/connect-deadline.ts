@@ -8,34 +8,35 @@ import type { Connect, Connection } from '../transport/ssh/connection.ts';
 const GRACE_MS = 5_000;
 
 /** @param graceMs - what is left to the others from the moment on at which the first has answered */
-export function promptConnect(connect: Connect, graceMs = GRACE_MS): Connect {
+export function withConnectDeadline(connect: Connect, graceMs = GRACE_MS): Connect {
   const first = Promise.withResolvers<void>();
   return async (host, options = {}) => {
-    const late = new AbortController();
-    const signal = options.signal === undefined ? late.signal : AbortSignal.any([options.signal, late.signal]);
+    const deadlineAbort = new AbortController();
+    const signal =
+      options.signal === undefined ? deadlineAbort.signal : AbortSignal.any([options.signal, deadlineAbort.signal]);
     let timer: NodeJS.Timeout | undefined;
-    let isOpen = true;
-    const outOfTime = first.promise.then(
+    let isPending = true;
+    const deadline = first.promise.then(
       () =>
         new Promise<never>((_resolve, reject) => {
-          if (!isOpen) return;
-          timer = setTimeout(() => reject(new TooLate(host.name, graceMs)), graceMs);
+          if (!isPending) return;
+          timer = setTimeout(() => reject(new ConnectDeadlineError(host.name, graceMs)), graceMs);
         }),
     );
     try {
-      const dialled = connect(host, { ...options, signal });
+      const connecting = connect(host, { ...options, signal });
       // Should it come after all, nobody is there for it.
-      const connection = await Promise.race([dialled, outOfTime]).catch((error: unknown) => {
-        if (error instanceof TooLate) void dialled.then(close, () => undefined);
+      const connection = await Promise.race([connecting, deadline]).catch((error: unknown) => {
+        if (error instanceof ConnectDeadlineError) void connecting.then(close, () => undefined);
         throw error;
       });
       first.resolve();
       return connection;
     } catch (error) {
-      if (error instanceof TooLate) late.abort();
+      if (error instanceof ConnectDeadlineError) deadlineAbort.abort();
       throw error;
     } finally {
-      isOpen = false;
+      isPending = false;
       clearTimeout(timer);
     }
   };
@@ -45,7 +46,7 @@ async function close(connection: Connection): Promise<void> {
   await connection.close().catch(() => undefined);
 }
 
-class TooLate extends Error {
+class ConnectDeadlineError extends Error {
   override name = 'TooLate';
   /** As for a host that is not reachable. */
   readonly code = 4;

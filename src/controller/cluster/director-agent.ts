@@ -2,12 +2,12 @@
 
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { agentFact } from '../host/facts/agent-status.ts';
-import { type Endpoint, type Established, establishedFact } from '../host/facts/established-connections.ts';
-import { AGENT_STEP, agentRequest } from '../host/operations/agent-service.ts';
-import { AGENT_QUESTION } from '../host/operations/facts-query.ts';
+import { type Endpoint, type EstablishedConnections, establishedFact } from '../host/facts/established-connections.ts';
+import { AGENT_STEP, buildAgentRequest } from '../host/operations/agent-service.ts';
+import { AGENT_QUERY } from '../host/operations/facts-query.ts';
 import type { Step } from '../transport/shell/step.ts';
 import type { Connection } from '../transport/ssh/connection.ts';
-import { refusalIn } from './agent-error.ts';
+import { parseAgentError } from './agent-error.ts';
 import { HostError } from './failure.ts';
 
 /** Every method throws HostError, or the transport's own failure. */
@@ -15,12 +15,12 @@ export interface DirectorAgent {
   readonly name: string;
   state(): Promise<AgentState>;
   post(path: string, body: object): Promise<void>;
-  established(listeners: readonly Endpoint[]): Promise<Established>;
+  established(listeners: readonly Endpoint[]): Promise<EstablishedConnections>;
 }
 
 const TIMEOUT_MS = 15_000;
 
-export function directorAgent(name: string, connection: Connection, signal?: AbortSignal): DirectorAgent {
+export function createDirectorAgent(name: string, connection: Connection, signal?: AbortSignal): DirectorAgent {
   const run = async (step: Step): Promise<string> => {
     const { steps, failed } = await connection.runScript([step], {
       timeoutMs: TIMEOUT_MS,
@@ -32,14 +32,14 @@ export function directorAgent(name: string, connection: Connection, signal?: Abo
   return {
     name,
     async state() {
-      const printed = await run({ name: agentFact.name, text: agentFact.script(AGENT_QUESTION) });
-      const { state, silence } = agentFact.parse(printed);
+      const output = await run({ name: agentFact.name, text: agentFact.script(AGENT_QUERY) });
+      const { state, silence } = agentFact.parse(output);
       if (state === null) throw new HostError(name, `the agent gives no state: ${silence}`);
       return state;
     },
     async post(path, body) {
-      const request = agentRequest('POST', path, `${JSON.stringify(body)}\n`);
-      const refusal = refusalIn(await run({ name: AGENT_STEP, commands: [request] }));
+      const request = buildAgentRequest('POST', path, `${JSON.stringify(body)}\n`);
+      const refusal = parseAgentError(await run({ name: AGENT_STEP, commands: [request] }));
       if (refusal !== null) throw new HostError(name, `the agent refused: ${refusal}`);
     },
     async established(listeners) {

@@ -21,29 +21,29 @@ export class HostError extends Error {
   }
 }
 
-const CODES = { unreachable: 4, refused: 7, failed: 2, interrupted: 130 } as const;
+const EXIT_CODES = { unreachable: 4, refused: 7, failed: 2, interrupted: 130 } as const;
 
 /** A host's failure that ends the whole run. */
-export class FailedHost extends Error {
+export class FatalHostError extends Error {
   readonly code: 2 | 4 | 7 | 130;
   readonly hints: readonly string[];
 
   constructor({ kind, message, hints }: HostFailure) {
     super(message);
     this.name = 'FailedHost';
-    this.code = CODES[kind];
+    this.code = EXIT_CODES[kind];
     this.hints = hints;
   }
 }
 
 /** The transport's failures say their exit code; anything else is a failure of the host's own. */
-export function failureOf(host: string, error: unknown): HostFailure {
+export function toHostFailure(host: string, error: unknown): HostFailure {
   const { code, hints } = error as { readonly code?: unknown; readonly hints?: unknown };
   const message = error instanceof Error ? error.message : String(error);
   const kind = code === 4 ? 'unreachable' : code === 7 ? 'refused' : code === 130 ? 'interrupted' : 'failed';
   return { host, kind, message, hints: Array.isArray(hints) ? hints.map(String) : [] };
 }
 
-export function hostFailure(host: string, message: string, hints: readonly string[] = []): HostFailure {
+export function createHostFailure(host: string, message: string, hints: readonly string[] = []): HostFailure {
   return { host, kind: 'failed', message: `${host}: ${message}`, hints };
 }

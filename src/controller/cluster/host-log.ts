@@ -9,23 +9,23 @@ import type { Step } from '../transport/shell/step.ts';
 export const HOST_LOG = '/var/log/lvsctl.log';
 
 /** Then it becomes the one before, and a new one begins. */
-const LARGEST_BYTES = 1_048_576;
+const MAX_LOG_BYTES = 1_048_576;
 
 /** @param signature who and what for: `ops@desk: apply of shop` */
-export function logSteps(signature: string, changes: readonly Change[], now = new Date()): Step[] {
+export function buildLogSteps(signature: string, changes: readonly Change[], now = new Date()): Step[] {
   if (changes.length === 0) return [];
   const at = `${now.toISOString().slice(0, 19)}Z`;
-  const lines = changes.map(({ sign, what, why }) => oneLine(`${at} ${signature}: ${sign} ${what} (${why})`));
-  return [{ name: 'log', text: logText(lines) }];
+  const lines = changes.map(({ sign, what, why }) => toSingleLine(`${at} ${signature}: ${sign} ${what} (${why})`));
+  return [{ name: 'log', text: buildLogScript(lines) }];
 }
 
-function logText(lines: readonly string[]): string {
-  return `if [ -s ${HOST_LOG} ] && v=$(wc -c <${HOST_LOG}) && [ "$v" -gt ${LARGEST_BYTES} ]; then mv -f ${HOST_LOG} ${HOST_LOG}.1; fi 2>/dev/null
+function buildLogScript(lines: readonly string[]): string {
+  return `if [ -s ${HOST_LOG} ] && v=$(wc -c <${HOST_LOG}) && [ "$v" -gt ${MAX_LOG_BYTES} ]; then mv -f ${HOST_LOG} ${HOST_LOG}.1; fi 2>/dev/null
 { printf '%s\\n' ${lines.map(quote).join(' ')} >>${HOST_LOG}; } 2>/dev/null
 :`;
 }
 
-function oneLine(text: string): string {
+function toSingleLine(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what it is about
   return text.replaceAll(/[\u0000-\u001f\u007f]+/g, ' ');
 }

@@ -6,13 +6,13 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { type AgentEvent, agentEvent } from '../../model/status/event.ts';
 import type { DirectorView } from '../../model/status/status-tables.ts';
-import { createAgentClient, dialThrough } from '../transport/agent-client/client.ts';
+import { createAgentClient, createDialer } from '../transport/agent-client/client.ts';
 import { watchState } from '../transport/agent-client/state-stream.ts';
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
 import type { Target } from './hosts.ts';
-import { watch } from './poll-directors.ts';
+import { pollDirectors } from './poll-directors.ts';
 
-export type LiveNews =
+export type LiveUpdate =
   | { readonly type: 'state'; readonly director: string; readonly state: AgentState }
   /** Nothing is known of it just now; `silence` of the view says why, unless something else speaks there. */
   | { readonly type: 'silent'; readonly view: DirectorView }
@@ -20,12 +20,12 @@ export type LiveNews =
 
 export interface LiveOptions {
   readonly everyMs: number;
-  readonly onNews: (news: LiveNews) => void;
+  readonly onUpdate: (update: LiveUpdate) => void;
 }
 
 /** Beyond the interval: an agent that tells nothing for longer is not reached any more. */
-const SILENCE_MS = 5_000;
-const CONNECT_MS = 8_000;
+const STREAM_TIMEOUT_MS = 5_000;
+const CONNECT_TIMEOUT_MS = 8_000;
 const RETRY_MS = { first: 500, most: 5_000 } as const;
 
 export class LiveDirector {
@@ -65,10 +65,13 @@ export class LiveDirector {
     const { signal } = this.#ended;
     while (!signal.aborted) {
       try {
-        this.#connection ??= await this.#connect(this.#target.connection, { signal, connectTimeoutMs: CONNECT_MS });
-        await this.#listen(this.#connection);
+        this.#connection ??= await this.#connect(this.#target.connection, {
+          signal,
+          connectTimeoutMs: CONNECT_TIMEOUT_MS,
+        });
+        await this.#streamState(this.#connection);
       } catch (error) {
-        if (!signal.aborted) await this.#tellSilence(error);
+        if (!signal.aborted) await this.#reportStreamFailure(error);
       }
       await pause(this.#retryMs, undefined, { signal }).catch(() => undefined);
       this.#retryMs = Math.min(RETRY_MS.most, this.#retryMs * 2);
@@ -78,29 +81,32 @@ export class LiveDirector {
   async end(): Promise<void> {
     this.#ended.abort();
     this.#streaming.abort();
-    await this.#drop();
+    await this.#disconnect();
   }
 
-  async #drop(): Promise<void> {
+  async #disconnect(): Promise<void> {
     const connection = this.#connection;
     this.#connection = null;
     await connection?.close().catch(() => undefined);
   }
 
   /** As long as the agent speaks; another pace begins anew. */
-  async #listen(connection: Connection): Promise<void> {
-    const client = createAgentClient(this.name, dialThrough(connection));
+  async #streamState(connection: Connection): Promise<void> {
+    const client = createAgentClient(this.name, createDialer(connection));
     while (!this.#ended.signal.aborted) {
       this.#streaming = new AbortController();
       const { signal } = this.#streaming;
       const everyMs = this.#everyMs;
-      const watchdog = setTimeout(() => this.#streaming.abort(new Error('silence')), everyMs + SILENCE_MS + CONNECT_MS);
-      void this.#hearEvents(client, signal);
+      const watchdog = setTimeout(
+        () => this.#streaming.abort(new Error('silence')),
+        everyMs + STREAM_TIMEOUT_MS + CONNECT_TIMEOUT_MS,
+      );
+      void this.#streamEvents(client, signal);
       try {
         for await (const state of watchState(client, { everyMs, signal })) {
           watchdog.refresh();
           this.#retryMs = RETRY_MS.first;
-          this.#options.onNews({ type: 'state', director: this.name, state });
+          this.#options.onUpdate({ type: 'state', director: this.name, state });
         }
       } finally {
         clearTimeout(watchdog);
@@ -111,13 +117,13 @@ export class LiveDirector {
   }
 
   /** They come beside the state; when they end, the state's end says why. */
-  async #hearEvents(client: ReturnType<typeof createAgentClient>, signal: AbortSignal): Promise<void> {
+  async #streamEvents(client: ReturnType<typeof createAgentClient>, signal: AbortSignal): Promise<void> {
     try {
       for await (const line of client.stream(`/v1/events?follow&since=${this.#seq}`, { signal })) {
         const event = agentEvent.safeParse(line);
         if (!event.success) continue;
         this.#seq = event.data.seq;
-        this.#options.onNews({ type: 'event', event: event.data });
+        this.#options.onUpdate({ type: 'event', event: event.data });
       }
     } catch {
       // told by the state's stream
@@ -125,14 +131,14 @@ export class LiveDirector {
   }
 
   /** A connection that still works tells what is there instead of an agent, and also the state of an agent that has no stream yet. */
-  async #tellSilence(error: unknown): Promise<void> {
+  async #reportStreamFailure(error: unknown): Promise<void> {
     const failure = { director: this.name, state: null, silence: (error as Error).message };
     const connection = this.#connection;
-    if (connection === null) return this.#options.onNews({ type: 'silent', view: failure });
-    const one = { target: this.#target, connection, failure: null };
-    const [view = failure] = await watch([one]);
-    if (one.connection === null) await this.#drop();
-    if (view.state === null) this.#options.onNews({ type: 'silent', view });
-    else this.#options.onNews({ type: 'state', director: this.name, state: view.state });
+    if (connection === null) return this.#options.onUpdate({ type: 'silent', view: failure });
+    const polled = { target: this.#target, connection, failure: null };
+    const [view = failure] = await pollDirectors([polled]);
+    if (polled.connection === null) await this.#disconnect();
+    if (view.state === null) this.#options.onUpdate({ type: 'silent', view });
+    else this.#options.onUpdate({ type: 'state', director: this.name, state: view.state });
   }
 }

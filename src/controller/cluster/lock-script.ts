@@ -4,10 +4,10 @@
  * ms without a word from the client after which a connection is given up: ours asks for an answer when it has heard nothing for
  * 5 s, and gives up after four unanswered questions.
  */
-const SILENCE_MS = 30_000;
+const IDLE_TIMEOUT_MS = 30_000;
 
 /** Field 22 of /proc/PID/stat is the start time (proc(5)); the name of a shell has no blanks that would shift it. */
-const BORN = `born() {
+const START_TIME_FUNCTION = `born() {
   at=
   [ -r "/proc/$1/stat" ] && read -r v <"/proc/$1/stat" || return 0
   set -- $v
@@ -19,7 +19,7 @@ const BORN = `born() {
  * is gone, and only the kernel does not know yet (it would ask after two hours). By ss(8): milliseconds since data and since
  * acknowledgements came.
  */
-const DEAF = `deaf() {
+const DEAD_CONNECTION_FUNCTION = `deaf() {
   above=
   p=$1
   while [ "$p" -gt 1 ] 2>/dev/null && [ -r "/proc/$p/stat" ] && read -r v <"/proc/$p/stat"; do
@@ -33,7 +33,7 @@ const DEAF = `deaf() {
       t=\${v##*"$1:"}
       t=\${t%% *}
       case $t in *e+*) return 0 ;; '' | *[!0-9]*) return 1 ;; esac
-      [ "$t" -gt ${SILENCE_MS} ]
+      [ "$t" -gt ${IDLE_TIMEOUT_MS} ]
     }
     while read -r v; do
       case $v in
@@ -56,9 +56,9 @@ const DEAF = `deaf() {
  * Removes a lock whose shell is gone, or whose connection is deaf; what still runs there is ended first. Of several that find it
  * so, the one that leaves its mark there removes it, if it is still the same lock.
  */
-export function sweepText(folder: string): string {
-  return `${BORN}
-${DEAF}
+export function buildSweepScript(folder: string): string {
+  return `${START_TIME_FUNCTION}
+${DEAD_CONNECTION_FUNCTION}
 if [ -r ${folder}/shell ]; then
   read -r pid since <${folder}/shell
   born "$pid"
@@ -76,8 +76,8 @@ fi`;
  * Prints nothing when it has taken the lock, also one that {@link sweepText} removes; else \`held\` and what its holder wrote.
  * @param line what is written down of the holder; no single quote in it.
  */
-export function takeText(folder: string, line: string): string {
-  return `${sweepText(folder)}
+export function buildAcquireScript(folder: string, line: string): string {
+  return `${buildSweepScript(folder)}
 born $$
 own=$at
 if mkdir ${folder} 2>/dev/null; then
@@ -93,9 +93,9 @@ else mkdir ${folder}; fi`;
 export const HOLDER_STATES = ['lives', 'deaf', 'gone'] as const;
 
 /** Prints nothing when there is no lock, else what has become of its shell, and what its holder wrote. */
-export function lookText(folder: string): string {
-  return `${BORN}
-${DEAF}
+export function buildInspectScript(folder: string): string {
+  return `${START_TIME_FUNCTION}
+${DEAD_CONNECTION_FUNCTION}
 if [ -d ${folder} ]; then
   is=gone
   if [ -r ${folder}/shell ]; then
@@ -113,8 +113,8 @@ fi
 }
 
 /** Ends the shell that holds the lock, so that its run does nothing more here, and removes the lock. */
-export function breakText(folder: string): string {
-  return `${BORN}
+export function buildBreakScript(folder: string): string {
+  return `${START_TIME_FUNCTION}
 if [ -r ${folder}/shell ]; then
   read -r pid since <${folder}/shell
   born "$pid"
@@ -124,7 +124,7 @@ rm -rf ${folder}`;
 }
 
 /** Removes the lock if it is this run's. */
-export function freeText(folder: string, token: string): string {
+export function buildReleaseScript(folder: string, token: string): string {
   return `v=
 [ ! -r ${folder}/holder ] || read -r v <${folder}/holder
 case $v in *'"token":"${token}"'*) rm -rf ${folder} ;; esac

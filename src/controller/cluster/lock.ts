@@ -6,16 +6,23 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { LOCK_FOLDER as FOLDER } from '../host/facts/lock-paths.ts';
-import { causeIn, remedyFor } from '../transport/shell/error-cause.ts';
+import { extractErrorCause, suggestRemedy } from '../transport/shell/error-cause.ts';
 import type { Connection } from '../transport/ssh/connection.ts';
 import { HostError } from './failure.ts';
-import type { Reading } from './hosts.ts';
-import { breakText, freeText, HOLDER_STATES, lookText, sweepText, takeText } from './lock-script.ts';
+import type { HostSnapshot } from './hosts.ts';
+import {
+  buildAcquireScript,
+  buildBreakScript,
+  buildInspectScript,
+  buildReleaseScript,
+  buildSweepScript,
+  HOLDER_STATES,
+} from './lock-script.ts';
 
-const WAIT_MS = 20_000;
+const DEFAULT_WAIT_MS = 20_000;
 const POLL_MS = 1_000;
 
-export interface Holder {
+export interface LockHolder {
   /** Tells one run's lock from another's. */
   readonly token: string;
   /** user@machine. */
@@ -28,7 +35,7 @@ export interface Holder {
 export class LockHeldError extends Error {
   readonly hints: readonly string[];
 
-  constructor(host: string, { who, since, why }: Partial<Holder>) {
+  constructor(host: string, { who, since, why }: Partial<LockHolder>) {
     super(
       `${host}: the cluster is locked by ${who ?? 'somebody'} since ${since ?? 'an unknown time'} (${why ?? 'no reason given'})`,
     );
@@ -56,20 +63,20 @@ export interface LockOptions {
  * Takes the lock on every director, one after another.
  * @throws LockHeldError, HostError, ConnectionFailure, after freeing what was taken.
  */
-export async function takeLock(
+export async function acquireLock(
   directors: readonly Connection[],
-  holder: Holder,
+  holder: LockHolder,
   options: LockOptions = {},
 ): Promise<Lock> {
   const ordered = [...directors].sort((a, b) => (a.host.name < b.host.name ? -1 : 1));
-  const taken: Connection[] = [];
+  const acquired: Connection[] = [];
   const release = async () => {
-    await Promise.all(taken.map((connection) => unlock(connection, freeText(FOLDER, holder.token))));
+    await Promise.all(acquired.map((connection) => unlock(connection, buildReleaseScript(FOLDER, holder.token))));
   };
   try {
     for (const connection of ordered) {
-      await take(connection, holder, options);
-      taken.push(connection);
+      await acquireOnHost(connection, holder, options);
+      acquired.push(connection);
     }
   } catch (error) {
     await release();
@@ -78,70 +85,73 @@ export async function takeLock(
   return { release };
 }
 
-async function take(connection: Connection, holder: Holder, options: LockOptions): Promise<void> {
-  const { waitMs = WAIT_MS, signal, onWait } = options;
+async function acquireOnHost(connection: Connection, holder: LockHolder, options: LockOptions): Promise<void> {
+  const { waitMs = DEFAULT_WAIT_MS, signal, onWait } = options;
   const host = connection.host.name;
-  const until = Date.now() + waitMs;
+  const deadline = Date.now() + waitMs;
   for (let first = true; ; first = false) {
-    const other = await tryToTake(connection, holder, signal);
+    const other = await tryAcquire(connection, holder, signal);
     if (other === null) return;
-    if (Date.now() > until || signal?.aborted) throw new LockHeldError(host, other);
+    if (Date.now() > deadline || signal?.aborted) throw new LockHeldError(host, other);
     if (first) onWait?.(host, `waits for the lock of ${other.who ?? 'somebody'} (${other.why ?? 'no reason given'})`);
     await pause(POLL_MS, undefined, signal ? { signal } : {}).catch(() => undefined);
   }
 }
 
 /** Null: taken; else who has it. */
-async function tryToTake(
+async function tryAcquire(
   connection: Connection,
-  holder: Holder,
+  holder: LockHolder,
   signal: AbortSignal | undefined,
-): Promise<Partial<Holder> | null> {
+): Promise<Partial<LockHolder> | null> {
   const line = JSON.stringify(holder).replaceAll("'", '’');
-  const steps = [{ name: 'lock', text: takeText(FOLDER, line) }];
+  const steps = [{ name: 'lock', text: buildAcquireScript(FOLDER, line) }];
   const result = await connection.runScript(steps, signal ? { signal } : {});
   if (result.failed) {
-    const cause = causeIn(result.failed.stderr);
+    const cause = extractErrorCause(result.failed.stderr);
     throw new HostError(connection.host.name, `the lock ${FOLDER} cannot be made: ${cause}`, [
-      remedyFor(cause) ?? 'Mend that there and apply again.',
+      suggestRemedy(cause) ?? 'Mend that there and apply again.',
     ]);
   }
-  const [word, found = ''] = (result.steps[0]?.stdout ?? '').split('\n');
-  return word === 'held' ? holderOf(found) : null;
+  const [status, found = ''] = (result.steps[0]?.stdout ?? '').split('\n');
+  return status === 'held' ? parseHolder(found) : null;
 }
 
 /** The lock of one director, as it is found. */
-export interface LockFound {
-  readonly holder: Partial<Holder>;
+export interface LockStatus {
+  readonly holder: Partial<LockHolder>;
   readonly shell: (typeof HOLDER_STATES)[number];
 }
 
 /** null: nobody has it. @throws HostError, ConnectionFailure */
-export async function lookAtLock(connection: Connection): Promise<LockFound | null> {
-  const { steps, failed } = await connection.runScript([{ name: 'lock', text: lookText(FOLDER) }]);
-  if (failed) throw new HostError(connection.host.name, `the lock cannot be read: ${causeIn(failed.stderr)}`);
-  const [word = '', line = ''] = (steps[0]?.stdout ?? '').split('\n');
-  const shell = HOLDER_STATES.find((state) => state === word);
-  return shell === undefined ? null : { shell, holder: holderOf(line) };
+export async function inspectLock(connection: Connection): Promise<LockStatus | null> {
+  const { steps, failed } = await connection.runScript([{ name: 'lock', text: buildInspectScript(FOLDER) }]);
+  if (failed) throw new HostError(connection.host.name, `the lock cannot be read: ${extractErrorCause(failed.stderr)}`);
+  const [status = '', line = ''] = (steps[0]?.stdout ?? '').split('\n');
+  const shell = HOLDER_STATES.find((state) => state === status);
+  return shell === undefined ? null : { shell, holder: parseHolder(line) };
 }
 
 /** Whoever has it: a run that lives loses its connection to this director. @throws HostError, ConnectionFailure */
 export async function breakLock(connection: Connection): Promise<void> {
-  const { failed } = await connection.runScript([{ name: 'lock', text: breakText(FOLDER) }]);
-  if (failed) throw new HostError(connection.host.name, `the lock cannot be removed: ${causeIn(failed.stderr)}`);
+  const { failed } = await connection.runScript([{ name: 'lock', text: buildBreakScript(FOLDER) }]);
+  if (failed)
+    throw new HostError(connection.host.name, `the lock cannot be removed: ${extractErrorCause(failed.stderr)}`);
 }
 
 /** Removes locks that were found with the facts and whose runs have died. Never throws: the next to take one removes it, too. */
-export async function sweepLocks(readings: readonly Reading[]): Promise<void> {
-  const locked = readings.flatMap((one) => ('facts' in one && one.facts.isLocked ? [one.connection] : []));
-  await Promise.all(locked.map((connection) => unlock(connection, sweepText(FOLDER))));
+export async function removeStaleLocks(snapshots: readonly HostSnapshot[]): Promise<void> {
+  const locked = snapshots.flatMap((reading) =>
+    'facts' in reading && reading.facts.isLocked ? [reading.connection] : [],
+  );
+  await Promise.all(locked.map((connection) => unlock(connection, buildSweepScript(FOLDER))));
 }
 
 async function unlock(connection: Connection, text: string): Promise<void> {
   await connection.runScript([{ name: 'unlock', text }], { timeoutMs: 10_000 }).catch(() => undefined);
 }
 
-function holderOf(line: string): Partial<Holder> {
+function parseHolder(line: string): Partial<LockHolder> {
   try {
     const value: unknown = JSON.parse(line);
     return typeof value === 'object' && value !== null ? value : {};

@@ -4,7 +4,7 @@ import type { SecretSource } from '../../model/config/config.ts';
 const MASK = '***';
 
 /** Shorter ones are parts of ordinary words. */
-const SHORTEST = 3;
+const MIN_SECRET_LENGTH = 3;
 
 /** Whether a value of a Config is a secret: exactly these two members. */
 export function isSecret(value: unknown): value is SecretSource {
@@ -15,22 +15,22 @@ export function isSecret(value: unknown): value is SecretSource {
 }
 
 /** The literal secrets in a value, wherever they are. */
-export function secretsIn(value: unknown): string[] {
+export function findSecrets(value: unknown): string[] {
   if (typeof value !== 'object' || value === null) return [];
   if (isSecret(value)) return value.source === 'literal' ? [value.value] : [];
-  return Object.values(value).flatMap(secretsIn);
+  return Object.values(value).flatMap(findSecrets);
 }
 
 /** Masks them in a text, also as JSON writes them. @param value what has the secrets, such as a Config */
-export function maskFor(value: unknown): (text: string) => string {
-  const found = secretsIn(value).filter((secret) => secret.length >= SHORTEST);
-  const written = found.flatMap((secret) => [
+export function createRedactor(value: unknown): (text: string) => string {
+  const found = findSecrets(value).filter((secret) => secret.length >= MIN_SECRET_LENGTH);
+  const variants = found.flatMap((secret) => [
     secret,
     JSON.stringify(secret).slice(1, -1),
     ...secret.trim().split('\n'),
   ]);
-  const secrets = [...new Set(written)]
-    .filter((secret) => secret.length >= SHORTEST)
+  const secrets = [...new Set(variants)]
+    .filter((secret) => secret.length >= MIN_SECRET_LENGTH)
     .sort((a, b) => b.length - a.length);
   return (text) => secrets.reduce((masked, secret) => masked.replaceAll(secret, MASK), text);
 }

@@ -8,12 +8,12 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { RunEvent } from './apply/run.ts';
 
-const KEPT = 200;
+const MAX_HISTORY_FILES = 200;
 /** File systems take 255 bytes. */
-const LONGEST_NAME = 100;
-const FILE = /^\d{8}T\d{9}Z-.*\.ndjson$/;
+const MAX_NAME_LENGTH = 100;
+const HISTORY_FILE_PATTERN = /^\d{8}T\d{9}Z-.*\.ndjson$/;
 
-export interface Begun {
+export interface RunHeader {
   /** Or what else it is about: a playbook. */
   readonly cluster: string;
   /** `apply of shop`. */
@@ -23,18 +23,22 @@ export interface Begun {
   readonly hosts: readonly string[];
 }
 
-export interface Journal {
+export interface RunHistoryWriter {
   write(event: RunEvent | { readonly type: 'end'; readonly ended: string }): void;
   close(): void;
 }
 
 /** XDG Base Directory Specification: state that is worth keeping, and no more than that. */
-export function journalFolder(env: Readonly<Record<string, string | undefined>> = process.env): string {
+export function getRunHistoryFolder(env: Readonly<Record<string, string | undefined>> = process.env): string {
   const state = env['XDG_STATE_HOME'];
   return join(state?.startsWith('/') ? state : join(homedir(), '.local/state'), 'lvsctl/runs');
 }
 
-export function openJournal(begun: Begun, folder = journalFolder(), now: () => Date = () => new Date()): Journal {
+export function openRunHistory(
+  header: RunHeader,
+  folder = getRunHistoryFolder(),
+  now: () => Date = () => new Date(),
+): RunHistoryWriter {
   let file: number | null = null;
   const write = (entry: object): void => {
     if (file === null) return;
@@ -49,14 +53,14 @@ export function openJournal(begun: Begun, folder = journalFolder(), now: () => D
     prune(folder);
     const at = now().toISOString().replaceAll(/[-:.]/g, '');
     file = openSync(
-      join(folder, `${at}-${process.pid}-${begun.cluster.replaceAll(/[^\w.-]/g, '_').slice(-LONGEST_NAME)}.ndjson`),
+      join(folder, `${at}-${process.pid}-${header.cluster.replaceAll(/[^\w.-]/g, '_').slice(-MAX_NAME_LENGTH)}.ndjson`),
       'a',
       0o600,
     );
   } catch {
     // A home that is read-only, or none at all.
   }
-  write({ type: 'begin', schema: 1, ...begun });
+  write({ type: 'begin', schema: 1, ...header });
   return {
     write,
     close() {
@@ -67,17 +71,17 @@ export function openJournal(begun: Begun, folder = journalFolder(), now: () => D
 }
 
 function prune(folder: string): void {
-  const files = readdirSync(folder).filter((name) => FILE.test(name));
-  for (const name of files.sort().slice(0, Math.max(0, files.length - KEPT + 1)))
+  const files = readdirSync(folder).filter((name) => HISTORY_FILE_PATTERN.test(name));
+  for (const name of files.sort().slice(0, Math.max(0, files.length - MAX_HISTORY_FILES + 1)))
     rmSync(join(folder, name), { force: true });
 }
 
 /** Hosts that failed in the newest run of a cluster, or were at work when it was killed; null: no run is known. */
-export async function failedLastTime(cluster: string, folder = journalFolder()): Promise<string[] | null> {
-  const files = (await readdir(folder).catch(() => [])).filter((name) => FILE.test(name)).sort();
+export async function findLastFailedHosts(cluster: string, folder = getRunHistoryFolder()): Promise<string[] | null> {
+  const files = (await readdir(folder).catch(() => [])).filter((name) => HISTORY_FILE_PATTERN.test(name)).sort();
   for (const name of files.reverse()) {
-    const entries = (await readFile(join(folder, name), 'utf8').catch(() => '')).split('\n').flatMap(entryOf);
-    if (entries[0]?.type === 'begin' && entries[0].cluster === cluster) return failedIn(entries);
+    const entries = (await readFile(join(folder, name), 'utf8').catch(() => '')).split('\n').flatMap(parseEntry);
+    if (entries[0]?.type === 'begin' && entries[0].cluster === cluster) return findFailedHosts(entries);
   }
   return null;
 }
@@ -89,7 +93,7 @@ interface Entry {
 }
 
 /** A line that was cut off is none. */
-function entryOf(line: string): Entry[] {
+function parseEntry(line: string): Entry[] {
   try {
     const value: unknown = JSON.parse(line);
     return typeof value === 'object' && value !== null ? [value] : [];
@@ -98,7 +102,7 @@ function entryOf(line: string): Entry[] {
   }
 }
 
-function failedIn(entries: readonly Entry[]): string[] {
+function findFailedHosts(entries: readonly Entry[]): string[] {
   const failed = new Set<string>();
   const busy = new Set<string>();
   for (const { type, host } of entries) {

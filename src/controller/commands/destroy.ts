@@ -1,22 +1,22 @@
 /** `lvsctl destroy`: undoes all that apply did, and only that. */
 import { Command } from 'commander';
-import { destroyHosts, modulesLeft, undoing } from '../cluster/destroy/destroy.ts';
-import { type Need, needsOf } from '../cluster/destroy/in-use.ts';
+import { destroyHosts, listRemainingModules, planDestroy as undoing } from '../cluster/destroy/destroy.ts';
+import { findInUseReasons, type InUseReason } from '../cluster/destroy/in-use.ts';
 import type { HostFailure } from '../cluster/failure.ts';
-import { closeAll, type Reading } from '../cluster/hosts.ts';
+import { closeHostConnections, type HostSnapshot } from '../cluster/hosts.ts';
 import type { HostPlan } from '../cluster/plan/plan.ts';
-import { statesIn, type View } from '../cluster/plan/snapshot.ts';
-import { exitCodeOf, type Outcome } from '../output/exit-code.ts';
+import { type ClusterSnapshot, collectAgentStates } from '../cluster/plan/snapshot.ts';
+import { type Outcome, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput, type Output } from '../output/output.ts';
-import { canAsk, confirm } from '../output/prompt.ts';
-import { type Cluster, openCluster, type ReadCluster, readCluster } from './context/cluster.ts';
-import { underLock } from './context/locked-run.ts';
-import { refuseNeeded } from './context/removal-guards.ts';
-import { type ChoiceOptions, lockWaitOf, withLockWait } from './context/shared-options.ts';
-import { planText } from './plan/render.ts';
+import { canPrompt, confirm } from '../output/prompt.ts';
+import { type ClusterContext, openCluster, type RefreshableSnapshot, readCluster } from './context/cluster.ts';
+import { runUnderLock } from './context/locked-run.ts';
+import { requireHostsUnused } from './context/removal-guards.ts';
+import { addLockWaitOption, parseLockWait, type SelectionOptions } from './context/shared-options.ts';
+import { formatPlan } from './plan/render.ts';
 
-interface DestroyOptions extends ChoiceOptions {
+interface DestroyOptions extends SelectionOptions {
   readonly yes?: boolean;
   readonly check?: boolean;
   readonly partial?: boolean;
@@ -43,32 +43,32 @@ export function destroyCommand(): Command {
     .option('--check', 'only show what would go')
     .option('--limit <hosts>', 'only these, which nobody needs any more: names, groups, patterns')
     .option('--partial', 'also when hosts cannot be reached: they keep what they have');
-  return withLockWait(command)
+  return addLockWaitOption(command)
     .addHelpText('after', EXAMPLES)
-    .action(async (topology: string | undefined, _options, own: Command) => {
-      const globals = own.optsWithGlobals<DestroyOptions>();
+    .action(async (topology: string | undefined, _options, actionCommand: Command) => {
+      const globals = actionCommand.optsWithGlobals<DestroyOptions>();
       process.exitCode = await destroy({ ...globals, topology: topology ?? globals.topology });
     });
 }
 
 async function destroy(options: DestroyOptions): Promise<number> {
   const output = createOutput(options);
-  const lockWaitMs = lockWaitOf(options);
+  const lockWaitMs = parseLockWait(options);
   const cluster = await openCluster(options, { isWhole: true });
-  const read = await readCluster(cluster);
+  const snapshot = await readCluster(cluster);
   try {
-    const look = lookAt(read, options.limit === undefined ? null : cluster.isMeant);
-    const { plans, failures, only } = look;
+    const destroyPlan = planDestroy(snapshot, options.limit === undefined ? null : cluster.isSelected);
+    const { plans, failures, only } = destroyPlan;
     for (const { message, hints } of failures) output.error([message, ...hints].join('\n  '));
-    const isStuck = failures.length > 0 && !options.partial;
-    if (options.check || isStuck || isClean(plans)) return show(read, look, options, output);
-    if (only !== null) refuseNeeded(read, leavingIn(plans));
-    output.painted(planText(plans, output.messageStyle, false));
-    if (!options.yes) await ask(output, cluster.config.cluster, only);
+    const isBlocked = failures.length > 0 && !options.partial;
+    if (options.check || isBlocked || isClean(plans)) return printPlanOnly(snapshot, destroyPlan, options, output);
+    if (only !== null) requireHostsUnused(snapshot, listHostsWithChanges(plans));
+    output.styledNote(formatPlan(plans, output.messageStyle, false));
+    if (!options.yes) await confirmDestroy(output, cluster.config.cluster, only);
     const outcomes = failures.map(({ kind }): Outcome => kind);
-    return exitCodeOf([...outcomes, ...(await perform(read, plans, { lockWaitMs, only }, output))]);
+    return toExitCode([...outcomes, ...(await executeDestroy(snapshot, plans, { lockWaitMs, only }, output))]);
   } finally {
-    await closeAll(read.readings);
+    await closeHostConnections(snapshot.readings);
   }
 }
 
@@ -77,43 +77,48 @@ function isClean(plans: readonly HostPlan[]): boolean {
 }
 
 /** Nothing is done: it was not asked for, there is nothing to do, or hosts could not be read. */
-function show(
-  read: ReadCluster,
-  { plans, failures, needs }: Look,
+function printPlanOnly(
+  snapshot: RefreshableSnapshot,
+  { plans, failures, needs }: DestroyPlan,
   { check = false, partial = false }: DestroyOptions,
   output: Output,
 ): number {
-  output.document(documentOf(read, plans, 'nothing done'));
-  output.text(planText(plans, output.style, false));
+  output.document(buildDestroyDocument(snapshot, plans, 'nothing done'));
+  output.text(formatPlan(plans, output.style, false));
   for (const { why } of needs) output.note(`as things are it is refused: ${why}`);
   if (failures.length > 0 && !partial && !check) output.note('so nothing is undone; --partial goes on without them');
   const outcomes = failures.map(({ kind }): Outcome => kind);
-  return exitCodeOf(check && !isClean(plans) ? [...outcomes, 'differences'] : outcomes);
+  return toExitCode(check && !isClean(plans) ? [...outcomes, 'differences'] : outcomes);
 }
 
-interface Look {
+interface DestroyPlan {
   readonly plans: readonly HostPlan[];
   readonly failures: readonly HostFailure[];
   /** Why others still need them. */
-  readonly needs: readonly Need[];
+  readonly needs: readonly InUseReason[];
   /** The hosts that are meant; null: all, and the service ends. */
   readonly only: readonly string[] | null;
 }
 
 /** @param isMeant - null: all */
-function lookAt(read: ReadCluster, isMeant: Cluster['isMeant'] | null): Look {
-  const { config, readings } = read;
-  const meant = readings.filter(({ target }) => isMeant?.(target.wanted.host) ?? true);
-  const plans = meant.map((reading) => planOf(reading, read));
+function planDestroy(snapshot: RefreshableSnapshot, isSelected: ClusterContext['isSelected'] | null): DestroyPlan {
+  const { config, readings } = snapshot;
+  const selected = readings.filter(({ target }) => isSelected?.(target.wanted.host) ?? true);
+  const plans = selected.map((reading) => planHostDestroy(reading, snapshot));
   // Only the directors know whether the others are needed.
-  const asked = readings.filter((one) => meant.includes(one) || one.target.wanted.director !== null);
-  const failures = asked.flatMap((reading) => ('failure' in reading ? [reading.failure] : []));
-  if (isMeant === null) return { plans, failures, needs: [], only: null };
-  const leaving = leavingIn(plans);
-  return { plans, failures, needs: needsOf(config, statesIn(readings), leaving), only: plans.map(({ host }) => host) };
+  const required = readings.filter((reading) => selected.includes(reading) || reading.target.wanted.director !== null);
+  const failures = required.flatMap((reading) => ('failure' in reading ? [reading.failure] : []));
+  if (isSelected === null) return { plans, failures, needs: [], only: null };
+  const leaving = listHostsWithChanges(plans);
+  return {
+    plans,
+    failures,
+    needs: findInUseReasons(config, collectAgentStates(readings), leaving),
+    only: plans.map(({ host }) => host),
+  };
 }
 
-function planOf(reading: Reading, { shared }: ReadCluster): HostPlan {
+function planHostDestroy(reading: HostSnapshot, { shared }: RefreshableSnapshot): HostPlan {
   const { host, director } = reading.target.wanted;
   return {
     host,
@@ -129,43 +134,48 @@ function planOf(reading: Reading, { shared }: ReadCluster): HostPlan {
   };
 }
 
-function leavingIn(plans: readonly HostPlan[]): string[] {
+function listHostsWithChanges(plans: readonly HostPlan[]): string[] {
   return plans.filter(({ changes }) => changes.length > 0).map(({ host }) => host);
 }
 
-async function ask(output: Output, cluster: string, only: readonly string[] | null): Promise<void> {
-  if (!canAsk(output)) throw new Failure(5, 'nobody can be asked here', ['say --yes to destroy without being asked']);
+async function confirmDestroy(output: Output, cluster: string, only: readonly string[] | null): Promise<void> {
+  if (!canPrompt(output))
+    throw new Failure(5, 'nobody can be asked here', ['say --yes to destroy without being asked']);
   const what = only === null ? `End the service of ${cluster} and undo all this?` : 'Undo all this?';
   if (!(await confirm(what))) throw new Failure(130, 'nothing was changed');
 }
 
-async function perform(
-  read: ReadCluster,
+async function executeDestroy(
+  snapshot: RefreshableSnapshot,
   plans: readonly HostPlan[],
   { lockWaitMs, only }: { readonly lockWaitMs: number; readonly only: readonly string[] | null },
   output: Output,
 ): Promise<Outcome[]> {
-  const why = `destruction of ${only?.join(', ') ?? read.config.cluster}`;
-  const recheck = (now: View): void => {
-    if (only !== null) refuseNeeded(now, leavingIn(plans));
+  const why = `destruction of ${only?.join(', ') ?? snapshot.config.cluster}`;
+  const recheck = (now: ClusterSnapshot): void => {
+    if (only !== null) requireHostsUnused(now, listHostsWithChanges(plans));
   };
-  const { ended, hosts } = await underLock({ ...read, why, absent: [], lockWaitMs, recheck }, output, async (run) => ({
-    ended: await destroyHosts(run, read.config, only),
-    hosts: run.hosts.filter(({ target }) => plans.some(({ host }) => host === target.wanted.host)),
-  }));
-  output.document(documentOf(read, plans, ended));
-  const loaded = [...new Set(hosts.flatMap(modulesLeft))];
+  const { ended, hosts } = await runUnderLock(
+    { ...snapshot, why, absent: [], lockWaitMs, recheck },
+    output,
+    async (run) => ({
+      ended: await destroyHosts(run, snapshot.config, only),
+      hosts: run.hosts.filter(({ target }) => plans.some(({ host }) => host === target.wanted.host)),
+    }),
+  );
+  output.document(buildDestroyDocument(snapshot, plans, ended));
+  const loaded = [...new Set(hosts.flatMap(listRemainingModules))];
   if (loaded.length > 0) output.note(`modules stay loaded until the next boot: ${loaded.join(', ')}`);
   if (ended === 'done') output.text(`nothing of lvsctl is left on ${hosts.length} hosts`);
   else output.note(`${ended}: what was undone stays so, and the next destroy goes on from there`);
-  return [...hosts.flatMap(({ failure }): Outcome[] => (failure === null ? [] : [failure.kind])), outcomeOf(ended)];
+  return [...hosts.flatMap(({ failure }): Outcome[] => (failure === null ? [] : [failure.kind])), getRunOutcome(ended)];
 }
 
-function outcomeOf(ended: 'done' | 'failed' | 'stopped'): Outcome {
+function getRunOutcome(ended: 'done' | 'failed' | 'stopped'): Outcome {
   return ended === 'stopped' ? 'interrupted' : ended;
 }
 
-function documentOf({ config }: ReadCluster, plans: readonly HostPlan[], ended: string) {
+function buildDestroyDocument({ config }: RefreshableSnapshot, plans: readonly HostPlan[], ended: string) {
   return {
     schema: 1,
     cluster: config.cluster,

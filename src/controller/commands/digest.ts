@@ -18,7 +18,7 @@ interface Page {
 
 const TIMEOUT_MS = 10_000;
 /** What a check would read. */
-const LONGEST = 16_777_216;
+const MAX_BODY_BYTES = 16_777_216;
 
 const EXAMPLES = `
 The digests are those of the body as it is sent, unpacked by nobody, and no redirect is followed: as a check sees it. The first
@@ -48,7 +48,7 @@ async function run(text: string, options: DigestOptions): Promise<void> {
   if (url === null || !/^https?:$/.test(url.protocol))
     throw new Failure(5, `${text} is no URL that a check could ask`, ['write http://10.77.1.21/index.html']);
   const output = createOutput(options);
-  const { status, body } = await fetched(url, options);
+  const { status, body } = await fetchPage(url, options);
   if (status > 299) throw new Failure(2, `${text} answers with status ${status}`, ['check the path, or --host']);
   const [md5, sha256] = ['md5', 'sha256'].map((kind) => createHash(kind).update(body).digest('hex'));
   output.document({ schema: 1, url: text, status, bytes: body.length, md5, sha256 });
@@ -57,12 +57,12 @@ async function run(text: string, options: DigestOptions): Promise<void> {
   output.note(`as a check: { ${kind}: ${url.pathname}${url.search}, sha256: ${sha256} }`);
 }
 
-function fetched(url: URL, { host, insecure }: DigestOptions): Promise<Page> {
+function fetchPage(url: URL, { host, insecure }: DigestOptions): Promise<Page> {
   return new Promise((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void => {
-      const [code, why] =
-        error.name === 'TimeoutError' ? [4, `no answer within ${TIMEOUT_MS / 1000} s`] : reasonOf(error);
-      reject(new Failure(code as 2 | 4, `${url.href}: ${why}`, [], { cause: error }));
+      const [code, reason] =
+        error.name === 'TimeoutError' ? [4, `no answer within ${TIMEOUT_MS / 1000} s`] : classifyRequestError(error);
+      reject(new Failure(code as 2 | 4, `${url.href}: ${reason}`, [], { cause: error }));
     };
     const request = (url.protocol === 'https:' ? requestHttps : requestHttp)(url, {
       agent: false,
@@ -77,7 +77,8 @@ function fetched(url: URL, { host, insecure }: DigestOptions): Promise<Page> {
       response.on('data', (part: Buffer) => {
         parts.push(part);
         length += part.length;
-        if (length > LONGEST) request.destroy(new Error(`the page is longer than ${LONGEST / 1_048_576} MiB`));
+        if (length > MAX_BODY_BYTES)
+          request.destroy(new Error(`the page is longer than ${MAX_BODY_BYTES / 1_048_576} MiB`));
       });
       response.on('end', () => resolve({ status: response.statusCode ?? 0, body: Buffer.concat(parts) }));
       response.on('error', fail);
@@ -86,8 +87,10 @@ function fetched(url: URL, { host, insecure }: DigestOptions): Promise<Page> {
   });
 }
 
-function reasonOf(error: NodeJS.ErrnoException): [2 | 4, string] {
-  const isAway = /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ETIMEDOUT|ENOTFOUND|EAI_AGAIN)$/.test(error.code ?? '');
+function classifyRequestError(error: NodeJS.ErrnoException): [2 | 4, string] {
+  const isUnreachable = /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ETIMEDOUT|ENOTFOUND|EAI_AGAIN)$/.test(
+    error.code ?? '',
+  );
   if (error.name === 'AbortError') return [4, `no answer within ${TIMEOUT_MS / 1000} s`];
-  return [isAway ? 4 : 2, error.message];
+  return [isUnreachable ? 4 : 2, error.message];
 }

@@ -1,18 +1,18 @@
 /** `lvsctl doctor`: follows a request from its name to its answer, and says at each station what is wrong and what mends it. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { Command } from 'commander';
-import { promptConnect } from '../cluster/connect-deadline.ts';
-import { look } from '../cluster/doctor/collect-evidence.ts';
+import { withConnectDeadline } from '../cluster/connect-deadline.ts';
+import { collectEvidence } from '../cluster/doctor/collect-evidence.ts';
 import { diagnose } from '../cluster/doctor/diagnose.ts';
 import type { Finding } from '../cluster/doctor/finding.ts';
-import { bundleText } from '../cluster/doctor/support-bundle.ts';
-import { closeAll } from '../cluster/hosts.ts';
-import { printable } from '../output/escape-control.ts';
-import { exitCodeOf } from '../output/exit-code.ts';
+import { formatSupportBundle } from '../cluster/doctor/support-bundle.ts';
+import { closeHostConnections } from '../cluster/hosts.ts';
+import { escapeControlChars } from '../output/escape-control.ts';
+import { toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput, type Output } from '../output/output.ts';
 import { type ClusterOptions, openCluster, readCluster } from './context/cluster.ts';
-import { reasonOf, topologyPath } from './context/topology.ts';
+import { describeFileError, getTopologyPath } from './context/topology.ts';
 
 interface DoctorOptions extends ClusterOptions {
   readonly service?: string;
@@ -53,32 +53,35 @@ async function run(options: DoctorOptions): Promise<number> {
     throw new Failure(5, `the topology has no service ${options.service}`, [
       `it has ${config.services.map(({ name }) => name).join(', ')}`,
     ]);
-  const view = await readCluster({ ...cluster, connect: promptConnect(cluster.connect) });
+  const snapshot = await readCluster({ ...cluster, connect: withConnectDeadline(cluster.connect) });
   try {
-    const seen = await look(config, view);
-    const findings = diagnose(seen, options.service ?? null);
+    const evidence = await collectEvidence(config, snapshot);
+    const findings = diagnose(evidence, options.service ?? null);
     if (options.bundle !== undefined) {
-      const text = await readFile(topologyPath(options), 'utf8');
-      const bundle = bundleText(seen, findings, text, process.env['LVSCTL_VERSION'] ?? 'development');
+      const text = await readFile(getTopologyPath(options), 'utf8');
+      const bundle = formatSupportBundle(evidence, findings, text, process.env['LVSCTL_VERSION'] ?? 'development');
       await writeFile(options.bundle, bundle, { mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
-        throw new Failure(5, `${options.bundle} cannot be written: ${reasonOf(error)}`, [], { cause: error });
+        throw new Failure(5, `${options.bundle} cannot be written: ${describeFileError(error)}`, [], { cause: error });
       });
       output.note(`${options.bundle}: all that was seen, without secrets`);
     }
     output.document({ schema: 1, cluster: config.cluster, findings });
-    tell(findings, config.cluster, output);
-    return exitCodeOf([findings.some(({ severity }) => severity === 'problem') ? 'differences' : 'done']);
+    printFindings(findings, config.cluster, output);
+    return toExitCode([findings.some(({ severity }) => severity === 'problem') ? 'differences' : 'done']);
   } finally {
-    await closeAll(view.readings);
+    await closeHostConnections(snapshot.readings);
   }
 }
 
-function tell(findings: readonly Finding[], cluster: string, output: Output): void {
+function printFindings(findings: readonly Finding[], cluster: string, output: Output): void {
   const { style } = output;
   for (const { severity, step, what, seen, mend } of findings) {
     const sign = severity === 'problem' ? style.bad('✗') : style.attention('·');
-    const lines = [`${sign} ${step}: ${printable(what)}`, `    ${style.dim('seen:')} ${printable(seen)}`];
-    output.text([...lines, ...mend.map((line) => `    ${style.good('mend:')} ${printable(line)}`)].join('\n'));
+    const lines = [
+      `${sign} ${step}: ${escapeControlChars(what)}`,
+      `    ${style.dim('seen:')} ${escapeControlChars(seen)}`,
+    ];
+    output.text([...lines, ...mend.map((line) => `    ${style.good('mend:')} ${escapeControlChars(line)}`)].join('\n'));
   }
   const problems = findings.filter(({ severity }) => severity === 'problem').length;
   const count = `${problems} thing${problems === 1 ? ' is' : 's are'} wrong with ${cluster}`;

@@ -2,19 +2,25 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { Command, Option } from 'commander';
 import { parseDuration } from '../../model/config/duration.ts';
-import { type AgentEvent, eventDocumentOf } from '../../model/status/event.ts';
-import { type EventFilter, EventQueue, isWanted, LEVELS, sorted } from '../../model/status/event-order.ts';
-import { promptConnect } from '../cluster/connect-deadline.ts';
-import { followEvents, keptEvents } from '../cluster/event-stream.ts';
-import { failureOf } from '../cluster/failure.ts';
+import { type AgentEvent, toEventDocument } from '../../model/status/event.ts';
+import {
+  type EventFilter,
+  EventQueue,
+  LEVELS,
+  matchesEventFilter,
+  sortEvents,
+} from '../../model/status/event-order.ts';
+import { withConnectDeadline } from '../cluster/connect-deadline.ts';
+import { fetchStoredEvents, followEvents } from '../cluster/event-stream.ts';
+import { toHostFailure } from '../cluster/failure.ts';
 import type { Target } from '../cluster/hosts.ts';
-import { printable } from '../output/escape-control.ts';
-import { exitCodeOf } from '../output/exit-code.ts';
+import { escapeControlChars } from '../output/escape-control.ts';
+import { toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput, type Output } from '../output/output.ts';
 import type { Connect } from '../transport/ssh/connection.ts';
 import { type ClusterOptions, openCluster } from './context/cluster.ts';
-import { untilInterrupted } from './context/interrupt.ts';
+import { runUntilInterrupted } from './context/interrupt.ts';
 
 interface EventsOptions extends ClusterOptions {
   readonly follow?: boolean;
@@ -54,22 +60,22 @@ export function eventsCommand(): Command {
 }
 
 async function run(options: EventsOptions): Promise<number> {
-  const filter = filterOf(options);
+  const filter = parseEventFilter(options);
   const output = createOutput(options);
   const { targets, connect } = await openCluster(options);
   const directors = targets.filter(({ wanted }) => wanted.director !== null);
   const show = (events: readonly AgentEvent[]): void => {
-    for (const event of events.filter((one) => isWanted(one, filter))) {
-      output.event(eventDocumentOf(event));
-      output.text(eventLine(event, output));
+    for (const event of events.filter((candidate) => matchesEventFilter(candidate, filter))) {
+      output.event(toEventDocument(event));
+      output.text(formatEvent(event, output));
     }
   };
   return options.follow
-    ? untilInterrupted((signal) => follow(directors, connect, { show, output, signal }))
-    : kept(directors, promptConnect(connect), show, output);
+    ? runUntilInterrupted((signal) => followAllDirectors(directors, connect, { show, output, signal }))
+    : printStoredEvents(directors, withConnectDeadline(connect), show, output);
 }
 
-function filterOf({ since, instance, service, realserver, level }: EventsOptions): EventFilter {
+function parseEventFilter({ since, instance, service, realserver, level }: EventsOptions): EventFilter {
   const ms = since === 'all' ? Number.POSITIVE_INFINITY : parseDuration(since);
   if (ms === undefined) throw new Failure(5, `--since ${since}: expected a duration such as 10m or 2d, or all`);
   return {
@@ -82,7 +88,7 @@ function filterOf({ since, instance, service, realserver, level }: EventsOptions
 }
 
 /** A director that is down is told of, and the others' events are shown. */
-async function kept(
+async function printStoredEvents(
   directors: readonly Target[],
   connect: Connect,
   show: (events: readonly AgentEvent[]) => void,
@@ -91,26 +97,30 @@ async function kept(
   const { signal } = new AbortController();
   const read = await Promise.all(
     directors.map((target) =>
-      keptEvents(target, connect, signal).catch((error: unknown) => failureOf(target.wanted.host, error)),
+      fetchStoredEvents(target, connect, signal).catch((error: unknown) => toHostFailure(target.wanted.host, error)),
     ),
   );
-  show(sorted(read.flatMap((one) => (Array.isArray(one) ? one : []))));
-  const failures = read.flatMap((one) => (Array.isArray(one) ? [] : [one]));
+  show(sortEvents(read.flatMap((item) => (Array.isArray(item) ? item : []))));
+  const failures = read.flatMap((item) => (Array.isArray(item) ? [] : [item]));
   for (const { message, hints } of failures) output.warn([message, ...hints].join('\n  '));
-  return failures.length < directors.length ? 0 : exitCodeOf(failures.map(({ kind }) => kind));
+  return failures.length < directors.length ? 0 : toExitCode(failures.map(({ kind }) => kind));
 }
 
 /** Long enough for a director that is far away, short enough to be called live. */
-const HOLD_MS = 300;
+const REORDER_WINDOW_MS = 300;
 
-interface Following {
+interface FollowContext {
   readonly show: (events: readonly AgentEvent[]) => void;
   readonly output: Output;
   readonly signal: AbortSignal;
 }
 
-async function follow(directors: readonly Target[], connect: Connect, { show, output, signal }: Following) {
-  const queue = new EventQueue(HOLD_MS);
+async function followAllDirectors(
+  directors: readonly Target[],
+  connect: Connect,
+  { show, output, signal }: FollowContext,
+) {
+  const queue = new EventQueue(REORDER_WINDOW_MS);
   const streams = directors.map((target) =>
     followEvents(
       target,
@@ -125,13 +135,13 @@ async function follow(directors: readonly Target[], connect: Connect, { show, ou
   );
   while (!signal.aborted) {
     show(queue.take(performance.now()));
-    await pause(HOLD_MS / 3, undefined, { signal }).catch(() => undefined);
+    await pause(REORDER_WINDOW_MS / 3, undefined, { signal }).catch(() => undefined);
   }
   await Promise.all(streams);
 }
 
-function eventLine({ at, director, level, message }: AgentEvent, { style }: Output): string {
+function formatEvent({ at, director, level, message }: AgentEvent, { style }: Output): string {
   const paint = { error: style.bad, warning: style.attention, notice: style.bold, info: style.dim }[level];
   const time = new Date(at).toISOString().slice(0, 23).replace('T', ' ');
-  return `${time}  ${director}  ${paint(level.padEnd(7))}  ${printable(message)}`;
+  return `${time}  ${director}  ${paint(level.padEnd(7))}  ${escapeControlChars(message)}`;
 }

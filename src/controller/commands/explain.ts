@@ -25,11 +25,11 @@ Examples:
         throw new Failure(5, `the topology has no key '${key}'`, [hint]);
       }
       output.document(found);
-      output.text(found.map((doc) => keyText(doc, output.style)).join('\n\n'));
+      output.text(found.map((doc) => formatKeyDoc(doc, output.style)).join('\n\n'));
     });
 }
 
-function keyText(doc: KeyDoc, style: Style): string {
+function formatKeyDoc(doc: KeyDoc, style: Style): string {
   const [path = '', ...others] = doc.paths;
   const rows: readonly (readonly [string, string | null])[] = [
     ['expected', doc.expected],

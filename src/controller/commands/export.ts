@@ -3,15 +3,15 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import type { Config } from '../../model/config/config.ts';
-import { ansibleText } from '../convert/ansible-inventory.ts';
-import { zoneText } from '../convert/dns-zone.ts';
-import { ipvsadmText } from '../convert/ipvsadm-rules.ts';
+import { formatAnsibleInventory } from '../convert/ansible-inventory.ts';
+import { formatDnsZone } from '../convert/dns-zone.ts';
+import { formatIpvsadmRules } from '../convert/ipvsadm-rules.ts';
 import { exportKeepalived } from '../convert/keepalived/export/export-keepalived.ts';
-import { exitCodeOf } from '../output/exit-code.ts';
+import { toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput } from '../output/output.ts';
-import { withSecrets } from './context/secrets.ts';
-import { readTopology, reasonOf, type TopologyOptions } from './context/topology.ts';
+import { resolveSecrets } from './context/secrets.ts';
+import { describeFileError, readTopology, type TopologyOptions } from './context/topology.ts';
 
 interface ExportOptions extends TopologyOptions {
   readonly director?: string;
@@ -32,37 +32,37 @@ export function exportCommand(): Command {
     .description('Writes a topology in the words of other programs. Touches no host.')
     .addCommand(keepalivedCommand())
     .addCommand(
-      plain(
+      createTextExportCommand(
         'ipvsadm',
         'The IPVS table that it asks for, every realserver alive, as `ipvsadm -R` reads it.',
-        ipvsadmText,
+        formatIpvsadmRules,
       ),
     )
     .addCommand(dnsCommand())
-    .addCommand(plain('ansible', 'Its hosts as an Ansible YAML inventory.', ansibleText))
+    .addCommand(createTextExportCommand('ansible', 'Its hosts as an Ansible YAML inventory.', formatAnsibleInventory))
     .addHelpText('after', EXAMPLES);
 }
 
-const TOPOLOGY = ['[topology]', 'short for -t'] as const;
+const TOPOLOGY_ARGUMENT = ['[topology]', 'short for -t'] as const;
 
-function plain(name: string, description: string, textOf: (config: Config) => string): Command {
+function createTextExportCommand(name: string, description: string, render: (config: Config) => string): Command {
   return new Command(name)
     .description(description)
-    .argument(...TOPOLOGY)
-    .addHelpText('after', `\nExample:\n${exampleOf(name)}`)
+    .argument(...TOPOLOGY_ARGUMENT)
+    .addHelpText('after', `\nExample:\n${findExamples(name)}`)
     .action(async (topology: string | undefined, _options, command: Command) => {
-      const options = optionsOf(topology, command);
-      print(textOf(await readTopology(options)), options);
+      const options = getExportOptions(topology, command);
+      print(render(await readTopology(options)), options);
     });
 }
 
-function exampleOf(name: string): string {
+function findExamples(name: string): string {
   return EXAMPLES.split('\n')
     .filter((line) => line.includes(`export ${name} `))
     .join('\n');
 }
 
-function optionsOf(topology: string | undefined, command: Command): ExportOptions {
+function getExportOptions(topology: string | undefined, command: Command): ExportOptions {
   const globals = command.optsWithGlobals<ExportOptions>();
   return { ...globals, topology: topology ?? globals.topology };
 }
@@ -76,17 +76,17 @@ function print(text: string, options: ExportOptions): void {
 function dnsCommand(): Command {
   return new Command('dns')
     .description('Its `dns` as lines of a zone file.')
-    .argument(...TOPOLOGY)
+    .argument(...TOPOLOGY_ARGUMENT)
     .option('--ttl <seconds>', 'how long resolvers may keep them', '300')
-    .addHelpText('after', `\nExample:\n${exampleOf('dns')}`)
+    .addHelpText('after', `\nExample:\n${findExamples('dns')}`)
     .action(async (topology: string | undefined, _options, command: Command) => {
-      const options = optionsOf(topology, command);
+      const options = getExportOptions(topology, command);
       const ttl = options.ttl ?? '300';
       if (!/^\d{1,9}$/.test(ttl)) throw new Failure(5, `--ttl '${ttl}' is no number of seconds`, ['write --ttl 300']);
       const config = await readTopology(options);
       if (Object.keys(config.dns).length === 0)
         throw new Failure(5, 'the topology has no `dns`', ['write dns: { www.example.com: [192.0.2.100] }']);
-      print(zoneText(config, Number(ttl)), options);
+      print(formatDnsZone(config, Number(ttl)), options);
     });
 }
 
@@ -95,37 +95,37 @@ function keepalivedCommand(): Command {
     .description(
       'Its directors as keepalived.conf (2.2 and later). What keepalived cannot say is told on stderr: exit code 2.',
     )
-    .argument(...TOPOLOGY)
+    .argument(...TOPOLOGY_ARGUMENT)
     .option('--director <name>', 'only this one; needed on stdout where there are several')
     .option('-o, --out <folder>', 'writes NAME.conf for each director into it')
     .option('--secrets', 'with passwords, which are left out otherwise')
     .addHelpText(
       'after',
-      `\nExamples:\n${exampleOf('keepalived')}\n  lvsctl export keepalived topology.yaml -o conf --secrets`,
+      `\nExamples:\n${findExamples('keepalived')}\n  lvsctl export keepalived topology.yaml -o conf --secrets`,
     )
     .action(async (topology: string | undefined, _options, command: Command) => {
-      process.exitCode = await exportFiles(optionsOf(topology, command));
+      process.exitCode = await exportFiles(getExportOptions(topology, command));
     });
 }
 
 async function exportFiles(options: ExportOptions): Promise<number> {
   const output = createOutput(options);
   const config = await readTopology(options);
-  const whole = options.secrets ? await withSecrets(config) : config;
-  const { files, untold } = exportKeepalived(whole, options.secrets ? 'shown' : 'left out');
-  const wanted = files.filter(({ director }) => options.director === undefined || director === options.director);
+  const resolvedConfig = options.secrets ? await resolveSecrets(config) : config;
+  const { files, untold } = exportKeepalived(resolvedConfig, options.secrets ? 'shown' : 'left out');
+  const selected = files.filter(({ director }) => options.director === undefined || director === options.director);
   const names = files.map(({ director }) => director).join(', ');
-  const [first, ...others] = wanted;
+  const [first, ...others] = selected;
   if (first === undefined)
     throw new Failure(5, `the topology has no director ${options.director}`, [`it has ${names}`]);
-  if (options.out !== undefined) await writeFiles(options.out, wanted);
+  if (options.out !== undefined) await writeFiles(options.out, selected);
   else if (others.length > 0 && !output.json)
     throw new Failure(5, `there are several directors: ${names}`, ['choose one with --director, or a folder with -o']);
   else output.text(first.text.trimEnd());
-  output.document({ schema: 1, files: wanted, untold });
+  output.document({ schema: 1, files: selected, untold });
   if (untold.length > 0)
     output.note(['keepalived cannot say:', ...untold.map(({ path, why }) => `  ${path}: ${why}`)].join('\n'));
-  return exitCodeOf([untold.length > 0 ? 'differences' : 'done']);
+  return toExitCode([untold.length > 0 ? 'differences' : 'done']);
 }
 
 /** With passwords in them they are nobody else's. */
@@ -134,7 +134,7 @@ async function writeFiles(folder: string, files: readonly { director: string; te
     await mkdir(folder, { recursive: true });
     for (const { director, text } of files) await writeFile(join(folder, `${director}.conf`), text, { mode: 0o600 });
   } catch (error) {
-    throw new Failure(5, `${folder} cannot be written to: ${reasonOf(error as NodeJS.ErrnoException)}`, [], {
+    throw new Failure(5, `${folder} cannot be written to: ${describeFileError(error as NodeJS.ErrnoException)}`, [], {
       cause: error,
     });
   }

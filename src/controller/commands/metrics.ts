@@ -1,9 +1,9 @@
 /** `lvsctl metrics`: what the agents count, in the text format of Prometheus. */
 import { Command } from 'commander';
-import { clusterMetrics } from '../../model/status/metrics.ts';
-import { promptConnect } from '../cluster/connect-deadline.ts';
-import { closeDirectors, openDirectors, watch } from '../cluster/poll-directors.ts';
-import { exitCodeOf } from '../output/exit-code.ts';
+import { formatClusterMetrics } from '../../model/status/metrics.ts';
+import { withConnectDeadline } from '../cluster/connect-deadline.ts';
+import { closeDirectors, openDirectors, pollDirectors } from '../cluster/poll-directors.ts';
+import { toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput } from '../output/output.ts';
 import { type ClusterOptions, openCluster } from './context/cluster.ts';
@@ -37,15 +37,15 @@ async function run(names: readonly string[], options: ClusterOptions): Promise<n
   const unknown = names.filter((name) => !known.includes(name));
   if (unknown.length > 0)
     throw new Failure(5, `the topology has no director ${unknown.join(', ')}`, [`it has ${known.join(', ')}`]);
-  const asked = directors.filter(({ wanted }) => names.length === 0 || names.includes(wanted.host));
-  const watched = await openDirectors(asked, promptConnect(connect));
+  const selected = directors.filter(({ wanted }) => names.length === 0 || names.includes(wanted.host));
+  const watched = await openDirectors(selected, withConnectDeadline(connect));
   try {
-    const views = await watch(watched);
-    output.text(clusterMetrics(views).trimEnd());
-    output.document({ schema: 1, text: clusterMetrics(views) });
+    const views = await pollDirectors(watched);
+    output.text(formatClusterMetrics(views).trimEnd());
+    output.document({ schema: 1, text: formatClusterMetrics(views) });
     for (const { silence } of views) if (silence !== null) output.warn(silence);
     if (views.some(({ state }) => state !== null)) return 0;
-    return exitCodeOf(watched.map(({ failure }) => failure?.kind ?? 'failed'));
+    return toExitCode(watched.map(({ failure }) => failure?.kind ?? 'failed'));
   } finally {
     await closeDirectors(watched);
   }

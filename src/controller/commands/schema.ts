@@ -1,7 +1,7 @@
 /** `lvsctl schema`: JSON Schemas: of topologies for editors, of everything that lvsctl and its agents print for programs. */
 import { Argument, Command } from 'commander';
-import { topologyJsonSchema } from '../../model/config/json-schema.ts';
-import { documentSchema, SCHEMAS } from '../../model/status/json-schema.ts';
+import { buildTopologyJsonSchema } from '../../model/config/json-schema.ts';
+import { buildDocumentSchema, SCHEMAS } from '../../model/status/json-schema.ts';
 import { createOutput } from '../output/output.ts';
 
 const EXAMPLES = `
@@ -27,7 +27,7 @@ export function schemaCommand(): Command {
     .action((what: string, _options: unknown, command: Command) => {
       // The schema is JSON with and without --json.
       const output = createOutput({ ...command.optsWithGlobals(), json: true });
-      const found = SCHEMAS.find((one) => one === what);
-      output.document(found === undefined ? topologyJsonSchema() : documentSchema(found));
+      const found = SCHEMAS.find((schema) => schema === what);
+      output.document(found === undefined ? buildTopologyJsonSchema() : buildDocumentSchema(found));
     });
 }

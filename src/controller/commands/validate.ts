@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import type { Config } from '../../model/config/config.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput } from '../output/output.ts';
-import { invalid, loadTopologyFile, type TopologyOptions, tell } from './context/topology.ts';
+import { loadTopologyFile, printProblems, reportInvalidFile, type TopologyOptions } from './context/topology.ts';
 
 export function validateCommand(): Command {
   return new Command('validate')
@@ -28,25 +28,25 @@ async function validate(topology: string | undefined, _options: unknown, command
   const { file } = loaded;
   if ('problems' in loaded) {
     output.document({ file, valid: false, problems: loaded.problems, warnings: [] });
-    if (!output.json) throw invalid(file, loaded.problems, output);
+    if (!output.json) throw reportInvalidFile(file, loaded.problems, output);
     throw new Failure(5, `${file} is not valid`);
   }
   const { config, warnings } = loaded;
   output.document({ file, valid: true, problems: [], warnings });
-  if (!output.json && output.verbosity >= 0) tell(warnings, output);
-  output.text(summary(file, config));
+  if (!output.json && output.verbosity >= 0) printProblems(warnings, output);
+  output.text(formatSummary(file, config));
 }
 
-function summary(file: string, config: Config): string {
+function formatSummary(file: string, config: Config): string {
   const counts = [
-    counted(config.directors.length, 'director'),
-    counted(config.realservers.length, 'realserver'),
-    counted(config.instances.length, 'VRRP instance'),
-    counted(config.services.length, 'service'),
+    pluralize(config.directors.length, 'director'),
+    pluralize(config.realservers.length, 'realserver'),
+    pluralize(config.instances.length, 'VRRP instance'),
+    pluralize(config.services.length, 'service'),
   ];
   return `${file} is valid: ${counts.join(', ')}`;
 }
 
-function counted(count: number, noun: string): string {
+function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }

@@ -2,48 +2,50 @@
 
 import type { Address } from '../../model/address.ts';
 import type { Config, SshConfig } from '../../model/config/config.ts';
-import { yamlText } from './format-yaml.ts';
+import { formatYaml } from './format-yaml.ts';
 import { type Entry, entry, map } from './topology-draft.ts';
 
-export function ansibleText(config: Config): string {
+export function formatAnsibleInventory(config: Config): string {
   const { directors, realservers, ssh } = config;
-  const known = new Set(directors.map(({ name }) => name));
-  const groups = [...new Set(realservers.flatMap((one) => one.groups))];
+  const directorNames = new Set(directors.map(({ name }) => name));
+  const groups = [...new Set(realservers.flatMap((realserver) => realserver.groups))];
   const children = [
-    group(
+    buildGroup(
       'directors',
-      directors.map(({ name, dips, ssh: own }) => hostEntry(name, own, dips[0]?.address)),
+      directors.map(({ name, dips, ssh: hostSsh }) => buildHostEntry(name, hostSsh, dips[0]?.address)),
     ),
-    group(
+    buildGroup(
       'realservers',
       // One that is a director too has its variables there.
-      realservers.map(({ name, rips, ssh: own }) =>
-        known.has(name) ? entry(name, map()) : hostEntry(name, own, rips[0]),
+      realservers.map(({ name, rips, ssh: hostSsh }) =>
+        directorNames.has(name) ? entry(name, map()) : buildHostEntry(name, hostSsh, rips[0]),
       ),
     ),
     ...groups.map((name) =>
-      group(
+      buildGroup(
         name,
-        realservers.filter((one) => one.groups.includes(name)).map((one) => entry(one.name, map())),
+        realservers
+          .filter((realserver) => realserver.groups.includes(name))
+          .map((realserver) => entry(realserver.name, map())),
       ),
     ),
   ];
-  const vars = variables(ssh);
+  const vars = buildSshVariables(ssh);
   const all = map(vars.length === 0 ? null : entry('vars', map(...vars)), entry('children', map(...children)));
-  return yamlText(map(entry('all', all)));
+  return formatYaml(map(entry('all', all)));
 }
 
-function group(name: string, hosts: readonly Entry[]): Entry | null {
+function buildGroup(name: string, hosts: readonly Entry[]): Entry | null {
   return hosts.length === 0 ? null : entry(name, map(entry('hosts', map(...hosts))));
 }
 
 /** Ansible has no other way to find it than its name. */
-function hostEntry(name: string, ssh: SshConfig, address: Address | undefined): Entry {
+function buildHostEntry(name: string, ssh: SshConfig, address: Address | undefined): Entry {
   const host = ssh.host ?? address;
-  return entry(name, map(host === undefined ? null : entry('ansible_host', host), ...variables(ssh)));
+  return entry(name, map(host === undefined ? null : entry('ansible_host', host), ...buildSshVariables(ssh)));
 }
 
-function variables({ user, port, identity, jump, become }: SshConfig): Entry[] {
+function buildSshVariables({ user, port, identity, jump, become }: SshConfig): Entry[] {
   return [
     ...(user === undefined ? [] : [entry('ansible_user', user)]),
     ...(port === undefined ? [] : [entry('ansible_port', port)]),

@@ -23,13 +23,13 @@ export interface Entry extends Item {
   readonly comment: string | null;
 }
 
-export function value(of: string | number | boolean): Draft {
-  return { kind: 'value', value: of };
+export function value(content: string | number | boolean): Draft {
+  return { kind: 'value', value: content };
 }
 
 /** Values one after the other, from one place. */
-export function values(of: readonly (string | number)[], at: Origin | null): Draft {
-  return { kind: 'list', items: of.map((one) => ({ draft: value(one), at })) };
+export function values(content: readonly (string | number)[], at: Origin | null): Draft {
+  return { kind: 'list', items: content.map((item) => ({ draft: value(item), at })) };
 }
 
 export function map(...entries: readonly (Entry | null)[]): Draft {
@@ -38,52 +38,52 @@ export function map(...entries: readonly (Entry | null)[]): Draft {
 
 export function entry(
   key: string,
-  of: Draft | string | number | boolean,
+  content: Draft | string | number | boolean,
   at: Origin | null = null,
   comment: string | null = null,
 ): Entry {
-  return { key, draft: typeof of === 'object' ? of : value(of), at, comment };
+  return { key, draft: typeof content === 'object' ? content : value(content), at, comment };
 }
 
 /** As JSON has it: what two drafts are compared by. */
-export function plain(draft: Draft): unknown {
+export function toPlainValue(draft: Draft): unknown {
   if (draft.kind === 'value') return draft.value;
-  if (draft.kind === 'list') return draft.items.map((item) => plain(item.draft));
-  return Object.fromEntries(draft.entries.map((one) => [one.key, plain(one.draft)]));
+  if (draft.kind === 'list') return draft.items.map((item) => toPlainValue(item.draft));
+  return Object.fromEntries(draft.entries.map((item) => [item.key, toPlainValue(item.draft)]));
 }
 
-export function isSame(one: Draft, other: Draft): boolean {
-  return JSON.stringify(plain(one)) === JSON.stringify(plain(other));
+export function areDraftsEqual(draft: Draft, other: Draft): boolean {
+  return JSON.stringify(toPlainValue(draft)) === JSON.stringify(toPlainValue(other));
 }
 
 /**
  * What stands at a path such as `services.http.checks[0]`, or the deepest part of it that is there. Names may hold dots.
  * @returns the parts from the outermost to what stands there
  */
-export function partsAt(root: Draft, path: string): Item[] {
+export function findItemsOnPath(root: Draft, path: string): Item[] {
   if (root.kind === 'list') {
     const [whole = '', digits = ''] = /^\[(\d+)\]\.?/.exec(path) ?? [];
     const item = digits === '' ? undefined : root.items[Number(digits)];
-    return item === undefined ? [] : [item, ...partsAt(item.draft, path.slice(whole.length))];
+    return item === undefined ? [] : [item, ...findItemsOnPath(item.draft, path.slice(whole.length))];
   }
   if (root.kind === 'value') return [];
-  const fits = ({ key }: Entry): boolean => path === key || path.startsWith(`${key}.`) || path.startsWith(`${key}[`);
-  const found = root.entries.filter(fits).sort((a, b) => b.key.length - a.key.length)[0];
+  const matches = ({ key }: Entry): boolean => path === key || path.startsWith(`${key}.`) || path.startsWith(`${key}[`);
+  const found = root.entries.filter(matches).sort((a, b) => b.key.length - a.key.length)[0];
   if (found === undefined) return [];
-  return [found, ...partsAt(found.draft, path.slice(found.key.length).replace(/^\./, ''))];
+  return [found, ...findItemsOnPath(found.draft, path.slice(found.key.length).replace(/^\./, ''))];
 }
 
 /** Without these parts (compared by identity). Lists and maps that become empty by it go, too. */
-export function without(root: Draft, gone: ReadonlySet<Item>): Draft {
+export function removeItems(root: Draft, removed: ReadonlySet<Item>): Draft {
   if (root.kind === 'value') return root;
-  if (root.kind === 'list') return { kind: 'list', items: kept(root.items, gone) };
-  return { kind: 'map', entries: kept(root.entries, gone) };
+  if (root.kind === 'list') return { kind: 'list', items: filterItems(root.items, removed) };
+  return { kind: 'map', entries: filterItems(root.entries, removed) };
 }
 
-function kept<Part extends Item>(parts: readonly Part[], gone: ReadonlySet<Item>): Part[] {
+function filterItems<Part extends Item>(parts: readonly Part[], removed: ReadonlySet<Item>): Part[] {
   return parts.flatMap((part) => {
-    if (gone.has(part)) return [];
-    const draft = without(part.draft, gone);
+    if (removed.has(part)) return [];
+    const draft = removeItems(part.draft, removed);
     return isEmpty(draft) && !isEmpty(part.draft) ? [] : [{ ...part, draft }];
   });
 }

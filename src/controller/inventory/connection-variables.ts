@@ -1,7 +1,7 @@
 /** The variables of Ansible that say how a host is reached, by all their names, checked where they stand. */
 
-import type { Shape } from '../../model/config/parser/combinators.ts';
-import { type Raw, wrong } from '../../model/config/parser/raw-tree.ts';
+import type { ValueParser } from '../../model/config/parser/combinators.ts';
+import { createNodeError, type Raw } from '../../model/config/parser/raw-tree.ts';
 import { oneOf, scalar } from '../../model/config/parser/scalars.ts';
 import type { Finding } from '../../model/config/problem.ts';
 import type { InventoryHost } from './host.ts';
@@ -10,24 +10,25 @@ import { parseSshArguments } from './ssh-arguments.ts';
 /** `{{ NAME }}`; whatever else a template may hold is not evaluated here. */
 const REFERENCE = /\{\{\s*([A-Za-z_]\w*)\s*\}\}/g;
 
-const line: Shape<string> = scalar<string>('text', { type: 'string' }, ({ value }) => {
+const textSchema: ValueParser<string> = scalar<string>('text', { type: 'string' }, ({ value }) => {
   if (typeof value !== 'string') return undefined;
   const isTemplate = /\{[{%]/.test(value.replace(REFERENCE, ''));
   return isTemplate ? { because: 'is a template with more than {{ VARIABLE }}, which is not evaluated here' } : value;
 });
 
-const sshArguments: Shape<string> = {
-  ...line,
+const sshArgumentsSchema: ValueParser<string> = {
+  ...textSchema,
   parse(raw, findings) {
-    const value = line.parse(raw, findings);
+    const value = textSchema.parse(raw, findings);
     if (value === undefined) return undefined;
-    for (const problem of parseSshArguments(value).problems) findings.push(wrong(raw, problem, 'arguments of ssh'));
+    for (const problem of parseSshArguments(value).problems)
+      findings.push(createNodeError(raw, problem, 'arguments of ssh'));
     return value;
   },
 };
 
 /** Quoted numbers are common in inventories, and Ansible takes them. */
-const portNumber: Shape<number> = scalar<number>(
+const portSchema: ValueParser<number> = scalar<number>(
   'a port from 1 to 65535',
   { type: ['integer', 'string'] },
   ({ source }) => {
@@ -37,7 +38,7 @@ const portNumber: Shape<number> = scalar<number>(
 );
 
 /** yes and no are YAML 1.1, which Ansible reads. */
-const truth: Shape<boolean> = scalar<boolean>('true or false', { type: 'boolean' }, ({ value }) => {
+const booleanSchema: ValueParser<boolean> = scalar<boolean>('true or false', { type: 'boolean' }, ({ value }) => {
   if (typeof value === 'boolean') return value;
   const word = typeof value === 'string' ? value.toLowerCase() : '';
   if (['yes', 'true', 'on'].includes(word)) return true;
@@ -45,7 +46,7 @@ const truth: Shape<boolean> = scalar<boolean>('true or false', { type: 'boolean'
 });
 
 /** Names of one meaning, the one that wins first. */
-export const NAMES = {
+export const CONNECTION_VARIABLES = {
   host: ['ansible_host', 'ansible_ssh_host'],
   port: ['ansible_port', 'ansible_ssh_port'],
   user: ['ansible_user', 'ansible_ssh_user'],
@@ -60,30 +61,33 @@ export const NAMES = {
   connection: ['ansible_connection'],
 } as const;
 
-const SHAPES: Readonly<Record<keyof typeof NAMES, Shape<unknown>>> = {
-  host: line,
-  port: portNumber,
-  user: line,
-  password: line,
-  identity: line,
-  arguments: sshArguments,
-  hostKeyChecking: truth,
-  become: truth,
+const SCHEMAS_BY_SETTING: Readonly<Record<keyof typeof CONNECTION_VARIABLES, ValueParser<unknown>>> = {
+  host: textSchema,
+  port: portSchema,
+  user: textSchema,
+  password: textSchema,
+  identity: textSchema,
+  arguments: sshArgumentsSchema,
+  hostKeyChecking: booleanSchema,
+  become: booleanSchema,
   becomeMethod: oneOf('sudo', 'doas'),
   becomeUser: oneOf('root'),
-  becomePassword: line,
+  becomePassword: textSchema,
   connection: oneOf('ssh', 'smart', 'paramiko', 'paramiko_ssh', 'local'),
 };
 
-const SHAPE_OF = new Map(
-  Object.entries(NAMES).flatMap(([meaning, names]) =>
-    names.map((one): [string, Shape<unknown>] => [one, SHAPES[meaning as keyof typeof NAMES]]),
+const SCHEMAS_BY_VARIABLE = new Map(
+  Object.entries(CONNECTION_VARIABLES).flatMap(([setting, names]) =>
+    names.map((name): [string, ValueParser<unknown>] => [
+      name,
+      SCHEMAS_BY_SETTING[setting as keyof typeof CONNECTION_VARIABLES],
+    ]),
   ),
 );
 
 /** Findings about a variable if it says how a host is reached; other variables may be anything. */
-export function checkVariable(name: string, raw: Raw, findings: Finding[]): void {
-  SHAPE_OF.get(name)?.parse(raw, findings);
+export function checkConnectionVariable(name: string, raw: Raw, findings: Finding[]): void {
+  SCHEMAS_BY_VARIABLE.get(name)?.parse(raw, findings);
 }
 
 export function isTrue(value: unknown): boolean {
@@ -91,17 +95,17 @@ export function isTrue(value: unknown): boolean {
 }
 
 /** The text with the host's variables in the place of `{{ NAME }}`; undefined when one is unknown or no single value. */
-export function withVariables(text: string, host: InventoryHost): string | undefined {
-  const known = new Map([...Object.entries(host.vars), ['inventory_hostname', host.name]]);
-  const values = [...text.matchAll(REFERENCE)].map(([, name = '']) => known.get(name));
+export function substituteVariables(text: string, host: InventoryHost): string | undefined {
+  const variables = new Map([...Object.entries(host.vars), ['inventory_hostname', host.name]]);
+  const values = [...text.matchAll(REFERENCE)].map(([, name = '']) => variables.get(name));
   if (!values.every((value) => ['string', 'number'].includes(typeof value))) return undefined;
   return text.replace(REFERENCE, () => String(values.shift()));
 }
 
 /** Says which connection variables of a host refer to what it does not have. */
-export function brokenReferences(host: InventoryHost): readonly string[] {
+export function findBrokenReferences(host: InventoryHost): readonly string[] {
   return Object.entries(host.vars).flatMap(([name, value]) =>
-    SHAPE_OF.has(name) && typeof value === 'string' && withVariables(value, host) === undefined
+    SCHEMAS_BY_VARIABLE.has(name) && typeof value === 'string' && substituteVariables(value, host) === undefined
       ? [`${name} of ${host.name} is '${value}', but the host has no such variable`]
       : [],
   );

@@ -4,7 +4,7 @@
  * such as `@failed`. Whatever the order, what is wanted comes first, `&` narrows it, `!` takes away. Unlike Ansible, a
  * name that nothing has is an error: a typing error must not end in silence.
  */
-import { closest } from '../../model/config/suggest-name.ts';
+import { suggestName } from '../../model/config/suggest-name.ts';
 
 /** Group → its hosts in order. `all` holds every host. */
 export type Groups = ReadonlyMap<string, readonly string[]>;
@@ -17,25 +17,25 @@ export interface PatternProblem {
   readonly suggestion: string | null;
 }
 
-export type Matched = { readonly hosts: readonly string[] } | { readonly problems: readonly PatternProblem[] };
+export type HostMatch = { readonly hosts: readonly string[] } | { readonly problems: readonly PatternProblem[] };
 
 /**
  * @param sets what `@name` stands for.
  * @returns the hosts, each once, in the order in which the pattern and its groups name them; none is no error when the
  * parts are right by themselves.
  */
-export function matchHosts(pattern: string, groups: Groups, sets: Groups = new Map()): Matched {
-  const known: Known = { groups, hosts: groups.get('all') ?? [], sets };
-  const parts = partsOf(pattern, known).map((part) => ({ ...part, found: findHosts(part.text, known) }));
+export function matchHosts(pattern: string, groups: Groups, sets: Groups = new Map()): HostMatch {
+  const known: KnownNames = { groups, hosts: groups.get('all') ?? [], sets };
+  const parts = splitPattern(pattern, known).map((part) => ({ ...part, found: findHosts(part.text, known) }));
   const problems = parts.flatMap(({ text, sign, found }) =>
-    'message' in found && !(sign === '!' && found.isGlob) ? [{ part: text, ...withoutGlob(found) }] : [],
+    'message' in found && !(sign === '!' && found.isGlob) ? [{ part: text, ...omitGlobFlag(found) }] : [],
   );
   if (problems.length > 0) return { problems };
-  const hostsOf = (sign: string) =>
+  const hostsWithSign = (sign: string) =>
     parts.filter((part) => part.sign === sign).map(({ found }) => ('hosts' in found ? found.hosts : []));
-  const wanted = parts.some(({ sign }) => sign === '') ? hostsOf('').flat() : known.hosts;
-  const required = hostsOf('&').map((hosts) => new Set(hosts));
-  const excluded = new Set(hostsOf('!').flat());
+  const wanted = parts.some(({ sign }) => sign === '') ? hostsWithSign('').flat() : known.hosts;
+  const required = hostsWithSign('&').map((hosts) => new Set(hosts));
+  const excluded = new Set(hostsWithSign('!').flat());
   const hosts = [...new Set(wanted)].filter(
     (host) => !excluded.has(host) && required.every((allowed) => allowed.has(host)),
   );
@@ -43,7 +43,9 @@ export function matchHosts(pattern: string, groups: Groups, sets: Groups = new M
 }
 
 /** The groups of hosts that name theirs, as {@link matchHosts} wants them; every host is in `all`. */
-export function groupsOf(hosts: readonly { readonly name: string; readonly groups: readonly string[] }[]): Groups {
+export function indexHostsByGroup(
+  hosts: readonly { readonly name: string; readonly groups: readonly string[] }[],
+): Groups {
   const groups = new Map<string, string[]>([['all', []]]);
   for (const host of hosts) {
     for (const group of new Set(['all', ...host.groups])) {
@@ -55,34 +57,34 @@ export function groupsOf(hosts: readonly { readonly name: string; readonly group
   return groups;
 }
 
-interface Known {
+interface KnownNames {
   readonly groups: Groups;
   readonly hosts: readonly string[];
   readonly sets: Groups;
 }
 
-interface Part {
+interface PatternTerm {
   readonly sign: '' | '&' | '!';
   readonly text: string;
 }
 
-type Found =
+type TermMatch =
   | { readonly hosts: readonly string[] }
   | { readonly message: string; readonly suggestion: string | null; readonly isGlob?: boolean };
 
-function withoutGlob({ message, suggestion }: { message: string; suggestion: string | null }) {
+function omitGlobFlag({ message, suggestion }: { message: string; suggestion: string | null }) {
   return { message, suggestion };
 }
 
 /** A colon separates unless it stands in brackets, in an IPv6 address that is a host, or in a regex of a comma list. */
-function partsOf(pattern: string, known: Known): Part[] {
+function splitPattern(pattern: string, known: KnownNames): PatternTerm[] {
   const hasCommas = pattern.includes(',');
-  const isWhole = (text: string) =>
+  const isSingleTerm = (text: string) =>
     known.hosts.includes(text.replace(/^[&!]/, '')) || (hasCommas && text.includes('~'));
   return pattern
     .split(',')
     .map((piece) => piece.trim())
-    .flatMap((piece) => (isWhole(piece) ? [piece] : (piece.match(/(?:[^\s:[\]]|\[[^\]]*\]?|\])+/g) ?? [])))
+    .flatMap((piece) => (isSingleTerm(piece) ? [piece] : (piece.match(/(?:[^\s:[\]]|\[[^\]]*\]?|\])+/g) ?? [])))
     .map((piece) => {
       const sign = piece.startsWith('&') ? '&' : piece.startsWith('!') ? '!' : '';
       return { sign, text: piece.slice(sign.length) };
@@ -91,14 +93,14 @@ function partsOf(pattern: string, known: Known): Part[] {
 
 const SUBSCRIPT = /^([^~].*)\[(?:(-?\d{1,9})|(\d{0,9}):(-?\d{0,9}))\]$/;
 
-function findHosts(text: string, known: Known): Found {
+function findHosts(text: string, known: KnownNames): TermMatch {
   if (text.startsWith('@')) return findSet(text, known);
   const [, base, index, first, last] = SUBSCRIPT.exec(text) ?? [];
   if (base === undefined || known.hosts.includes(text)) return findNames(text, known);
   const found = findNames(base, known);
   if (!('hosts' in found)) return found;
   const { hosts } = found;
-  if (index === undefined) return { hosts: hosts.slice(Number(first), endOf(last, hosts.length)) };
+  if (index === undefined) return { hosts: hosts.slice(Number(first), toSliceEnd(last, hosts.length)) };
   const host = hosts.at(Number(index));
   if (host !== undefined) return { hosts: [host] };
   const count = hosts.length === 1 ? '1 host' : `${hosts.length} hosts`;
@@ -106,27 +108,27 @@ function findHosts(text: string, known: Known): Found {
 }
 
 /** The last one is included; nothing stands for the end. */
-function endOf(last: string | undefined, length: number): number {
+function toSliceEnd(last: string | undefined, length: number): number {
   if (last === undefined || last === '') return length;
   return Number(last) < 0 ? length + Number(last) + 1 : Number(last) + 1;
 }
 
-function findSet(text: string, { sets }: Known): Found {
+function findSet(text: string, { sets }: KnownNames): TermMatch {
   const hosts = sets.get(text.slice(1));
   if (hosts !== undefined) return { hosts };
   const names = [...sets.keys()].map((name) => `@${name}`);
   const hint = names.length === 0 ? '' : `; there is ${names.join(', ')}`;
-  return { message: `'${text}' names no set of hosts${hint}`, suggestion: closest(text, names) };
+  return { message: `'${text}' names no set of hosts${hint}`, suggestion: suggestName(text, names) };
 }
 
-function findNames(text: string, known: Known): Found {
+function findNames(text: string, known: KnownNames): TermMatch {
   const members = known.groups.get(text);
   if (members !== undefined) return { hosts: members };
   if (text === '*') return { hosts: known.hosts };
   if (known.hosts.includes(text)) return { hosts: [text] };
   const isRegex = text.startsWith('~');
-  if (!isRegex && !/[*?[]/.test(text)) return unknown(text, known);
-  const pattern = isRegex ? regexOf(text.slice(1)) : globOf(text);
+  if (!isRegex && !/[*?[]/.test(text)) return reportUnknownName(text, known);
+  const pattern = isRegex ? compileRegex(text.slice(1)) : compileGlob(text);
   if (pattern === undefined) return { message: `'${text}' is no regular expression`, suggestion: null };
   const groups = [...known.groups].filter(([name]) => pattern.test(name));
   const hosts = [...groups.flatMap(([, inside]) => inside), ...known.hosts.filter((name) => pattern.test(name))];
@@ -134,16 +136,19 @@ function findNames(text: string, known: Known): Found {
   return { message: `'${text}' matches no host and no group`, suggestion: null, isGlob: true };
 }
 
-function unknown(text: string, { groups, hosts }: Known): Found {
+function reportUnknownName(text: string, { groups, hosts }: KnownNames): TermMatch {
   if (['localhost', '127.0.0.1', '::1'].includes(text)) {
-    const why = 'this machine is a host when the inventory has it, with ansible_connection: local';
-    return { message: `'${text}' is not in the inventory: ${why}`, suggestion: null };
+    const hint = 'this machine is a host when the inventory has it, with ansible_connection: local';
+    return { message: `'${text}' is not in the inventory: ${hint}`, suggestion: null };
   }
-  return { message: `no host or group is called '${text}'`, suggestion: closest(text, [...groups.keys(), ...hosts]) };
+  return {
+    message: `no host or group is called '${text}'`,
+    suggestion: suggestName(text, [...groups.keys(), ...hosts]),
+  };
 }
 
 /** As Python's `re.match`: from the beginning, not necessarily to the end. */
-function regexOf(text: string): RegExp | undefined {
+function compileRegex(text: string): RegExp | undefined {
   try {
     return new RegExp(`^(?:${text.replaceAll('(?P<', '(?<')})`);
   } catch {
@@ -152,7 +157,7 @@ function regexOf(text: string): RegExp | undefined {
 }
 
 /** As Python's `fnmatch`: `*`, `?`, `[abc]`, `[!a-c]`; a bracket that is not closed is a letter. */
-function globOf(text: string): RegExp | undefined {
+function compileGlob(text: string): RegExp | undefined {
   const source = text.replace(/\[(!?)(\]?[^\]]*)\]|[\s\S]/g, (piece, not?: string, inside?: string) => {
     if (inside !== undefined) return `[${not ? '^' : ''}${inside.replace(/[\\\][^]/g, '\\$&')}]`;
     return piece === '*' ? '.*' : piece === '?' ? '.' : piece.replace(/[\\^$.|+()[\]{}/]/g, '\\$&');

@@ -2,15 +2,15 @@
 
 const RANGE = /\[([^[\]]*)\]/;
 /** Ranges multiply; nobody means more hosts than this. */
-const MOST_HOSTS = 100_000;
+const MAX_HOSTS = 100_000;
 
-export interface Hosts {
+export interface ExpandedHosts {
   readonly names: readonly string[];
   readonly port: number | null;
 }
 
 /** `web[01:50]:2222`, `[2001:db8::1]:22`: hosts, and a port for all of them. An IPv6 address has a port only behind brackets. */
-export function expandHosts(pattern: string): Hosts | { readonly because: string } {
+export function expandHosts(pattern: string): ExpandedHosts | { readonly because: string } {
   const [, bracketed, plain, digits] =
     /^(?:\[([^[\]]*:[^[\]]*:[^[\]]*)\]|((?:[^:[\]]|\[[^\]]*\])+)):(\d{1,5})$/.exec(pattern) ?? [];
   if (digits === undefined && /^[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*$/.test(pattern))
@@ -29,31 +29,31 @@ export function expandHosts(pattern: string): Hosts | { readonly because: string
 export function expandRange(pattern: string): readonly string[] | { readonly because: string } {
   let names = [pattern];
   while (names[0] !== undefined && RANGE.test(names[0])) {
-    const range = membersOf(RANGE.exec(names[0])?.[1] ?? '');
+    const range = parseRange(RANGE.exec(names[0])?.[1] ?? '');
     if ('because' in range) return range;
-    if (names.length * range.length > MOST_HOSTS) return { because: `stands for more than ${MOST_HOSTS} hosts` };
+    if (names.length * range.length > MAX_HOSTS) return { because: `stands for more than ${MAX_HOSTS} hosts` };
     names = names.flatMap((name) => range.map((member) => name.replace(RANGE, () => member)));
   }
   return names;
 }
 
-function membersOf(text: string): readonly string[] | { readonly because: string } {
+function parseRange(text: string): readonly string[] | { readonly because: string } {
   const [begin, last, step = '1', ...more] = text.split(':');
   const first = begin || '0';
   if (last === undefined || last === '' || more.length > 0 || !/^[1-9]\d{0,5}$/.test(step)) {
     return { because: `has the range [${text}], which is not [first:last] or [first:last:step]` };
   }
-  if (/^\d{1,9}$/.test(first) && /^\d{1,9}$/.test(last)) return numbers(first, last, Number(step), text);
-  if (/^[a-z]$/.test(first) && /^[a-z]$/.test(last)) return letters(first, last, Number(step), text);
-  if (/^[A-Z]$/.test(first) && /^[A-Z]$/.test(last)) return letters(first, last, Number(step), text);
+  if (/^\d{1,9}$/.test(first) && /^\d{1,9}$/.test(last)) return expandNumbers(first, last, Number(step), text);
+  if (/^[a-z]$/.test(first) && /^[a-z]$/.test(last)) return expandLetters(first, last, Number(step), text);
+  if (/^[A-Z]$/.test(first) && /^[A-Z]$/.test(last)) return expandLetters(first, last, Number(step), text);
   return { because: `has the range [${text}], which is neither of numbers nor of single letters` };
 }
 
 /** A leading zero sets the width: [01:10] is 01 … 10. */
-function numbers(first: string, last: string, step: number, text: string) {
+function expandNumbers(first: string, last: string, step: number, text: string) {
   const [low, high] = [Number(first), Number(last)];
   if (low > high) return { because: `has the range [${text}], whose end is below its beginning` };
-  if ((high - low) / step > MOST_HOSTS) return { because: `stands for more than ${MOST_HOSTS} hosts` };
+  if ((high - low) / step > MAX_HOSTS) return { because: `stands for more than ${MAX_HOSTS} hosts` };
   const width = first.startsWith('0') && first.length > 1 ? first.length : 0;
   if (width > 0 && width !== last.length) {
     return { because: `has the range [${text}], whose ends differ in length although the first has a leading zero` };
@@ -63,7 +63,7 @@ function numbers(first: string, last: string, step: number, text: string) {
   );
 }
 
-function letters(first: string, last: string, step: number, text: string) {
+function expandLetters(first: string, last: string, step: number, text: string) {
   const [low, high] = [first.charCodeAt(0), last.charCodeAt(0)];
   if (low > high) return { because: `has the range [${text}], whose end is below its beginning` };
   return Array.from({ length: Math.floor((high - low) / step) + 1 }, (_, index) =>

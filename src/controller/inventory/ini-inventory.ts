@@ -2,12 +2,12 @@
 
 import type { Raw } from '../../model/config/parser/raw-tree.ts';
 import type { Finding } from '../../model/config/problem.ts';
-import { closest } from '../../model/config/suggest-name.ts';
-import { checkVariable } from './connection-variables.ts';
+import { suggestName } from '../../model/config/suggest-name.ts';
+import { checkConnectionVariable } from './connection-variables.ts';
 import { expandHosts } from './host-range.ts';
-import { type IniWord, iniWords } from './ini-tokenizer.ts';
-import { addHost, type Gathered, groupNamed, setGroupVariable } from './parsed-inventory.ts';
-import { iniValue } from './python-literal.ts';
+import { type IniWord, splitIniWords } from './ini-tokenizer.ts';
+import { addHost, getOrCreateGroup, type ParsedInventory, setGroupVariable } from './parsed-inventory.ts';
+import { parseIniValue } from './python-literal.ts';
 
 interface Section {
   readonly group: string;
@@ -21,135 +21,149 @@ interface Line {
   readonly column: number;
 }
 
-interface Reading {
+interface ParseContext {
   readonly file: string;
-  readonly into: Gathered;
+  readonly inventory: ParsedInventory;
   readonly findings: Finding[];
   /** Groups that were only mentioned, and where: they have to be somewhere. */
-  readonly mentioned: { readonly name: string; readonly line: Line; readonly message: string }[];
+  readonly references: { readonly name: string; readonly line: Line; readonly message: string }[];
   readonly declared: Set<string>;
 }
 
 /** @returns what is wrong with the file */
-export function readIniInventory(text: string, file: string, into: Gathered): readonly Finding[] {
-  const reading: Reading = { file, into, findings: [], mentioned: [], declared: new Set(into.groups.keys()) };
+export function parseIniInventory(text: string, file: string, inventory: ParsedInventory): readonly Finding[] {
+  const context: ParseContext = {
+    file,
+    inventory,
+    findings: [],
+    references: [],
+    declared: new Set(inventory.groups.keys()),
+  };
   let section: Section = { group: 'ungrouped', kind: 'hosts' };
-  for (const [index, whole] of text.split(/\r?\n/).entries()) {
-    const line = { text: whole.trim(), line: index + 1, column: whole.search(/\S/) + 1 };
+  for (const [index, rawLine] of text.split(/\r?\n/).entries()) {
+    const line = { text: rawLine.trim(), line: index + 1, column: rawLine.search(/\S/) + 1 };
     if (line.text === '' || /^[#;]/.test(line.text)) continue;
-    if (line.text.startsWith('[') && !/^\[[^\]]*\]:\d/.test(line.text)) section = readHeader(line, reading) ?? section;
-    else LINES[section.kind]?.(line, section.group, reading);
+    if (line.text.startsWith('[') && !/^\[[^\]]*\]:\d/.test(line.text))
+      section = parseSectionHeader(line, context) ?? section;
+    else LINE_PARSERS[section.kind]?.(line, section.group, context);
   }
-  for (const { name, line, message } of reading.mentioned) {
-    if (reading.declared.has(name)) continue;
-    refuse(line, 0, message, `[${name}] somewhere`, reading, closest(name, reading.declared));
+  for (const { name, line, message } of context.references) {
+    if (context.declared.has(name)) continue;
+    reportError(line, 0, message, `[${name}] somewhere`, context, suggestName(name, context.declared));
   }
-  return reading.findings;
+  return context.findings;
 }
 
-function refuse(
+function reportError(
   { line, column }: Line,
-  at: number,
+  offset: number,
   message: string,
   expected: string | null,
-  { findings }: Reading,
+  { findings }: ParseContext,
   suggestion: string | null = null,
 ): void {
-  findings.push({ line, column: column + at, path: '', message, expected, suggestion, severity: 'error' });
+  findings.push({ line, column: column + offset, path: '', message, expected, suggestion, severity: 'error' });
 }
 
-const LINES: Readonly<Record<string, (line: Line, group: string, reading: Reading) => void>> = {
-  hosts: readHostLine,
-  vars: readVariable,
-  children: readChild,
+const LINE_PARSERS: Readonly<Record<string, (line: Line, group: string, context: ParseContext) => void>> = {
+  hosts: parseHostLine,
+  vars: parseVariableLine,
+  children: parseChildLine,
 };
-const KINDS = Object.keys(LINES);
+const SECTION_KINDS = Object.keys(LINE_PARSERS);
 
-function readHeader(line: Line, reading: Reading): Section | null {
+function parseSectionHeader(line: Line, context: ParseContext): Section | null {
   const [, group, kind = 'hosts'] = /^\[([^:\]\s]+)(?::(\w+))?\]\s*(?:#.*)?$/.exec(line.text) ?? [];
   if (group === undefined) {
-    refuse(
+    reportError(
       line,
       0,
       `'${line.text}' is no section`,
       '[GROUP], [GROUP:vars] or [GROUP:children], without blanks',
-      reading,
+      context,
     );
     return null;
   }
-  if (!KINDS.includes(kind)) {
+  if (!SECTION_KINDS.includes(kind)) {
     const message = `a group has no section '${kind}'`;
-    refuse(line, group.length + 2, message, 'one of hosts, vars, children', reading, closest(kind, KINDS));
+    reportError(
+      line,
+      group.length + 2,
+      message,
+      'one of hosts, vars, children',
+      context,
+      suggestName(kind, SECTION_KINDS),
+    );
   }
-  groupNamed(group, reading.into);
+  getOrCreateGroup(group, context.inventory);
   if (kind === 'vars') {
-    reading.mentioned.push({ name: group, line, message: `[${group}:vars] is about a group that is not there` });
-  } else reading.declared.add(group);
+    context.references.push({ name: group, line, message: `[${group}:vars] is about a group that is not there` });
+  } else context.declared.add(group);
   return { group, kind };
 }
 
-function readVariable(line: Line, group: string, reading: Reading): void {
+function parseVariableLine(line: Line, group: string, context: ParseContext): void {
   const end = line.text.indexOf('=');
   if (end < 1) {
     const hint = /^[\w-]+:\s/.test(line.text) ? ': KEY: VALUE is the YAML form' : '';
-    refuse(line, 0, `'${line.text}' is no variable${hint}`, 'KEY=VALUE', reading);
+    reportError(line, 0, `'${line.text}' is no variable${hint}`, 'KEY=VALUE', context);
     return;
   }
   const name = line.text.slice(0, end).trim();
-  const value = iniValue(line.text.slice(end + 1).trim());
-  check(name, value, line, end + 1, reading);
-  setGroupVariable(groupNamed(group, reading.into), name, value);
+  const value = parseIniValue(line.text.slice(end + 1).trim());
+  checkIniVariable(name, value, line, end + 1, context);
+  setGroupVariable(getOrCreateGroup(group, context.inventory), name, value);
 }
 
-function readChild(line: Line, parent: string, reading: Reading): void {
+function parseChildLine(line: Line, parent: string, context: ParseContext): void {
   const name = /^([^:\]\s]+)\s*(?:#.*)?$/.exec(line.text)?.[1];
   if (name === undefined) {
-    refuse(line, 0, `'${line.text}' is no group`, `the name of a group, alone on its line`, reading);
+    reportError(line, 0, `'${line.text}' is no group`, `the name of a group, alone on its line`, context);
     return;
   }
-  reading.mentioned.push({ name, line, message: `there is no group '${name}'` });
-  groupNamed(name, reading.into);
-  const place = { file: reading.file, line: line.line, column: line.column };
-  groupNamed(parent, reading.into).children.set(name, place);
+  context.references.push({ name, line, message: `there is no group '${name}'` });
+  getOrCreateGroup(name, context.inventory);
+  const place = { file: context.file, line: line.line, column: line.column };
+  getOrCreateGroup(parent, context.inventory).children.set(name, place);
 }
 
-function readHostLine(line: Line, group: string, reading: Reading): void {
-  const words = iniWords(line.text);
+function parseHostLine(line: Line, group: string, context: ParseContext): void {
+  const words = splitIniWords(line.text);
   if ('openAt' in words) {
-    refuse(line, words.openAt, 'a quote is not closed', null, reading);
+    reportError(line, words.openAt, 'a quote is not closed', null, context);
     return;
   }
   const [pattern, ...settings] = words;
   if (pattern === undefined) return;
   const hosts = expandHosts(pattern.text);
   if ('because' in hosts) {
-    refuse(line, 0, `'${pattern.text}' ${hosts.because}`, 'a host or a range such as web[01:50]', reading);
+    reportError(line, 0, `'${pattern.text}' ${hosts.because}`, 'a host or a range such as web[01:50]', context);
     return;
   }
-  const vars = settings.flatMap((word) => readSetting(word, line, reading));
+  const vars = settings.flatMap((word) => parseHostVariable(word, line, context));
   if (hosts.port !== null) vars.unshift(['ansible_port', hosts.port]);
-  for (const name of hosts.names) addHost(name, groupNamed(group, reading.into), vars, reading.into);
+  for (const name of hosts.names) addHost(name, getOrCreateGroup(group, context.inventory), vars, context.inventory);
 }
 
-function readSetting({ text, at }: IniWord, line: Line, reading: Reading): [string, unknown][] {
+function parseHostVariable({ text, at: offset }: IniWord, line: Line, context: ParseContext): [string, unknown][] {
   const end = text.indexOf('=');
   if (end < 1) {
     const expected = 'KEY=VALUE without blanks around the =, and quotes around a VALUE with blanks';
-    refuse(line, at, `'${text}' is no variable of the host`, expected, reading);
+    reportError(line, offset, `'${text}' is no variable of the host`, expected, context);
     return [];
   }
-  const [name, value] = [text.slice(0, end), iniValue(text.slice(end + 1))];
-  check(name, value, line, at + end + 1, reading);
+  const [name, value] = [text.slice(0, end), parseIniValue(text.slice(end + 1))];
+  checkIniVariable(name, value, line, offset + end + 1, context);
   return [[name, value]];
 }
 
 /** As if it stood in YAML, at its place. */
-function check(name: string, value: unknown, line: Line, at: number, { findings }: Reading): void {
-  const position = { line: line.line, column: line.column + at };
+function checkIniVariable(name: string, value: unknown, line: Line, offset: number, { findings }: ParseContext): void {
+  const position = { line: line.line, column: line.column + offset };
   const isScalar = value === null || ['string', 'number', 'boolean'].includes(typeof value);
-  const placed = { path: name, position, keyPosition: position };
+  const location = { path: name, position, keyPosition: position };
   const raw: Raw = isScalar
-    ? { kind: 'scalar', ...placed, value: value as string | number | boolean | null, source: String(value ?? '') }
-    : { kind: 'list', ...placed, items: [] };
-  checkVariable(name, raw, findings);
+    ? { kind: 'scalar', ...location, value: value as string | number | boolean | null, source: String(value ?? '') }
+    : { kind: 'list', ...location, items: [] };
+  checkConnectionVariable(name, raw, findings);
 }

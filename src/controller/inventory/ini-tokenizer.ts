@@ -6,18 +6,18 @@ export interface IniWord {
   readonly at: number;
 }
 
-const PIECE = /(\s+)|(#.*)|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s#'"\\]+)|(.)/g;
+const TOKEN = /(\s+)|(#.*)|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s#'"\\]+)|(.)/g;
 
 /** @returns where the quote or the backslash stands that nothing closes, if there is one */
-export function iniWords(line: string): readonly IniWord[] | { readonly openAt: number } {
+export function splitIniWords(line: string): readonly IniWord[] | { readonly openAt: number } {
   const words: IniWord[] = [];
   let word = null as IniWord | null;
-  for (const piece of line.matchAll(PIECE)) {
-    const [, blank, comment, single, double, escaped, plain, stray] = piece;
-    if (stray !== undefined) return { openAt: piece.index };
+  for (const token of line.matchAll(TOKEN)) {
+    const [, blank, comment, single, double, escaped, plain, stray] = token;
+    if (stray !== undefined) return { openAt: token.index };
     if (blank === undefined && comment === undefined) {
       const text = single ?? double?.replace(/\\(["\\])/g, '$1') ?? escaped ?? plain ?? '';
-      word = { text: (word?.text ?? '') + text, at: word?.at ?? piece.index };
+      word = { text: (word?.text ?? '') + text, at: word?.at ?? token.index };
     } else if (word !== null) {
       words.push(word);
       word = null;

@@ -2,13 +2,13 @@
  * Ansible's inventories → hosts with their groups and variables. Pure; every error has its place. Not read: what needs Ansible
  * itself, such as plugins and programs that print an inventory.
  */
-import { inFileOrder, type Problem } from '../../model/config/problem.ts';
+import { type Problem, sortFindings } from '../../model/config/problem.ts';
 import type { Inventory } from './host.ts';
-import { readIniInventory } from './ini-inventory.ts';
-import { nothingGathered } from './parsed-inventory.ts';
-import { assemble } from './variable-precedence.ts';
-import { type VarsFile, varsFiles } from './vars-files.ts';
-import { readYamlInventory } from './yaml-inventory.ts';
+import { parseIniInventory } from './ini-inventory.ts';
+import { createParsedInventory } from './parsed-inventory.ts';
+import { assembleInventory } from './variable-precedence.ts';
+import { indexVarsFiles, type VarsFile } from './vars-files.ts';
+import { parseYamlInventory } from './yaml-inventory.ts';
 
 export interface InventoryFile {
   readonly path: string;
@@ -32,14 +32,14 @@ export function loadInventories(
   vars: readonly VarsFile[],
   name: string,
 ): LoadedInventory {
-  const gathered = nothingGathered();
+  const parsed = createParsedInventory();
   const problems = files.flatMap(({ path, text }) => {
-    const program = programProblem(text);
-    const read = isYaml(text, path) ? readYamlInventory : readIniInventory;
-    const findings = program === null ? read(text, path, gathered) : [program];
-    return inFileOrder(findings).map((finding) => ({ file: path, ...finding }));
+    const scriptProblem = detectInventoryScript(text);
+    const read = isYaml(text, path) ? parseYamlInventory : parseIniInventory;
+    const findings = scriptProblem === null ? read(text, path, parsed) : [scriptProblem];
+    return sortFindings(findings).map((finding) => ({ file: path, ...finding }));
   });
-  return problems.length > 0 ? { problems } : assemble(gathered, varsFiles(vars), name);
+  return problems.length > 0 ? { problems } : assembleInventory(parsed, indexVarsFiles(vars), name);
 }
 
 /** By the name's ending, else by the first line that says something. */
@@ -50,7 +50,7 @@ function isYaml(text: string, path: string): boolean {
   return /^\s*(?:---|%|\{|(?:"[^"]*"|'[^']*'|[^\s:='"[]+)\s*:(?:\s|$))/.test(first);
 }
 
-function programProblem(text: string) {
+function detectInventoryScript(text: string) {
   if (!text.startsWith('#!')) return null;
   const message = 'this is a program that prints an inventory, which only Ansible runs';
   const expected = 'an inventory; make one with: ansible-inventory -i FILE --list --yaml > hosts.yaml';

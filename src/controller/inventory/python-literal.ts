@@ -3,30 +3,30 @@
  * text. So `True`, `5`, `['a', 'b']` and `{'x': 1}` have types; `true`, `yes`, `0644` and `10.0.0.1` are texts.
  */
 
-const DEEPEST = 32;
+const MAX_DEPTH = 32;
 const NUMBER =
   /[-+]?(?:0[xX][0-9a-fA-F]+|0[oO][0-7]+|0[bB][01]+|(?:\d[\d_]*\.?[\d_]*|\.\d[\d_]*)(?:[eE][-+]?\d+)?)(?![\w.])/y;
 const STRING = /[bBuUrR]?(?:'((?:[^'\\\n]|\\[\s\S])*)'|"((?:[^"\\\n]|\\[\s\S])*)")/y;
-const NAMES: Readonly<Record<string, boolean | null>> = { True: true, False: false, None: null };
+const CONSTANTS: Readonly<Record<string, boolean | null>> = { True: true, False: false, None: null };
 
 /** Thrown inside this file alone: the text is no literal. */
-class NoLiteral extends Error {}
+class NotALiteralError extends Error {}
 
-export function iniValue(text: string): unknown {
-  const reader = new Reader(text.trim());
+export function parseIniValue(text: string): unknown {
+  const parser = new LiteralParser(text.trim());
   try {
-    const value = reader.value(0);
-    return reader.isAtEnd() ? value : text;
+    const value = parser.value(0);
+    return parser.isAtEnd() ? value : text;
   } catch (error) {
-    if (error instanceof NoLiteral) return text;
+    if (error instanceof NotALiteralError) return text;
     throw error;
   }
 }
 
 /** A cursor over the text. */
-class Reader {
+class LiteralParser {
   readonly #text: string;
-  #at = 0;
+  #position = 0;
 
   constructor(text: string) {
     this.#text = text;
@@ -34,85 +34,85 @@ class Reader {
 
   /** A comment may follow. */
   isAtEnd(): boolean {
-    return /^\s*(?:#.*)?$/.test(this.#text.slice(this.#at));
+    return /^\s*(?:#.*)?$/.test(this.#text.slice(this.#position));
   }
 
   value(depth: number): unknown {
-    if (depth > DEEPEST) throw new NoLiteral();
-    if (this.#takes('[')) return this.#items(']', depth);
-    if (this.#takes('(')) return this.#items(')', depth);
-    if (this.#takes('{')) return this.#mapping(depth);
+    if (depth > MAX_DEPTH) throw new NotALiteralError();
+    if (this.#accept('[')) return this.#parseItems(']', depth);
+    if (this.#accept('(')) return this.#parseItems(')', depth);
+    if (this.#accept('{')) return this.#parseMapping(depth);
     const text = this.#match(STRING);
-    if (text !== null) return this.#strings(text);
+    if (text !== null) return this.#parseStrings(text);
     const word = this.#match(/(?:True|False|None)(?!\w)/y)?.[0];
-    if (word !== undefined) return NAMES[word];
-    return numberOf(this.#match(NUMBER)?.[0]);
+    if (word !== undefined) return CONSTANTS[word];
+    return parseNumber(this.#match(NUMBER)?.[0]);
   }
 
   /** Texts beside one another are one. */
-  #strings(first: RegExpExecArray): string {
+  #parseStrings(first: RegExpExecArray): string {
     let all = '';
     for (let one: RegExpExecArray | null = first; one !== null; one = this.#match(STRING)) {
       const isRaw = /^r/i.test(one[0]);
       const inside = one[1] ?? one[2] ?? '';
-      all += isRaw ? inside : unescaped(inside);
+      all += isRaw ? inside : unescapeString(inside);
     }
     return all;
   }
 
-  #items(end: string, depth: number): unknown {
+  #parseItems(end: string, depth: number): unknown {
     const items: unknown[] = [];
     let hasComma = false;
-    while (!this.#takes(end)) {
-      if (items.length > 0 && !hasComma) throw new NoLiteral();
+    while (!this.#accept(end)) {
+      if (items.length > 0 && !hasComma) throw new NotALiteralError();
       items.push(this.value(depth + 1));
-      hasComma = this.#takes(',');
+      hasComma = this.#accept(',');
     }
     return end === ')' && items.length === 1 && !hasComma ? items[0] : items;
   }
 
-  #mapping(depth: number): unknown {
+  #parseMapping(depth: number): unknown {
     const entries: [string, unknown][] = [];
     let hasComma = true;
-    while (!this.#takes('}')) {
-      if (!hasComma) throw new NoLiteral();
+    while (!this.#accept('}')) {
+      if (!hasComma) throw new NotALiteralError();
       const key = this.value(depth + 1);
-      if (!this.#takes(':')) throw new NoLiteral();
+      if (!this.#accept(':')) throw new NotALiteralError();
       entries.push([String(key), this.value(depth + 1)]);
-      hasComma = this.#takes(',');
+      hasComma = this.#accept(',');
     }
     return Object.fromEntries(entries);
   }
 
-  #takes(sign: string): boolean {
+  #accept(sign: string): boolean {
     this.#match(/\s*/y);
-    if (!this.#text.startsWith(sign, this.#at)) return false;
-    this.#at += sign.length;
+    if (!this.#text.startsWith(sign, this.#position)) return false;
+    this.#position += sign.length;
     return true;
   }
 
   #match(pattern: RegExp): RegExpExecArray | null {
     const start = /\s*/y;
-    start.lastIndex = this.#at;
-    pattern.lastIndex = this.#at + (start.exec(this.#text)?.[0].length ?? 0);
+    start.lastIndex = this.#position;
+    pattern.lastIndex = this.#position + (start.exec(this.#text)?.[0].length ?? 0);
     const found = pattern.exec(this.#text);
-    if (found !== null) this.#at = pattern.lastIndex;
+    if (found !== null) this.#position = pattern.lastIndex;
     return found;
   }
 }
 
-function numberOf(text: string | undefined): number {
+function parseNumber(text: string | undefined): number {
   const digits = text?.replaceAll('_', '');
   // Python refuses 0644, so that nobody takes it for octal.
-  if (digits === undefined || /^[-+]?0\d*[1-9]\d*$/.test(digits)) throw new NoLiteral();
+  if (digits === undefined || /^[-+]?0\d*[1-9]\d*$/.test(digits)) throw new NotALiteralError();
   const value = Number(digits.replace(/^[-+]/, ''));
-  if (Number.isNaN(value)) throw new NoLiteral();
+  if (Number.isNaN(value)) throw new NotALiteralError();
   return digits.startsWith('-') ? -value : value;
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', '\n': '', 0: '\0' };
 
-function unescaped(text: string): string {
+function unescapeString(text: string): string {
   return text.replace(/\\(?:x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|([\s\S]))/g, (all, byte, unit, letter) => {
     if (letter === undefined) return String.fromCharCode(Number.parseInt(byte ?? unit, 16));
     return ESCAPES[letter] ?? (/['"\\]/.test(letter) ? letter : all);

@@ -1,6 +1,6 @@
 /** Topology and inventory → how each host of the topology is reached. */
 import type { Config, SshConfig } from '../../model/config/config.ts';
-import { isTrue, NAMES, withVariables } from './connection-variables.ts';
+import { CONNECTION_VARIABLES, isTrue, substituteVariables } from './connection-variables.ts';
 import type { Host, Inventory, InventoryHost } from './host.ts';
 import { parseSshArguments } from './ssh-arguments.ts';
 
@@ -18,35 +18,40 @@ export function resolveHosts(config: Config, inventory: Inventory | null): Host[
   for (const { name, ssh } of config.directors) add(name, ssh, ['directors']);
   for (const { name, ssh, groups } of config.realservers) add(name, ssh, ['realservers', ...groups]);
   return [...roles].map(([name, { ssh, groups }]) =>
-    merged(
+    mergeHostSettings(
       name,
       groups,
-      [settingsOf(ssh), inventorySettings(known.get(name)), settingsOf(config.ssh)],
+      [getTopologySettings(ssh), getInventorySettings(known.get(name)), getTopologySettings(config.ssh)],
       known.get(name),
     ),
   );
 }
 
 /** The hosts of an inventory by themselves, as playbooks use them. */
-export function hostsOf(inventory: Inventory | null): Host[] {
-  return (inventory?.hosts ?? []).map((host) => merged(host.name, [], [inventorySettings(host)], host));
+export function resolveInventoryHosts(inventory: Inventory | null): Host[] {
+  return (inventory?.hosts ?? []).map((host) => mergeHostSettings(host.name, [], [getInventorySettings(host)], host));
 }
 
 /**
  * The hosts of a topology, then the other hosts of its inventory. Who is among `directors` and `realservers` is said by the topology
  * alone: an inventory's groups of these names may hold spares, or the hosts of another cluster.
  */
-export function hostsBeside(config: Config, inventory: Inventory | null): Host[] {
-  const own = resolveHosts(config, inventory);
-  const others = hostsOf(inventory).filter(({ name }) => !own.some((host) => host.name === name));
-  const isIn = (group: string, host: Host): boolean =>
+export function resolveAllHosts(config: Config, inventory: Inventory | null): Host[] {
+  const topologyHosts = resolveHosts(config, inventory);
+  const others = resolveInventoryHosts(inventory).filter(
+    ({ name }) => !topologyHosts.some((host) => host.name === name),
+  );
+  const isMember = (group: string, host: Host): boolean =>
     (group !== 'directors' && group !== 'realservers') || config[group].some(({ name }) => name === host.name);
-  return [...own, ...others].map((host) => ({ ...host, groups: host.groups.filter((group) => isIn(group, host)) }));
+  return [...topologyHosts, ...others].map((host) => ({
+    ...host,
+    groups: host.groups.filter((group) => isMember(group, host)),
+  }));
 }
 
-type Settings = Partial<Omit<Host, 'name' | 'vars' | 'groups'>>;
+type ConnectionSettings = Partial<Omit<Host, 'name' | 'vars' | 'groups'>>;
 
-const NOTHING: Omit<Host, 'name' | 'address' | 'vars' | 'groups'> = {
+const UNSET: Omit<Host, 'name' | 'address' | 'vars' | 'groups'> = {
   port: null,
   user: null,
   identity: null,
@@ -62,79 +67,86 @@ const NOTHING: Omit<Host, 'name' | 'address' | 'vars' | 'groups'> = {
 };
 
 /** The first of `settings` that says something wins. */
-function merged(name: string, groups: readonly string[], settings: Settings[], known?: InventoryHost): Host {
-  const all = [...settings].reverse().map(withoutSilence);
+function mergeHostSettings(
+  name: string,
+  groups: readonly string[],
+  settings: ConnectionSettings[],
+  known?: InventoryHost,
+): Host {
+  const all = [...settings].reverse().map(omitUnset);
   return {
-    ...NOTHING,
+    ...UNSET,
     address: name,
     ...Object.assign({}, ...all),
     name,
     vars: known?.vars ?? {},
-    groups: groupsOf(known?.groups ?? [], groups),
+    groups: mergeGroups(known?.groups ?? [], groups),
   };
 }
 
 /** Whoever has a group of the topology is not `ungrouped`. */
-function groupsOf(inventory: readonly string[], topology: readonly string[]): readonly string[] {
+function mergeGroups(inventory: readonly string[], topology: readonly string[]): readonly string[] {
   const all = new Set([...inventory, ...topology]);
   if (topology.length > 0) all.delete('ungrouped');
   return [...all];
 }
 
-function withoutSilence(settings: Settings): Settings {
+function omitUnset(settings: ConnectionSettings): ConnectionSettings {
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined && value !== null));
 }
 
-function settingsOf({ host, ...others }: SshConfig): Settings {
+function getTopologySettings({ host, ...others }: SshConfig): ConnectionSettings {
   return host === undefined ? others : { address: host, ...others };
 }
 
-function variable(host: InventoryHost, meaning: keyof typeof NAMES): unknown {
-  const found = NAMES[meaning].find((name) => Object.hasOwn(host.vars, name));
+function getVariable(host: InventoryHost, setting: keyof typeof CONNECTION_VARIABLES): unknown {
+  const found = CONNECTION_VARIABLES[setting].find((name) => Object.hasOwn(host.vars, name));
   const value = found === undefined ? undefined : host.vars[found];
-  return typeof value === 'string' ? withVariables(value, host) : value;
+  return typeof value === 'string' ? substituteVariables(value, host) : value;
 }
 
 /** Types were checked where the variables stand. */
-function inventorySettings(host: InventoryHost | undefined): Settings {
+function getInventorySettings(host: InventoryHost | undefined): ConnectionSettings {
   if (host === undefined) return {};
-  const words = NAMES.arguments.map((name) => (Object.hasOwn(host.vars, name) ? host.vars[name] : undefined));
-  const texts = words.flatMap((value) => (typeof value === 'string' ? (withVariables(value, host) ?? []) : []));
+  const words = CONNECTION_VARIABLES.arguments.map((name) =>
+    Object.hasOwn(host.vars, name) ? host.vars[name] : undefined,
+  );
+  const texts = words.flatMap((value) => (typeof value === 'string' ? (substituteVariables(value, host) ?? []) : []));
   const { options } = parseSshArguments(texts.join(' '));
-  const text = (meaning: keyof typeof NAMES, keyword = ''): string | null => {
-    const value = variable(host, meaning);
+  const text = (setting: keyof typeof CONNECTION_VARIABLES, keyword = ''): string | null => {
+    const value = getVariable(host, setting);
     return typeof value === 'string' ? value : (options.get(keyword) ?? null);
   };
-  const port = variable(host, 'port') ?? options.get('port');
-  const proxyCommand = noneIsNull(options.get('proxycommand'));
+  const port = getVariable(host, 'port') ?? options.get('port');
+  const proxyCommand = noneToNull(options.get('proxycommand'));
   return {
     address: text('host', 'hostname') ?? host.name,
-    transport: variable(host, 'connection') === 'local' ? 'local' : null,
+    transport: getVariable(host, 'connection') === 'local' ? 'local' : null,
     port: port === undefined ? null : Number(port),
     user: text('user', 'user'),
     identity: text('identity', 'identityfile'),
     password: text('password'),
     proxyCommand,
-    jump: proxyCommand === null ? noneIsNull(options.get('proxyjump')) : null,
+    jump: proxyCommand === null ? noneToNull(options.get('proxyjump')) : null,
     knownHostsFiles: options.get('userknownhostsfile')?.split(/\s+/).filter(Boolean) ?? null,
-    hostKeyPolicy: policyOf(options.get('stricthostkeychecking') ?? checkingOf(host)),
+    hostKeyPolicy: toHostKeyPolicy(options.get('stricthostkeychecking') ?? getHostKeyChecking(host)),
     identitiesOnly: options.has('identitiesonly') ? options.get('identitiesonly')?.toLowerCase() === 'yes' : null,
-    become: becomeOf(host),
+    become: getBecomeMethod(host),
     becomePassword: text('becomePassword'),
   };
 }
 
-function noneIsNull(value: string | undefined): string | null {
+function noneToNull(value: string | undefined): string | null {
   return value === undefined || value.toLowerCase() === 'none' ? null : value;
 }
 
-function checkingOf(host: InventoryHost): string | undefined {
-  const checking = variable(host, 'hostKeyChecking');
+function getHostKeyChecking(host: InventoryHost): string | undefined {
+  const checking = getVariable(host, 'hostKeyChecking');
   return checking === undefined || isTrue(checking) ? undefined : 'no';
 }
 
 /** `ask` is strict: nobody is there to be asked. */
-function policyOf(value: string | undefined): Host['hostKeyPolicy'] {
+function toHostKeyPolicy(value: string | undefined): Host['hostKeyPolicy'] {
   const word = value?.toLowerCase();
   if (word === undefined) return null;
   if (word === 'accept-new') return 'accept-new';
@@ -142,8 +154,8 @@ function policyOf(value: string | undefined): Host['hostKeyPolicy'] {
 }
 
 /** lvsctl needs root whatever `ansible_become` says of other tasks: false only chooses nothing. */
-function becomeOf(host: InventoryHost): Host['become'] {
-  const method = variable(host, 'becomeMethod');
+function getBecomeMethod(host: InventoryHost): Host['become'] {
+  const method = getVariable(host, 'becomeMethod');
   if (method === 'sudo' || method === 'doas') return method;
-  return isTrue(variable(host, 'become')) ? 'sudo' : null;
+  return isTrue(getVariable(host, 'become')) ? 'sudo' : null;
 }

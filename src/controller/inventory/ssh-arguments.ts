@@ -10,7 +10,7 @@ export interface SshArguments {
 /** Flags without a value; none changes how a host is reached (4, 6: the address decides). */
 const FLAGS = /^-[1246AaCfGgKkMNnqsTtVvXxYy]+$/;
 /** Letters that stand for a keyword. */
-const LETTERS: Readonly<Record<string, string>> = {
+const KEYWORDS_BY_FLAG: Readonly<Record<string, string>> = {
   J: 'proxyjump',
   i: 'identityfile',
   l: 'user',
@@ -26,21 +26,21 @@ export function parseSshArguments(text: string): SshArguments {
     if (FLAGS.test(word)) continue;
     const letter = /^-([oJilp])/.exec(word)?.[1];
     const value = word.length > 2 ? word.slice(2) : letter === undefined ? '' : words.shift();
-    const setting = settingOf(letter, value);
-    if (setting === undefined) problems.push(problemWith(word, letter, value));
+    const setting = parseOption(letter, value);
+    if (setting === undefined) problems.push(describeBadArgument(word, letter, value));
     else if (!options.has(setting.keyword)) options.set(setting.keyword, setting.value);
   }
   return { options, problems };
 }
 
-function settingOf(letter: string | undefined, value: string | undefined) {
+function parseOption(letter: string | undefined, value: string | undefined) {
   if (letter === undefined || value === undefined) return undefined;
-  if (letter !== 'o') return { keyword: LETTERS[letter] ?? letter, value };
+  if (letter !== 'o') return { keyword: KEYWORDS_BY_FLAG[letter] ?? letter, value };
   const [, keyword, rest] = /^\s*([A-Za-z0-9]+)(?:\s*=\s*|\s+)([\s\S]*)$/.exec(value) ?? [];
   return keyword === undefined || rest === undefined ? undefined : { keyword: keyword.toLowerCase(), value: rest };
 }
 
-function problemWith(word: string, letter: string | undefined, value: string | undefined): string {
+function describeBadArgument(word: string, letter: string | undefined, value: string | undefined): string {
   if (letter === undefined) return `'${word}' is not understood; -o, -J, -i, -l and -p are`;
   return value === undefined || letter !== 'o' ? `${word} has no value` : `-o ${value} has no value`;
 }
@@ -56,12 +56,12 @@ export function splitWords(text: string): readonly string[] | undefined {
   while (pattern.lastIndex < trimmed.length) {
     const word = pattern.exec(trimmed)?.[1];
     if (word === undefined) return undefined;
-    words.push(word.replace(QUOTED, (_, single, double, escaped) => single ?? unescaped(double) ?? escaped));
+    words.push(word.replace(QUOTED, (_, single, double, escaped) => single ?? unescapeDoubleQuoted(double) ?? escaped));
   }
   return words;
 }
 
 /** Between double quotes a backslash escapes only what would be special there (POSIX 2.2.3). */
-function unescaped(double: string | undefined): string | undefined {
+function unescapeDoubleQuoted(double: string | undefined): string | undefined {
   return double?.replace(/\\(["\\$`])/g, '$1');
 }

@@ -4,68 +4,71 @@
  * equally deep the one with the higher ansible_group_priority wins, then the later name.
  */
 import type { Problem } from '../../model/config/problem.ts';
-import { brokenReferences } from './connection-variables.ts';
+import { findBrokenReferences } from './connection-variables.ts';
 import type { Inventory, InventoryHost } from './host.ts';
 import type { Groups } from './host-pattern.ts';
-import type { Gathered, Group } from './parsed-inventory.ts';
+import type { InventoryGroup, ParsedInventory } from './parsed-inventory.ts';
 import type { VarsFiles } from './vars-files.ts';
 
-export function assemble(
-  gathered: Gathered,
+export function assembleInventory(
+  parsed: ParsedInventory,
   files: VarsFiles,
   file: string,
 ): { readonly inventory: Inventory } | { readonly problems: readonly Problem[] } {
-  adoptOrphans(gathered.groups);
-  const loop = loopIn(gathered.groups);
+  attachTopLevelGroups(parsed.groups);
+  const loop = findGroupCycle(parsed.groups);
   if (loop !== null) return { problems: [loop] };
-  settleUngrouped(gathered.groups);
-  const members = membersOf(gathered.groups);
-  const groupsOfHosts = invert(members);
-  const depths = depthsOf(gathered.groups);
-  const rank = (name: string): [number, number] => [depths.get(name) ?? 0, gathered.groups.get(name)?.priority ?? 1];
+  fillUngrouped(parsed.groups);
+  const members = resolveGroupMembers(parsed.groups);
+  const groupsOfHosts = indexGroupsByHost(members);
+  const depths = computeGroupDepths(parsed.groups);
+  const rank = (name: string): [number, number] => [depths.get(name) ?? 0, parsed.groups.get(name)?.priority ?? 1];
   const byRank = (a: string, b: string): number =>
     rank(a)[0] - rank(b)[0] || rank(a)[1] - rank(b)[1] || (a < b ? -1 : 1);
   const hosts = (members.get('all') ?? []).map((name): InventoryHost => {
     const groups = [...(groupsOfHosts.get(name) ?? [])].sort(byRank);
-    return { name, groups, vars: Object.fromEntries(variablesOf(name, groups, gathered, files)) };
+    return { name, groups, vars: Object.fromEntries(collectHostVariables(name, groups, parsed, files)) };
   });
-  const problems = [...files.problems, ...hosts.flatMap(brokenReferences).map((message) => about(file, message))];
+  const problems = [
+    ...files.problems,
+    ...hosts.flatMap(findBrokenReferences).map((message) => toFileProblem(file, message)),
+  ];
   return problems.length > 0 ? { problems } : { inventory: { file, hosts, groups: members } };
 }
 
 /** Variables meet only here, so that there is no line to name. */
-function about(file: string, message: string): Problem {
+function toFileProblem(file: string, message: string): Problem {
   return { file, line: 1, column: 1, path: '', message, expected: null, suggestion: null, severity: 'error' };
 }
 
-function variablesOf(
+function collectHostVariables(
   name: string,
   groups: readonly string[],
-  gathered: Gathered,
+  parsed: ParsedInventory,
   files: VarsFiles,
 ): readonly (readonly [string, unknown])[] {
   const others = groups.filter((group) => group !== 'all');
   return [
-    ...groups.flatMap((group) => [...(gathered.groups.get(group)?.vars ?? [])]),
-    ...files.folders.flatMap((folder) => files.of('group_vars', folder, 'all')),
-    ...files.folders.flatMap((folder) => others.flatMap((group) => files.of('group_vars', folder, group))),
-    ...(gathered.hostVars.get(name) ?? []),
-    ...files.folders.flatMap((folder) => files.of('host_vars', folder, name)),
+    ...groups.flatMap((group) => [...(parsed.groups.get(group)?.vars ?? [])]),
+    ...files.folders.flatMap((folder) => files.get('group_vars', folder, 'all')),
+    ...files.folders.flatMap((folder) => others.flatMap((group) => files.get('group_vars', folder, group))),
+    ...(parsed.hostVars.get(name) ?? []),
+    ...files.folders.flatMap((folder) => files.get('host_vars', folder, name)),
   ];
 }
 
 /** Every group without a parent lies in `all`. */
-function adoptOrphans(groups: ReadonlyMap<string, Group>): void {
-  const adopted = new Set([...groups.values()].flatMap(({ children }) => [...children.keys()]));
+function attachTopLevelGroups(groups: ReadonlyMap<string, InventoryGroup>): void {
+  const childNames = new Set([...groups.values()].flatMap(({ children }) => [...children.keys()]));
   for (const name of groups.keys()) {
-    if (name !== 'all' && !adopted.has(name)) {
+    if (name !== 'all' && !childNames.has(name)) {
       groups.get('all')?.children.set(name, { file: '', line: 1, column: 1 });
     }
   }
 }
 
 /** `ungrouped` holds the hosts that no group but `all` has. */
-function settleUngrouped(groups: ReadonlyMap<string, Group>): void {
+function fillUngrouped(groups: ReadonlyMap<string, InventoryGroup>): void {
   const ungrouped = groups.get('ungrouped')?.hosts;
   const others = [...groups].filter(([name]) => name !== 'all' && name !== 'ungrouped');
   const grouped = new Set(others.flatMap(([, { hosts }]) => [...hosts]));
@@ -74,7 +77,7 @@ function settleUngrouped(groups: ReadonlyMap<string, Group>): void {
 }
 
 /** Each group's hosts, its own first, then those of the groups inside, level by level. */
-function membersOf(groups: ReadonlyMap<string, Group>): Groups {
+function resolveGroupMembers(groups: ReadonlyMap<string, InventoryGroup>): Groups {
   return new Map(
     [...groups.keys()].map((name) => {
       const inside = new Set([name]);
@@ -84,7 +87,7 @@ function membersOf(groups: ReadonlyMap<string, Group>): Groups {
   );
 }
 
-function invert(members: Groups): ReadonlyMap<string, readonly string[]> {
+function indexGroupsByHost(members: Groups): ReadonlyMap<string, readonly string[]> {
   const groups = new Map<string, string[]>();
   for (const [group, hosts] of members) {
     for (const host of hosts) {
@@ -97,9 +100,9 @@ function invert(members: Groups): ReadonlyMap<string, readonly string[]> {
 }
 
 /** Steps from `all` by the longest way, which is what precedence goes by. There is no loop any more. */
-function depthsOf(groups: ReadonlyMap<string, Group>): ReadonlyMap<string, number> {
+function computeGroupDepths(groups: ReadonlyMap<string, InventoryGroup>): ReadonlyMap<string, number> {
   const depths = new Map([['all', 0]]);
-  for (const name of parentsFirst(groups).reverse()) {
+  for (const name of sortChildrenFirst(groups).reverse()) {
     for (const child of groups.get(name)?.children.keys() ?? []) {
       depths.set(child, Math.max(depths.get(child) ?? 0, (depths.get(name) ?? 0) + 1));
     }
@@ -108,7 +111,7 @@ function depthsOf(groups: ReadonlyMap<string, Group>): ReadonlyMap<string, numbe
 }
 
 /** Children before their parents; to be read backwards. */
-function parentsFirst(groups: ReadonlyMap<string, Group>): string[] {
+function sortChildrenFirst(groups: ReadonlyMap<string, InventoryGroup>): string[] {
   const done = new Set<string>();
   const visit = (name: string): void => {
     if (done.has(name)) return;
@@ -120,16 +123,16 @@ function parentsFirst(groups: ReadonlyMap<string, Group>): string[] {
 }
 
 /** A group that lies inside itself, at the place that makes it so. */
-function loopIn(groups: ReadonlyMap<string, Group>): Problem | null {
+function findGroupCycle(groups: ReadonlyMap<string, InventoryGroup>): Problem | null {
   const done = new Set<string>();
-  const visit = (name: string, above: ReadonlySet<string>): Problem | null => {
+  const visit = (name: string, ancestors: ReadonlySet<string>): Problem | null => {
     if (done.has(name)) return null;
     for (const [child, place] of groups.get(name)?.children ?? []) {
-      if (child === name || above.has(child)) {
+      if (child === name || ancestors.has(child)) {
         const message = `group '${child}' lies inside itself`;
         return { ...place, path: '', message, expected: null, suggestion: null, severity: 'error' };
       }
-      const below = visit(child, new Set([...above, name]));
+      const below = visit(child, new Set([...ancestors, name]));
       if (below !== null) return below;
     }
     done.add(name);

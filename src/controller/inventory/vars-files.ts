@@ -1,9 +1,9 @@
 /** group_vars/ and host_vars/: variables in files of their own, beside an inventory or a playbook. */
 
-import { shown, wrong } from '../../model/config/parser/raw-tree.ts';
-import { readDocument } from '../../model/config/parser/yaml-document.ts';
-import { inFileOrder, type Problem } from '../../model/config/problem.ts';
-import { readVars } from './yaml-inventory.ts';
+import { createNodeError, describeNode } from '../../model/config/parser/raw-tree.ts';
+import { parseYamlDocument } from '../../model/config/parser/yaml-document.ts';
+import { type Problem, sortFindings } from '../../model/config/problem.ts';
+import { parseVars } from './yaml-inventory.ts';
 
 /** A file below group_vars or host_vars. */
 export interface VarsFile {
@@ -22,44 +22,44 @@ export interface VarsFiles {
   /** In the order of precedence, the weakest first. */
   readonly folders: readonly string[];
   /** What stands there for a group or a host. */
-  readonly of: (kind: VarsFile['kind'], folder: string, name: string) => Vars;
+  readonly get: (kind: VarsFile['kind'], folder: string, name: string) => Vars;
   /** What is wrong with the files that were asked for. */
   readonly problems: readonly Problem[];
 }
 
 /** Of several the first counts, as in Ansible: `web/` hides `web.yml`. */
-const ENDINGS = ['', '.yml', '.yaml', '.json'];
+const EXTENSIONS = ['', '.yml', '.yaml', '.json'];
 
 /** Files are read when they are asked for: others may belong to other inventories, and hold what is not for us. */
-export function varsFiles(files: readonly VarsFile[]): VarsFiles {
+export function indexVarsFiles(files: readonly VarsFile[]): VarsFiles {
   const entries = Map.groupBy(files, ({ kind, folder, entry }) => JSON.stringify([kind, folder, entry]));
-  const known = new Map<string, Vars>();
+  const cache = new Map<string, Vars>();
   const problems: Problem[] = [];
   const read = (kind: string, folder: string, name: string): Vars => {
-    const ending = ENDINGS.find((end) => entries.has(JSON.stringify([kind, folder, name + end])));
-    const found = ending === undefined ? [] : (entries.get(JSON.stringify([kind, folder, name + ending])) ?? []);
-    return found.flatMap((file) => variablesIn(file, problems));
+    const extension = EXTENSIONS.find((end) => entries.has(JSON.stringify([kind, folder, name + end])));
+    const found = extension === undefined ? [] : (entries.get(JSON.stringify([kind, folder, name + extension])) ?? []);
+    return found.flatMap((file) => parseVarsFile(file, problems));
   };
   return {
     folders: [...new Set(files.map(({ folder }) => folder))],
-    of(kind, folder, name) {
+    get(kind, folder, name) {
       const key = JSON.stringify([kind, folder, name]);
-      const vars = known.get(key) ?? read(kind, folder, name);
-      known.set(key, vars);
+      const vars = cache.get(key) ?? read(kind, folder, name);
+      cache.set(key, vars);
       return vars;
     },
     problems,
   };
 }
 
-function variablesIn({ text, path }: VarsFile, problems: Problem[]): Vars {
-  const { root, findings, isEmpty } = readDocument(text, 'ansible');
+function parseVarsFile({ text, path }: VarsFile, problems: Problem[]): Vars {
+  const { root, findings, isEmpty } = parseYamlDocument(text, 'ansible');
   const found = isEmpty ? [] : [...findings];
-  const isNothing = root?.kind === 'scalar' && root.value === null;
-  const vars = root?.kind === 'map' ? readVars(root, found) : new Map<string, unknown>();
-  if (root !== null && root.kind !== 'map' && !isNothing && found.length === 0) {
-    found.push(wrong(root, `${shown(root)} is no variables`, 'a mapping of variables: NAME: VALUE'));
+  const isNull = root?.kind === 'scalar' && root.value === null;
+  const vars = root?.kind === 'map' ? parseVars(root, found) : new Map<string, unknown>();
+  if (root !== null && root.kind !== 'map' && !isNull && found.length === 0) {
+    found.push(createNodeError(root, `${describeNode(root)} is no variables`, 'a mapping of variables: NAME: VALUE'));
   }
-  problems.push(...inFileOrder(found).map((finding) => ({ file: path, ...finding })));
+  problems.push(...sortFindings(found).map((finding) => ({ file: path, ...finding })));
   return [...vars];
 }

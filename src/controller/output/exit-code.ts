@@ -40,7 +40,7 @@ const RANK: ReadonlyMap<Outcome, number> = new Map(RANKS.map(([outcome], rank) =
  * The code of a run with these outcomes: 130 and 1 first (the run itself did not end as it should), then
  * 7 > 6 > 5 > 3 > 2 (failed) > 4 > 2 (differences) > 0.
  */
-export function exitCodeOf(outcomes: Iterable<Outcome>): ExitCode {
+export function toExitCode(outcomes: Iterable<Outcome>): ExitCode {
   let worst: Outcome = 'done';
   for (const outcome of outcomes) {
     if ((RANK.get(outcome) ?? 0) > (RANK.get(worst) ?? 0)) worst = outcome;
@@ -49,7 +49,7 @@ export function exitCodeOf(outcomes: Iterable<Outcome>): ExitCode {
 }
 
 /** The outcome that a failure's own exit code stands for. */
-export function outcomeOf(code: ExitCode): Outcome {
+export function exitCodeToOutcome(code: ExitCode): Outcome {
   if (code === 2) return 'failed';
   return RANKS.find(([, other]) => other === code)?.[0] ?? 'unexpected';
 }

@@ -8,7 +8,7 @@ const WRAP = '\x1b[?7h';
 
 export class LiveLines {
   readonly #sink: Sink;
-  #painted = 0;
+  #lineCount = 0;
 
   constructor(sink: Sink) {
     this.#sink = sink;
@@ -16,7 +16,7 @@ export class LiveLines {
 
   /** Whether there are any now. */
   get areShown(): boolean {
-    return this.#painted > 0;
+    return this.#lineCount > 0;
   }
 
   /** How many there can be: what has left the screen at its top is not reached any more. */
@@ -30,18 +30,18 @@ export class LiveLines {
 
   /** @param above - goes before them and stays, with its newline */
   paint(lines: readonly string[], above = ''): void {
-    const up = this.#painted > 0 ? `\x1b[${this.#painted}A\r` : '';
+    const up = this.#lineCount > 0 ? `\x1b[${this.#lineCount}A\r` : '';
     this.#sink.write(`${up}${ERASE_BELOW}${above}${NO_WRAP}${lines.map((line) => `${line}\n`).join('')}${WRAP}`);
-    this.#painted = lines.length;
+    this.#lineCount = lines.length;
   }
 
   wipe(): void {
-    if (this.#painted > 0) this.paint([]);
+    if (this.#lineCount > 0) this.paint([]);
   }
 
   /** The last time: they stay, and what comes next goes below them. */
   leave(lines: readonly string[]): void {
     if (this.areShown || lines.length > 0) this.paint(lines);
-    this.#painted = 0;
+    this.#lineCount = 0;
   }
 }

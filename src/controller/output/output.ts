@@ -3,8 +3,8 @@
  * everything else; so a pipe behind lvsctl never meets a message. A reader that goes away (`| head`) ends the printing,
  * not the work.
  */
-import { printable } from './escape-control.ts';
-import { type Style, speaksUtf8, styleFor, wantsColor } from './style.ts';
+import { escapeControlChars } from './escape-control.ts';
+import { createStyle, isUtf8Locale, type Style, shouldUseColor } from './style.ts';
 
 /** The root command's options, as commander gives them. */
 export interface GlobalOptions {
@@ -32,7 +32,7 @@ export interface Output {
   /** Whether stderr is a terminal: live lines are possible. */
   readonly interactive: boolean;
   /** What the terminal behind stderr can show. */
-  readonly screen: Screen;
+  readonly screen: TerminalCapabilities;
   /** For stdout. */
   readonly style: Style;
   /** For stderr. */
@@ -46,7 +46,7 @@ export interface Output {
   /** A message on stderr; not with -q. */
   note(text: string): void;
   /** The same for text that has its colours; what comes from hosts in it has been made printable. */
-  painted(text: string): void;
+  styledNote(text: string): void;
   /** A message on stderr, only with -v. */
   detail(text: string): void;
   /** On stderr, always. */
@@ -56,7 +56,7 @@ export interface Output {
   readonly messages: Sink;
 }
 
-export interface Screen {
+export interface TerminalCapabilities {
   readonly color: boolean;
   /** Nothing beyond ASCII. */
   readonly ascii: boolean;
@@ -70,22 +70,22 @@ export interface OutputStreams {
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
-const SYSTEM: OutputStreams = { out: process.stdout, err: process.stderr, env: process.env };
+const PROCESS_STREAMS: OutputStreams = { out: process.stdout, err: process.stderr, env: process.env };
 
-export function createOutput(options: GlobalOptions = {}, streams: OutputStreams = SYSTEM): Output {
+export function createOutput(options: GlobalOptions = {}, streams: OutputStreams = PROCESS_STREAMS): Output {
   const { json = false, color = true, verbose = 0, quiet = false } = options;
-  const out = guarded(streams.out);
-  const err = guarded(streams.err);
-  const screen = screenOf(wantsColor(streams.err.isTTY ?? false, color, streams.env), streams.env);
-  const messageStyle = styleFor(screen.color);
+  const out = createSafeWriter(streams.out);
+  const err = createSafeWriter(streams.err);
+  const screen = detectCapabilities(shouldUseColor(streams.err.isTTY ?? false, color, streams.env), streams.env);
+  const messageStyle = createStyle(screen.color);
   const verbosity = quiet ? -1 : verbose;
-  const message = (text: string): void => err(`${printable(text)}\n`);
+  const message = (text: string): void => err(`${escapeControlChars(text)}\n`);
   return {
     json,
     verbosity,
     interactive: (streams.err.isTTY ?? false) && streams.env['TERM'] !== 'dumb',
     screen,
-    style: styleFor(wantsColor(streams.out.isTTY ?? false, color, streams.env)),
+    style: createStyle(shouldUseColor(streams.out.isTTY ?? false, color, streams.env)),
     messageStyle,
     text: (text) => {
       if (!json) out(`${text}\n`);
@@ -99,32 +99,32 @@ export function createOutput(options: GlobalOptions = {}, streams: OutputStreams
     note: (text) => {
       if (verbosity >= 0) message(text);
     },
-    painted: (text) => {
+    styledNote: (text) => {
       if (verbosity >= 0) err(`${text}\n`);
     },
     detail: (text) => {
       if (verbosity >= 1) message(text);
     },
-    warn: (text) => err(`${messageStyle.attention('warning:')} ${printable(text)}\n`),
-    error: (text) => err(`${messageStyle.bad('error:')} ${printable(text)}\n`),
+    warn: (text) => err(`${messageStyle.attention('warning:')} ${escapeControlChars(text)}\n`),
+    error: (text) => err(`${messageStyle.bad('error:')} ${escapeControlChars(text)}\n`),
     messages: streams.err,
   };
 }
 
-function screenOf(color: boolean, env: OutputStreams['env']): Screen {
-  return { color, ascii: !speaksUtf8(env), spoken: env['INK_SCREEN_READER'] === 'true' };
+function detectCapabilities(color: boolean, env: OutputStreams['env']): TerminalCapabilities {
+  return { color, ascii: !isUtf8Locale(env), spoken: env['INK_SCREEN_READER'] === 'true' };
 }
 
-const deaf = new WeakSet<Sink>();
-const heard = new WeakSet<Sink>();
+const failedSinks = new WeakSet<Sink>();
+const watchedSinks = new WeakSet<Sink>();
 
 /** Writing to a stream that has failed (EPIPE, a full disk) is given up silently; nobody is there to be told. */
-function guarded(sink: Sink): (text: string) => void {
-  if (!heard.has(sink)) {
-    heard.add(sink);
-    sink.on('error', () => deaf.add(sink));
+function createSafeWriter(sink: Sink): (text: string) => void {
+  if (!watchedSinks.has(sink)) {
+    watchedSinks.add(sink);
+    sink.on('error', () => failedSinks.add(sink));
   }
   return (text) => {
-    if (!deaf.has(sink)) sink.write(text);
+    if (!failedSinks.has(sink)) sink.write(text);
   };
 }

@@ -1,23 +1,26 @@
 /** For places where every word is a line of its own: what is new at once, what only counts on not more often than every ten seconds. */
 
-const SPARSE_MS = 10_000;
+const THROTTLE_MS = 10_000;
 
-type Doing = (host: string, what: string) => void;
+type ProgressCallback = (host: string, what: string) => void;
 
-export function newsOnly(doing: Doing, now: () => number = () => performance.now()): Doing {
-  const said = new Map<string, { readonly what: string; readonly atMs: number }>();
+export function throttleProgress(
+  report: ProgressCallback,
+  now: () => number = () => performance.now(),
+): ProgressCallback {
+  const lastReported = new Map<string, { readonly what: string; readonly atMs: number }>();
   return (host, what) => {
-    const last = said.get(host);
+    const last = lastReported.get(host);
     const nowMs = now();
     if (last !== undefined) {
       if (last.what === what) return;
-      if (withoutFigures(last.what) === withoutFigures(what) && nowMs - last.atMs < SPARSE_MS) return;
+      if (maskNumbers(last.what) === maskNumbers(what) && nowMs - last.atMs < THROTTLE_MS) return;
     }
-    said.set(host, { what, atMs: nowMs });
-    doing(host, what);
+    lastReported.set(host, { what, atMs: nowMs });
+    report(host, what);
   };
 }
 
-function withoutFigures(text: string): string {
+function maskNumbers(text: string): string {
   return text.replace(/\d+/g, '#');
 }

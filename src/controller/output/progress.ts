@@ -3,18 +3,18 @@
  * moved up above them; elsewhere a plain line with the time for each event.
  */
 
-import { printable } from './escape-control.ts';
+import { escapeControlChars } from './escape-control.ts';
 import { LiveLines } from './live-lines.ts';
 import type { Output } from './output.ts';
 import { logRun } from './run-log.ts';
 
-export type Finish = 'good' | 'changed' | 'bad' | 'attention';
+export type FinishStatus = 'good' | 'changed' | 'bad' | 'attention';
 
 export interface Progress {
   /** A host begins something, or goes on to the next thing. */
   doing(host: string, what: string): void;
   /** A host has come to an end. */
-  done(host: string, what: string, finish: Finish): void;
+  done(host: string, what: string, finish: FinishStatus): void;
   /** A line of its own above the live ones. */
   line(text: string): void;
   /** Wipes the live lines until there is news: call it before anything else prints. */
@@ -24,17 +24,17 @@ export interface Progress {
 }
 
 /** How a terminal shows it: src/controller/tui/hosts-progress.ts, or the lines here, which are gone at the end. */
-export type Live = (output: Output) => Progress;
+export type LiveProgressFactory = (output: Output) => Progress;
 
 export interface ProgressOptions {
-  readonly live?: Live | undefined;
+  readonly live?: LiveProgressFactory | undefined;
   readonly now?: () => Date;
 }
 
 export function createProgress(output: Output, options: ProgressOptions = {}): Progress {
-  const { live = liveProgress, now = () => new Date() } = options;
-  if (output.json || output.verbosity < 0) return logged(silentProgress(output));
-  return logged(isLive(output) ? live(output) : plainProgress(output, now));
+  const { live = createLiveProgress, now = () => new Date() } = options;
+  if (output.json || output.verbosity < 0) return withRunLog(createSilentProgress(output));
+  return withRunLog(isLive(output) ? live(output) : createPlainProgress(output, now));
 }
 
 /** Whether a line may be painted again and again: where it is read aloud it would be read again and again. */
@@ -43,7 +43,7 @@ export function isLive({ interactive, screen }: Output): boolean {
 }
 
 /** `lvsctl top` shows what is going on in its view of runs, also what another terminal is doing. */
-function logged(progress: Progress): Progress {
+function withRunLog(progress: Progress): Progress {
   return {
     doing: (host, what) => {
       logRun({ host, what, finish: null });
@@ -63,7 +63,7 @@ function logged(progress: Progress): Progress {
 }
 
 /** Only what went wrong. */
-function silentProgress(output: Output): Progress {
+function createSilentProgress(output: Output): Progress {
   return {
     doing: () => {},
     done: (host, what, finish) => {
@@ -75,28 +75,28 @@ function silentProgress(output: Output): Progress {
   };
 }
 
-function plainProgress(output: Output, now: () => Date): Progress {
-  const say = (text: string): void => output.note(`${now().toISOString().slice(11, 19)} ${text}`);
+function createPlainProgress(output: Output, now: () => Date): Progress {
+  const print = (text: string): void => output.note(`${now().toISOString().slice(11, 19)} ${text}`);
   return {
-    doing: (host, what) => say(`${host}: ${what}`),
-    done: (host, what, finish) => say(`${host}: ${finish === 'bad' ? 'FAILED: ' : ''}${what}`),
-    line: say,
+    doing: (host, what) => print(`${host}: ${what}`),
+    done: (host, what, finish) => print(`${host}: ${finish === 'bad' ? 'FAILED: ' : ''}${what}`),
+    line: print,
     pause: () => {},
     end: () => {},
   };
 }
 
-function liveProgress(output: Output): Progress {
+function createLiveProgress(output: Output): Progress {
   const { messages, messageStyle } = output;
   const live = new LiveLines(messages);
   const busy = new Map<string, string>();
   const paint = (above: string): void => {
     const shown = [...busy].slice(0, live.room);
-    const lines = shown.map(([host, what]) => `  ${host}: ${messageStyle.dim(printable(what))}`);
+    const lines = shown.map(([host, what]) => `  ${host}: ${messageStyle.dim(escapeControlChars(what))}`);
     if (busy.size > shown.length) lines.push(messageStyle.dim(`  … and ${busy.size - shown.length} more`));
     live.paint(lines, above);
   };
-  const mark = (finish: Finish): string => {
+  const mark = (finish: FinishStatus): string => {
     if (finish === 'bad') return messageStyle.bad('failed ');
     if (finish === 'attention') return messageStyle.attention('note   ');
     return finish === 'changed' ? messageStyle.changed('changed') : messageStyle.good('ok     ');
@@ -108,9 +108,9 @@ function liveProgress(output: Output): Progress {
     },
     done(host, what, finish) {
       busy.delete(host);
-      paint(`${mark(finish)} ${host}: ${printable(what)}\n`);
+      paint(`${mark(finish)} ${host}: ${escapeControlChars(what)}\n`);
     },
-    line: (text) => paint(`${printable(text)}\n`),
+    line: (text) => paint(`${escapeControlChars(text)}\n`),
     pause: () => live.wipe(),
     end() {
       busy.clear();

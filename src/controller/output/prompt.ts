@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline/promises';
 import type { Output } from './output.ts';
 
 /** Whether anybody can be asked. */
-export function canAsk(output: Output): boolean {
+export function canPrompt(output: Output): boolean {
   return output.interactive && process.stdin.isTTY === true;
 }
 
@@ -16,9 +16,9 @@ export async function confirm(question: string, signal?: AbortSignal): Promise<b
     lines.once('SIGINT', () => reject(new DOMException('interrupted', 'AbortError')));
   });
   try {
-    const ends = signal ? AbortSignal.any([signal, closed.signal]) : closed.signal;
+    const combinedSignal = signal ? AbortSignal.any([signal, closed.signal]) : closed.signal;
     const answer = await Promise.race([
-      lines.question(`${question} [y/N] `, { signal: ends }).catch((error: unknown) => {
+      lines.question(`${question} [y/N] `, { signal: combinedSignal }).catch((error: unknown) => {
         if (signal?.aborted) throw error;
         return '';
       }),
@@ -39,28 +39,28 @@ export interface KeyInput {
   pause(): unknown;
 }
 
-let turn: Promise<unknown> = Promise.resolve();
+let promptQueue: Promise<unknown> = Promise.resolve();
 
 /**
  * Asks for a passphrase without showing it; questions that come together wait for each other. An empty line or ^D is
  * null. @throws AbortError on ^C
  */
-export function askSecret(
+export function promptSecret(
   question: string,
   input: KeyInput = process.stdin,
   show: (text: string) => unknown = (text) => process.stderr.write(text),
 ): Promise<string | null> {
-  const answer = turn.then(() => readSecret(question, input, show));
-  turn = answer.catch(() => {});
+  const answer = promptQueue.then(() => readSecret(question, input, show));
+  promptQueue = answer.catch(() => {});
   return answer;
 }
 
 function readSecret(question: string, input: KeyInput, show: (text: string) => unknown): Promise<string | null> {
   return new Promise((resolve, reject) => {
     const decoder = new TextDecoder();
-    let line: Line = { typed: [] };
+    let line: InputLine = { typed: [] };
     const onKeys = (chunk: Buffer): void => {
-      for (const key of decoder.decode(chunk, { stream: true })) line = lineWith(line, key);
+      for (const key of decoder.decode(chunk, { stream: true })) line = applyKey(line, key);
       if (line.end === undefined) return;
       input.off('data', onKeys);
       input.setRawMode(false);
@@ -76,13 +76,13 @@ function readSecret(question: string, input: KeyInput, show: (text: string) => u
   });
 }
 
-interface Line {
+interface InputLine {
   readonly typed: readonly string[];
   readonly end?: 'entered' | 'interrupted';
 }
 
 /** The line after one more key; keys after its end are nothing. */
-function lineWith(line: Line, key: string): Line {
+function applyKey(line: InputLine, key: string): InputLine {
   if (line.end !== undefined) return line;
   switch (key) {
     case '\u0003': // ^C

@@ -18,27 +18,27 @@ const COLUMNS = ['ok', 'changed', 'unreachable', 'failed', 'skipped', 'rescued',
 
 const WIDTH = 80;
 
-export function recapText(recaps: readonly HostRecap[], style: Style): string {
-  const name = Math.max(0, ...recaps.map(({ host }) => host.length));
+export function formatRecap(recaps: readonly HostRecap[], style: Style): string {
+  const nameWidth = Math.max(0, ...recaps.map(({ host }) => host.length));
   const lines = recaps.map((recap) => {
-    const counts = COLUMNS.map((column) => countText(column, recap[column], style)).join(' ');
-    return `${hostStyle(recap, style)(recap.host.padEnd(name))} : ${counts.trimEnd()}`;
+    const counts = COLUMNS.map((column) => formatCount(column, recap[column], style)).join(' ');
+    return `${getHostStyle(recap, style)(recap.host.padEnd(nameWidth))} : ${counts.trimEnd()}`;
   });
   return ['PLAY RECAP '.padEnd(WIDTH, '*'), ...lines].join('\n');
 }
 
 /** What a host's counts mean for the exit code. */
-export function outcomeOfRecap({ unreachable, failed }: HostRecap): Outcome {
+export function getRecapOutcome({ unreachable, failed }: HostRecap): Outcome {
   if (failed > 0) return 'failed';
   return unreachable > 0 ? 'unreachable' : 'done';
 }
 
-function hostStyle(recap: HostRecap, style: Style): (text: string) => string {
+function getHostStyle(recap: HostRecap, style: Style): (text: string) => string {
   if (recap.failed > 0 || recap.unreachable > 0) return style.bad;
   return recap.changed > 0 ? style.changed : style.good;
 }
 
-function countText(column: (typeof COLUMNS)[number], count: number, style: Style): string {
+function formatCount(column: (typeof COLUMNS)[number], count: number, style: Style): string {
   const text = `${column}=${String(count).padEnd(4)}`;
   if (count === 0) return text;
   if (column === 'failed' || column === 'unreachable') return style.bad(text);

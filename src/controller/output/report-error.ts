@@ -3,14 +3,14 @@ import type { ExitCode } from './exit-code.ts';
 import { createOutput, type Output } from './output.ts';
 
 /** An expected failure by its shape, whichever folder threw it: Failure here, ConnectionFailure of src/controller/transport/ssh. */
-export interface Explained extends Error {
+export interface ExpectedError extends Error {
   readonly code: ExitCode;
   readonly hints: readonly string[];
 }
 
 const CODES: readonly unknown[] = [0, 1, 2, 3, 4, 5, 6, 7, 130];
 
-export function isExplained(error: unknown): error is Explained {
+export function isExpectedError(error: unknown): error is ExpectedError {
   return (
     error instanceof Error &&
     'hints' in error &&
@@ -21,10 +21,10 @@ export function isExplained(error: unknown): error is Explained {
 }
 
 /** Prints the error and its next steps, on stderr; a stack only with -vv. Returns the exit code. */
-export function report(error: unknown, output: Output): ExitCode {
-  if (isExplained(error)) {
+export function reportError(error: unknown, output: Output): ExitCode {
+  if (isExpectedError(error)) {
     output.error([error.message, ...error.hints].join('\n  '));
-    if (output.verbosity >= 2) output.detail(stackOf(error));
+    if (output.verbosity >= 2) output.detail(formatStack(error));
     return error.code;
   }
   if (error instanceof Error && error.name === 'AbortError') {
@@ -33,27 +33,27 @@ export function report(error: unknown, output: Output): ExitCode {
   }
   const text = error instanceof Error ? error.message : String(error);
   const [line = ''] = text.split('\n');
-  const where = output.verbosity >= 2 ? '' : ' (-vv shows where)';
-  output.error(`unexpected: ${line || 'an error without words'}${where}`);
-  if (output.verbosity >= 2) output.detail(stackOf(error));
+  const hint = output.verbosity >= 2 ? '' : ' (-vv shows where)';
+  output.error(`unexpected: ${line || 'an error without words'}${hint}`);
+  if (output.verbosity >= 2) output.detail(formatStack(error));
   return 1;
 }
 
 /** For the top of the program, where the options may not have been read: what matters is taken from the words themselves. */
 export function reportFailure(error: unknown, argv: readonly string[]): ExitCode {
   const end = argv.indexOf('--');
-  const words = end === -1 ? argv : argv.slice(0, end);
-  const verbose = words.reduce((count, word) => count + verbosityOf(word), 0);
-  return report(error, createOutput({ color: !words.includes('--no-color'), verbose }));
+  const args = end === -1 ? argv : argv.slice(0, end);
+  const verbose = args.reduce((count, arg) => count + countVerboseFlags(arg), 0);
+  return reportError(error, createOutput({ color: !args.includes('--no-color'), verbose }));
 }
 
-function verbosityOf(word: string): number {
-  if (word === '--verbose') return 1;
-  return /^-v+$/.test(word) ? word.length - 1 : 0;
+function countVerboseFlags(arg: string): number {
+  if (arg === '--verbose') return 1;
+  return /^-v+$/.test(arg) ? arg.length - 1 : 0;
 }
 
-function stackOf(error: unknown): string {
+function formatStack(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const cause = error.cause === undefined ? '' : `\ncaused by ${stackOf(error.cause)}`;
+  const cause = error.cause === undefined ? '' : `\ncaused by ${formatStack(error.cause)}`;
   return `${error.stack ?? error.message}${cause}`;
 }

@@ -25,32 +25,32 @@ export interface RunRecord {
 }
 
 /** Runs that are kept. */
-const KEPT = 30;
+const MAX_RUNS = 30;
 
-export function stateFolder(environment: NodeJS.ProcessEnv = process.env): string {
+export function getStateFolder(environment: NodeJS.ProcessEnv = process.env): string {
   return join(environment['XDG_STATE_HOME'] || join(homedir(), '.local/state'), 'lvsctl');
 }
 
-let ownFile: string | null = null;
+let logFile: string | null = null;
 /** The last word of each host in this run. */
-const lastOf = new Map<string, Omit<RunEvent, 'at'>>();
+const lastEventByHost = new Map<string, Omit<RunEvent, 'at'>>();
 
 /** By the built program only: what runs from sources is a test, and no run of anybody's. */
 export function logRun(event: Omit<RunEvent, 'at'>): void {
   if (process.env['LVSCTL_VERSION'] === undefined) return;
   try {
-    ownFile ??= begin();
-    if (event.host !== null) lastOf.set(event.host, event);
-    appendFileSync(ownFile, `${JSON.stringify({ at: Date.now(), ...event })}\n`, { mode: 0o600 });
+    logFile ??= createLogFile();
+    if (event.host !== null) lastEventByHost.set(event.host, event);
+    appendFileSync(logFile, `${JSON.stringify({ at: Date.now(), ...event })}\n`, { mode: 0o600 });
   } catch {
     // a full disk is no reason to stop an apply
   }
 }
 
-function begin(): string {
-  const folder = join(stateFolder(), 'runs');
+function createLogFile(): string {
+  const folder = join(getStateFolder(), 'runs');
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  for (const old of readdirSync(folder).toSorted().slice(0, -KEPT)) rmSync(join(folder, old), { force: true });
+  for (const old of readdirSync(folder).toSorted().slice(0, -MAX_RUNS)) rmSync(join(folder, old), { force: true });
   const command = process.argv.slice(2).find((word) => /^[a-z]+$/.test(word)) ?? 'lvsctl';
   process.once('exit', finishAll);
   return join(folder, `${Date.now()}-${process.pid}-${command}.ndjson`);
@@ -59,18 +59,18 @@ function begin(): string {
 /** Not every command tells the end of each host: when it ends well, none of them was broken off. */
 function finishAll(exitCode: number): void {
   if (exitCode !== 0) return;
-  for (const event of lastOf.values()) if (event.finish === null) logRun({ ...event, finish: 'good' });
+  for (const event of lastEventByHost.values()) if (event.finish === null) logRun({ ...event, finish: 'good' });
 }
 
 /** The newest first. */
 export function readRuns(): RunRecord[] {
-  const folder = join(stateFolder(), 'runs');
+  const folder = join(getStateFolder(), 'runs');
   try {
     const names = readdirSync(folder).toSorted().toReversed();
     return names.flatMap((name) => {
       const [, id, pid, command] = /^(\d+-(\d+))-([a-z]+)\.ndjson$/.exec(name) ?? [];
       if (id === undefined || command === undefined) return [];
-      return [{ id, command, events: eventsIn(join(folder, name)), isRunning: isAlive(Number(pid)) }];
+      return [{ id, command, events: readEvents(join(folder, name)), isRunning: isAlive(Number(pid)) }];
     });
   } catch {
     return [];
@@ -78,7 +78,7 @@ export function readRuns(): RunRecord[] {
 }
 
 /** A line that is being written just now is read the next time. */
-function eventsIn(file: string): RunEvent[] {
+function readEvents(file: string): RunEvent[] {
   return readFileSync(file, 'utf8')
     .split('\n')
     .flatMap((line) => {

@@ -24,7 +24,7 @@ const CODES = {
   bold: [1, 22],
 } as const satisfies Record<keyof Style, readonly [number, number]>;
 
-export function styleFor(color: boolean): Style {
+export function createStyle(color: boolean): Style {
   const paint =
     ([on, off]: readonly [number, number]) =>
     (text: string): string =>
@@ -42,7 +42,7 @@ export function styleFor(color: boolean): Style {
 }
 
 /** Colour only on a terminal, and never against --no-color or a non-empty NO_COLOR (no-color.org). */
-export function wantsColor(
+export function shouldUseColor(
   isTty: boolean,
   allowed: boolean,
   env: Readonly<Record<string, string | undefined>>,
@@ -51,6 +51,6 @@ export function wantsColor(
 }
 
 /** The locale decides what a terminal is sent (locale(7)); without any it is C. */
-export function speaksUtf8(env: Readonly<Record<string, string | undefined>>): boolean {
+export function isUtf8Locale(env: Readonly<Record<string, string | undefined>>): boolean {
   return /utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
 }

@@ -11,18 +11,18 @@ export interface TableOptions {
 // biome-ignore lint/suspicious/noControlCharactersInRegex: that is what an escape sequence begins with
 const ESCAPES = /\x1b\[[0-9;]*m/g;
 
-export function table(rows: readonly (readonly string[])[], options: TableOptions = {}): string {
+export function formatTable(rows: readonly (readonly string[])[], options: TableOptions = {}): string {
   const { right = [], gap = '  ' } = options;
   const widths: number[] = [];
   for (const row of rows) {
     row.forEach((cell, column) => {
-      widths[column] = Math.max(widths[column] ?? 0, widthOf(cell));
+      widths[column] = Math.max(widths[column] ?? 0, getVisibleWidth(cell));
     });
   }
   const line = (row: readonly string[]): string =>
     row
       .map((cell, column) => {
-        const blanks = ' '.repeat((widths[column] ?? 0) - widthOf(cell));
+        const blanks = ' '.repeat((widths[column] ?? 0) - getVisibleWidth(cell));
         return right.includes(column) ? blanks + cell : cell + blanks;
       })
       .join(gap)
@@ -31,6 +31,6 @@ export function table(rows: readonly (readonly string[])[], options: TableOption
 }
 
 /** Code points; lvsctl's own columns hold names and addresses, which are ASCII. */
-function widthOf(cell: string): number {
+function getVisibleWidth(cell: string): number {
   return [...cell.replace(ESCAPES, '')].length;
 }

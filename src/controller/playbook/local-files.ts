@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { LocalFile } from './definition/module.ts';
-import type { Files } from './parse/source-file.ts';
+import type { FileReader } from './parse/source-file.ts';
 
-export const DISK: Files = {
+export const DISK_FILES: FileReader = {
   read(path) {
     try {
       return readFileSync(path, 'utf8');
@@ -22,23 +22,25 @@ export const DISK: Files = {
 };
 
 /** Looks for a file as Ansible does: in `files/` or `templates/` beside the playbook, then beside it. */
-export function localFiles(playbook: string): (name: string, folders: readonly string[]) => LocalFile {
-  const beside = dirname(resolve(playbook));
+export function createLocalFileFinder(playbook: string): (name: string, folders: readonly string[]) => LocalFile {
+  const playbookFolder = dirname(resolve(playbook));
   return (name, folders) => {
-    const places = isAbsolute(name) ? [name] : [...folders, '.'].map((folder) => join(beside, folder, name));
-    for (const path of places) {
-      const file = read(path);
+    const candidates = isAbsolute(name)
+      ? [name]
+      : [...folders, '.'].map((folder) => join(playbookFolder, folder, name));
+    for (const path of candidates) {
+      const file = readLocalFile(path);
       if (file !== null) return file;
     }
-    throw new Error(`there is no file ${name} on this machine (looked for ${places.join(', ')})`);
+    throw new Error(`there is no file ${name} on this machine (looked for ${candidates.join(', ')})`);
   };
 }
 
 /** @param above the folders that it is in, as they are without links */
-function read(path: string, above: readonly string[] = []): LocalFile | null {
+function readLocalFile(path: string, ancestors: readonly string[] = []): LocalFile | null {
   try {
-    const { mode, isFolder } = kindOf(path);
-    if (isFolder) return { path, text: null, base64: '', mode, below: new Map(inFolder(path, above)) };
+    const { mode, isFolder } = statLocalFile(path);
+    if (isFolder) return { path, text: null, base64: '', mode, entries: new Map(readFolder(path, ancestors)) };
     const bytes = readFileSync(path);
     const text = bytes.toString();
     const isText = !bytes.includes(0) && Buffer.from(text).equals(bytes);
@@ -49,7 +51,7 @@ function read(path: string, above: readonly string[] = []): LocalFile | null {
   }
 }
 
-function kindOf(path: string) {
+function statLocalFile(path: string) {
   const stats = statSync(path);
   // Nobody would write into it while it is read.
   if (stats.isFIFO()) throw new Error(`${path} is a pipe`);
@@ -59,13 +61,13 @@ function kindOf(path: string) {
 /** A folder is sent whole or not at all. */
 class FolderError extends Error {}
 
-function* inFolder(folder: string, above: readonly string[]): Generator<readonly [string, LocalFile]> {
+function* readFolder(folder: string, ancestors: readonly string[]): Generator<readonly [string, LocalFile]> {
   const real = realpathSync(folder);
-  if (above.includes(real)) throw new FolderError(`${folder} leads back to a folder that it is in`);
+  if (ancestors.includes(real)) throw new FolderError(`${folder} leads back to a folder that it is in`);
   for (const name of readdirSync(folder).sort()) {
-    const file = read(join(folder, name), [...above, real]);
+    const file = readLocalFile(join(folder, name), [...ancestors, real]);
     if (file === null) throw new FolderError(`${join(folder, name)} cannot be read`);
     yield [name, file];
-    for (const [path, one] of file.below ?? []) yield [`${name}/${path}`, one];
+    for (const [path, one] of file.entries ?? []) yield [`${name}/${path}`, one];
   }
 }

@@ -4,16 +4,16 @@
  */
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
-import { hostFailure } from '../cluster/failure.ts';
-import type { Around, Work, WorkEnd } from '../cluster/maintenance/command-work.ts';
-import { type Lines, memoryOf, remember } from '../cluster/maintenance/host-sessions.ts';
+import { createHostFailure } from '../cluster/failure.ts';
+import type { MaintenanceWork, WorkContext, WorkResult } from '../cluster/maintenance/command-work.ts';
+import { createCompletionRecords, type HostSessions, recordCompletion } from '../cluster/maintenance/host-sessions.ts';
 import type { Playbook, Variables } from './definition/playbook.ts';
 import type { PlayHost } from './run/host-state.ts';
 import type { PlayEvent } from './run/play-events.ts';
 import type { PlayOptions } from './run/run-context.ts';
-import { type HostEnd, type PlayEnd, runPlaybook } from './run/run-playbook.ts';
+import { type HostOutcome, type PlaybookOutcome, runPlaybook } from './run/run-playbook.ts';
 
-export interface PlaybookWork {
+export interface PlaybookWorkOptions {
   readonly playbook: Playbook;
   readonly hosts: readonly PlayHost[];
   readonly here?: PlayHost | null;
@@ -21,17 +21,20 @@ export interface PlaybookWork {
   readonly options: Pick<PlayOptions, 'connect' | 'localFile' | 'environment' | 'ask' | 'verbosity'>;
 }
 
-export function playbookWork({ playbook, extraVars, options, ...known }: PlaybookWork, lines: Lines): Work {
+export function createPlaybookWork(
+  { playbook, extraVars, options, ...known }: PlaybookWorkOptions,
+  sessions: HostSessions,
+): MaintenanceWork {
   const what = `playbook ${basename(playbook.file)}`;
-  const texts = createHash('sha256')
+  const contentHash = createHash('sha256')
     .update(JSON.stringify([playbook.texts, extraVars]))
     .digest('hex');
-  const whole = `${what} ${texts}`;
+  const workId = `${what} ${contentHash}`;
   return {
     what,
-    async perform(names, around) {
-      const limit = AbortSignal.timeout(around.timeoutMs);
-      const signal = AbortSignal.any([around.signal, limit]);
+    async perform(names, context) {
+      const limit = AbortSignal.timeout(context.timeoutMs);
+      const signal = AbortSignal.any([context.signal, limit]);
       const end = await runPlaybook(
         playbook,
         { ...known, limit: names },
@@ -45,19 +48,19 @@ export function playbookWork({ playbook, extraVars, options, ...known }: Playboo
           cluster: null,
           signal,
           stopping: () => signal.aborted,
-          emit: teller(around),
+          emit: createEventReporter(context),
         },
       );
-      const ends = new Map(names.map((name) => [name, endOf(name, end, limit.aborted)]));
+      const ends = new Map(names.map((name) => [name, toWorkResult(name, end, limit.aborted)]));
       const done = names.filter((name) => ends.get(name)?.outcome === 'done');
-      await remember(whole, done, lines);
+      await recordCompletion(workId, done, sessions);
       return ends;
     },
-    ...memoryOf(whole, lines),
+    ...createCompletionRecords(workId, sessions),
   };
 }
 
-function teller({ doing, said }: Around): (event: PlayEvent) => void {
+function createEventReporter({ doing, said }: WorkContext): (event: PlayEvent) => void {
   return (event) => {
     if (event.type === 'doing') doing(event.host, event.what);
     if (event.type !== 'result') return;
@@ -66,17 +69,17 @@ function teller({ doing, said }: Around): (event: PlayEvent) => void {
   };
 }
 
-function endOf(name: string, { hosts, ended }: PlayEnd, isLate: boolean): WorkEnd {
+function toWorkResult(name: string, { hosts, ended }: PlaybookOutcome, hasTimedOut: boolean): WorkResult {
   const own = hosts.find(({ host }) => host === name);
-  if (own !== undefined && own.outcome !== 'done') return { outcome: 'failed', failure: failureIn(own) };
-  if (isLate) return { outcome: 'failed', failure: hostFailure(name, 'its playbook did not end in time') };
+  if (own !== undefined && own.outcome !== 'done') return { outcome: 'failed', failure: toFailure(own) };
+  if (hasTimedOut) return { outcome: 'failed', failure: createHostFailure(name, 'its playbook did not end in time') };
   if (ended === 'stopped') return { outcome: 'left', note: 'its playbook was broken off' };
   if (ended !== 'done')
-    return { outcome: 'failed', failure: hostFailure(name, 'its playbook ended early, since others failed') };
+    return { outcome: 'failed', failure: createHostFailure(name, 'its playbook ended early, since others failed') };
   return { outcome: 'done', note: null };
 }
 
-function failureIn({ host, outcome, failure }: HostEnd) {
+function toFailure({ host, outcome, failure }: HostOutcome) {
   const kind = outcome === 'unreachable' || outcome === 'refused' ? outcome : 'failed';
-  return { ...hostFailure(host, failure ?? 'its playbook failed'), kind } as const;
+  return { ...createHostFailure(host, failure ?? 'its playbook failed'), kind } as const;
 }

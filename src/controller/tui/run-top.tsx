@@ -1,32 +1,32 @@
 /** The terminal's side of `lvsctl top`: takes it over, gives it back whatever happens. */
 import { render, type useApp } from 'ink';
 import { App } from './components/app.tsx';
-import type { Wish } from './state/key-bindings.ts';
-import type { Order } from './state/operation-dialogs.ts';
+import type { Effect } from './state/key-bindings.ts';
+import type { ClusterOperation } from './state/operation-dialogs.ts';
 import type { Store } from './state/store.ts';
 
-export interface TopTerminal {
+export interface RunTopOptions {
   readonly store: Store;
   readonly isAscii: boolean;
   readonly isSpoken: boolean;
   readonly refresh: () => void;
   /** What became of it, one sentence. */
-  readonly carryOut: (order: Order) => Promise<string>;
+  readonly executeOperation: (order: ClusterOperation) => Promise<string>;
 }
 
 const TICK_MS = 100;
 
 /** Until the person quits. @returns the exit code */
-export async function runTop({ store, isAscii, isSpoken, refresh, carryOut }: TopTerminal): Promise<number> {
+export async function runTop({ store, isAscii, isSpoken, refresh, executeOperation }: RunTopOptions): Promise<number> {
   let code = 0;
-  const fulfil = (wish: Wish, app: ReturnType<typeof useApp>): void => {
-    if (wish.type === 'interrupt') code = 130;
-    if (wish.type === 'quit' || wish.type === 'interrupt') app.exit();
-    else if (wish.type === 'suspend') void app.suspendTerminal(stopUntilForeground);
-    else if (wish.type === 'refresh') refresh();
-    else void carryOut(wish.order).then((note) => store.act({ type: 'tell', note }));
+  const runEffect = (effect: Effect, app: ReturnType<typeof useApp>): void => {
+    if (effect.type === 'interrupt') code = 130;
+    if (effect.type === 'quit' || effect.type === 'interrupt') app.exit();
+    else if (effect.type === 'suspend') void app.suspendTerminal(stopUntilForeground);
+    else if (effect.type === 'refresh') refresh();
+    else void executeOperation(effect.order).then((note) => store.dispatch({ type: 'tell', note }));
   };
-  const instance = render(<App store={store} isAscii={isAscii} fulfil={fulfil} />, {
+  const instance = render(<App store={store} isAscii={isAscii} runEffect={runEffect} />, {
     exitOnCtrlC: false,
     patchConsole: false,
     interactive: true,
@@ -40,26 +40,26 @@ export async function runTop({ store, isAscii, isSpoken, refresh, carryOut }: To
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
   for (const signal of signals) process.on(signal, end);
   // Whoever has closed the terminal sees nothing any more.
-  const gone = (): void => instance.unmount();
-  process.stdout.once('error', gone);
+  const onTerminalClosed = (): void => instance.unmount();
+  process.stdout.once('error', onTerminalClosed);
   // A fault of ours is told as everywhere, in one line, once the terminal is the person's again.
-  let fault: unknown;
-  const broken = (error: unknown): void => {
-    fault ??= error;
+  let uncaughtError: unknown;
+  const onUncaughtException = (error: unknown): void => {
+    uncaughtError ??= error;
     instance.unmount();
   };
-  process.on('uncaughtException', broken);
+  process.on('uncaughtException', onUncaughtException);
   const ticking = setInterval(() => store.tick(), TICK_MS);
   try {
     await instance.waitUntilExit();
-    if (fault !== undefined) throw fault;
+    if (uncaughtError !== undefined) throw uncaughtError;
     return code;
   } finally {
     clearInterval(ticking);
     store.end();
-    process.stdout.off('error', gone);
+    process.stdout.off('error', onTerminalClosed);
     // what is broken may fail again until the process has ended
-    if (fault === undefined) process.off('uncaughtException', broken);
+    if (uncaughtError === undefined) process.off('uncaughtException', onUncaughtException);
     for (const signal of signals) process.off(signal, end);
   }
 }

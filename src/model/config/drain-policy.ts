@@ -2,12 +2,12 @@
 import type { ServiceConfig } from './virtual-service.ts';
 
 /** Whether persistent clients stay with a realserver at weight 0 until their time is over (`drain.persistent: wait`). */
-export function keepsClients({ persistence, drain }: Persistent): boolean {
+export function waitsForPersistentClients({ persistence, drain }: PersistenceSettings): boolean {
   return persistence != null && drain.persistent === 'wait';
 }
 
 /** A service, of a topology or of a configuration. */
-interface Persistent {
+interface PersistenceSettings {
   readonly persistence?: object | null | undefined;
   readonly drain: Pick<ServiceConfig['drain'], 'persistent'>;
 }
@@ -17,16 +17,16 @@ interface Persistent {
  * @param leaving - names of realservers that get weight 0
  * @param serving - names of those that have a weight now, also of the leaving ones
  */
-export function objectionsTo(
+export function findDrainObjections(
   service: ServiceConfig,
-  leaving: ReadonlySet<string>,
+  draining: ReadonlySet<string>,
   serving: ReadonlySet<string>,
 ): string[] {
-  if (!service.realservers.some(({ name }) => leaving.has(name))) return [];
-  return [...schedulerObjections(service), ...quorumObjections(service, leaving, serving)];
+  if (!service.realservers.some(({ name }) => draining.has(name))) return [];
+  return [...findSchedulerObjections(service), ...findQuorumObjections(service, draining, serving)];
 }
 
-function schedulerObjections({ name, scheduler, schedulerFallback }: ServiceConfig): string[] {
+function findSchedulerObjections({ name, scheduler, schedulerFallback }: ServiceConfig): string[] {
   if (scheduler === 'dh')
     return [`${name} is scheduled by dh, which refuses all clients that it would send to a realserver at weight 0`];
   if ((scheduler !== 'sh' && scheduler !== 'mh') || schedulerFallback) return [];
@@ -36,19 +36,19 @@ function schedulerObjections({ name, scheduler, schedulerFallback }: ServiceConf
 }
 
 /** By configured weights: one that its slow start has not brought there yet will be there soon. */
-function quorumObjections(
+function findQuorumObjections(
   { name, realservers, quorum }: ServiceConfig,
-  leaving: ReadonlySet<string>,
+  draining: ReadonlySet<string>,
   serving: ReadonlySet<string>,
 ): string[] {
-  const now = realservers.filter((one) => serving.has(one.name));
-  const rest = now.filter((one) => !leaving.has(one.name));
-  if (rest.length === now.length) return [];
-  const [before, after] = [weightOf(now), weightOf(rest)];
+  const current = realservers.filter((realserver) => serving.has(realserver.name));
+  const remaining = current.filter((config) => !draining.has(config.name));
+  if (remaining.length === current.length) return [];
+  const [before, after] = [sumWeights(current), sumWeights(remaining)];
   if (after >= quorum.weight) return [];
   return [`${name} would keep weight ${after} of ${before}, and its quorum is ${quorum.weight}`];
 }
 
-function weightOf(realservers: ServiceConfig['realservers']): number {
+function sumWeights(realservers: ServiceConfig['realservers']): number {
   return realservers.reduce((sum, { weight }) => sum + weight, 0);
 }

@@ -1,8 +1,8 @@
 /** Every key of the format with its documentation, found by any reasonable spelling of its path. */
 
-import type { Field, Shape } from './parser/combinators.ts';
+import type { Field, ValueParser } from './parser/combinators.ts';
 import { topology } from './schema/topology.ts';
-import { closest } from './suggest-name.ts';
+import { suggestName } from './suggest-name.ts';
 
 export interface KeyDoc {
   /** Where the key may stand; `*` is a name that you give. One key may stand at several places. */
@@ -18,25 +18,29 @@ export interface KeyDoc {
 }
 
 /** All keys, in the order of the schema. */
-export function allKeys(): KeyDoc[] {
+export function listKeyDocs(): KeyDoc[] {
   const paths = new Map<Field<unknown>, string[]>();
-  collect(topology, [], paths);
-  return [...paths].map(([field, places]) => docOf(field, places));
+  collectFieldPaths(topology, [], paths);
+  return [...paths].map(([field, fieldPaths]) => buildKeyDoc(field, fieldPaths));
 }
 
-function collect(shape: Shape<unknown>, steps: readonly string[], paths: Map<Field<unknown>, string[]>): void {
+function collectFieldPaths(
+  shape: ValueParser<unknown>,
+  steps: readonly string[],
+  paths: Map<Field<unknown>, string[]>,
+): void {
   for (const { step, field, shape: inner } of shape.below) {
-    const here = step === '' ? steps : [...steps, step];
+    const childSteps = step === '' ? steps : [...steps, step];
     if (field !== null) {
-      const places = paths.get(field) ?? [];
-      const path = here.join('.');
-      paths.set(field, places.includes(path) ? places : [...places, path]);
+      const fieldPaths = paths.get(field) ?? [];
+      const path = childSteps.join('.');
+      paths.set(field, fieldPaths.includes(path) ? fieldPaths : [...fieldPaths, path]);
     }
-    collect(inner, here, paths);
+    collectFieldPaths(inner, childSteps, paths);
   }
 }
 
-function docOf(field: Field<unknown>, paths: readonly string[]): KeyDoc {
+function buildKeyDoc(field: Field<unknown>, paths: readonly string[]): KeyDoc {
   return {
     paths,
     meaning: field.meaning,
@@ -45,12 +49,12 @@ function docOf(field: Field<unknown>, paths: readonly string[]): KeyDoc {
     default: field.defaultText,
     reason: field.reason,
     example: field.example,
-    keys: [...new Set(keysBelow(field.shape))],
+    keys: [...new Set(listChildKeys(field.shape))],
   };
 }
 
-function keysBelow(shape: Shape<unknown>): string[] {
-  return shape.below.flatMap(({ step, shape: inner }) => (step === '' || step === '*' ? keysBelow(inner) : [step]));
+function listChildKeys(shape: ValueParser<unknown>): string[] {
+  return shape.below.flatMap(({ step, shape: inner }) => (step === '' || step === '*' ? listChildKeys(inner) : [step]));
 }
 
 /**
@@ -62,24 +66,27 @@ export function explainKey(key: string): { readonly found: readonly KeyDoc[]; re
     .replaceAll(/\[\d*\]/g, '')
     .split('.')
     .filter(Boolean);
-  const keys = allKeys();
-  const exact = keys.filter(({ paths }) => paths.some((path) => isPath(path, wanted)));
-  const found = exact.length > 0 ? exact : keys.filter(({ paths }) => paths.some((path) => endsWith(path, wanted)));
+  const keys = listKeyDocs();
+  const exact = keys.filter(({ paths }) => paths.some((path) => matchesPath(path, wanted)));
+  const found =
+    exact.length > 0 ? exact : keys.filter(({ paths }) => paths.some((path) => matchesPathSuffix(path, wanted)));
   if (found.length > 0) return { found, suggestion: null };
-  const names = keys.flatMap(({ paths }) => paths.flatMap((path) => [plain(path), path.split('.').at(-1) ?? path]));
-  return { found: [], suggestion: closest(wanted.join('.'), new Set(names)) };
+  const names = keys.flatMap(({ paths }) =>
+    paths.flatMap((path) => [stripWildcards(path), path.split('.').at(-1) ?? path]),
+  );
+  return { found: [], suggestion: suggestName(wanted.join('.'), new Set(names)) };
 }
 
-function plain(path: string): string {
+function stripWildcards(path: string): string {
   return path.replaceAll('.*', '');
 }
 
-function isPath(path: string, wanted: readonly string[]): boolean {
+function matchesPath(path: string, wanted: readonly string[]): boolean {
   const steps = path.split('.');
-  if (plain(path) === wanted.join('.')) return true;
+  if (stripWildcards(path) === wanted.join('.')) return true;
   return steps.length === wanted.length && steps.every((step, index) => step === '*' || step === wanted[index]);
 }
 
-function endsWith(path: string, wanted: readonly string[]): boolean {
-  return wanted.length > 0 && `.${plain(path)}`.endsWith(`.${wanted.join('.')}`);
+function matchesPathSuffix(path: string, wanted: readonly string[]): boolean {
+  return wanted.length > 0 && `.${stripWildcards(path)}`.endsWith(`.${wanted.join('.')}`);
 }

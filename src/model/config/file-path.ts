@@ -1,18 +1,18 @@
 /** Paths of the topology, by string operations alone: the same on every system, and pure. */
 
 /** `path` as seen from `base`; `~` and absolute paths stay as they are. `..` climbs no higher than the root. */
-export function pathFrom(base: string, path: string): string {
+export function resolveFilePath(base: string, path: string): string {
   if (path.startsWith('/') || path === '~' || path.startsWith('~/')) return path;
-  return normalized(`${base}/${path}`);
+  return normalizePath(`${base}/${path}`);
 }
 
 /** The folder of a file: `a/b.yaml` → `a`, `b.yaml` → `.` */
-export function folderOf(file: string): string {
+export function getParentFolder(file: string): string {
   const end = file.lastIndexOf('/');
   return end === -1 ? '.' : end === 0 ? '/' : file.slice(0, end);
 }
 
-function normalized(path: string): string {
+function normalizePath(path: string): string {
   const absolute = path.startsWith('/');
   const steps: string[] = [];
   for (const step of path.split('/')) {

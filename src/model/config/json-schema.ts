@@ -4,7 +4,7 @@ import type { Json } from './parser/combinators.ts';
 import { topology } from './schema/topology.ts';
 
 /** Draft 2020-12. It describes the form; references and contradictions are for `lvsctl validate`. */
-export function topologyJsonSchema(): Json {
+export function buildTopologyJsonSchema(): Json {
   return {
     $schema: 'https://json-schema.org/draft/2020-12/schema',
     title: 'lvsctl topology',

@@ -3,16 +3,16 @@
  * caller. Three passes, each adding to one list: YAML, shapes, then references and contradictions.
  */
 import type { Config } from './config.ts';
-import { folderOf } from './file-path.ts';
-import { readDocument } from './parser/yaml-document.ts';
-import { type Finding, inFileOrder, type Problem } from './problem.ts';
-import { reporter } from './problem-reporter.ts';
-import { resolve } from './resolve/resolve-config.ts';
+import { getParentFolder } from './file-path.ts';
+import { parseYamlDocument } from './parser/yaml-document.ts';
+import { type Finding, type Problem, sortFindings } from './problem.ts';
+import { createProblemReporter } from './problem-reporter.ts';
+import { resolveConfig } from './resolve/resolve-config.ts';
 import { topology } from './schema/topology.ts';
-import { unknownNames } from './validate/name-references.ts';
-import { contradictions } from './validate/run-rules.ts';
+import { findNameErrors } from './validate/name-references.ts';
+import { runValidationRules } from './validate/run-rules.ts';
 
-export interface Loaded {
+export interface LoadedTopology {
   readonly config: Config;
   readonly warnings: readonly Problem[];
 }
@@ -24,21 +24,22 @@ export interface Loaded {
 export function loadTopology(
   text: string,
   file: string,
-  base: string = folderOf(file),
-): Loaded | { readonly problems: readonly Problem[] } {
-  const { root, findings: syntax } = readDocument(text);
-  const findings: Finding[] = [...syntax];
-  const named = (found: readonly Finding[]): Problem[] => inFileOrder(found).map((one) => ({ file, ...one }));
+  base: string = getParentFolder(file),
+): LoadedTopology | { readonly problems: readonly Problem[] } {
+  const { root, findings: syntaxErrors } = parseYamlDocument(text);
+  const findings: Finding[] = [...syntaxErrors];
+  const toProblems = (found: readonly Finding[]): Problem[] =>
+    sortFindings(found).map((finding) => ({ file, ...finding }));
   // After a syntax error the tree is a guess: what else would be said of it could be wrong.
-  if (root === null || syntax.length > 0) return { problems: named(findings) };
-  const names = unknownNames(root);
+  if (root === null || syntaxErrors.length > 0) return { problems: toProblems(findings) };
+  const nameErrors = findNameErrors(root);
   const top = topology.parse(root, findings);
-  if (top === undefined) return { problems: named([...findings, ...names]) };
-  const earlier = { values: [...findings], names };
-  findings.push(...names);
-  const report = reporter(root, findings);
-  const config = resolve({ top, base, report });
-  contradictions({ top, config, root, report }, earlier);
-  if (findings.some(({ severity }) => severity === 'error')) return { problems: named(findings) };
-  return { config, warnings: named(findings) };
+  if (top === undefined) return { problems: toProblems([...findings, ...nameErrors]) };
+  const earlier = { values: [...findings], names: nameErrors };
+  findings.push(...nameErrors);
+  const report = createProblemReporter(root, findings);
+  const config = resolveConfig({ top, base, report });
+  runValidationRules({ top, config, root, report }, earlier);
+  if (findings.some(({ severity }) => severity === 'error')) return { problems: toProblems(findings) };
+  return { config, warnings: toProblems(findings) };
 }

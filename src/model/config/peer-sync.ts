@@ -3,20 +3,20 @@ import type { Address } from '../address.ts';
 import type { Config } from './config.ts';
 
 /** UDP, on each director's first own address. 8112: VRRP is IP protocol 112. */
-export const EXCHANGE_PORT = 8112;
+export const PEER_SYNC_PORT = 8112;
 
 /** How long an agent that starts waits for a word of another one, once, before it may become MASTER. */
 export const WAIT_FOR_PEERS_MS = 2_000;
 
-export interface ExchangePoint {
+export interface PeerSyncEndpoint {
   readonly director: string;
   readonly address: Address;
 }
 
 /** Every director with an address of its own: where it speaks from and is spoken to. */
-export function exchangePoints({ directors }: Config): ExchangePoint[] {
+export function listPeerSyncEndpoints({ directors }: Config): PeerSyncEndpoint[] {
   return directors.flatMap(({ name, dips }) =>
-    dips.slice(0, 1).map(({ address }): ExchangePoint => ({ director: name, address })),
+    dips.slice(0, 1).map(({ address }): PeerSyncEndpoint => ({ director: name, address })),
   );
 }
 
@@ -25,16 +25,16 @@ export function exchangePoints({ directors }: Config): ExchangePoint[] {
  * in hex, which may not.
  * @param digest SHA-256 in hex; handed in, because this folder is pure
  */
-export function keyFileText(hex: string, digest: (text: string) => string): string {
-  return `${fingerprintOf(hex, digest)}\n${hex}\n`;
+export function formatKeyFile(hex: string, digest: (text: string) => string): string {
+  return `${computeFingerprint(hex, digest)}\n${hex}\n`;
 }
 
 /** The key in a file's text, or undefined where it is damaged. */
-export function keyInFile(text: string, digest: (text: string) => string): { id: string; hex: string } | undefined {
+export function parseKeyFile(text: string, digest: (text: string) => string): { id: string; hex: string } | undefined {
   const [id, hex = ''] = text.split('\n');
-  return /^[0-9a-f]{64}$/.test(hex) && id === fingerprintOf(hex, digest) ? { id, hex } : undefined;
+  return /^[0-9a-f]{64}$/.test(hex) && id === computeFingerprint(hex, digest) ? { id, hex } : undefined;
 }
 
-function fingerprintOf(hex: string, digest: (text: string) => string): string {
+function computeFingerprint(hex: string, digest: (text: string) => string): string {
   return digest(hex).slice(0, 32);
 }

@@ -1,22 +1,22 @@
 /** How rules and resolvers report: by the path of what is wrong, as far down as the document goes. */
 
-import { locate, type Raw, type Step } from './parser/raw-tree.ts';
+import { findClosestNode, type PathStep, type Raw } from './parser/raw-tree.ts';
 import type { Finding } from './problem.ts';
 
-export interface Hint {
+export interface ProblemHint {
   readonly expected?: string;
   readonly suggestion?: string | null;
   readonly severity?: 'error' | 'warning';
 }
 
-export type Reporter = (steps: readonly Step[], message: string, hint?: Hint) => void;
+export type ProblemReporter = (steps: readonly PathStep[], message: string, hint?: ProblemHint) => void;
 
-export function reporter(root: Raw, findings: Finding[]): Reporter {
+export function createProblemReporter(root: Raw, findings: Finding[]): ProblemReporter {
   return (steps, message, hint = {}) => {
-    const raw = locate(root, steps);
+    const raw = findClosestNode(root, steps);
     findings.push({
       ...raw.position,
-      path: isSingle(raw, steps) ? raw.path : pathText(steps),
+      path: isImplicitList(raw, steps) ? raw.path : formatKeyPath(steps),
       message,
       expected: hint.expected ?? null,
       suggestion: hint.suggestion ?? null,
@@ -26,13 +26,13 @@ export function reporter(root: Raw, findings: Finding[]): Reporter {
 }
 
 /** `['services', 'http', 'checks', 0]` → `services.http.checks[0]` */
-export function pathText(steps: readonly Step[]): string {
+export function formatKeyPath(steps: readonly PathStep[]): string {
   return steps
     .map((step, index) => (typeof step === 'number' ? `[${step}]` : `${index === 0 ? '' : '.'}${step}`))
     .join('');
 }
 
 /** `listen: X` is `[X]`, but its path is `listen`. */
-function isSingle(raw: Raw, steps: readonly Step[]): boolean {
-  return raw.kind !== 'list' && steps.at(-1) === 0 && raw.path === pathText(steps.slice(0, -1));
+function isImplicitList(raw: Raw, steps: readonly PathStep[]): boolean {
+  return raw.kind !== 'list' && steps.at(-1) === 0 && raw.path === formatKeyPath(steps.slice(0, -1));
 }

@@ -23,7 +23,7 @@ export interface Problem extends Position {
 export type Finding = Omit<Problem, 'file'>;
 
 /** `file:line:col: path: message (expected …; did you mean …?)` */
-export function problemLine(problem: Problem): string {
+export function formatProblem(problem: Problem): string {
   const where = `${problem.file}:${problem.line}:${problem.column}`;
   const label = problem.severity === 'warning' ? 'warning: ' : '';
   const path = problem.path === '' ? '' : `${problem.path}: `;
@@ -35,7 +35,9 @@ export function problemLine(problem: Problem): string {
 }
 
 /** Findings in the order of the file, each once; those at one place keep the order in which they were found. */
-export function inFileOrder(findings: readonly Finding[]): Finding[] {
-  const unique = new Map(findings.map((one) => [`${one.line}:${one.column}:${one.path}:${one.message}`, one]));
+export function sortFindings(findings: readonly Finding[]): Finding[] {
+  const unique = new Map(
+    findings.map((finding) => [`${finding.line}:${finding.column}:${finding.path}:${finding.message}`, finding]),
+  );
   return [...unique.values()].sort((a, b) => a.line - b.line || a.column - b.column);
 }

@@ -23,17 +23,17 @@ export function editDistance(left: string, right: string): number {
 }
 
 /** Names longer than this are never compared: the table above grows with the product of both lengths. */
-const LONGEST_NAME = 64;
+const MAX_NAME_LENGTH = 64;
 
 /** The closest of `known`, or null when none is within a third of the length (at least one edit, two from four letters on). */
-export function closest(written: string, known: Iterable<string>): string | null {
-  if (written.length > LONGEST_NAME) return null;
-  const plain = (text: string): string => text.toLowerCase().replaceAll(/[-_]/g, '');
+export function suggestName(input: string, known: Iterable<string>): string | null {
+  if (input.length > MAX_NAME_LENGTH) return null;
+  const normalize = (text: string): string => text.toLowerCase().replaceAll(/[-_]/g, '');
   let best: string | null = null;
-  let bestDistance = written.length < 4 ? 2 : Math.max(2, Math.floor(written.length / 3)) + 1;
+  let bestDistance = input.length < 4 ? 2 : Math.max(2, Math.floor(input.length / 3)) + 1;
   for (const name of known) {
-    if (name === written || name.length > LONGEST_NAME) continue;
-    const distance = plain(name) === plain(written) ? 0 : editDistance(written.toLowerCase(), name.toLowerCase());
+    if (name === input || name.length > MAX_NAME_LENGTH) continue;
+    const distance = normalize(name) === normalize(input) ? 0 : editDistance(input.toLowerCase(), name.toLowerCase());
     if (distance < bestDistance) [best, bestDistance] = [name, distance];
   }
   return best;

@@ -5,45 +5,51 @@
 import type { Config } from './config.ts';
 import type { InstanceConfig } from './vrrp-instance.ts';
 
-type Groups = Pick<Config, 'instances' | 'syncGroups'>;
+type SyncGroupsConfig = Pick<Config, 'instances' | 'syncGroups'>;
 
 /** The other members of its sync group; none if it is in none. */
-export function companionsOf({ instances, syncGroups }: Groups, { name }: InstanceConfig): InstanceConfig[] {
+export function findOtherGroupMembers(
+  { instances, syncGroups }: SyncGroupsConfig,
+  { name }: InstanceConfig,
+): InstanceConfig[] {
   const members = syncGroups.find((group) => group.members.includes(name))?.members ?? [];
-  return instances.filter((one) => one.name !== name && members.includes(one.name));
+  return instances.filter((instance) => instance.name !== name && members.includes(instance.name));
 }
 
 /** The instance as it acts within its group. */
-export function inGroup(config: Groups, instance: InstanceConfig): InstanceConfig {
-  const companions = companionsOf(config, instance);
-  if (companions.length === 0) return instance;
-  const preempting = [instance, ...companions].filter(({ preempt }) => preempt);
+export function applySyncGroupSettings(config: SyncGroupsConfig, instance: InstanceConfig): InstanceConfig {
+  const otherMembers = findOtherGroupMembers(config, instance);
+  if (otherMembers.length === 0) return instance;
+  const preempting = [instance, ...otherMembers].filter(({ preempt }) => preempt);
   const { interfaces, scripts, services, files } = instance.track;
-  const theirs = companions.map(({ track }) => track);
+  const otherTracks = otherMembers.map(({ track }) => track);
   return {
     ...instance,
     preempt: preempting.length > 0,
     // whoever wants to wait longest is waited for
-    preemptDelayMs: Math.max(0, ...(preempting.length > 0 ? preempting : [instance]).map((one) => one.preemptDelayMs)),
+    preemptDelayMs: Math.max(
+      0,
+      ...(preempting.length > 0 ? preempting : [instance]).map((item) => item.preemptDelayMs),
+    ),
     track: {
-      interfaces: added(
+      interfaces: mergeTrackers(
         interfaces,
-        theirs.flatMap((track) => track.interfaces),
+        otherTracks.flatMap((track) => track.interfaces),
         ({ name }) => name,
       ),
-      scripts: added(
+      scripts: mergeTrackers(
         scripts,
-        theirs.flatMap((track) => track.scripts),
+        otherTracks.flatMap((track) => track.scripts),
         ({ name }) => name,
       ),
-      services: added(
+      services: mergeTrackers(
         services,
-        theirs.flatMap((track) => track.services),
+        otherTracks.flatMap((track) => track.services),
         ({ name }) => name,
       ),
-      files: added(
+      files: mergeTrackers(
         files,
-        theirs.flatMap((track) => track.files),
+        otherTracks.flatMap((track) => track.files),
         ({ path }) => path,
       ),
     },
@@ -51,12 +57,12 @@ export function inGroup(config: Groups, instance: InstanceConfig): InstanceConfi
 }
 
 /** Its own first; of the others those with a weight that it does not have itself, each once. */
-function added<T extends { readonly weight: number }>(
+function mergeTrackers<T extends { readonly weight: number }>(
   own: readonly T[],
   others: readonly T[],
-  nameOf: (one: T) => string,
+  getKey: (item: T) => string,
 ): readonly T[] {
-  const weighing = new Map(others.filter(({ weight }) => weight !== 0).map((one) => [nameOf(one), one]));
-  for (const one of own) weighing.delete(nameOf(one));
-  return [...own, ...weighing.values()];
+  const inherited = new Map(others.filter(({ weight }) => weight !== 0).map((item) => [getKey(item), item]));
+  for (const item of own) inherited.delete(getKey(item));
+  return [...own, ...inherited.values()];
 }

@@ -3,14 +3,14 @@ import type { Config } from './config.ts';
 import type { ServiceConfig } from './virtual-service.ts';
 import type { TrackScriptConfig } from './vrrp-instance.ts';
 
-export interface Tracked {
+export interface TrackedObjects {
   readonly scripts: readonly TrackScriptConfig[];
   readonly services: readonly ServiceConfig[];
   /** Paths. */
   readonly files: readonly string[];
 }
 
-export function trackedOn(config: Config, director: string): Tracked {
+export function listTrackedObjects(config: Config, director: string): TrackedObjects {
   const tracks = config.instances
     .filter(({ speakers }) => speakers.some((speaker) => speaker.director === director))
     .map(({ track }) => track);

@@ -4,12 +4,12 @@ import type { Family } from '../address.ts';
 /** The first five bytes belong to VRRP (RFC 9568 sections 7.3 and 12), the last one is the VRID. */
 const PREFIX = { 4: '00:00:5e:00:01', 6: '00:00:5e:00:02' } as const;
 
-export function virtualMacOf(family: Family, vrid: number): string {
+export function getVirtualMac(family: Family, vrid: number): string {
   return `${PREFIX[family]}:${vrid.toString(16).padStart(2, '0')}`;
 }
 
 /** `vrrp.51`, or `vrrp6.51` for IPv6: told by nothing else, so that it keeps its name whatever else changes. */
-export function virtualInterfaceOf(family: Family, vrid: number): string {
+export function getVirtualInterfaceName(family: Family, vrid: number): string {
   return `${family === 4 ? 'vrrp' : 'vrrp6'}.${vrid}`;
 }
 
@@ -18,4 +18,4 @@ export function virtualInterfaceOf(family: Family, vrid: number): string {
  * (rp_filter 1, and the greater of `all` and the interface counts) would drop what comes in, and arp_filter would never answer.
  * It answers for its own addresses only: the director's own address is not at the virtual MAC.
  */
-export const VIRTUAL_INTERFACE_IPV4 = { rp_filter: 2, arp_filter: 0, arp_ignore: 1 } as const;
+export const VIRTUAL_INTERFACE_IPV4_SYSCTLS = { rp_filter: 2, arp_filter: 0, arp_ignore: 1 } as const;

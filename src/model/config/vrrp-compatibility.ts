@@ -4,7 +4,7 @@
  */
 import type { InstanceConfig } from './vrrp-instance.ts';
 
-export interface Speech {
+export interface VrrpParameters {
   readonly vrid: number;
   readonly version: 2 | 3;
   readonly family: 4 | 6;
@@ -25,7 +25,7 @@ export interface Speech {
 }
 
 /** Secrets must be resolved. */
-export function speechOf(instance: InstanceConfig): Speech {
+export function getVrrpParameters(instance: InstanceConfig): VrrpParameters {
   const { vrid, version, family, transport, multicastGroup, advertIntervalMs, speakers } = instance;
   return {
     vrid,
@@ -34,27 +34,27 @@ export function speechOf(instance: InstanceConfig): Speech {
     transport,
     group: transport === 'multicast' ? multicastGroup : null,
     advertIntervalMs: version === 2 ? advertIntervalMs : null,
-    secret: secretOf(instance),
-    hmac: hmacOf(instance),
+    secret: fingerprintPassword(instance),
+    hmac: fingerprintHmac(instance),
     speakers: Object.fromEntries(speakers.map(({ director, source }) => [director, source])),
   };
 }
 
 /** What keeps one that speaks like `after` from understanding one that speaks like `before`, in words; empty: they do. */
-export function misunderstandings(before: Speech, after: Speech): string[] {
-  const moved = (what: string, one: unknown, other: unknown): string[] =>
-    one === other ? [] : [`${what} ${one} → ${other}`];
+export function findVrrpIncompatibilities(before: VrrpParameters, after: VrrpParameters): string[] {
+  const describeChange = (what: string, item: unknown, other: unknown): string[] =>
+    item === other ? [] : [`${what} ${item} → ${other}`];
   return [
-    ...moved('VRID', before.vrid, after.vrid),
-    ...moved('version', before.version, after.version),
-    ...moved('IPv', before.family, after.family),
-    ...moved('transport', before.transport, after.transport),
-    ...(before.group === null || after.group === null ? [] : moved('group', before.group, after.group)),
+    ...describeChange('VRID', before.vrid, after.vrid),
+    ...describeChange('version', before.version, after.version),
+    ...describeChange('IPv', before.family, after.family),
+    ...describeChange('transport', before.transport, after.transport),
+    ...(before.group === null || after.group === null ? [] : describeChange('group', before.group, after.group)),
     ...(before.advertIntervalMs === null || after.advertIntervalMs === null
       ? []
-      : moved('interval', `${before.advertIntervalMs} ms`, `${after.advertIntervalMs} ms`)),
+      : describeChange('interval', `${before.advertIntervalMs} ms`, `${after.advertIntervalMs} ms`)),
     ...(before.secret === after.secret ? [] : ['authentication']),
-    ...speakerChanges(before, after),
+    ...findRouterChanges(before, after),
   ];
 }
 
@@ -62,7 +62,7 @@ export function misunderstandings(before: Speech, after: Speech): string[] {
  * A source that is not known is not believed by unicast; by multicast a director that comes or goes concerns nobody, unless it
  * comes with a key that the others are only given.
  */
-function speakerChanges(before: Speech, after: Speech): string[] {
+function findRouterChanges(before: VrrpParameters, after: VrrpParameters): string[] {
   const names = [...new Set([...Object.keys(before.speakers), ...Object.keys(after.speakers)])];
   const isUnicast = before.transport === 'unicast' && after.transport === 'unicast';
   const isSameKey = (before.hmac ?? null) === (after.hmac ?? null);
@@ -76,16 +76,16 @@ function speakerChanges(before: Speech, after: Speech): string[] {
   });
 }
 
-function secretOf({ authentication }: InstanceConfig): string | null {
-  return authentication === null ? null : fourDigits(authentication.pass.value);
+function fingerprintPassword({ authentication }: InstanceConfig): string | null {
+  return authentication === null ? null : hash16(authentication.pass.value);
 }
 
-function hmacOf({ hmac }: InstanceConfig): string | null {
-  return hmac === null ? null : fourDigits(`${hmac.mode}\n${hmac.key.value}`);
+function fingerprintHmac({ hmac }: InstanceConfig): string | null {
+  return hmac === null ? null : hash16(`${hmac.mode}\n${hmac.key.value}`);
 }
 
 /** FNV-1a (draft-eastlake-fnv), folded to 16 bits. */
-function fourDigits(text: string): string {
+function hash16(text: string): string {
   let hash = 0x811c_9dc5;
   for (const byte of new TextEncoder().encode(text)) hash = Math.imul(hash ^ byte, 0x0100_0193);
   return (((hash >>> 16) ^ hash) & 0xffff).toString(16).padStart(4, '0');

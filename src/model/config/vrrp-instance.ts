@@ -16,7 +16,7 @@ export interface InstanceConfig {
   /** Moved with the instance, not advertised. */
   readonly extraVips: readonly VipConfig[];
   /** The directors that take part, highest priority first. */
-  readonly speakers: readonly SpeakerConfig[];
+  readonly speakers: readonly VrrpRouterConfig[];
   /** Speakers that lvsctl does not manage (a keepalived during a migration). */
   readonly foreignPeers: readonly Address[];
   readonly transport: 'unicast' | 'multicast';
@@ -42,7 +42,7 @@ export interface InstanceConfig {
   readonly alert: boolean;
 }
 
-export interface SpeakerConfig {
+export interface VrrpRouterConfig {
   readonly director: string;
   readonly interface: string;
   /** Source address of its adverts: the dip of the interface. null: its link-local IPv6 address, found out on the director. */

@@ -2,22 +2,22 @@
 import type { AgentState, DestinationState, OverrideState } from './agent-state.ts';
 
 /** Entries of the connection table; persistent ones are templates, each for a client that is to come back. */
-export interface Counts {
+export interface ConnectionCounts {
   readonly active: number;
   readonly inactive: number;
   readonly persistent: number;
 }
 
 /** What is left of a realserver in some services at one director, all listeners together, and its highest weight there. */
-export function countsOf(
+export function countConnections(
   { ipvs }: AgentState,
   realserver: string,
   services: readonly string[],
-): Counts & { readonly weight: number } {
+): ConnectionCounts & { readonly weight: number } {
   const found = ipvs.services
     .filter(({ name }) => name !== null && services.includes(name))
     .flatMap(({ destinations }) => destinations.filter(({ name }) => name === realserver));
-  const sum = (of: (one: DestinationState) => number): number => found.reduce((total, one) => total + of(one), 0);
+  const sum = (of: (item: DestinationState) => number): number => found.reduce((total, item) => total + of(item), 0);
   return {
     active: sum(({ active }) => active),
     inactive: sum(({ inactive }) => inactive),
@@ -27,17 +27,24 @@ export function countsOf(
 }
 
 /** Names of the realservers that have a weight in a service at one director. */
-export function servingIn({ ipvs }: AgentState, service: string): Set<string> {
+export function findServingRealservers({ ipvs }: AgentState, service: string): Set<string> {
   const found = ipvs.services.filter(({ name }) => name === service).flatMap(({ destinations }) => destinations);
   return new Set(found.flatMap(({ name, weight }) => (name !== null && weight > 0 ? [name] : [])));
 }
 
 /** The drain that holds for a realserver in a service: one for this service goes before one for all. */
-export function drainOf({ overrides, at }: AgentState, realserver: string, service: string): OverrideState | undefined {
-  const holding = overrides.filter(
-    (one) => one.realserver === realserver && one.weight === 0 && (one.until === null || one.until > at),
+export function findActiveDrain(
+  { overrides, at }: AgentState,
+  realserver: string,
+  service: string,
+): OverrideState | undefined {
+  const active = overrides.filter(
+    (override) =>
+      override.realserver === realserver && override.weight === 0 && (override.until === null || override.until > at),
   );
-  return holding.find((one) => one.service === service) ?? holding.find((one) => one.service === null);
+  return (
+    active.find((candidate) => candidate.service === service) ?? active.find((candidate) => candidate.service === null)
+  );
 }
 
 interface View {
@@ -46,34 +53,37 @@ interface View {
 }
 
 /** Rows of cells, the head first: every drain that some director knows of, and at which, if not at all that answer. */
-export function drainRows(views: readonly View[]): string[][] {
+export function buildDrainRows(views: readonly View[]): string[][] {
   const states = views.flatMap(({ state }) => (state === null ? [] : [state]));
   const known = states.flatMap(({ director, overrides }) => overrides.map((override) => ({ director, override })));
-  const subjects = Map.groupBy(known, ({ override }) => JSON.stringify([override.realserver, override.service]));
-  const rows = [...subjects.values()].map((told) => {
-    const newest = told.reduce((best, one) => (one.override.since > best.override.since ? one : best)).override;
-    const at = told.length === states.length ? 'all directors' : told.map(({ director }) => director).join(', ');
-    return rowOf(newest, at);
+  const groups = Map.groupBy(known, ({ override }) => JSON.stringify([override.realserver, override.service]));
+  const rows = [...groups.values()].map((entries) => {
+    const newest = entries.reduce((best, item) => (item.override.since > best.override.since ? item : best)).override;
+    const at = entries.length === states.length ? 'all directors' : entries.map(({ director }) => director).join(', ');
+    return buildRow(newest, at);
   });
   return [['Realserver', 'Service', 'Weight', 'At', 'Since (UTC)', 'Until (UTC)', 'By', 'Reason'], ...rows];
 }
 
-function rowOf({ realserver, service, weight, since, until, owner, reason }: OverrideState, at: string): string[] {
-  const end = until === null ? 'taken back' : timeText(until);
-  return [realserver, service ?? 'all', String(weight), at, timeText(since), end, owner, reason ?? ''];
+function buildRow({ realserver, service, weight, since, until, owner, reason }: OverrideState, at: string): string[] {
+  const end = until === null ? 'taken back' : formatUtcTime(until);
+  return [realserver, service ?? 'all', String(weight), at, formatUtcTime(since), end, owner, reason ?? ''];
 }
 
 /** UTC. */
-export function timeText(ms: number): string {
+export function formatUtcTime(ms: number): string {
   return new Date(ms).toISOString().slice(0, 19).replace('T', ' ');
 }
 
-const FORGOTTEN_MS = 86_400_000;
+const STALE_DRAIN_MS = 86_400_000;
 
 /** A sentence for the operator, or none: a drain without an end that is older than a day has perhaps been forgotten. */
-export function drainAlarm({ realserver, service, since, until, owner, reason }: OverrideState, at: number): string[] {
-  if (until !== null || at - since < FORGOTTEN_MS) return [];
+export function formatStaleDrainAlarm(
+  { realserver, service, since, until, owner, reason }: OverrideState,
+  at: number,
+): string[] {
+  if (until !== null || at - since < STALE_DRAIN_MS) return [];
   const where = service === null ? '' : ` in ${service}`;
   const why = reason === null ? '' : ` (${reason})`;
-  return [`${realserver} is drained${where} since ${timeText(since)} UTC by ${owner}${why}`];
+  return [`${realserver} is drained${where} since ${formatUtcTime(since)} UTC by ${owner}${why}`];
 }

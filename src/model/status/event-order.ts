@@ -13,7 +13,7 @@ export interface EventFilter {
 
 export const LEVELS = ['error', 'warning', 'notice', 'info'] as const satisfies readonly AgentEvent['level'][];
 
-export function isWanted({ at, level, fields }: AgentEvent, filter: EventFilter): boolean {
+export function matchesEventFilter({ at, level, fields }: AgentEvent, filter: EventFilter): boolean {
   const names = ['instance', 'service', 'realserver'] as const;
   return (
     at >= filter.from &&
@@ -41,12 +41,12 @@ export class EventQueue {
     const last = Math.max(-1, ...due);
     const taken = this.#held.filter(({ event }) => event.at <= last);
     this.#held = this.#held.filter(({ event }) => event.at > last);
-    return sorted(taken.map(({ event }) => event));
+    return sortEvents(taken.map(({ event }) => event));
   }
 }
 
 /** Merges the sequences of directors: each one's own order holds, and the earliest head comes next. */
-export function sorted(events: readonly AgentEvent[]): AgentEvent[] {
+export function sortEvents(events: readonly AgentEvent[]): AgentEvent[] {
   const queues = [...Map.groupBy(events, ({ director }) => director).values()].map((own) =>
     own.toSorted((a, b) => a.seq - b.seq),
   );

@@ -25,6 +25,6 @@ export type AgentEvent = z.infer<typeof agentEvent>;
 /** A line of `lvsctl events --json`. */
 export const eventDocument = agentEvent.extend({ schema: z.literal(1) });
 
-export function eventDocumentOf(event: AgentEvent): z.infer<typeof eventDocument> {
+export function toEventDocument(event: AgentEvent): z.infer<typeof eventDocument> {
   return { schema: 1, ...event };
 }

@@ -2,7 +2,7 @@
 import type { CheckState } from './agent-state.ts';
 
 /** One sentence, the same for all services that use the check of a realserver; none while it does not flap. */
-export function flappingAlarm({ realserver, check, flapping }: CheckState): string[] {
+export function formatFlappingAlarm({ realserver, check, flapping }: CheckState): string[] {
   if (flapping === undefined) return [];
   const { falls, rise } = flapping;
   return [

@@ -2,9 +2,9 @@
 import type { InstanceState } from './agent-state.ts';
 
 /** What was dropped is an alarm for so long. */
-const LATELY_MS = 60_000;
+const ALARM_DURATION_MS = 60_000;
 
-const DROPPED: Readonly<Record<string, string>> = {
+const DROP_DESCRIPTIONS: Readonly<Record<string, string>> = {
   'hmac-missing': 'that are not signed',
   'hmac-malformed': 'with a trailer that is none of ours',
   'hmac-unknown-key': 'signed with a key that is not known here',
@@ -14,7 +14,7 @@ const DROPPED: Readonly<Record<string, string>> = {
 };
 
 /** How it signs; while that changes, what it still waits for. Empty: nothing is signed. */
-export function hmacWords({ hmac }: Pick<InstanceState, 'hmac'>): string[] {
+export function describeHmacState({ hmac }: Pick<InstanceState, 'hmac'>): string[] {
   if (!hmac) return [];
   const { mode, keyId, signsWith, agreed, settled } = hmac;
   const wanted = mode === 'off' ? 'signing ends' : `hmac ${mode}, key ${keyId}`;
@@ -24,14 +24,14 @@ export function hmacWords({ hmac }: Pick<InstanceState, 'hmac'>): string[] {
 }
 
 /** What is not believed, one sentence a reason. @param at now, epoch ms */
-export function hmacAlarms(
+export function formatHmacAlarms(
   instances: readonly Pick<InstanceState, 'name' | 'dropped' | 'lastDropped'>[],
   at: number,
 ): string[] {
   return instances.flatMap(({ name, dropped, lastDropped = {} }) =>
     Object.entries(lastDropped).flatMap(([reason, last]) => {
-      const what = DROPPED[reason];
-      if (what === undefined || at - last.at > LATELY_MS) return [];
+      const what = DROP_DESCRIPTIONS[reason];
+      if (what === undefined || at - last.at > ALARM_DURATION_MS) return [];
       return [`${name} drops advertisements ${what} (${dropped[reason] ?? 1}, the last from ${last.source})`];
     }),
   );

@@ -17,7 +17,7 @@ export const trackerState = z.object({
 });
 
 /** What directors must agree on to understand each other; src/model/config/vrrp-compatibility.ts says what each field means. */
-const speech = z.object({
+const protocolParameters = z.object({
   vrid: z.number().int(),
   version: z.literal([2, 3]),
   family: z.literal([4, 6]),
@@ -98,7 +98,7 @@ export const instanceState = z.object({
     )
     .optional(),
   /** As it is configured; an agent of an earlier release does not tell. */
-  speech: speech.optional(),
+  speech: protocolParameters.optional(),
   /** How its advertisements are signed, or null: they are not. Of keys only the numbers, which stand in every advertisement. */
   hmac: hmacState.nullable().optional(),
   /** A MASTER that serves on until another has taken the role, or until the deadline. */

@@ -15,20 +15,20 @@ function isTree(value: unknown): value is Tree {
 }
 
 /** @returns undefined when nothing has changed; both must be what JSON can say, and `undefined` fields count as absent */
-export function difference(before: unknown, after: unknown): Patch | undefined {
+export function createPatch(before: unknown, after: unknown): Patch | undefined {
   if (before === after) return undefined;
   if (!isTree(after)) return after as Patch;
   if (!isTree(before) || Array.isArray(before) !== Array.isArray(after)) return [after];
-  if (Array.isArray(before) && Array.isArray(after)) return listDifference(before, after);
-  return objectDifference(before, after);
+  if (Array.isArray(before) && Array.isArray(after)) return diffArrays(before, after);
+  return diffObjects(before, after);
 }
 
 /** Lists by number: thousands of indexes as words are what would cost most. */
-function listDifference(before: readonly unknown[], after: readonly unknown[]): Patch | undefined {
+function diffArrays(before: readonly unknown[], after: readonly unknown[]): Patch | undefined {
   let patch: Record<string, Patch> | undefined;
   for (let index = 0; index < after.length; index++) {
     if (before[index] === after[index]) continue;
-    const change = index < before.length ? difference(before[index], after[index]) : [after[index]];
+    const change = index < before.length ? createPatch(before[index], after[index]) : [after[index]];
     if (change === undefined) continue;
     patch ??= {};
     patch[index] = change;
@@ -36,25 +36,25 @@ function listDifference(before: readonly unknown[], after: readonly unknown[]): 
   return after.length < before.length ? { ...patch, length: after.length } : patch;
 }
 
-function objectDifference(before: Tree, after: Tree): Patch | undefined {
+function diffObjects(before: Tree, after: Tree): Patch | undefined {
   let patch: Record<string, Patch> | undefined;
   let kept = 0;
   for (const key in after) {
     const [old, value] = [before[key], after[key]];
     if (old !== undefined) kept++;
-    const change = old === value ? undefined : fieldDifference(old, value);
+    const change = old === value ? undefined : diffField(old, value);
     if (change === undefined) continue;
     patch ??= {};
     patch[key] = change;
   }
   if (Object.keys(before).length === kept) return patch;
-  const gone = Object.keys(before).filter((key) => !(key in after) && before[key] !== undefined);
-  return gone.length === 0 ? patch : { ...patch, ...Object.fromEntries(gone.map((key) => [key, []])) };
+  const removed = Object.keys(before).filter((key) => !(key in after) && before[key] !== undefined);
+  return removed.length === 0 ? patch : { ...patch, ...Object.fromEntries(removed.map((key) => [key, []])) };
 }
 
-function fieldDifference(before: unknown, after: unknown): Patch | undefined {
+function diffField(before: unknown, after: unknown): Patch | undefined {
   if (after === undefined) return [];
-  return before === undefined ? [after] : difference(before, after);
+  return before === undefined ? [after] : createPatch(before, after);
 }
 
 /** What a patch of the wrong shape, or for another value, is answered with. */
@@ -63,28 +63,28 @@ export class PatchError extends Error {
 }
 
 /** @throws PatchError when it does not fit */
-export function patched(before: unknown, patch: unknown): unknown {
+export function applyPatch(before: unknown, patch: unknown): unknown {
   if (Array.isArray(patch)) {
     if (patch.length !== 1) throw new PatchError('a patch takes away what nothing holds');
     return patch[0];
   }
   if (!isTree(patch)) return patch;
   if (!isTree(before)) throw new PatchError(`a patch goes into ${JSON.stringify(before)}`);
-  return Array.isArray(before) ? patchedList(before, patch) : patchedObject(before, patch);
+  return Array.isArray(before) ? applyArrayPatch(before, patch) : applyObjectPatch(before, patch);
 }
 
-function patchedObject(before: Tree, patch: Tree): Tree {
+function applyObjectPatch(before: Tree, patch: Tree): Tree {
   const copy: Record<string, unknown> = { ...before };
   for (const key in patch) {
     const change = patch[key];
     if (key === '__proto__') throw new PatchError('a patch names __proto__');
     if (Array.isArray(change) && change.length === 0) delete copy[key];
-    else copy[key] = patched(copy[key], change);
+    else copy[key] = applyPatch(copy[key], change);
   }
   return copy;
 }
 
-function patchedList(before: readonly unknown[], patch: Tree): readonly unknown[] {
+function applyArrayPatch(before: readonly unknown[], patch: Tree): readonly unknown[] {
   const { length = before.length } = patch;
   if (typeof length !== 'number' || !(length <= before.length)) throw new PatchError('a patch cuts what is not there');
   const copy = before.slice(0, length);
@@ -93,7 +93,7 @@ function patchedList(before: readonly unknown[], patch: Tree): readonly unknown[
     const index = Number(key);
     // Those that are new come in their order.
     if (!Number.isInteger(index) || index < 0 || index > copy.length) throw new PatchError(`a patch names ${key}`);
-    copy[index] = patched(copy[index], patch[key]);
+    copy[index] = applyPatch(copy[index], patch[key]);
   }
   return copy;
 }

@@ -15,7 +15,7 @@ const SOURCES = {
 } as const satisfies Record<(typeof SCHEMAS)[number], readonly [z.ZodType, string]>;
 
 /** As input: fields that are unknown are allowed, for a later version may add some. */
-export function documentSchema(name: (typeof SCHEMAS)[number]): unknown {
+export function buildDocumentSchema(name: (typeof SCHEMAS)[number]): unknown {
   const [source, title] = SOURCES[name];
   return { title, ...z.toJSONSchema(source, { io: 'input' }) };
 }

@@ -8,11 +8,11 @@ import type {
   PolicyState,
   ServiceState,
 } from './agent-state.ts';
-import { expositionText, type Family, type Sample } from './prometheus-format.ts';
+import { formatExposition, type MetricFamily, type Sample } from './prometheus-format.ts';
 import { VRRP_STATES } from './vrrp-state.ts';
 
 /** Of the process that tells. Not under the usual names (process_…): node_exporter, which may read the file, has those itself. */
-export interface ProcessReading {
+export interface ProcessUsage {
   readonly cpuSeconds: number;
   readonly residentBytes: number;
   readonly openFiles: number;
@@ -22,54 +22,60 @@ export interface ProcessReading {
  * Series grow with what the topology names, never with clients. Beyond so many realservers in services the table is told a service
  * at a time, with an empty `destination`.
  */
-export const MOST_DESTINATIONS = 2_000;
+export const MAX_DESTINATIONS = 2_000;
 
-export function metricsText(state: AgentState, own?: ProcessReading): string {
-  return expositionText(familiesOf(state, own));
+export function formatMetrics(state: AgentState, usage?: ProcessUsage): string {
+  return formatExposition(buildFamilies(state, usage));
 }
 
 /** Of several directors: each series has its `director`, and `lvs_director_up` tells of those that did not answer. */
-export function clusterMetrics(
+export function formatClusterMetrics(
   views: readonly { readonly director: string; readonly state: AgentState | null }[],
 ): string {
-  const families = new Map<string, Family>();
-  const add = (director: string, family: Family): void => {
+  const families = new Map<string, MetricFamily>();
+  const add = (director: string, family: MetricFamily): void => {
     const samples = family.samples.map(({ labels, value }) => ({ labels: { director, ...labels }, value }));
     const before = families.get(family.name)?.samples ?? [];
     families.set(family.name, { ...family, samples: [...before, ...samples] });
   };
   for (const { director, state } of views) {
     add(director, gauge('lvs_director_up', 'Its agent answers.', [{ labels: {}, value: Number(state !== null) }]));
-    for (const family of state === null ? [] : familiesOf(state)) add(director, family);
+    for (const family of state === null ? [] : buildFamilies(state)) add(director, family);
   }
-  return expositionText([...families.values()]);
+  return formatExposition([...families.values()]);
 }
 
-function familiesOf(whole: AgentState, own?: ProcessReading): Family[] {
-  const state = bounded(whole);
-  const instances = state.vrrp.instances.map((one) => ({ item: one, labels: { vrrp_instance: one.name } }));
+function buildFamilies(fullState: AgentState, usage?: ProcessUsage): MetricFamily[] {
+  const state = limitDestinations(fullState);
+  const instances = state.vrrp.instances.map((instance) => ({
+    item: instance,
+    labels: { vrrp_instance: instance.name },
+  }));
   const destinations = state.ipvs.services.flatMap((service) =>
-    service.destinations.map((one) => ({ item: one, labels: labelsOf(service, one) })),
+    service.destinations.map((destination) => ({
+      item: destination,
+      labels: buildDestinationLabels(service, destination),
+    })),
   );
-  const policies = (state.policies ?? []).map((one) => ({ item: one, labels: { service: one.name } }));
-  const peers = (state.exchange?.peers ?? []).map((one) => ({ item: one, labels: { peer: one.director } }));
+  const policies = (state.policies ?? []).map((policy) => ({ item: policy, labels: { service: policy.name } }));
+  const peers = (state.exchange?.peers ?? []).map((peer) => ({ item: peer, labels: { peer: peer.director } }));
   return [
-    ...tabled(PROCESS, own === undefined ? [] : [{ item: own, labels: {} }]),
-    ...tabled(AGENT, [{ item: state, labels: {} }]),
-    ...agentFamilies(state),
-    ...instanceFamilies(state.vrrp.instances),
-    ...tabled(INSTANCE, instances),
-    ...checkFamilies(state.checks),
-    ...tabled(DESTINATION, destinations),
-    ...tabled(POLICY, policies),
-    ...tabled(PEER, peers),
+    ...buildTableFamilies(PROCESS, usage === undefined ? [] : [{ item: usage, labels: {} }]),
+    ...buildTableFamilies(AGENT, [{ item: state, labels: {} }]),
+    ...buildAgentFamilies(state),
+    ...buildInstanceFamilies(state.vrrp.instances),
+    ...buildTableFamilies(INSTANCE, instances),
+    ...buildCheckFamilies(state.checks),
+    ...buildTableFamilies(DESTINATION, destinations),
+    ...buildTableFamilies(POLICY, policies),
+    ...buildTableFamilies(PEER, peers),
   ];
 }
 
-type Row<T> = readonly [type: Family['type'], name: string, help: string, read: (item: T) => number];
+type Row<T> = readonly [type: MetricFamily['type'], name: string, help: string, read: (item: T) => number];
 
 // biome-ignore format: a table
-const PROCESS: readonly Row<ProcessReading>[] = [
+const PROCESS: readonly Row<ProcessUsage>[] = [
   ['counter', 'lvs_agent_cpu_seconds_total', 'Processor time of the agent, without the VRRP process.', ({ cpuSeconds }) => cpuSeconds],
   ['gauge', 'lvs_agent_resident_memory_bytes', 'Memory of the agent.', ({ residentBytes }) => residentBytes],
   ['gauge', 'lvs_agent_open_fds', 'Files and sockets that it has open.', ({ openFiles }) => openFiles],
@@ -93,7 +99,7 @@ const AGENT: readonly Row<AgentState>[] = [
   ['gauge', 'lvs_vrrp_lateness_last_seconds', 'How late the last timer of the VRRP process was.', ({ vrrp }) => vrrp.latenessMs.last / 1000],
   ['gauge', 'lvs_vrrp_lateness_worst_seconds', 'How late one was at worst since it started.', ({ vrrp }) => vrrp.latenessMs.worst / 1000],
   ['gauge', 'lvs_holds', 'What keeps instances from becoming MASTER here.', ({ holds = [] }) => holds.length],
-  ['gauge', 'lvs_relayed_connections', 'Connections that are relayed to the director that was MASTER before.', ({ relays = [] }) => relays.reduce((sum, one) => sum + one.connections, 0)],
+  ['gauge', 'lvs_relayed_connections', 'Connections that are relayed to the director that was MASTER before.', ({ relays = [] }) => relays.reduce((sum, item) => sum + item.connections, 0)],
   ['gauge', 'lvs_ipvs_in_sync', 'The kernel has what is desired.', ({ ipvs }) => Number(ipvs.inSync)],
 ];
 
@@ -132,28 +138,31 @@ const POLICY: readonly Row<PolicyState>[] = [
   ['gauge', 'lvs_service_sorry_serves', 'The sorry server has the place of the realservers.', ({ sorry }) => Number(sorry === 'serves')],
 ];
 
-function tabled<T>(rows: readonly Row<T>[], items: readonly { item: T; labels: Sample['labels'] }[]): Family[] {
+function buildTableFamilies<T>(
+  rows: readonly Row<T>[],
+  items: readonly { item: T; labels: Sample['labels'] }[],
+): MetricFamily[] {
   return rows.map(([type, name, help, read]) => {
     const samples = items.map(({ item, labels }) => ({ labels, value: read(item) }));
     return { type, name, help, samples };
   });
 }
 
-function gauge(name: string, help: string, samples: readonly Sample[]): Family {
+function gauge(name: string, help: string, samples: readonly Sample[]): MetricFamily {
   return { type: 'gauge', name, help, samples };
 }
 
 /** One series a state, 1 for the one that holds: what holds now is then a matter of one query. */
-function states<State extends string>(
+function buildStateSamples<State extends string>(
   all: readonly State[],
   now: State,
   key: string,
   labels: Sample['labels'],
 ): Sample[] {
-  return all.map((one) => ({ labels: { ...labels, [key]: one }, value: Number(one === now) }));
+  return all.map((state) => ({ labels: { ...labels, [key]: state }, value: Number(state === now) }));
 }
 
-function agentFamilies({ cluster, director, release, version, overrides }: AgentState): Family[] {
+function buildAgentFamilies({ cluster, director, release, version, overrides }: AgentState): MetricFamily[] {
   const weights = overrides.map(({ realserver, service, weight }) => ({
     labels: { realserver, service: service ?? '' },
     value: weight,
@@ -166,7 +175,7 @@ function agentFamilies({ cluster, director, release, version, overrides }: Agent
   ];
 }
 
-function instanceFamilies(instances: readonly InstanceState[]): Family[] {
+function buildInstanceFamilies(instances: readonly InstanceState[]): MetricFamily[] {
   const dropped = instances.flatMap(({ name, dropped: byReason }) =>
     Object.entries(byReason).map(([reason, value]) => ({ labels: { vrrp_instance: name, reason }, value })),
   );
@@ -180,7 +189,7 @@ function instanceFamilies(instances: readonly InstanceState[]): Family[] {
     gauge(
       'lvs_vrrp_state',
       'The state of the instance.',
-      instances.flatMap(({ name, state }) => states(VRRP_STATES, state, 'state', { vrrp_instance: name })),
+      instances.flatMap(({ name, state }) => buildStateSamples(VRRP_STATES, state, 'state', { vrrp_instance: name })),
     ),
     {
       type: 'counter',
@@ -188,12 +197,12 @@ function instanceFamilies(instances: readonly InstanceState[]): Family[] {
       help: 'Packets that were not believed.',
       samples: dropped,
     },
-    ...hmacFamilies(instances),
+    ...buildHmacFamilies(instances),
     gauge('lvs_vrrp_tracker_down', 'What the instance tracks counts as down.', trackers),
   ];
 }
 
-function hmacFamilies(instances: readonly InstanceState[]): Family[] {
+function buildHmacFamilies(instances: readonly InstanceState[]): MetricFamily[] {
   const signed = instances.flatMap(({ name, hmac }) => (hmac ? [{ name, ...hmac }] : []));
   return [
     gauge(
@@ -211,11 +220,11 @@ function hmacFamilies(instances: readonly InstanceState[]): Family[] {
 
 const VERDICTS = ['up', 'down', 'unknown'] as const;
 
-function checkFamilies(checks: readonly CheckState[]): Family[] {
+function buildCheckFamilies(checks: readonly CheckState[]): MetricFamily[] {
   const realservers = Map.groupBy(checks, ({ service, realserver }) => `${service}\n${realserver}`);
   const verdicts = [...realservers.values()].flatMap((all) => {
     const { service = '', realserver = '' } = all[0] ?? {};
-    return states(VERDICTS, overall(all), 'verdict', { service, realserver });
+    return buildStateSamples(VERDICTS, combineVerdicts(all), 'verdict', { service, realserver });
   });
   const flapping = checks.flatMap(({ service, realserver, check, flapping: flaps }) =>
     flaps === undefined ? [] : [{ labels: { service, realserver, check }, value: flaps.falls }],
@@ -235,31 +244,31 @@ function checkFamilies(checks: readonly CheckState[]): Family[] {
 }
 
 /** As src/agent/checks/health has it: one down is down, else one unknown is unknown. */
-function overall(checks: readonly CheckState[]): CheckState['verdict'] {
+function combineVerdicts(checks: readonly CheckState[]): CheckState['verdict'] {
   const has = (verdict: CheckState['verdict']): boolean => checks.some((check) => check.verdict === verdict);
   if (has('down')) return 'down';
   return has('unknown') ? 'unknown' : 'up';
 }
 
-function bounded(state: AgentState): AgentState {
+function limitDestinations(state: AgentState): AgentState {
   const { services } = state.ipvs;
   const count = services.reduce((sum, { destinations }) => sum + destinations.length, 0);
-  if (count <= MOST_DESTINATIONS) return state;
-  return { ...state, ipvs: { ...state.ipvs, services: services.map(summed) } };
+  if (count <= MAX_DESTINATIONS) return state;
+  return { ...state, ipvs: { ...state.ipvs, services: services.map(sumDestinations) } };
 }
 
-const SUMMED = ['weight', 'active', 'inactive', 'persistent', 'connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const; // biome-ignore format: a list of words
+const SUMMED_FIELDS = ['weight', 'active', 'inactive', 'persistent', 'connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const; // biome-ignore format: a list of words
 
-function summed(service: ServiceState): ServiceState {
+function sumDestinations(service: ServiceState): ServiceState {
   const { destinations } = service;
-  const sums = SUMMED.map((key) => [key, destinations.reduce((sum, one) => sum + one[key], 0)]);
+  const sums = SUMMED_FIELDS.map((key) => [key, destinations.reduce((sum, item) => sum + item[key], 0)]);
   const [first] = destinations;
   if (first === undefined) return service;
   const all = { ...first, ...Object.fromEntries(sums), name: null, address: '', port: 0 };
   return { ...service, destinations: [all] };
 }
 
-function labelsOf(service: ServiceState, { name, address, port }: DestinationState): Sample['labels'] {
+function buildDestinationLabels(service: ServiceState, { name, address, port }: DestinationState): Sample['labels'] {
   return {
     service: service.name ?? '',
     protocol: service.protocol,

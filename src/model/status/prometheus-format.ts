@@ -7,7 +7,7 @@ export interface Sample {
   readonly value: number;
 }
 
-export interface Family {
+export interface MetricFamily {
   /** Of a counter it ends with `_total`; units are base units (seconds, bytes). */
   readonly name: string;
   readonly type: 'counter' | 'gauge';
@@ -17,33 +17,33 @@ export interface Family {
 }
 
 /** Families without samples are left out; of samples with the same labels the first stands, for a second would spoil the scrape. */
-export function expositionText(families: readonly Family[]): string {
+export function formatExposition(families: readonly MetricFamily[]): string {
   return families
     .filter(({ samples }) => samples.length > 0)
-    .map(familyText)
+    .map(formatFamily)
     .join('');
 }
 
-function familyText({ name, type, help, samples }: Family): string {
+function formatFamily({ name, type, help, samples }: MetricFamily): string {
   const series = new Map<string, number>();
   for (const { labels, value } of samples) {
-    const text = labelsText(labels);
+    const text = formatLabels(labels);
     if (!series.has(text)) series.set(text, value);
   }
-  const lines = [...series].map(([labels, value]) => `${name}${labels} ${valueText(value)}\n`);
+  const lines = [...series].map(([labels, value]) => `${name}${labels} ${formatValue(value)}\n`);
   return `# HELP ${name} ${help.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')}\n# TYPE ${name} ${type}\n${lines.join('')}`;
 }
 
-function labelsText(labels: Readonly<Record<string, string>>): string {
-  const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escaped(value)}"`);
+function formatLabels(labels: Readonly<Record<string, string>>): string {
+  const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escapeLabelValue(value)}"`);
   return pairs.length === 0 ? '' : `{${pairs.join(',')}}`;
 }
 
-function escaped(value: string): string {
+function escapeLabelValue(value: string): string {
   return value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n');
 }
 
-function valueText(value: number): string {
+function formatValue(value: number): string {
   if (Number.isNaN(value)) return 'NaN';
   if (Number.isFinite(value)) return String(value);
   return value > 0 ? '+Inf' : '-Inf';

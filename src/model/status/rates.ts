@@ -22,44 +22,46 @@ export interface RatedService {
 const COUNTERS = ['connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const;
 
 /** Of each destination, and their sum for each service. */
-export function ratesIn(services: readonly ServiceState[]): RatedService[] {
+export function collectRates(services: readonly ServiceState[]): RatedService[] {
   return services.map((service) => {
     const destinations = service.destinations.map((destination) => ({
       destination,
-      rates: destination.rates ?? ratesOf(() => 0),
+      rates: destination.rates ?? buildRates(() => 0),
     }));
-    return { service, rates: sumOf(destinations.map(({ rates }) => rates)), destinations };
+    return { service, rates: sumRates(destinations.map(({ rates }) => rates)), destinations };
   });
 }
 
-export function areSameRates(one: Rates | undefined, other: Rates | undefined): boolean {
-  return one === other || COUNTERS.every((counter) => one?.[counter] === other?.[counter]);
+export function areSameRates(rates: Rates | undefined, other: Rates | undefined): boolean {
+  return rates === other || COUNTERS.every((counter) => rates?.[counter] === other?.[counter]);
 }
 
-function sumOf(all: readonly Rates[]): Rates {
-  return ratesOf((counter) => all.reduce((sum, one) => sum + one[counter], 0));
+function sumRates(all: readonly Rates[]): Rates {
+  return buildRates((counter) => all.reduce((sum, rates) => sum + rates[counter], 0));
 }
 
-function ratesOf(of: (counter: (typeof COUNTERS)[number]) => number): Rates {
+function buildRates(of: (counter: (typeof COUNTERS)[number]) => number): Rates {
   const [connections = 0, inPackets = 0, outPackets = 0, inBytes = 0, outBytes = 0] = COUNTERS.map(of);
   return { connections, inPackets, outPackets, inBytes, outBytes };
 }
 
 /** The columns of ipvsadm(8), in its widths. */
-export function ratesText(services: readonly RatedService[]): string {
+export function formatRates(services: readonly RatedService[]): string {
   const line = (name: string, { connections, inPackets, outPackets, inBytes, outBytes }: Rates): string =>
-    `${name.padEnd(33)} ${[connections, inPackets, outPackets, inBytes, outBytes].map((one) => String(one).padStart(8)).join(' ')}`;
+    `${name.padEnd(33)} ${[connections, inPackets, outPackets, inBytes, outBytes].map((item) => String(item).padStart(8)).join(' ')}`;
   return [
     'Prot LocalAddress:Port                 CPS    InPPS   OutPPS    InBPS   OutBPS',
     '  -> RemoteAddress:Port',
     ...services.flatMap(({ service, rates, destinations }) => [
-      line(`${service.protocol.toUpperCase().padEnd(4)} ${listenerOf(service)}`, rates),
-      ...destinations.map((one) => line(`  -> ${endpoint(one.destination.address, one.destination.port)}`, one.rates)),
+      line(`${service.protocol.toUpperCase().padEnd(4)} ${formatListener(service)}`, rates),
+      ...destinations.map((destination) =>
+        line(`  -> ${endpoint(destination.destination.address, destination.destination.port)}`, destination.rates),
+      ),
     ]),
   ].join('\n');
 }
 
-function listenerOf({ protocol, mark, address, port }: ServiceState): string {
+function formatListener({ protocol, mark, address, port }: ServiceState): string {
   return protocol === 'fwm' ? String(mark ?? 0) : endpoint(address, port);
 }
 

@@ -2,21 +2,25 @@
 import type { AgentState, PolicyState } from './agent-state.ts';
 
 /** What is wrong; one sentence each. */
-export function policyAlarms({ name, quorum, sorry, failOpen }: PolicyState): string[] {
+export function formatPolicyAlarms({ name, quorum, sorry, failOpen }: PolicyState): string[] {
   const alarms: string[] = [];
   if (quorum.state === 'down') {
     const { alive, needed, since } = quorum;
-    const weighs = `living realservers weigh ${alive}, and it needs ${needed}`;
-    alarms.push(`${name} has no quorum since ${clockText(since)}: ${weighs}${SORRY_WORDS[sorry ?? 'none']}`);
+    const weights = `living realservers weigh ${alive}, and it needs ${needed}`;
+    alarms.push(
+      `${name} has no quorum since ${formatTime(since)}: ${weights}${SORRY_SERVER_SUFFIXES[sorry ?? 'none']}`,
+    );
   } else if (sorry === 'down') alarms.push(`the sorry server of ${name} is down`);
   if (failOpen !== null) {
-    const who = failOpen.realservers.join(', ');
-    alarms.push(`${name} fails open since ${clockText(failOpen.since)}: ${who} fail their checks and go on serving`);
+    const failing = failOpen.realservers.join(', ');
+    alarms.push(
+      `${name} fails open since ${formatTime(failOpen.since)}: ${failing} fail their checks and go on serving`,
+    );
   }
   return alarms;
 }
 
-const SORRY_WORDS = {
+const SORRY_SERVER_SUFFIXES = {
   none: '',
   serves: '; the sorry server serves',
   ready: '',
@@ -24,21 +28,21 @@ const SORRY_WORDS = {
 } as const;
 
 /** What is as it should be, and worth knowing; one sentence each. */
-export function policyNotes({ policies = [], waiting = [] }: AgentState): string[] {
+export function formatPolicyNotes({ policies = [], waiting = [] }: AgentState): string[] {
   return [
-    ...policies.flatMap(risingNotes),
+    ...policies.flatMap(formatSlowStartNotes),
     ...waiting.map((name) => `${name} waits here until this director is MASTER`),
   ];
 }
 
-function risingNotes({ name, rising }: PolicyState): string[] {
+function formatSlowStartNotes({ name, rising }: PolicyState): string[] {
   return rising.map(
     ({ realserver, weight, until }) =>
-      `${realserver} of ${name} starts slowly: weight ${weight} from ${clockText(until)} on`,
+      `${realserver} of ${name} starts slowly: weight ${weight} from ${formatTime(until)} on`,
   );
 }
 
 /** UTC. */
-function clockText(epochMs: number): string {
+function formatTime(epochMs: number): string {
   return new Date(epochMs).toISOString().slice(0, 19).replace('T', ' ');
 }

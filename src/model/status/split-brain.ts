@@ -9,30 +9,32 @@ export interface Master {
   readonly instance: InstanceState;
 }
 
-export function masterOf(name: string, director: string, state: AgentState | null): Master[] {
-  const instance = state?.vrrp.instances.find((one) => one.name === name && one.state === 'MASTER');
+export function findMasterInstance(name: string, director: string, state: AgentState | null): Master[] {
+  const instance = state?.vrrp.instances.find((candidate) => candidate.name === name && candidate.state === 'MASTER');
   return state === null || instance === undefined ? [] : [{ director, at: state.at, instance }];
 }
 
 /** Who was MASTER for less than this may have taken over between two answers of one look. */
-const JUST_NOW_MS = 3_000;
+const RECENT_TAKEOVER_MS = 3_000;
 
 /** One sentence. @param masters - two at least */
-export function splitBrain(name: string, masters: readonly Master[]): string {
-  const who = masters.map(({ director }) => director).join(' and ');
-  const pairs = masters.flatMap((one) => masters.filter((other) => other !== one).map((other) => hearing(one, other)));
-  const seen = pairs.filter((pair) => pair !== undefined);
-  const heard = seen.map(({ text }) => text).join(', ');
-  const young = masters.find(({ at, instance }) => at - instance.since < JUST_NOW_MS);
+export function formatSplitBrainAlarm(name: string, masters: readonly Master[]): string {
+  const names = masters.map(({ director }) => director).join(' and ');
+  const pairs = masters.flatMap((master) =>
+    masters.filter((other) => other !== master).map((other) => describeReception(master, other)),
+  );
+  const receptions = pairs.filter((pair) => pair !== undefined);
+  const details = receptions.map(({ text }) => text).join(', ');
+  const recent = masters.find(({ at, instance }) => at - instance.since < RECENT_TAKEOVER_MS);
   return [
-    `${name} has ${masters.length} MASTERs: ${who}`,
-    ...(heard === '' ? [] : [heard]),
-    ...(young === undefined ? [] : [`${young.director} has only just taken over, which may be all: look again`]),
-    adviceOn(new Set(seen.map(({ kind }) => kind))),
+    `${name} has ${masters.length} MASTERs: ${names}`,
+    ...(details === '' ? [] : [details]),
+    ...(recent === undefined ? [] : [`${recent.director} has only just taken over, which may be all: look again`]),
+    chooseAdvice(new Set(receptions.map(({ kind }) => kind))),
   ].join('; ');
 }
 
-function adviceOn(kinds: ReadonlySet<Hearing['kind']>): string {
+function chooseAdvice(kinds: ReadonlySet<AdvertReception['kind']>): string {
   const network = 'check the network and the firewalls between them (IP protocol 112)';
   if (kinds.has('dropped')) {
     const configuration = 'compare what they run with (lvsctl plan)';
@@ -41,25 +43,25 @@ function adviceOn(kinds: ReadonlySet<Hearing['kind']>): string {
   return kinds.has('silence') || kinds.size === 0 ? network : 'the next advertisement should settle it';
 }
 
-interface Hearing {
+interface AdvertReception {
   readonly kind: 'heard' | 'dropped' | 'silence';
   readonly text: string;
 }
 
 /** What `one` makes of the advertisements of `other`; undefined where an older agent does not tell. */
-function hearing(one: Master, other: Master): Hearing | undefined {
-  const { lastAdvert, lastDropped = {}, advertIntervalMs } = one.instance;
-  const { source } = other.instance;
+function describeReception(receiver: Master, sender: Master): AdvertReception | undefined {
+  const { lastAdvert, lastDropped = {}, advertIntervalMs } = receiver.instance;
+  const { source } = sender.instance;
   if (source === undefined || lastAdvert === undefined) return undefined;
   // As long as a MASTER is waited for, and a second for clocks that count differently.
-  const isFresh = ({ at }: { readonly at: number }): boolean => one.at - at <= 4 * advertIntervalMs + 1_000;
+  const isFresh = ({ at }: { readonly at: number }): boolean => receiver.at - at <= 4 * advertIntervalMs + 1_000;
   if (lastAdvert?.source === source && isFresh(lastAdvert)) {
-    return { kind: 'heard', text: `${one.director} hears ${other.director} (priority ${lastAdvert.priority})` };
+    return { kind: 'heard', text: `${receiver.director} hears ${sender.director} (priority ${lastAdvert.priority})` };
   }
   const reasons = Object.entries(lastDropped).filter(([, packet]) => packet.source === source && isFresh(packet));
   if (reasons.length > 0) {
     const why = reasons.map(([reason]) => reason).join(', ');
-    return { kind: 'dropped', text: `${one.director} drops the advertisements of ${other.director} (${why})` };
+    return { kind: 'dropped', text: `${receiver.director} drops the advertisements of ${sender.director} (${why})` };
   }
-  return { kind: 'silence', text: `${one.director} hears nothing of ${other.director}` };
+  return { kind: 'silence', text: `${receiver.director} hears nothing of ${sender.director}` };
 }

@@ -4,18 +4,19 @@
  */
 
 import { type AgentState, agentState } from './agent-state.ts';
-import { type Patch, patched } from './json-patch.ts';
+import { applyPatch, type Patch } from './json-patch.ts';
 
 export type StreamLine =
   | { readonly schema: 1; readonly everyMs: number; readonly state: AgentState }
   | { readonly patch: Patch };
 
 /** @param before - what this made of the line before it. @throws Error in words when the line does not fit or makes no state */
-export function stateAfter(before: AgentState | null, line: unknown): AgentState {
+export function applyStreamLine(before: AgentState | null, line: unknown): AgentState {
   if (typeof line !== 'object' || line === null) throw new Error('a line that is no object');
-  const value = 'state' in line ? line.state : 'patch' in line && before !== null ? patched(before, line.patch) : null;
+  const value =
+    'state' in line ? line.state : 'patch' in line && before !== null ? applyPatch(before, line.patch) : null;
   // What the schema does not know is left out of its result, and what has not changed would be another object.
-  if (agentState.safeParse(newPartOf(before, value)).success) return value as AgentState;
+  if (agentState.safeParse(omitValidatedItems(before, value)).success) return value as AgentState;
   const [issue] = agentState.safeParse(value).error?.issues ?? [];
   throw new Error(issue === undefined ? 'not a state' : `${issue.path.join('.')}: ${issue.message}`);
 }
@@ -30,46 +31,48 @@ function isFields(value: unknown): value is Fields {
  * The same without those members of long lists that the schema has found right before: of ten thousand realservers it looks at few.
  * What has another shape stays as it is, for the schema to refuse.
  */
-function newPartOf(before: AgentState | null, value: unknown): unknown {
+function omitValidatedItems(before: AgentState | null, value: unknown): unknown {
   if (before === null || !isFields(value) || !isFields(value['ipvs'])) return value;
   const known = before.ipvs.services;
-  const checks = newIn(before.checks, value['checks']);
-  const policies = newIn(before.policies ?? [], value['policies']);
-  const services = newIn(known, value['ipvs']['services'], (one, index) =>
-    isFields(one) ? { ...one, destinations: newIn(known[index]?.destinations ?? [], one['destinations']) } : one,
+  const checks = filterChangedItems(before.checks, value['checks']);
+  const policies = filterChangedItems(before.policies ?? [], value['policies']);
+  const services = filterChangedItems(known, value['ipvs']['services'], (item, index) =>
+    isFields(item)
+      ? { ...item, destinations: filterChangedItems(known[index]?.destinations ?? [], item['destinations']) }
+      : item,
   );
   return { ...value, checks, policies, ipvs: { ...value['ipvs'], services } };
 }
 
-function newIn(
+function filterChangedItems(
   before: readonly unknown[],
   list: unknown,
-  shortened: (one: unknown, index: number) => unknown = (one) => one,
+  shortened: (item: unknown, index: number) => unknown = (item) => item,
 ): unknown {
   if (!Array.isArray(list)) return list;
   const found: unknown[] = [];
-  list.forEach((one, index) => {
-    if (!isAlike(before[index], one)) found.push(shortened(one, index));
+  list.forEach((item, index) => {
+    if (!hasSameStructure(before[index], item)) found.push(shortened(item, index));
   });
   return found;
 }
 
 /** Nothing but numbers has changed, each into one of its kind: a schema that had nothing against the one has nothing against the other. */
-function isAlike(before: unknown, after: unknown): boolean {
+function hasSameStructure(before: unknown, after: unknown): boolean {
   if (before === after) return true;
   if (typeof before === 'number' && typeof after === 'number')
     return Number.isSafeInteger(after) || (Number.isFinite(after) && !Number.isInteger(before));
   if (Array.isArray(before) && Array.isArray(after))
-    return before.length === after.length && after.every((one, index) => isAlike(before[index], one));
-  return isFields(before) && isFields(after) && areAlike(before, after);
+    return before.length === after.length && after.every((item, index) => hasSameStructure(before[index], item));
+  return isFields(before) && isFields(after) && haveSameFields(before, after);
 }
 
-function areAlike(before: Fields, after: Fields): boolean {
-  let more = 0;
+function haveSameFields(before: Fields, after: Fields): boolean {
+  let keyCountDifference = 0;
   for (const key in after) {
-    if (!isAlike(before[key], after[key])) return false;
-    more++;
+    if (!hasSameStructure(before[key], after[key])) return false;
+    keyCountDifference++;
   }
-  for (const _key in before) more--;
-  return more === 0;
+  for (const _key in before) keyCountDifference--;
+  return keyCountDifference === 0;
 }

@@ -1,25 +1,33 @@
 /** Tables of text for `status`: IPVS as `ipvsadm -Ln` prints it (people know it by heart), VRRP instance by instance. */
 
 import type { AgentState, DestinationState, InstanceState, ServiceState } from './agent-state.ts';
-import { drainAlarm } from './drain.ts';
-import { hmacWords } from './hmac.ts';
-import { holdAlarm } from './hold.ts';
-import { masterOf, splitBrain } from './split-brain.ts';
-import { loweredBy } from './tracker.ts';
-import { type Foreign, foreignRow, heardFrom } from './unmanaged-director.ts';
+import { formatStaleDrainAlarm } from './drain.ts';
+import { describeHmacState } from './hmac.ts';
+import { formatHoldAlarm } from './hold.ts';
+import { findMasterInstance, formatSplitBrainAlarm } from './split-brain.ts';
+import { describePriorityAdjustments } from './tracker.ts';
+import { buildUnmanagedRow, findAdvertReceiver, type UnmanagedDirector } from './unmanaged-director.ts';
 
-export const FORWARD = { dr: 'Route', nat: 'Masq', tun: 'Tunnel', local: 'Local' } as const;
+export const FORWARD_LABELS = { dr: 'Route', nat: 'Masq', tun: 'Tunnel', local: 'Local' } as const;
 
 /** The same columns, in the same order and widths, as ipvsadm(8). */
-export function ipvsText(services: readonly ServiceState[]): string {
+export function formatIpvsTable(services: readonly ServiceState[]): string {
   return [
     'Prot LocalAddress:Port Scheduler Flags',
     '  -> RemoteAddress:Port           Forward Weight ActiveConn InActConn',
-    ...services.flatMap((service) => [serviceLine(service), ...service.destinations.map(destinationLine)]),
+    ...services.flatMap((service) => [formatServiceLine(service), ...service.destinations.map(formatDestinationLine)]),
   ].join('\n');
 }
 
-export function serviceLine({ protocol, address, port, mark, scheduler, flags, persistenceMs }: ServiceState): string {
+export function formatServiceLine({
+  protocol,
+  address,
+  port,
+  mark,
+  scheduler,
+  flags,
+  persistenceMs,
+}: ServiceState): string {
   const listener = protocol === 'fwm' ? String(mark ?? 0) : endpoint(address, port);
   const persistent = persistenceMs > 0 ? [`persistent ${Math.round(persistenceMs / 1000)}`] : [];
   // ipvsadm shows flags of the scheduler in brackets, one-packet scheduling as a word of its own.
@@ -31,8 +39,8 @@ export function serviceLine({ protocol, address, port, mark, scheduler, flags, p
   );
 }
 
-function destinationLine({ address, port, forward, weight, active, inactive }: DestinationState): string {
-  const [where, how] = [endpoint(address, port).padEnd(28), FORWARD[forward].padEnd(7)];
+function formatDestinationLine({ address, port, forward, weight, active, inactive }: DestinationState): string {
+  const [where, how] = [endpoint(address, port).padEnd(28), FORWARD_LABELS[forward].padEnd(7)];
   return `  -> ${where} ${how} ${String(weight).padEnd(6)} ${String(active).padEnd(10)} ${inactive}`;
 }
 
@@ -47,39 +55,46 @@ export interface DirectorView {
   /** Why there is no state. */
   readonly silence: string | null;
   /** What speaks VRRP there instead of an agent. */
-  readonly foreign?: Foreign;
+  readonly foreign?: UnmanagedDirector;
 }
 
 /** Rows of cells, the head first: every instance on every director. */
-export function vrrpRows(views: readonly DirectorView[]): string[][] {
+export function buildVrrpRows(views: readonly DirectorView[]): string[][] {
   const names = [...new Set(views.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []))];
-  const rows = names.flatMap((name) => views.map((view) => rowOf(name, view, views)));
+  const rows = names.flatMap((name) => views.map((view) => buildVrrpRow(name, view, views)));
   return [['Instance', 'VRID', 'Director', 'State', 'Prio', 'Since (UTC)', 'VIPs', 'Cause'], ...rows];
 }
 
-function rowOf(name: string, { director, state, foreign }: DirectorView, views: readonly DirectorView[]): string[] {
-  if (foreign !== undefined) return foreignRow(name, director, foreign, statesOf(views));
-  const instance = state?.vrrp.instances.find((one) => one.name === name);
+function buildVrrpRow(
+  name: string,
+  { director, state, foreign }: DirectorView,
+  views: readonly DirectorView[],
+): string[] {
+  if (foreign !== undefined) return buildUnmanagedRow(name, director, foreign, listStates(views));
+  const instance = state?.vrrp.instances.find((candidate) => candidate.name === name);
   if (!instance) return [name, '', director, state ? 'takes no part' : 'unknown', '', '', '', ''];
-  const held = instance.state === 'MASTER' ? heldText(instance) : '';
+  const held = instance.state === 'MASTER' ? formatHeldVips(instance) : '';
   const since = new Date(instance.since).toISOString().slice(0, 19).replace('T', ' ');
   const isWaiting = instance.waitingFor !== null && instance.state !== 'FAULT';
   const cause = isWaiting ? `waits for ${instance.waitingFor}` : instance.cause;
-  const why = [cause, ...loweredBy(instance.trackers), ...hmacWords(instance)].join('; ');
-  const role = roleText(instance, views);
+  const why = [cause, ...describePriorityAdjustments(instance.trackers), ...describeHmacState(instance)].join('; ');
+  const role = formatRole(instance, views);
   return [name, String(instance.vrid), director, role, String(instance.priority), since, held, why];
 }
 
-function statesOf(views: readonly DirectorView[]): (AgentState | null)[] {
+function listStates(views: readonly DirectorView[]): (AgentState | null)[] {
   return views.map(({ state }) => state);
 }
 
-function heldText({ vips, virtualMac }: InstanceState): string {
+function formatHeldVips({ vips, virtualMac }: InstanceState): string {
   return [...vips, ...(virtualMac === undefined ? [] : [`(${virtualMac.interface}, ${virtualMac.mac})`])].join(' ');
 }
 
 /** `MASTER (handing over)`, `BACKUP (lame duck, 12 connections)`: how many its successor relays to it. */
-function roleText({ name, state, handingOver, lameDuckUntil }: InstanceState, views: readonly DirectorView[]): string {
+function formatRole(
+  { name, state, handingOver, lameDuckUntil }: InstanceState,
+  views: readonly DirectorView[],
+): string {
   if (handingOver !== undefined) return `${state} (handing over)`;
   if (lameDuckUntil === undefined) return state;
   const relays = views.flatMap((view) => view.state?.relays ?? []).filter((relay) => relay.instance === name);
@@ -88,36 +103,40 @@ function roleText({ name, state, handingOver, lameDuckUntil }: InstanceState, vi
 }
 
 /** What is wrong with the cluster as a whole, and what each agent complains of; one sentence each. */
-export function alarmsOf(views: readonly DirectorView[]): string[] {
-  const silent = views.flatMap(({ director, silence }) => (silence === null ? [] : [named(director, silence)]));
+export function collectClusterAlarms(views: readonly DirectorView[]): string[] {
+  const unresponsive = views.flatMap(({ director, silence }) =>
+    silence === null ? [] : [prefixWithHost(director, silence)],
+  );
   const names = [...new Set(views.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []))];
-  const instances = names.flatMap((name) => instanceAlarm(name, views));
+  const instances = names.flatMap((name) => findMasterAlarm(name, views));
   // That no agent is heard of where none runs is no news.
   const silences = views.flatMap(({ director, foreign }) => (foreign ? [`: ${director} was not heard from `] : []));
   const own = views
-    .flatMap(({ director, state }) => (state ? stateAlarms(director, state) : []))
+    .flatMap(({ director, state }) => (state ? collectDirectorAlarms(director, state) : []))
     .filter((alarm) => !silences.some((silence) => alarm.includes(silence)));
-  return [...silent, ...instances, ...own];
+  return [...unresponsive, ...instances, ...own];
 }
 
-function instanceAlarm(name: string, views: readonly DirectorView[]): string[] {
-  const all = views.flatMap(({ director, state }) => masterOf(name, director, state));
+function findMasterAlarm(name: string, views: readonly DirectorView[]): string[] {
+  const all = views.flatMap(({ director, state }) => findMasterInstance(name, director, state));
   // one that hands over serves on until it has heard its successor
   const staying = all.filter(({ instance }) => instance.handingOver === undefined);
   const masters = staying.length > 0 ? staying : all;
-  if (masters.length > 1) return [splitBrain(name, masters)];
-  const isForeign = views.some(({ foreign }) => foreign && heardFrom(name, foreign, statesOf(views)) !== undefined);
+  if (masters.length > 1) return [formatSplitBrainAlarm(name, masters)];
+  const isForeign = views.some(
+    ({ foreign }) => foreign && findAdvertReceiver(name, foreign, listStates(views)) !== undefined,
+  );
   return masters.length === 0 && !isForeign ? [`${name} has no MASTER among the directors that answer`] : [];
 }
 
-function stateAlarms(
+function collectDirectorAlarms(
   director: string,
   { at, alarms, config, vrrp, ipvs, holds = [], overrides }: AgentState,
 ): string[] {
   const found = [
     ...alarms,
-    ...holds.flatMap(holdAlarm),
-    ...overrides.flatMap((override) => drainAlarm(override, at)),
+    ...holds.flatMap(formatHoldAlarm),
+    ...overrides.flatMap((override) => formatStaleDrainAlarm(override, at)),
     ...(config.error === null ? [] : [config.error]),
     ...(vrrp.alive ? [] : ['its VRRP process does not answer']),
     ...(ipvs.error === null ? [] : [ipvs.error]),
@@ -127,6 +146,6 @@ function stateAlarms(
 }
 
 /** A failure of the transport names its host already. */
-function named(host: string, sentence: string): string {
+function prefixWithHost(host: string, sentence: string): string {
   return sentence.startsWith(`${host}:`) || sentence.startsWith(`${host} (`) ? sentence : `${host}: ${sentence}`;
 }

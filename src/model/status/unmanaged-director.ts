@@ -2,20 +2,20 @@
 import type { AgentState, InstanceState } from './agent-state.ts';
 
 /** What runs there instead of an agent. */
-export interface Foreign {
+export interface UnmanagedDirector {
   readonly program: 'keepalived';
   /** Its own addresses: what its advertisements come from. */
   readonly addresses: readonly string[];
 }
 
 /** The instance of an agent that hears it as MASTER now; undefined: none does. */
-export function heardFrom(
+export function findAdvertReceiver(
   name: string,
-  { addresses }: Foreign,
+  { addresses }: UnmanagedDirector,
   states: readonly (AgentState | null)[],
 ): (InstanceState & { readonly lastAdvert: NonNullable<InstanceState['lastAdvert']> }) | undefined {
   for (const state of states) {
-    const instance = state?.vrrp.instances.find((one) => one.name === name);
+    const instance = state?.vrrp.instances.find((candidate) => candidate.name === name);
     const { lastAdvert } = instance ?? {};
     if (state == null || instance === undefined || lastAdvert == null) continue;
     // As long as a MASTER is waited for, and a second for clocks that count differently.
@@ -26,15 +26,15 @@ export function heardFrom(
 }
 
 /** Its row in the table of instances. */
-export function foreignRow(
+export function buildUnmanagedRow(
   name: string,
   director: string,
-  foreign: Foreign,
+  foreign: UnmanagedDirector,
   states: readonly (AgentState | null)[],
 ): string[] {
   const cause = `${foreign.program} (not managed yet)`;
-  const heard = heardFrom(name, foreign, states);
-  if (heard === undefined) return [name, '', director, 'not heard', '', '', '', cause];
-  const { lastAdvert, vips, vrid } = heard;
+  const receiver = findAdvertReceiver(name, foreign, states);
+  if (receiver === undefined) return [name, '', director, 'not heard', '', '', '', cause];
+  const { lastAdvert, vips, vrid } = receiver;
   return [name, String(vrid), director, 'MASTER', String(lastAdvert.priority), '', vips.join(' '), cause];
 }

@@ -1,27 +1,35 @@
 /** Who is not of us and touches what is ours, in words: owners of our addresses, and speakers of our VRID. */
 import type { InstanceState } from './agent-state.ts';
 
-type Named = Pick<InstanceState, 'name' | 'vrid' | 'interface' | 'version'> & { readonly vips: readonly string[] };
-type Stranger = Omit<NonNullable<InstanceState['strangers']>[number], 'addresses'> & {
+type InstanceIdentity = Pick<InstanceState, 'name' | 'vrid' | 'interface' | 'version'> & {
+  readonly vips: readonly string[];
+};
+type ConflictingRouter = Omit<NonNullable<InstanceState['strangers']>[number], 'addresses'> & {
   readonly addresses: readonly string[];
 };
 
 /** Of a list that anybody may have sent. */
-const MOST_SHOWN = 4;
+const MAX_LISTED_ADDRESSES = 4;
 
 /** `foreign VRID 51 on eth1: 10.77.1.99 advertises it with 10.77.1.200 (version 3, priority 250); here it is public` */
-export function strangerAlarm({ name, vrid, interface: on, version, vips }: Named, stranger: Stranger): string {
-  const { source, isKnown, addresses, priority } = stranger;
-  const shown = addresses.slice(0, MOST_SHOWN).join(' ');
-  const more = addresses.length > MOST_SHOWN ? ` and ${addresses.length - MOST_SHOWN} more` : '';
-  const what = `${source} advertises it with ${shown}${more} (version ${stranger.version}, priority ${priority})`;
+export function formatVridConflictAlarm(
+  { name, vrid, interface: on, version, vips }: InstanceIdentity,
+  router: ConflictingRouter,
+): string {
+  const { source, isKnown, addresses, priority } = router;
+  const shown = addresses.slice(0, MAX_LISTED_ADDRESSES).join(' ');
+  const more = addresses.length > MAX_LISTED_ADDRESSES ? ` and ${addresses.length - MAX_LISTED_ADDRESSES} more` : '';
+  const what = `${source} advertises it with ${shown}${more} (version ${router.version}, priority ${priority})`;
   if (!isKnown) return `foreign VRID ${vrid} on ${on}: ${what}; here it is ${name}`;
-  const ours = `${name} here is version ${version} with ${vips.slice(0, MOST_SHOWN).join(' ')}`;
+  const ours = `${name} here is version ${version} with ${vips.slice(0, MAX_LISTED_ADDRESSES).join(' ')}`;
   return `VRID ${vrid} on ${on} is not the same everywhere: ${what}; ${ours}`;
 }
 
 /** Where it is looked for first, and who asks again. */
-function ownerAlarm({ name, vips }: Named, owner: NonNullable<InstanceState['owners']>[number]): string {
+function formatAddressConflictAlarm(
+  { name, vips }: InstanceIdentity,
+  owner: NonNullable<InstanceState['owners']>[number],
+): string {
   const { address, interface: on, mac } = owner;
   const others = vips.length > 1 ? ' and its other addresses' : '';
   const who = mac ?? 'a neighbour that does not tell its MAC';
@@ -29,7 +37,10 @@ function ownerAlarm({ name, vips }: Named, owner: NonNullable<InstanceState['own
 }
 
 /** Of an instance, one sentence each. */
-export function strangerAlarms(instance: InstanceState): string[] {
+export function formatConflictAlarms(instance: InstanceState): string[] {
   const { owners = [], strangers = [] } = instance;
-  return [...owners.map((one) => ownerAlarm(instance, one)), ...strangers.map((one) => strangerAlarm(instance, one))];
+  return [
+    ...owners.map((owner) => formatAddressConflictAlarm(instance, owner)),
+    ...strangers.map((stranger) => formatVridConflictAlarm(instance, stranger)),
+  ];
 }

@@ -2,10 +2,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { MetricsOutput } from '../../../src/agent/api/metrics-exporter.ts';
+import { MetricsExporter } from '../../../src/agent/api/metrics-exporter.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import type { Config, MetricsConfig } from '../../../src/model/config/config.ts';
-import { metricsPlace } from '../../../src/model/config/metrics-endpoint.ts';
+import { getMetricsEndpoint } from '../../../src/model/config/metrics-endpoint.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-metrics-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -26,10 +26,10 @@ const configWith = (metrics: MetricsConfig) =>
 const NONE: MetricsConfig = { port: null, interface: null, textfile: null };
 
 it('listens on the address of its interface, that of the last dip by itself, and nowhere unless it is told to', () => {
-  expect(metricsPlace(configWith(NONE), 'lb1')).toBeNull();
-  expect(metricsPlace(configWith({ ...NONE, port: 9184 }), 'lb1')).toEqual({ address: '127.0.0.1', port: 9184 });
-  expect(metricsPlace(configWith({ ...NONE, port: 9184, interface: 'eth0' }), 'lb1')?.address).toBe('127.0.0.7');
-  expect(metricsPlace(configWith({ ...NONE, port: 9184 }), 'lb9')).toBeNull();
+  expect(getMetricsEndpoint(configWith(NONE), 'lb1')).toBeNull();
+  expect(getMetricsEndpoint(configWith({ ...NONE, port: 9184 }), 'lb1')).toEqual({ address: '127.0.0.1', port: 9184 });
+  expect(getMetricsEndpoint(configWith({ ...NONE, port: 9184, interface: 'eth0' }), 'lb1')?.address).toBe('127.0.0.7');
+  expect(getMetricsEndpoint(configWith({ ...NONE, port: 9184 }), 'lb9')).toBeNull();
 });
 
 it('serves and writes what is configured now, for others to read, and tells once what does not work', async () => {
@@ -40,20 +40,20 @@ it('serves and writes what is configured now, for others to read, and tells once
   const textfile = join(folder, 'lvs.prom');
   let metrics: MetricsConfig = { port: 19_184, interface: null, textfile };
   const stored = () => ({ self: 'lb1', config: configWith(metrics) });
-  const output = new MetricsOutput({ journal, stored, text: () => 'lvs_alarms 0\n' });
+  const exporter = new MetricsExporter({ journal, stored, text: () => 'lvs_alarms 0\n' });
   try {
-    await output.settle();
+    await exporter.refresh();
     expect(await (await fetch('http://127.0.0.1:19184/metrics')).text()).toBe('lvs_alarms 0\n');
     expect((await fetch('http://127.0.0.1:19184/v1/state')).status).toBe(404);
     expect(readFileSync(textfile, 'utf8')).toBe('lvs_alarms 0\n');
     expect(statSync(textfile).mode & 0o777).toBe(0o644);
     metrics = { ...NONE, textfile: '/nowhere/lvs.prom' };
-    await output.settle();
-    await output.settle();
+    await exporter.refresh();
+    await exporter.refresh();
     await expect(fetch('http://127.0.0.1:19184/metrics')).rejects.toThrow();
     expect(journal.since(0).map(({ message }) => message)).toEqual([expect.stringContaining('metrics have no file: ')]);
   } finally {
-    await output.stop();
+    await exporter.stop();
   }
 });
 
@@ -61,11 +61,11 @@ it('leaves no file that would go on saying MASTER: not at a former path, and not
   const [former, later] = [join(folder, 'former.prom'), join(folder, 'later.prom')];
   let textfile = former;
   const stored = () => ({ self: 'lb1', config: configWith({ ...NONE, textfile }) });
-  const output = new MetricsOutput({ journal: new Journal(() => {}, Date.now), stored, text: () => '' });
-  await output.settle();
+  const exporter = new MetricsExporter({ journal: new Journal(() => {}, Date.now), stored, text: () => '' });
+  await exporter.refresh();
   textfile = later;
-  await output.settle();
+  await exporter.refresh();
   expect([former, later].map(existsSync)).toEqual([false, true]);
-  await Promise.all([output.settle(), output.stop()]);
+  await Promise.all([exporter.refresh(), exporter.stop()]);
   expect(existsSync(later)).toBe(false);
 });

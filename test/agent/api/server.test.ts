@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { control } from '../../../src/agent/api/ctl-command.ts';
+import { runCtl } from '../../../src/agent/api/ctl-command.ts';
 import { parseExposition } from '../../model/status/prometheus-parser.ts';
 import { AgentFixture } from '../agent-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
@@ -13,7 +13,7 @@ beforeAll(() => agent.start());
 afterAll(() => agent.end());
 
 /** Sends bytes, closes our side, and gives back what comes until the other side closes. */
-function raw(bytes: string | Uint8Array): Promise<string> {
+function sendRaw(bytes: string | Uint8Array): Promise<string> {
   return new Promise((resolve, reject) => {
     let text = '';
     const socket = connect({ path: agent.socket, allowHalfOpen: true });
@@ -56,39 +56,41 @@ describe('the control socket', () => {
     ['POST', '/v1/record', { on: true }, 503, /the VRRP process does not answer/],
     ['GET', '/v1/events?since=x', undefined, 400, /since: expected the number of an event/],
   ])('%s %s %.40j: %i', async (method, path, body, status, error) => {
-    const answer = await agent.request(method, path, body);
-    expect(answer.status).toBe(status);
-    expect(answer.json.error).toMatch(error);
+    const response = await agent.request(method, path, body);
+    expect(response.status).toBe(status);
+    expect(response.json.error).toMatch(error);
   });
 
   it('has metrics in the form that Prometheus reads', async () => {
-    const answer = await raw('GET /v1/metrics HTTP/1.1\r\nHost: x\r\n\r\n');
-    const [head = '', body = ''] = answer.split('\r\n\r\n');
+    const response = await sendRaw('GET /v1/metrics HTTP/1.1\r\nHost: x\r\n\r\n');
+    const [head = '', body = ''] = response.split('\r\n\r\n');
     expect(head).toMatch(/^HTTP\/1\.1 200 OK\r\n[\s\S]*Content-Type: text\/plain; version=0\.0\.4; charset=utf-8/);
     const families = parseExposition(body);
     expect([...(families.get('lvs_vrrp_process_up')?.series.values() ?? [])]).toEqual([{ labels: {}, value: 0 }]);
     const printed: string[] = [];
-    expect(await control(agent.socket, ['metrics'], (_stream, text) => printed.push(text))).toBe(0);
+    expect(await runCtl(agent.socket, ['metrics'], (_stream, text) => printed.push(text))).toBe(0);
     expect([...parseExposition(printed.join('')).keys()]).toEqual([...families.keys()]);
   });
 
   it('answers a client that has closed its side already, and one of HTTP/1.0', async () => {
-    expect(await raw('GET /v1/state HTTP/1.1\r\nHost: x\r\n\r\n')).toMatch(/^HTTP\/1\.1 200 OK\r\n[\s\S]*"schema":1/);
-    const old = await raw('GET /v1/state HTTP/1.0\r\n\r\n');
+    expect(await sendRaw('GET /v1/state HTTP/1.1\r\nHost: x\r\n\r\n')).toMatch(
+      /^HTTP\/1\.1 200 OK\r\n[\s\S]*"schema":1/,
+    );
+    const old = await sendRaw('GET /v1/state HTTP/1.0\r\n\r\n');
     expect(old).toMatch(/^HTTP\/1\.1 200 OK\r\n/);
     expect(JSON.parse(old.slice(old.indexOf('\r\n\r\n')))).toMatchObject({ schema: 1 });
   });
 
   it('refuses with an HTTP answer what is no HTTP', async () => {
-    expect(await raw('\u0000\u0001\u0002\r\n\r\n')).toMatch(/^HTTP\/1\.1 400 Bad Request\r\n[\s\S]*"error":/);
-    expect(await raw(`GET /${'x'.repeat(100_000)} HTTP/1.1\r\n\r\n`)).toMatch(/^HTTP\/1\.1 400 /);
+    expect(await sendRaw('\u0000\u0001\u0002\r\n\r\n')).toMatch(/^HTTP\/1\.1 400 Bad Request\r\n[\s\S]*"error":/);
+    expect(await sendRaw(`GET /${'x'.repeat(100_000)} HTTP/1.1\r\n\r\n`)).toMatch(/^HTTP\/1\.1 400 /);
   });
 
   it('survives any bytes', async () => {
     await fc.assert(
       fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), async (bytes) => {
-        await raw(bytes);
-        await raw(
+        await sendRaw(bytes);
+        await sendRaw(
           Buffer.concat([Buffer.from('PUT /v1/config HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\n'), bytes]),
         );
       }),
@@ -100,10 +102,10 @@ describe('the control socket', () => {
   it('survives any change to a configuration, and believes none that is misshapen', async () => {
     await fc.assert(
       fc.asyncProperty(fc.nat(), fc.jsonValue(), async (at, value) => {
-        const body = mutated(good, at, value);
-        const answer = await agent.request('PUT', '/v1/config', body);
-        expect([200, 400, 409, 422]).toContain(answer.status);
-        if (answer.status !== 200) expect(answer.json.error).toEqual(expect.any(String));
+        const body = mutate(good, at, value);
+        const response = await agent.request('PUT', '/v1/config', body);
+        expect([200, 400, 409, 422]).toContain(response.status);
+        if (response.status !== 200) expect(response.json.error).toEqual(expect.any(String));
         expect((await agent.state()).schema).toBe(1);
       }),
       { numRuns: 150 },
@@ -118,7 +120,7 @@ describe('the control socket', () => {
     let text = '';
     socket.setEncoding('utf8').on('data', (part: string) => {
       text += part;
-      seen.splice(0, seen.length, ...linesOf(text));
+      seen.splice(0, seen.length, ...parseEventLines(text));
     });
     await expect.poll(() => seen.some(({ message }) => message.includes('100000 is in force'))).toBe(true);
     await agent.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ann' });
@@ -128,7 +130,7 @@ describe('the control socket', () => {
   });
 });
 
-function linesOf(text: string): { seq: number; message: string }[] {
+function parseEventLines(text: string): { seq: number; message: string }[] {
   const body = text.slice(text.indexOf('\r\n\r\n') + 4);
   return body
     .split('\n')
@@ -137,7 +139,7 @@ function linesOf(text: string): { seq: number; message: string }[] {
 }
 
 /** A copy in which the value at the n-th place, counted through the tree, is another. */
-function mutated(whole: object, place: number, value: unknown): unknown {
+function mutate(whole: object, place: number, value: unknown): unknown {
   const places: [object, string][] = [];
   const copy = structuredClone(whole);
   const walk = (node: object): void => {

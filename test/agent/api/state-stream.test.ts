@@ -2,7 +2,7 @@
 import { request } from 'node:http';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { AgentState } from '../../../src/model/status/agent-state.ts';
-import { stateAfter } from '../../../src/model/status/state-stream.ts';
+import { applyStreamLine } from '../../../src/model/status/state-stream.ts';
 import { AgentFixture } from '../agent-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
@@ -26,7 +26,7 @@ class Watcher {
         rest = lines.pop() ?? '';
         for (const line of lines) {
           this.lines.push(line);
-          this.state = stateAfter(this.state, JSON.parse(line));
+          this.state = applyStreamLine(this.state, JSON.parse(line));
         }
       });
     });

@@ -1,7 +1,7 @@
 /** Slow starts over a restart of the agent, where a check says which weight a realserver shall have. */
 import { expect, it } from 'vitest';
-import { startingStanding } from '../../../src/agent/checks/health/service-health.ts';
-import { resumed, weightsSetByChecks } from '../../../src/agent/checks/initial-service-state.ts';
+import { createServiceHealth } from '../../../src/agent/checks/health/service-health.ts';
+import { findCheckControlledWeights, resumeSlowStarts } from '../../../src/agent/checks/initial-service-state.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 
 function serviceWith(check: string) {
@@ -24,17 +24,19 @@ const KERNEL = new Map([
 
 it('a slow start goes on from the weight in the kernel once the check has said where it leads', () => {
   const service = serviceWith('{ script: [/bin/weigh], sets_weight: true }');
-  const found = weightsSetByChecks(service, KERNEL);
-  expect([...found]).toEqual([['web1', 20]]);
-  const standing = startingStanding(100_000);
-  const silent = [{ name: 'web1', weight: 20 }];
-  expect(resumed(standing, service, found, silent, 101_000)).toBe(standing);
-  const said = [{ name: 'web1', weight: 60 }, { name: 'web2', weight: 60 }]; // biome-ignore format: one line
+  const adoptedWeights = findCheckControlledWeights(service, KERNEL);
+  expect([...adoptedWeights]).toEqual([['web1', 20]]);
+  const health = createServiceHealth(100_000);
+  const beforeCheck = [{ name: 'web1', weight: 20 }];
+  expect(resumeSlowStarts(health, service, adoptedWeights, beforeCheck, 101_000)).toBe(health);
+  const afterCheck = [{ name: 'web1', weight: 60 }, { name: 'web2', weight: 60 }]; // biome-ignore format: one line
   // a third of the weight: a third of the time
-  expect([...resumed(standing, service, found, said, 102_000).servingSince]).toEqual([['web1', 92_000]]);
-  expect(resumed(standing, service, found, said, 103_000)).toBe(standing);
+  expect([...resumeSlowStarts(health, service, adoptedWeights, afterCheck, 102_000).servingSince]).toEqual([
+    ['web1', 92_000],
+  ]);
+  expect(resumeSlowStarts(health, service, adoptedWeights, afterCheck, 103_000)).toBe(health);
 });
 
 it('checks that say nothing of weights leave nothing to be found out', () => {
-  expect(weightsSetByChecks(serviceWith('{ tcp: 80 }'), KERNEL).size).toBe(0);
+  expect(findCheckControlledWeights(serviceWith('{ tcp: 80 }'), KERNEL).size).toBe(0);
 });

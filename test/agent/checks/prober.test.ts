@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ProbeResult } from '../../../src/agent/checks/health/check-state.ts';
-import { probePlan } from '../../../src/agent/checks/health/probe-plan.ts';
+import { buildProbePlan } from '../../../src/agent/checks/health/probe-plan.ts';
 import { Prober } from '../../../src/agent/checks/prober.ts';
 import { storedConfig } from '../../bench/director/topology.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
@@ -15,23 +15,23 @@ class CountingClock extends FakeClock {
 }
 
 /** Probes that end when they are told to; their checks' interval is a second. */
-function probing(count: number, check = '{ tcp: 80 }', random = () => 0.5) {
+function startProber(count: number, check = '{ tcp: 80 }', random = () => 0.5) {
   const clock = new CountingClock();
   const open: ((result: ProbeResult) => void)[] = [];
   let started = 0;
   const prober = new Prober({
     clock,
     random,
-    probeOf: () => () => {
+    createProbe: () => () => {
       started += 1;
       return new Promise((resolve) => open.push(resolve));
     },
-    damps: () => true,
-    onVerdict: () => {},
-    onWeight: () => {},
+    shouldDamp: () => true,
+    onHealthChange: () => {},
+    onWeightChange: () => {},
   });
   const stored = storedConfig({ services: 1, realservers: count, check, distinct: true });
-  const plan = probePlan(stored.config, 'lb1');
+  const plan = buildProbePlan(stored.config, 'lb1');
   prober.configure(plan);
   return {
     clock,
@@ -47,14 +47,14 @@ function probing(count: number, check = '{ tcp: 80 }', random = () => 0.5) {
 }
 
 /** Spreads so many probes evenly over their first second. */
-function evenly(count: number): () => number {
+function spreadEvenly(count: number): () => number {
   let drawn = 0;
   return () => drawn++ / count;
 }
 
 describe('the prober', () => {
   it('wakes once for probes that are due nearly together, and keeps their pace', async () => {
-    const { clock, started, pass } = probing(500, '{ tcp: 80 }', evenly(500));
+    const { clock, started, pass } = startProber(500, '{ tcp: 80 }', spreadEvenly(500));
     let wakes = 0;
     for (; clock.nextAtMs()! < 5_000; wakes++) {
       clock.advance(clock.nextAtMs()! - clock.now());
@@ -70,7 +70,7 @@ describe('the prober', () => {
     ['by no more than a twentieth of their interval', 100, '{ tcp: 80, interval: 200ms, warmup: 1s }', 2],
     ['none that start a program', 100, '{ script: [/bin/true] }', 1],
   ])('brings probes forward: %s', (_title, count, check, together) => {
-    const { clock, started } = probing(count, check, evenly(count));
+    const { clock, started } = startProber(count, check, spreadEvenly(count));
     clock.advance(0);
     expect(started()).toBe(together);
     clock.advance(999);
@@ -78,7 +78,7 @@ describe('the prober', () => {
   });
 
   it('runs each probe at its pace, by one timer for those that are due together', async () => {
-    const { clock, started, pass } = probing(100);
+    const { clock, started, pass } = startProber(100);
     clock.advance(500);
     expect(started()).toBe(100);
     await pass();
@@ -91,7 +91,7 @@ describe('the prober', () => {
   });
 
   it('has a thousand under way at the most, and goes on when they end', async () => {
-    const { clock, started, pass } = probing(1_500);
+    const { clock, started, pass } = startProber(1_500);
     clock.advance(600);
     expect(started()).toBe(1_000);
     expect(clock.nextAtMs()).toBeUndefined();
@@ -102,8 +102,8 @@ describe('the prober', () => {
   });
 
   it('keeps no other check waiting for those that wait for silence', () => {
-    const { clock, prober, plan, started } = probing(2_500, '{ udp: hello }');
-    const others = probePlan(
+    const { clock, prober, plan, started } = startProber(2_500, '{ udp: hello }');
+    const others = buildProbePlan(
       storedConfig({ services: 1, realservers: 300, check: '{ tcp: 80 }', distinct: true }).config,
       'lb1',
     );
@@ -115,14 +115,14 @@ describe('the prober', () => {
   });
 
   it('runs nothing more once it is stopped, and goes on with another plan', async () => {
-    const { clock, prober, started, pass } = probing(10);
+    const { clock, prober, started, pass } = startProber(10);
     clock.advance(500);
     prober.stop();
     await pass();
     clock.advance(10_000);
     expect(started()).toBe(10);
     const stored = storedConfig({ services: 1, realservers: 5, check: '{ tcp: 81 }', distinct: true });
-    prober.configure(probePlan(stored.config, 'lb1'));
+    prober.configure(buildProbePlan(stored.config, 'lb1'));
     clock.advance(1_000);
     expect(started()).toBe(15);
   });

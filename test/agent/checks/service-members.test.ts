@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { firstStanding, type Standing } from '../../../src/agent/checks/health/check-state.ts';
-import { probePlan } from '../../../src/agent/checks/health/probe-plan.ts';
-import { Members } from '../../../src/agent/checks/service-members.ts';
+import { type CheckState, createCheckState } from '../../../src/agent/checks/health/check-state.ts';
+import { buildProbePlan } from '../../../src/agent/checks/health/probe-plan.ts';
+import { ServiceMembers } from '../../../src/agent/checks/service-members.ts';
 import type { Override } from '../../../src/agent/ipvs/table/override.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
@@ -13,40 +13,40 @@ const { config } = storedConfig(
   ),
 );
 const [service] = config.services;
-const plan = probePlan(config, 'lb1');
+const plan = buildProbePlan(config, 'lb1');
 const clock = new FakeClock();
 let overrides: readonly Override[];
-let standings: Map<string, Standing>;
-let members: Members;
+let states: Map<string, CheckState>;
+let members: ServiceMembers;
 
 beforeEach(() => {
   overrides = [];
-  const up = firstStanding('up', service!.realservers[0]!.checks[0]!.timing, 0, 0);
-  standings = new Map([...plan.probes.keys()].map((key) => [key, up]));
-  members = new Members({
+  const up = createCheckState('up', service!.realservers[0]!.checks[0]!.timing, 0, 0);
+  states = new Map([...plan.probes.keys()].map((key) => [key, up]));
+  members = new ServiceMembers({
     clock,
     overrides: () => overrides,
     prober: {
       plan,
-      standing: (key) => standings.get(key),
-      judge: (probes) => {
-        const all = probes.flatMap((key) => standings.get(key) ?? []);
+      standing: (key) => states.get(key),
+      getCombinedHealth: (probes) => {
+        const all = probes.flatMap((key) => states.get(key) ?? []);
         return all.find(({ verdict }) => verdict === 'down') ?? all[0]!;
       },
     },
   });
 });
 
-function sight() {
-  members.hear();
-  return members.sightOf(service!);
+function takeSnapshot() {
+  members.refreshOverrides();
+  return members.getSnapshot(service!);
 }
 
 /** Something has happened to the check of that kind of the first realserver. */
-function change(kind: 'http' | 'file', to: Partial<Standing>): void {
-  const keys = members.probesOf(service!.name, 'web1');
-  const key = keys.find((one) => plan.probes.get(one)?.check.kind === kind)!;
-  standings.set(key, { ...standings.get(key)!, ...to });
+function change(kind: 'http' | 'file', to: Partial<CheckState>): void {
+  const keys = members.getProbeKeys(service!.name, 'web1');
+  const key = keys.find((candidate) => plan.probes.get(candidate)?.check.kind === kind)!;
+  states.set(key, { ...states.get(key)!, ...to });
 }
 
 const drain = (until: number | null): Override => {
@@ -55,41 +55,41 @@ const drain = (until: number | null): Override => {
 
 describe('what policies see of realservers', () => {
   it('is the same object while nothing that matters changes', () => {
-    const before = sight();
-    change('http', { nextMs: 99, latencyMs: 3, against: 1 });
+    const before = takeSnapshot();
+    change('http', { nextMs: 99, latencyMs: 3, contraryResults: 1 });
     clock.advance(5_000);
-    expect(sight()).toBe(before);
+    expect(takeSnapshot()).toBe(before);
   });
 
-  it.each<[string, Partial<Standing>, object]>([
+  it.each<[string, Partial<CheckState>, object]>([
     ['a verdict', { verdict: 'down', sinceMs: 4, lastError: 'x' }, { verdict: 'down', sinceMs: 4, error: 'x' }],
     ['its time', { sinceMs: 4 }, { sinceMs: 4 }],
     ['a weight', { weight: 9 }, { weight: 9 }],
   ])('follows %s', (_title, to, expected) => {
-    sight();
+    takeSnapshot();
     change('http', to);
-    expect(sight().members[0]).toMatchObject(expected);
+    expect(takeSnapshot().members[0]).toMatchObject(expected);
   });
 
   it('tells a failure that is presumed from one that a check has found', () => {
     change('http', { verdict: 'down' });
-    expect(sight().members[0]).toMatchObject({ isPresumed: true });
+    expect(takeSnapshot().members[0]).toMatchObject({ isPresumed: true });
     change('http', { verdict: 'down', lastError: 'is refused' });
-    expect(sight().members[0]).toMatchObject({ isPresumed: false, error: 'is refused', isMeant: false });
+    expect(takeSnapshot().members[0]).toMatchObject({ isPresumed: false, error: 'is refused', isDeliberate: false });
   });
 
   it('tells what somebody wants by a file from what has failed', () => {
     change('file', { verdict: 'down', lastError: 'is not there' });
-    expect(sight().members[0]).toMatchObject({ verdict: 'down', isMeant: true });
+    expect(takeSnapshot().members[0]).toMatchObject({ verdict: 'down', isDeliberate: true });
   });
 
   it('follows what operators say, and its end', () => {
-    const before = sight();
+    const before = takeSnapshot();
     overrides = [drain(clock.wall() + 1_000)];
-    expect(sight().members.map(({ weight }) => weight)).toEqual([0, 2]);
+    expect(takeSnapshot().members.map(({ weight }) => weight)).toEqual([0, 2]);
     clock.advance(1_000);
-    expect(sight().members).toEqual(before.members);
+    expect(takeSnapshot().members).toEqual(before.members);
     overrides = [drain(null)];
-    expect(sight().members[0]?.weight).toBe(0);
+    expect(takeSnapshot().members[0]?.weight).toBe(0);
   });
 });

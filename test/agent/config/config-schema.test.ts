@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { storedConfigShape } from '../../../src/agent/config/config-schema.ts';
+import { storedConfigSchema } from '../../../src/agent/config/config-schema.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
 
 const files = globSync('inventory/topologies/*.yaml', { cwd: resolve(import.meta.dirname, '../../..') });
@@ -9,39 +9,39 @@ const read = (file: string) => storedConfig(readFileSync(resolve(import.meta.dir
 
 describe('a configuration', () => {
   it.each(files.filter((file) => basename(file) !== 'full.yaml'))('of %s is accepted', (file) => {
-    expect(storedConfigShape(read(file), 'config')).toBeUndefined();
+    expect(storedConfigSchema(read(file), 'config')).toBeUndefined();
   });
 
   it('with a check that cannot take the way of clients is refused by its name', () => {
     const damaged = JSON.parse(
       JSON.stringify(read('inventory/topologies/dr.yaml')).replaceAll('"via":"rip"', '"via":"vip"'),
     );
-    expect(storedConfigShape(damaged, 'config')).toBeUndefined();
+    expect(storedConfigSchema(damaged, 'config')).toBeUndefined();
     damaged.config.services[0].realservers[0].checks[0].kind = 'ping';
-    expect(storedConfigShape(damaged, 'config')).toBe(
+    expect(storedConfigSchema(damaged, 'config')).toBe(
       'config.config.services[0].realservers[0].checks[0]: a ping check cannot go via: vip',
     );
   });
 
   /** Every place in a value, as a list of keys. */
-  function placesIn(value: unknown, at: readonly string[] = []): (readonly string[])[] {
+  function listPaths(value: unknown, at: readonly string[] = []): (readonly string[])[] {
     if (typeof value !== 'object' || value === null) return [at];
-    return [at, ...Object.entries(value).flatMap(([key, inner]) => placesIn(inner, [...at, key]))];
+    return [at, ...Object.entries(value).flatMap(([key, inner]) => listPaths(inner, [...at, key]))];
   }
   const vrrp = read('inventory/topologies/nat.yaml').config;
-  const places = placesIn({ instances: vrrp.instances.slice(0, 1), syncGroups: vrrp.syncGroups })
-    .map((place) => place.join('.'))
-    .filter((place) => /\.0\./.test(place));
+  const paths = listPaths({ instances: vrrp.instances.slice(0, 1), syncGroups: vrrp.syncGroups })
+    .map((path) => path.join('.'))
+    .filter((path) => /\.0\./.test(path));
 
-  it.each(places)('with something else as %s is refused by its place', (place) => {
-    const keys = place.split('.');
+  it.each(paths)('with something else as %s is refused by its place', (path) => {
+    const keys = path.split('.');
     for (const junk of [undefined, {}, -1, 1e308, [[]], '']) {
       const damaged = structuredClone(read('inventory/topologies/nat.yaml'));
       let inside = damaged.config as unknown as Record<string, unknown>;
       for (const key of keys.slice(0, -1)) inside = inside[key] as Record<string, unknown>;
       const last = keys.at(-1)!;
       inside[last] = junk;
-      expect(storedConfigShape(damaged, 'config'), String(junk)).toContain(last.replace(/^\d+$/, '['));
+      expect(storedConfigSchema(damaged, 'config'), String(junk)).toContain(last.replace(/^\d+$/, '['));
     }
   });
 
@@ -55,7 +55,7 @@ describe('a configuration', () => {
     const damaged = structuredClone(read('inventory/topologies/nat.yaml'));
     const [instance] = damaged.config.instances;
     Object.assign(instance!, { track: { ...instance!.track, ...track } });
-    expect(storedConfigShape(damaged, 'config')).toContain(`instances[0].track.${message}`);
+    expect(storedConfigSchema(damaged, 'config')).toContain(`instances[0].track.${message}`);
   });
 
   it.each<[string, object]>([
@@ -68,7 +68,7 @@ describe('a configuration', () => {
     const damaged = structuredClone(read('inventory/topologies/nat.yaml'));
     const [destination] = damaged.config.services[0]!.realservers;
     Object.assign(destination!, { checks: [{ ...destination!.checks[0], ...check }] });
-    expect(storedConfigShape(damaged, 'config')).toContain(`checks[0].${message}`);
+    expect(storedConfigSchema(damaged, 'config')).toContain(`checks[0].${message}`);
   });
 
   it('with a key that is none is refused, and nothing of it is told', () => {
@@ -76,7 +76,7 @@ describe('a configuration', () => {
     Object.assign(damaged.config.instances[0]!, {
       hmac: { key: { source: 'literal', value: 's3cret' }, mode: 'enforce' },
     });
-    const problem = storedConfigShape(damaged, 'config');
+    const problem = storedConfigSchema(damaged, 'config');
     expect(problem).toContain('instances[0].hmac.key.value: expected a key of 32 to 64 bytes');
     expect(problem).not.toContain('s3cret');
   });
@@ -87,23 +87,23 @@ directors: { lb1: { dip: { eth1: [10.0.0.1, "2001:db8::1"] } }, lb2: { dip: { et
 vrrp: { one: { vrid: 1, vips: ["2001:db8::9"], prefer: [lb1, lb2], transport: multicast } }
 `);
     expect(six.config.instances[0]?.speakers.map(({ source }) => source)).toEqual([null, null]);
-    expect(storedConfigShape(six, 'config')).toBeUndefined();
+    expect(storedConfigSchema(six, 'config')).toBeUndefined();
   });
 
   it('of a newer lvsctl, with keys that are not known here, is accepted', () => {
     const dr = read('inventory/topologies/dr.yaml');
-    expect(storedConfigShape({ ...dr, more: 1, config: { ...dr.config, novelty: [] } }, 'config')).toBeUndefined();
+    expect(storedConfigSchema({ ...dr, more: 1, config: { ...dr.config, novelty: [] } }, 'config')).toBeUndefined();
   });
 
   it('with a pattern that is none is refused', () => {
     const dr = structuredClone(read('inventory/topologies/dr.yaml'));
     Object.assign(dr.config.services[0]!.realservers[0]!.checks[0]!, { body: '(' });
-    expect(storedConfigShape(dr, 'config')).toMatch(/checks\[0\]\.body: expected a regular expression$/);
+    expect(storedConfigSchema(dr, 'config')).toMatch(/checks\[0\]\.body: expected a regular expression$/);
   });
 
   it('does not take what every object has for a key of its own', () => {
     const dr = structuredClone(read('inventory/topologies/dr.yaml'));
     Object.assign(dr.config.services[0]!.realservers[0]!.checks[0]!, { kind: 'constructor' });
-    expect(storedConfigShape(dr, 'config')).toMatch(/\.kind: expected tcp or ping/);
+    expect(storedConfigSchema(dr, 'config')).toMatch(/\.kind: expected tcp or ping/);
   });
 });

@@ -37,11 +37,11 @@ function report(more: Partial<InstanceReport>): void {
   vrrp.send({ type: 'report', latenessMs: { last: 0, worst: 0 }, instances: [instanceReport(more)] });
 }
 
-function becomes(to: string): void {
+function sendTransition(to: string): void {
   vrrp.send({ type: 'transition', instance: 'public', from: 'BACKUP', to, cause: 'x', at: 1 });
 }
 
-async function relayed(): Promise<void> {
+async function prepareRelay(): Promise<void> {
   report({});
   vrrp.send(RELAY);
   await eventually(ready).toBe(1);
@@ -49,7 +49,7 @@ async function relayed(): Promise<void> {
 
 describe('the new MASTER', () => {
   it('has marks, service and settings of the relay before it takes over, and shows none of them as a service', async () => {
-    await relayed();
+    await prepareRelay();
     expect(await keys()).toContain(KEY);
     expect(agent.firewall.rules).toEqual(MARKS);
     expect(settings()).toEqual({ ...KERNEL, sloppy_tcp: '1', sync_persist_mode: '1' });
@@ -61,8 +61,8 @@ describe('the new MASTER', () => {
   });
 
   it('has the kernel forget connections that have ended first: their ports may be used again', async () => {
-    await relayed();
-    expect(agent.closed.orders).toEqual([
+    await prepareRelay();
+    expect(agent.closed.requests).toEqual([
       {
         vips: ['10.77.1.100'],
         device: 'eth1',
@@ -75,10 +75,10 @@ describe('the new MASTER', () => {
   });
 
   it('ends it when the role goes elsewhere, with all that is left of it', async () => {
-    await relayed();
-    becomes('MASTER');
+    await prepareRelay();
+    sendTransition('MASTER');
     agent.ipvs.setCounters(KEY, '10.77.1.12:0', { active: 4 });
-    becomes('BACKUP');
+    sendTransition('BACKUP');
     await eventually(keys).not.toContain(KEY);
     await eventually(settings).toEqual(KERNEL);
     expect((await agent.state()).relays).toBeUndefined();
@@ -88,7 +88,7 @@ describe('the new MASTER', () => {
   });
 
   it('ends it when told to', async () => {
-    await relayed();
+    await prepareRelay();
     const answer = await agent.request('POST', '/v1/relay/end', { instance: 'public' });
     expect(answer).toMatchObject({ status: 200, json: { ended: 1 } });
     expect([settings(), await keys()]).toEqual([KERNEL, ['tcp 10.77.1.100:80']]);
@@ -96,8 +96,8 @@ describe('the new MASTER', () => {
   });
 
   it('goes on with it after a restart', async () => {
-    await relayed();
-    becomes('MASTER');
+    await prepareRelay();
+    sendTransition('MASTER');
     await agent.restart();
     expect((await agent.state()).relays).toMatchObject([{ instance: 'public', to: '10.77.1.12' }]);
     expect(settings()['sloppy_tcp']).toBe('1');
@@ -105,7 +105,7 @@ describe('the new MASTER', () => {
   });
 
   it('lets go of what a process before it left, though nothing of it is kept on the disk', async () => {
-    await relayed();
+    await prepareRelay();
     expect(readFileSync(join(agent.folder, 'table.json'), 'utf8')).not.toContain('fwm');
     await agent.stop();
     writeFileSync(join(agent.folder, 'relays.json'), '[]');
@@ -114,11 +114,11 @@ describe('the new MASTER', () => {
   });
 
   it('does not go on with one whose time is over, and puts the settings back', async () => {
-    await relayed();
+    await prepareRelay();
     await agent.stop();
     const path = join(agent.folder, 'relays.json');
     const orders = JSON.parse(readFileSync(path, 'utf8')) as { since: number }[];
-    writeFileSync(path, JSON.stringify(orders.map((one) => ({ ...one, since: one.since - 600_000 }))));
+    writeFileSync(path, JSON.stringify(orders.map((order) => ({ ...order, since: order.since - 600_000 }))));
     await agent.start();
     await eventually(keys).not.toContain(KEY);
     await eventually(settings).toEqual(KERNEL);
@@ -139,10 +139,10 @@ describe('the new MASTER', () => {
       errno: 0,
       detail: 'no firewall',
     });
-    await relayed();
+    await prepareRelay();
     expect(settings()['sloppy_tcp']).toBe('0');
-    const said = 'a hand-over to this director would cut connections: cannot mark packets: no firewall';
-    expect(JSON.stringify(await agent.events())).toContain(said);
+    const warning = 'a hand-over to this director would cut connections: cannot mark packets: no firewall';
+    expect(JSON.stringify(await agent.events())).toContain(warning);
     expect((await agent.state()).ipvs.inSync).toBe(true);
   });
 
@@ -207,7 +207,7 @@ it('a table that is to be flushed at the end is there until the VRRP process has
   const stopped = agent.stop().then(() => {
     isStopped = true;
   });
-  await eventually(() => agent.manager.told).toContain('STOPPING=1');
+  await eventually(() => agent.manager.notifications).toContain('STOPPING=1');
   expect([isStopped, await keys()]).toEqual([false, ['tcp 10.77.1.100:80']]);
   await vrrp.close();
   await stopped;

@@ -29,12 +29,12 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const becomes = (path: string, state: string): Promise<void> =>
+const waitForState = (path: string, state: string): Promise<void> =>
   vi.waitFor(() => expect(files.states()[path]).toBe(state), { timeout: 5_000 });
 /** What it sees only when it looks by itself. */
-async function becomesLater(path: string, state: string): Promise<void> {
+async function waitForStateAfterPoll(path: string, state: string): Promise<void> {
   clock.advance(5_000);
-  await becomes(path, state);
+  await waitForState(path, state);
 }
 
 describe('a tracked file', () => {
@@ -42,15 +42,15 @@ describe('a tracked file', () => {
     const hold = join(folder, 'hold');
     files.configure([hold]);
     expect(files.states()).toEqual({ [hold]: 'unknown' });
-    await becomes(hold, 'up');
+    await waitForState(hold, 'up');
     writeFileSync(hold, '');
-    await becomes(hold, 'down');
+    await waitForState(hold, 'down');
     renameSync(hold, `${hold}.off`);
-    await becomes(hold, 'up');
+    await waitForState(hold, 'up');
     renameSync(`${hold}.off`, hold);
-    await becomes(hold, 'down');
+    await waitForState(hold, 'down');
     rmSync(hold);
-    await becomes(hold, 'up');
+    await waitForState(hold, 'up');
     expect(onChange).toHaveBeenCalledTimes(5);
     expect(lines).toEqual(
       ['<4>', '<5>', '<4>', '<5>'].map(
@@ -63,7 +63,7 @@ describe('a tracked file', () => {
     const hold = join(folder, 'hold');
     writeFileSync(hold, '');
     files.configure([hold]);
-    await becomes(hold, 'down');
+    await waitForState(hold, 'down');
     expect(lines).toEqual([`<4>file ${hold} exists kind=tracker file=${hold}\n`]);
   });
 
@@ -71,15 +71,15 @@ describe('a tracked file', () => {
     const inside = join(folder, 'later');
     const hold = join(inside, 'hold');
     files.configure([hold]);
-    await becomes(hold, 'up');
+    await waitForState(hold, 'up');
     for (let round = 0; round < 2; round++) {
       mkdirSync(inside);
       writeFileSync(hold, '');
-      await becomesLater(hold, 'down');
+      await waitForStateAfterPoll(hold, 'down');
       rmSync(hold);
-      await becomes(hold, 'up');
+      await waitForState(hold, 'up');
       rmSync(inside, { recursive: true });
-      await becomesLater(hold, 'up');
+      await waitForStateAfterPoll(hold, 'up');
     }
   });
 
@@ -87,17 +87,17 @@ describe('a tracked file', () => {
     const [hold, target] = [join(folder, 'hold'), join(folder, 'target', 'x')];
     symlinkSync(target, hold);
     files.configure([hold]);
-    await becomes(hold, 'up');
+    await waitForState(hold, 'up');
     mkdirSync(join(folder, 'target'));
     writeFileSync(target, '');
-    await becomesLater(hold, 'down');
+    await waitForStateAfterPoll(hold, 'down');
   });
 
   it('that cannot be looked at stays what it was, told once', async () => {
     const hold = join(folder, 'x'.repeat(300));
     files.configure([hold]);
     await vi.waitFor(() => expect(files.problems()[hold]).toMatch(/ENAMETOOLONG/));
-    await becomesLater(hold, 'unknown');
+    await waitForStateAfterPoll(hold, 'unknown');
     expect(lines.filter((line) => line.includes('cannot be looked at'))).toHaveLength(1);
     expect(onChange).not.toHaveBeenCalled();
   });
@@ -105,12 +105,12 @@ describe('a tracked file', () => {
   it('is forgotten when it is no longer tracked; what stays goes on', async () => {
     const [one, two] = [join(folder, 'one'), join(folder, 'two')];
     files.configure([one, two]);
-    await becomes(two, 'up');
+    await waitForState(two, 'up');
     files.configure([two]);
     expect(files.states()).toEqual({ [two]: 'up' });
     writeFileSync(one, '');
     writeFileSync(two, '');
-    await becomes(two, 'down');
+    await waitForState(two, 'down');
     expect(lines.join('')).not.toContain(one);
     files.stop();
     expect(files.states()).toEqual({});
@@ -120,11 +120,11 @@ describe('a tracked file', () => {
   it('does not mind what else happens in its folder', async () => {
     const hold = join(folder, 'hold');
     files.configure([hold]);
-    await becomes(hold, 'up');
+    await waitForState(hold, 'up');
     for (let count = 0; count < 1_000; count++) writeFileSync(join(folder, `other${count % 10}`), 'x');
     writeFileSync(hold, '');
     chmodSync(hold, 0o600);
-    await becomes(hold, 'down');
+    await waitForState(hold, 'down');
     expect(onChange).toHaveBeenCalledTimes(2);
   });
 });

@@ -18,7 +18,7 @@ const script = (more: Partial<TrackScriptConfig> = {}): TrackScriptConfig => ({
   ...more,
 });
 
-function watching() {
+function createTracker() {
   const clock = new FakeClock();
   const runs: { readonly name: string; readonly signal: AbortSignal; end: (problem?: string) => Promise<void> }[] = [];
   const run: RunScript = ({ run: argv }, signal) =>
@@ -39,7 +39,7 @@ function watching() {
 }
 
 it('runs at once, then at its interval, never two at a time', async () => {
-  const { clock, runs, scripts } = watching();
+  const { clock, runs, scripts } = createTracker();
   scripts.configure([script()]);
   expect(runs).toHaveLength(1);
   clock.advance(5_000);
@@ -55,7 +55,7 @@ it('runs at once, then at its interval, never two at a time', async () => {
 });
 
 it('tells each change once, with its cause', async () => {
-  const { clock, runs, scripts, onChange, lines } = watching();
+  const { clock, runs, scripts, onChange, lines } = createTracker();
   scripts.configure([script()]);
   for (const problem of [undefined, undefined, 'ended with 1', 'ended with 1', 'ended with 1']) {
     await runs.at(-1)!.end(problem);
@@ -70,7 +70,7 @@ it('tells each change once, with its cause', async () => {
 });
 
 it('goes on with what stays, ends what goes, and starts anew what has changed', async () => {
-  const { clock, runs, scripts } = watching();
+  const { clock, runs, scripts } = createTracker();
   scripts.configure([script(), script({ name: 'other' })]);
   await runs[0]!.end();
   scripts.configure([script()]);
@@ -98,7 +98,7 @@ it.each<[TrackScriptConfig['start'], string, string]>([
   ['down', '-+', 'dd'],
   ['down', '+-+', '?dd'],
 ])('that starts %s says nothing until the runs %s have settled it: %s', async (start, results, expected) => {
-  const { clock, runs, scripts } = watching();
+  const { clock, runs, scripts } = createTracker();
   scripts.configure([script({ start, rise: 3 })]);
   expect(scripts.states()).toEqual({ nginx: 'unknown' });
   let seen = '';
@@ -112,7 +112,7 @@ it.each<[TrackScriptConfig['start'], string, string]>([
 });
 
 it('tells at the first result why one fails that starts down, and knows it as long as it does', async () => {
-  const { clock, runs, scripts, lines } = watching();
+  const { clock, runs, scripts, lines } = createTracker();
   scripts.configure([script({ start: 'down', rise: 1 })]);
   await runs[0]!.end('x is not run as root: others than root can change /tmp');
   expect(lines).toEqual([

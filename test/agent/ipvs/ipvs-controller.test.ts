@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { Balancing, type BalancingOptions } from '../../../src/agent/ipvs/ipvs-controller.ts';
+import { IpvsController, type IpvsControllerOptions } from '../../../src/agent/ipvs/ipvs-controller.ts';
 import type { Firewall } from '../../../src/agent/kernel/firewall.ts';
 import { OverrideStore } from '../../../src/agent/overrides/override-store.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
@@ -14,28 +14,28 @@ import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 const folder = mkdtempSync(join(tmpdir(), 'lvs-balancing-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-function balancingWith(firewall: Firewall, more: Partial<BalancingOptions> = {}): Balancing {
+function createController(firewall: Firewall, more: Partial<IpvsControllerOptions> = {}): IpvsController {
   const clock = new FakeClock();
   const journal = new Journal(
     () => {},
     () => clock.wall(),
   );
-  return new Balancing({
+  return new IpvsController({
     clock,
     ipvs: new FakeIpvs(),
     journal,
     firewall,
     random: () => 0.5,
-    probeOf: () => () => new Promise(() => {}),
+    createProbe: () => () => new Promise(() => {}),
     overrides: new OverrideStore({ folder, journal, wall: () => clock.wall() }),
     ownershipPath: join(folder, 'ownership.json'),
     leasesPath: join(folder, 'probe-paths.json'),
-    policy: { toldQuorum: () => 'unknown', onNews: () => {}, onLook: () => {} },
+    policy: { getNotifiedQuorum: () => 'unknown', onEvent: () => {}, onEvaluated: () => {} },
     relays: { services: () => [], markings: () => [] },
     forgetting: (work) => work(),
     reschedule: () => {},
-    onVerdict: () => {},
-    onCompared: () => {},
+    onHealthChange: () => {},
+    onReconciled: () => {},
     ...more,
   });
 }
@@ -44,30 +44,30 @@ it('mends within a second what somebody else has done to the table, and says so'
   const clock = new FakeClock();
   const ipvs = new FakeIpvs();
   const lines: string[] = [];
-  let compared = 0;
+  let reconcileCount = 0;
   const journal = new Journal(
     (line) => lines.push(line),
     () => clock.wall(),
   );
   const onCompared = () => {
-    compared += 1;
+    reconcileCount += 1;
   };
-  const balancing = balancingWith(new FakeFirewall(), { clock, ipvs, journal, onCompared });
-  await balancing.start(storedConfig(webTopology({ ports: [80, 80] })));
+  const controller = createController(new FakeFirewall(), { clock, ipvs, journal, onReconciled: onCompared });
+  await controller.start(storedConfig(webTopology({ ports: [80, 80] })));
   // at the start, and in the first turn
-  await expect.poll(() => compared).toBe(2);
+  await expect.poll(() => reconcileCount).toBe(2);
   const wanted = await ipvs.read();
   expect(wanted).toHaveLength(1);
   await ipvs.flush();
   clock.advance(999);
   await expect.poll(() => ipvs.read()).toEqual(wanted);
   expect(lines.join('\n')).toContain('something else has changed the table');
-  await balancing.stop(false);
+  await controller.stop(false);
 });
 
 it('has started although the firewall has not answered, where no service needs its marks', async () => {
   const never = () => new Promise<never>(() => {});
-  const balancing = balancingWith({ apply: never, read: never, holds: never });
-  await balancing.start(storedConfig(webTopology({ ports: [80] })));
-  expect(balancing.view.entries).toHaveLength(1);
+  const controller = createController({ apply: never, read: never, hasExactly: never });
+  await controller.start(storedConfig(webTopology({ ports: [80] })));
+  expect(controller.view.entries).toHaveLength(1);
 });

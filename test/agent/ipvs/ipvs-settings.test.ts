@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Surroundings } from '../../../src/agent/ipvs/ipvs-settings.ts';
+import { IpvsSettings } from '../../../src/agent/ipvs/ipvs-settings.ts';
 import { KernelError } from '../../../src/agent/kernel/kernel-error.ts';
 import type { SyncDaemon } from '../../../src/agent/wire/ipvs.ts';
 import { FakeFirewall } from '../kernel/fakes/fake-firewall.ts';
@@ -11,7 +11,9 @@ class RoundingIpvs extends FakeIpvs {
   readonly log: string[] = [];
 
   override async daemons(): Promise<readonly SyncDaemon[]> {
-    return (await super.daemons()).map((one) => (one.role === 'backup' ? { ...one, maxlen: 1_024 } : one));
+    return (await super.daemons()).map((syncDaemon) =>
+      syncDaemon.role === 'backup' ? { ...syncDaemon, maxlen: 1_024 } : syncDaemon,
+    );
   }
 
   override async startDaemon(daemon: SyncDaemon): Promise<void> {
@@ -31,65 +33,65 @@ const STARTED = ['start master eth1 64', 'start backup eth1 64'];
 describe('the sync daemons', () => {
   it('are started once, whatever the kernel makes of their figures, and adopted by the next agent', async () => {
     const ipvs = new RoundingIpvs();
-    const first = new Surroundings(ipvs, new FakeFirewall());
-    for (let round = 0; round < 3; round++) expect(await first.settle(configWith(), 'lb1')).toEqual([]);
-    expect(await new Surroundings(ipvs, new FakeFirewall()).settle(configWith(), 'lb1')).toEqual([]);
+    const first = new IpvsSettings(ipvs, new FakeFirewall());
+    for (let round = 0; round < 3; round++) expect(await first.reconcile(configWith(), 'lb1')).toEqual([]);
+    expect(await new IpvsSettings(ipvs, new FakeFirewall()).reconcile(configWith(), 'lb1')).toEqual([]);
     expect(ipvs.log).toEqual(STARTED);
   });
 
   it('are started anew when the configuration wants another figure, and stopped when it wants none', async () => {
     const ipvs = new RoundingIpvs();
-    const one = new Surroundings(ipvs, new FakeFirewall());
-    await one.settle(configWith(), 'lb1');
-    await one.settle(configWith('sync: { maxlen: 256 }'), 'lb1');
+    const one = new IpvsSettings(ipvs, new FakeFirewall());
+    await one.reconcile(configWith(), 'lb1');
+    await one.reconcile(configWith('sync: { maxlen: 256 }'), 'lb1');
     expect(ipvs.log.slice(2)).toEqual(['stop master', 'start master eth1 256', 'stop backup', 'start backup eth1 256']);
-    await one.settle(configWith('sync: { enabled: false }'), 'lb1');
+    await one.reconcile(configWith('sync: { enabled: false }'), 'lb1');
     expect(await ipvs.daemons()).toEqual([]);
   });
 
   it('are told as they run: both, the one that could be started, none, or that none are wanted', async () => {
     const ipvs = new RoundingIpvs();
-    const one = new Surroundings(ipvs, new FakeFirewall());
-    await one.settle(configWith(), 'lb1');
+    const one = new IpvsSettings(ipvs, new FakeFirewall());
+    await one.reconcile(configWith(), 'lb1');
     expect(one.sync).toEqual({ interface: 'eth1', id: 51, sends: true, hears: true });
     await ipvs.stopDaemon('backup');
     ipvs.startDaemon = () => Promise.reject(new Error('no such device'));
-    expect(await one.settle(configWith(), 'lb1')).toEqual(['no such device']);
+    expect(await one.reconcile(configWith(), 'lb1')).toEqual(['no such device']);
     expect(one.sync).toMatchObject({ sends: true, hears: false });
     await ipvs.stopDaemon('master');
-    await one.settle(configWith(), 'lb1');
+    await one.reconcile(configWith(), 'lb1');
     expect(one.sync).toMatchObject({ sends: false, hears: false });
-    await one.settle(configWith('sync: { enabled: false }'), 'lb1');
+    await one.reconcile(configWith('sync: { enabled: false }'), 'lb1');
     expect(one.sync).toBeNull();
   });
 
   it('are started again when somebody has stopped them', async () => {
     const ipvs = new RoundingIpvs();
-    const one = new Surroundings(ipvs, new FakeFirewall());
-    await one.settle(configWith(), 'lb1');
+    const one = new IpvsSettings(ipvs, new FakeFirewall());
+    await one.reconcile(configWith(), 'lb1');
     await ipvs.stopDaemon('backup');
-    await one.settle(configWith(), 'lb1');
+    await one.reconcile(configWith(), 'lb1');
     expect((await ipvs.daemons()).map(({ role }) => role)).toEqual(['master', 'backup']);
   });
 });
 
 it('sets the timeouts that the configuration names, and only those', async () => {
   const ipvs = new FakeIpvs();
-  await new Surroundings(ipvs, new FakeFirewall()).settle(configWith('ipvs: { timeouts: { tcp: 20m } }'), 'lb1');
+  await new IpvsSettings(ipvs, new FakeFirewall()).reconcile(configWith('ipvs: { timeouts: { tcp: 20m } }'), 'lb1');
   expect(await ipvs.timeouts()).toEqual({ tcpMs: 1_200_000, tcpFinMs: 120_000, udpMs: 300_000 });
 });
 
 it('gives the kernel its own timeouts back when the configuration names them no longer, and leaves those that others set', async () => {
   const ipvs = new FakeIpvs();
-  const one = new Surroundings(ipvs, new FakeFirewall());
-  await one.settle(configWith('ipvs: { timeouts: { tcp: 20m, tcp_fin: 10s } }'), 'lb1');
+  const one = new IpvsSettings(ipvs, new FakeFirewall());
+  await one.reconcile(configWith('ipvs: { timeouts: { tcp: 20m, tcp_fin: 10s } }'), 'lb1');
   await ipvs.setTimeouts({ tcpMs: null, tcpFinMs: null, udpMs: 7_000 });
-  await one.settle(configWith('ipvs: { timeouts: { tcp: 20m } }'), 'lb1');
+  await one.reconcile(configWith('ipvs: { timeouts: { tcp: 20m } }'), 'lb1');
   expect(await ipvs.timeouts()).toEqual({ tcpMs: 1_200_000, tcpFinMs: 120_000, udpMs: 7_000 });
-  await one.settle(configWith(), 'lb1');
+  await one.reconcile(configWith(), 'lb1');
   expect(await ipvs.timeouts()).toEqual({ tcpMs: 900_000, tcpFinMs: 120_000, udpMs: 7_000 });
   await ipvs.setTimeouts({ tcpMs: 60_000, tcpFinMs: null, udpMs: null });
-  await one.settle(configWith(), 'lb1');
+  await one.reconcile(configWith(), 'lb1');
   expect(await ipvs.timeouts()).toMatchObject({ tcpMs: 60_000 });
 });
 
@@ -98,7 +100,7 @@ it('says what the firewall refuses, and goes on with the rest', async () => {
   firewall.failure = new KernelError({ operation: 'mark packets', target: '', errno: 0, detail: 'no firewall' });
   const marked = webTopology({ ports: [80], listen: '[10.77.1.100:80]', service: '    fwmark: 6\n' });
   const ipvs = new RoundingIpvs();
-  expect(await new Surroundings(ipvs, firewall).settle(storedConfig(marked).config, 'lb1')).toEqual([
+  expect(await new IpvsSettings(ipvs, firewall).reconcile(storedConfig(marked).config, 'lb1')).toEqual([
     'cannot mark packets: no firewall',
   ]);
   expect(ipvs.log).toEqual(STARTED);

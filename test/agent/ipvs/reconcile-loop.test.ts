@@ -1,23 +1,23 @@
 import { expect, it } from 'vitest';
-import { Comparisons } from '../../../src/agent/ipvs/reconcile-loop.ts';
+import { ReconcileLoop } from '../../../src/agent/ipvs/reconcile-loop.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 
 /** Comparisons that take so long each. @returns when the next comes after one, ms after its end */
-async function pauseAfter(takesMs: number): Promise<number> {
+async function measurePause(takesMs: number): Promise<number> {
   const clock = new FakeClock();
-  const comparisons = new Comparisons({
+  const loop = new ReconcileLoop({
     clock,
-    compare: async () => clock.stall(takesMs),
-    onCompared: () => {},
+    reconcile: async () => clock.stall(takesMs),
+    onReconciled: () => {},
     onTick: () => {},
     onFailure: (error) => {
       throw error;
     },
   });
-  comparisons.begin();
+  loop.start();
   await expect.poll(() => clock.nextAtMs()).toBeDefined();
   const pauseMs = (clock.nextAtMs() ?? 0) - clock.now();
-  comparisons.stop();
+  loop.stop();
   return pauseMs;
 }
 
@@ -27,5 +27,5 @@ it.each([
   ['a quarter of the time at the most where one takes longer', 400, 1_200],
   ['soon all the same after one that took very long', 40_000, 5_000],
 ])('the table is compared %s', async (_title, takesMs, pauseMs) => {
-  expect(await pauseAfter(takesMs)).toBe(pauseMs);
+  expect(await measurePause(takesMs)).toBe(pauseMs);
 });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { KeptSurroundings } from '../../../src/agent/ipvs/settings-reconciler.ts';
-import { relayMarkings } from '../../../src/agent/ipvs/table/relay.ts';
+import { SettingsReconciler } from '../../../src/agent/ipvs/settings-reconciler.ts';
+import { listRelayMarkRules } from '../../../src/agent/ipvs/table/relay.ts';
 import type { MarkRule } from '../../../src/agent/kernel/firewall.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
@@ -9,7 +9,7 @@ import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
 const STORED = storedConfig(webTopology({ ports: [80] }));
-const RELAYED = relayMarkings(STORED.config, new Set(['public']));
+const RELAY_MARKS = listRelayMarkRules(STORED.config, new Set(['public']));
 
 /** Its programs end when they are told to. */
 class SlowFirewall extends FakeFirewall {
@@ -21,7 +21,7 @@ class SlowFirewall extends FakeFirewall {
   }
 }
 
-function kept(firewall: FakeFirewall) {
+function createReconciler(firewall: FakeFirewall) {
   const clock = new FakeClock();
   const journal = new Journal(
     () => {},
@@ -29,32 +29,32 @@ function kept(firewall: FakeFirewall) {
   );
   return {
     clock,
-    surroundings: new KeptSurroundings({ clock, journal, firewall, ipvs: new FakeIpvs(), retryMs: 500 }),
+    surroundings: new SettingsReconciler({ clock, journal, firewall, ipvs: new FakeIpvs(), retryMs: 500 }),
   };
 }
 
 it('makes the marks of a role that may come a moment after it went elsewhere, long before they are needed', async () => {
   const firewall = new FakeFirewall();
-  const { clock, surroundings } = kept(firewall);
-  await surroundings.settle(STORED, [], true);
-  await surroundings.settle(STORED, RELAYED, false);
-  expect(surroundings.hasMarks(STORED, RELAYED)).toBe(false);
+  const { clock, surroundings } = createReconciler(firewall);
+  await surroundings.reconcile(STORED, [], true);
+  await surroundings.reconcile(STORED, RELAY_MARKS, false);
+  expect(surroundings.hasMarks(STORED, RELAY_MARKS)).toBe(false);
   clock.advance(2_000);
-  await surroundings.settle(STORED, RELAYED, false);
-  expect(surroundings.hasMarks(STORED, RELAYED)).toBe(true);
-  expect(firewall.rules).toEqual(RELAYED);
+  await surroundings.reconcile(STORED, RELAY_MARKS, false);
+  expect(surroundings.hasMarks(STORED, RELAY_MARKS)).toBe(true);
+  expect(firewall.rules).toEqual(RELAY_MARKS);
 });
 
 it('makes at once what is asked for while an earlier turn is still at work', async () => {
   const firewall = new SlowFirewall();
-  const { surroundings } = kept(firewall);
-  await surroundings.settle(STORED, [], true);
-  const other = RELAYED.map((one) => ({ ...one, port: 81 }));
-  const turns = [surroundings.settle(STORED, other, true), surroundings.settle(STORED, RELAYED, true)];
+  const { surroundings } = createReconciler(firewall);
+  await surroundings.reconcile(STORED, [], true);
+  const other = RELAY_MARKS.map((marking) => ({ ...marking, port: 81 }));
+  const runs = [surroundings.reconcile(STORED, other, true), surroundings.reconcile(STORED, RELAY_MARKS, true)];
   for (const count of [1, 2]) {
     await expect.poll(() => firewall.waiting.length).toBe(count);
     firewall.waiting.at(-1)?.();
   }
-  await Promise.all(turns);
-  expect(firewall.rules).toEqual(RELAYED);
+  await Promise.all(runs);
+  expect(firewall.rules).toEqual(RELAY_MARKS);
 });

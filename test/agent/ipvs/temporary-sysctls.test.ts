@@ -2,15 +2,15 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { LentSysctls } from '../../../src/agent/ipvs/temporary-sysctls.ts';
+import { TemporarySysctls } from '../../../src/agent/ipvs/temporary-sysctls.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { FakeSysctls } from '../kernel/fakes/fake-sysctls.ts';
 
 let folder: string;
 let sysctls: FakeSysctls;
 let lines: string[];
-const open = (): LentSysctls =>
-  new LentSysctls(
+const open = (): TemporarySysctls =>
+  new TemporarySysctls(
     sysctls,
     new Journal((line) => lines.push(line), Date.now),
     join(folder, 'sysctls.json'),
@@ -28,71 +28,71 @@ afterEach(() => rmSync(folder, { recursive: true }));
 const values = (): Record<string, string> => Object.fromEntries(sysctls.values);
 
 it('are put back as they were, each when it is no longer wanted', () => {
-  const lent = open();
-  lent.settle({ 'net.a': '1', 'net.b': '0 1' });
+  const temporary = open();
+  temporary.setWanted({ 'net.a': '1', 'net.b': '0 1' });
   expect(values()).toEqual({ 'net.a': '1', 'net.b': '0 1' });
-  lent.settle({ 'net.b': '0 1' });
+  temporary.setWanted({ 'net.b': '0 1' });
   expect(values()).toEqual({ 'net.a': '0', 'net.b': '0 1' });
-  lent.settle({});
+  temporary.setWanted({});
   expect(values()).toEqual({ 'net.a': '0', 'net.b': '2 50' });
   expect(lines).toEqual([]);
 });
 
 it('are put back by the next process', () => {
-  open().settle({ 'net.a': '1' });
+  open().setWanted({ 'net.a': '1' });
   const next = open();
-  next.settle({ 'net.a': '1' });
+  next.setWanted({ 'net.a': '1' });
   expect(values()['net.a']).toBe('1');
-  next.settle({});
+  next.setWanted({});
   expect(values()['net.a']).toBe('0');
 });
 
 it('are set again when somebody has put them back while they are wanted', () => {
-  const lent = open();
-  const giveBack = lent.lend({ 'net.a': '1' });
+  const temporary = open();
+  const restore = temporary.acquire({ 'net.a': '1' });
   sysctls.values.set('net.a', '0');
-  lent.settle({});
+  temporary.setWanted({});
   expect(values()['net.a']).toBe('1');
-  giveBack();
+  restore();
   expect(values()['net.a']).toBe('0');
 });
 
 it('of a former process are not set again once somebody has put them back', () => {
-  open().settle({ 'net.b': '0 1' });
+  open().setWanted({ 'net.b': '0 1' });
   sysctls.values.set('net.b', '2 50');
-  open().lend({ 'net.a': '1' });
+  open().acquire({ 'net.a': '1' });
   expect(values()).toEqual({ 'net.a': '1', 'net.b': '2 50' });
 });
 
 it('are still told for a moment after they were given back', () => {
   const now = vi.spyOn(performance, 'now').mockReturnValue(0);
   onTestFinished(() => now.mockRestore());
-  const lent = open();
-  lent.lend({ 'net.a': '1' })();
-  expect([values()['net.a'], lent.all]).toEqual(['0', { 'net.a': { before: '0', now: '1' } }]);
+  const temporary = open();
+  temporary.acquire({ 'net.a': '1' })();
+  expect([values()['net.a'], temporary.all]).toEqual(['0', { 'net.a': { before: '0', now: '1' } }]);
   now.mockReturnValue(10_000);
-  expect(lent.all).toEqual({});
+  expect(temporary.all).toEqual({});
 });
 
 it('are left to whoever has changed them meanwhile, and to whoever had them so before', () => {
   sysctls.values.set('net.c', '1');
-  const lent = open();
-  lent.settle({ 'net.a': '1', 'net.c': '1' });
+  const temporary = open();
+  temporary.setWanted({ 'net.a': '1', 'net.c': '1' });
   sysctls.values.set('net.a', '7');
-  lent.settle({});
+  temporary.setWanted({});
   expect(values()).toEqual({ 'net.a': '7', 'net.b': '2 50', 'net.c': '1' });
 });
 
 it('that the kernel does not have are no error; one that cannot be written is told once, and put back when it can', () => {
-  const lent = open();
-  lent.settle({ 'net.missing': '1' });
+  const temporary = open();
+  temporary.setWanted({ 'net.missing': '1' });
   expect(lines).toEqual([]);
-  lent.settle({ 'net.a': '1' });
+  temporary.setWanted({ 'net.a': '1' });
   sysctls.isReadOnly = true;
-  for (let round = 0; round < 3; round++) lent.settle({});
+  for (let round = 0; round < 3; round++) temporary.setWanted({});
   expect(lines.map((line) => line.slice(0, 40))).toEqual(['<3>cannot set sysctl net.a: EROFS kind=a']);
   sysctls.isReadOnly = false;
-  lent.settle({});
+  temporary.setWanted({});
   expect(values()['net.a']).toBe('0');
 });
 
@@ -100,7 +100,7 @@ it('from a damaged file are forgotten, and that is told', () => {
   const path = join(folder, 'sysctls.json');
   for (const text of ['{', '[]', '{"net.a":{"before":0,"now":"1"}}']) {
     writeFileSync(path, text);
-    open().settle({ 'net.a': '1' });
+    open().setWanted({ 'net.a': '1' });
     expect(JSON.parse(readFileSync(path, 'utf8'))).toEqual({ 'net.a': { before: '0', now: '1' } });
     sysctls.values.set('net.a', '0');
   }
@@ -108,12 +108,12 @@ it('from a damaged file are forgotten, and that is told', () => {
 });
 
 it('are lent for pieces of work until the last has ended, beside those of a former process', async () => {
-  open().settle({ 'net.b': '0 1' });
-  const lent = open();
-  await lent.during({ 'net.a': '1' }, async () => {
-    await expect(lent.during({ 'net.a': '1' }, () => Promise.reject(new Error('no')))).rejects.toThrow('no');
+  open().setWanted({ 'net.b': '0 1' });
+  const temporary = open();
+  await temporary.runWith({ 'net.a': '1' }, async () => {
+    await expect(temporary.runWith({ 'net.a': '1' }, () => Promise.reject(new Error('no')))).rejects.toThrow('no');
     expect(values()).toEqual({ 'net.a': '1', 'net.b': '0 1' });
-    lent.settle({});
+    temporary.setWanted({});
     expect(values()).toEqual({ 'net.a': '1', 'net.b': '2 50' });
   });
   expect(values()).toEqual({ 'net.a': '0', 'net.b': '2 50' });

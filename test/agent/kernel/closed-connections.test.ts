@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import { closedConnection } from '../../../src/agent/kernel/closed-connections.ts';
+import { parseClosedConnection } from '../../../src/agent/kernel/closed-connections.ts';
 
 const LISTENERS = new Set(['0A4D0164', '2001:0db8:0000:0000:0000:0000:0000:0064']);
 const line = (state: string, virtual = '0A4D0164', protocol = 'TCP'): string =>
   `${protocol.padEnd(3)} 0A4D01C9 9C47 ${virtual} 0050 0A4D0116 0050 ${state.padEnd(11)}     102`;
 
 it('finds what has ended of these listeners in lines of /proc/net/ip_vs_conn', () => {
-  expect(closedConnection(line('FIN_WAIT'), LISTENERS)).toEqual({
+  expect(parseClosedConnection(line('FIN_WAIT'), LISTENERS)).toEqual({
     client: '10.77.1.201',
     clientPort: 40_007,
     virtual: '10.77.1.100',
@@ -16,7 +16,7 @@ it('finds what has ended of these listeners in lines of /proc/net/ip_vs_conn', (
   });
   const six =
     'TCP 2001:0db8:0000:0000:0000:0000:0000:00c9 9C47 2001:0db8:0000:0000:0000:0000:0000:0064 0050 2001:0db8:0000:0000:0000:0000:0000:0016 0050 TIME_WAIT       10';
-  expect(closedConnection(six, LISTENERS)).toMatchObject({ client: '2001:db8::c9', destination: '2001:db8::16' });
+  expect(parseClosedConnection(six, LISTENERS)).toMatchObject({ client: '2001:db8::c9', destination: '2001:db8::16' });
 });
 
 it.each([
@@ -26,5 +26,5 @@ it.each([
   ['the head of the table', 'Pro FromIP   FPrt ToIP     TPrt DestIP   DPrt State       Expires PEName PEData'],
   ['nothing', ''],
 ])('passes over %s', (_what, text) => {
-  expect(closedConnection(text, LISTENERS)).toBeUndefined();
+  expect(parseClosedConnection(text, LISTENERS)).toBeUndefined();
 });

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type MarkRule, sameRules } from '../../../src/agent/kernel/firewall.ts';
-import { iptablesScript, parseIptablesRules } from '../../../src/agent/kernel/iptables-rules.ts';
-import { nftScript, parseNftRules } from '../../../src/agent/kernel/nftables-rules.ts';
+import { areSameRules, type MarkRule } from '../../../src/agent/kernel/firewall.ts';
+import { buildIptablesScript, parseIptablesRules } from '../../../src/agent/kernel/iptables-rules.ts';
+import { buildNftScript, parseNftRules } from '../../../src/agent/kernel/nftables-rules.ts';
 import type { Address } from '../../../src/model/address.ts';
 
 const web: MarkRule = { address: '10.0.0.1' as Address, protocol: 'tcp', port: 80, mark: 5 };
@@ -53,7 +53,7 @@ const LISTING = JSON.stringify({
 
 describe('nftables text', () => {
   it('replaces the table in one transaction', () => {
-    expect(nftScript([web, any, web6, midstream, { ...midstream, port: 0 }])).toBe(`add table inet lvs_agent
+    expect(buildNftScript([web, any, web6, midstream, { ...midstream, port: 0 }])).toBe(`add table inet lvs_agent
 delete table inet lvs_agent
 table inet lvs_agent {
   chain prerouting {
@@ -66,7 +66,7 @@ table inet lvs_agent {
   }
 }
 `);
-    expect(nftScript([])).toBe('add table inet lvs_agent\ndelete table inet lvs_agent\n');
+    expect(buildNftScript([])).toBe('add table inet lvs_agent\ndelete table inet lvs_agent\n');
   });
 
   it('is read back, what is not ours standing as undefined', () => {
@@ -106,23 +106,23 @@ COMMIT
 
 describe('iptables text', () => {
   it('writes the chain anew, and the jump only where there is none', () => {
-    expect(iptablesScript([web], '*mangle\n:PREROUTING ACCEPT [0:0]\nCOMMIT\n')).toBe(`*mangle
+    expect(buildIptablesScript([web], '*mangle\n:PREROUTING ACCEPT [0:0]\nCOMMIT\n')).toBe(`*mangle
 :LVS-AGENT - [0:0]
 -A LVS-AGENT -d 10.0.0.1/32 -p tcp -m tcp --dport 80 -j MARK --set-xmark 0x5/0xffffffff
 -A PREROUTING -j LVS-AGENT
 COMMIT
 `);
-    expect(iptablesScript([any], SAVED)).not.toContain('PREROUTING');
-    expect(iptablesScript([any], `${SAVED}-A PREROUTING -j LVS-AGENT\n`)).toContain(
+    expect(buildIptablesScript([any], SAVED)).not.toContain('PREROUTING');
+    expect(buildIptablesScript([any], `${SAVED}-A PREROUTING -j LVS-AGENT\n`)).toContain(
       '-D PREROUTING -j LVS-AGENT\nCOMMIT',
     );
   });
 
   it('removes chain and jump when there are no rules, and has nothing to say where there is neither', () => {
-    expect(iptablesScript([], SAVED)).toBe(
+    expect(buildIptablesScript([], SAVED)).toBe(
       '*mangle\n:LVS-AGENT - [0:0]\n-D PREROUTING -j LVS-AGENT\n-X LVS-AGENT\nCOMMIT\n',
     );
-    expect(iptablesScript([], '*mangle\nCOMMIT\n')).toBeUndefined();
+    expect(buildIptablesScript([], '*mangle\nCOMMIT\n')).toBeUndefined();
   });
 
   it('is read back, what is not ours and a missing jump standing as undefined', () => {
@@ -143,11 +143,11 @@ COMMIT
     });
     const rule = fc.oneof(
       plain,
-      plain.map((one): MarkRule => ({ ...one, protocol: 'tcp', midstream: true })),
+      plain.map((markRule): MarkRule => ({ ...markRule, protocol: 'tcp', midstream: true })),
     );
     fc.assert(
       fc.property(fc.array(rule, { minLength: 1 }), (rules) => {
-        expect(parseIptablesRules(iptablesScript(rules, '') ?? '')).toEqual(rules);
+        expect(parseIptablesRules(buildIptablesScript(rules, '') ?? '')).toEqual(rules);
       }),
     );
   });
@@ -155,7 +155,7 @@ COMMIT
 
 describe('comparing rules', () => {
   it('knows equal rules that are distinct objects, and each difference', () => {
-    expect(sameRules([{ ...web }, { ...any }], [web, any])).toBe(true);
+    expect(areSameRules([{ ...web }, { ...any }], [web, any])).toBe(true);
     for (const other of [
       { ...web, port: 81 },
       { ...web, mark: 6 },
@@ -164,9 +164,9 @@ describe('comparing rules', () => {
       { ...web, midstream: true },
       undefined,
     ]) {
-      expect(sameRules([other], [web])).toBe(false);
+      expect(areSameRules([other], [web])).toBe(false);
     }
-    expect(sameRules([web], [web, any])).toBe(false);
-    expect(sameRules([any, web], [web, any])).toBe(false);
+    expect(areSameRules([web], [web, any])).toBe(false);
+    expect(areSameRules([any, web], [web, any])).toBe(false);
   });
 });

@@ -3,7 +3,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { ListingReader, listedName, listingIn } from '../../../src/agent/kernel/ipvs-proc-listing.ts';
+import { formatListedName, ListingReader, parseListing } from '../../../src/agent/kernel/ipvs-proc-listing.ts';
 import { TableReader } from '../../../src/agent/kernel/ipvs-table-reader.ts';
 import type { Dump } from '../../../src/agent/kernel/netlink-socket.ts';
 import type { ServiceEntry, ServiceId } from '../../../src/agent/wire/ipvs.ts';
@@ -30,16 +30,16 @@ const address = (text: string, port: number): ServiceId => ({
 });
 
 it('a service is found in the listing by its name', () => {
-  const listing = listingIn(LISTING);
+  const listing = parseListing(LISTING);
   const ids = [address('10.77.1.100', 80), address('2001:db8::1', 443), { kind: 'mark', mark: 5, family: 6 } as const];
-  const lines = ids.map((id) => listing.get(listedName(id))?.split('\n').length);
+  const lines = ids.map((id) => listing.get(formatListedName(id))?.split('\n').length);
   expect(lines).toEqual([3, 2, 2]);
-  expect(listing.get(listedName(address('10.77.1.100', 81)))).toBeUndefined();
+  expect(listing.get(formatListedName(address('10.77.1.100', 81)))).toBeUndefined();
 });
 
 /** Services tcp 10.0.0.1:1 and up, each with a realserver. */
 class Kernel {
-  readonly asked: number[] = [];
+  readonly queriedPorts: number[] = [];
   readonly packets: number[];
   readonly weights: number[];
   hasListing = true;
@@ -52,37 +52,37 @@ class Kernel {
   readonly reader = new TableReader({
     services: (before) => {
       const payloads = this.packets.map((packets, index) => servicePayload(index + 1, packets));
-      return answered(payloads, before);
+      return buildDump(payloads, before);
     },
     destinations: (id, before) => {
       const port = id.kind === 'address' ? id.port : 0;
-      this.asked.push(port);
-      return answered([destinationPayload(port, this.weights[port - 1] ?? 0)], before);
+      this.queriedPorts.push(port);
+      return buildDump([destinationPayload(port, this.weights[port - 1] ?? 0)], before);
     },
     listing: () =>
-      new Map(this.hasListing ? this.weights.map((weight, index) => [nameOf(index + 1), `${weight}`]) : []),
+      new Map(this.hasListing ? this.weights.map((weight, index) => [getListedName(index + 1), `${weight}`]) : []),
   });
 
   /** @returns ports of the services that were asked for */
   async read(): Promise<number[]> {
-    this.asked.length = 0;
+    this.queriedPorts.length = 0;
     this.table = await this.reader.read();
     this.seen = this.table.map(({ destinations }) => destinations[0]?.destination.weight);
-    return [...this.asked];
+    return [...this.queriedPorts];
   }
 
   table: readonly ServiceEntry[] = [];
   seen: (number | undefined)[] = [];
 }
 
-const nameOf = (port: number): string => listedName(address('10.0.0.1', port));
+const getListedName = (port: number): string => formatListedName(address('10.0.0.1', port));
 const ip = (last: number): Uint8Array => Uint8Array.of(10, 0, 0, last);
 
 function counters(out: AttributeWriter, type: number, packets: number): void {
   const value = new Uint8Array(8);
   value[0] = packets;
   out.nested(type, (inner) => {
-    for (const one of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]) inner.raw(one, value);
+    for (const item of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]) inner.raw(item, value);
   });
 }
 
@@ -114,11 +114,11 @@ function message(payload: Uint8Array): Uint8Array {
 }
 
 /** What was answered before where it is the same to the byte, as the socket has it. */
-function answered(payloads: readonly Uint8Array[], before: Dump | undefined): Dump {
+function buildDump(payloads: readonly Uint8Array[], before: Dump | undefined): Dump {
   const datagrams = payloads.map(message);
   const isSame =
     before?.datagrams.length === datagrams.length &&
-    datagrams.every((one, index) => Buffer.compare(one, before.datagrams[index] ?? one) === 0);
+    datagrams.every((datagram, index) => Buffer.compare(datagram, before.datagrams[index] ?? datagram) === 0);
   return isSame ? before : { datagrams };
 }
 
@@ -126,10 +126,10 @@ describe('the table is read again', () => {
   it('whole, service by service, over eight readings in which nothing changes', async () => {
     const kernel = new Kernel(16);
     expect(await kernel.read()).toHaveLength(16);
-    const turns = [];
-    for (let count = 0; count < 8; count++) turns.push(await kernel.read());
-    expect(turns.map(({ length }) => length)).toEqual(Array(8).fill(2));
-    expect(turns.flat().toSorted((a, b) => a - b)).toEqual(Array.from({ length: 16 }, (_, index) => index + 1));
+    const reads = [];
+    for (let count = 0; count < 8; count++) reads.push(await kernel.read());
+    expect(reads.map(({ length }) => length)).toEqual(Array(8).fill(2));
+    expect(reads.flat().toSorted((a, b) => a - b)).toEqual(Array.from({ length: 16 }, (_, index) => index + 1));
   });
 
   it('at once where the listing or a counter says something else, and for some readings more', async () => {
@@ -146,7 +146,7 @@ describe('the table is read again', () => {
   it('where we have changed it, and everywhere where the kernel has no listing', async () => {
     const kernel = new Kernel(9);
     await kernel.read();
-    kernel.reader.forget(address('10.0.0.1', 5));
+    kernel.reader.invalidate(address('10.0.0.1', 5));
     expect(await kernel.read()).toContain(5);
     kernel.hasListing = false;
     expect(await kernel.read()).toHaveLength(9);
@@ -156,10 +156,10 @@ describe('the table is read again', () => {
   it('over more readings where there are many services, fifty in each', async () => {
     const kernel = new Kernel(600);
     await kernel.read();
-    const turns = [];
-    for (let count = 0; count < 12; count++) turns.push(await kernel.read());
-    expect(turns.map(({ length }) => length)).toEqual(Array(12).fill(50));
-    expect(new Set(turns.flat()).size).toBe(600);
+    const reads = [];
+    for (let count = 0; count < 12; count++) reads.push(await kernel.read());
+    expect(reads.map(({ length }) => length)).toEqual(Array(12).fill(50));
+    expect(new Set(reads.flat()).size).toBe(600);
   });
 
   it('and what has not changed is the same object, each service and the table as a whole', async () => {
@@ -170,7 +170,7 @@ describe('the table is read again', () => {
     expect(kernel.table).toBe(table);
     kernel.packets[1] = 5;
     await kernel.read();
-    expect(kernel.table.map((one, index) => one === table[index])).toEqual([true, false, true]);
+    expect(kernel.table.map((serviceEntry, index) => serviceEntry === table[index])).toEqual([true, false, true]);
     kernel.packets.shift();
     await kernel.read();
     expect(kernel.table).toHaveLength(2);

@@ -6,13 +6,13 @@ import { Writer } from '../../../src/agent/wire/byte-cursor.ts';
 import type { IpvsChange } from '../../../src/agent/wire/ipvs.ts';
 import { decodeMessages, type NetlinkMessage } from '../../../src/agent/wire/netlink.ts';
 import type { Address } from '../../../src/model/address.ts';
-import { exchange, payloadOf } from '../wire/netlink-recordings.ts';
+import { getPayload, getRecordedExchange } from '../wire/netlink-recordings.ts';
 
-const FAMILY = exchange('ipvsadm -A -t 10.0.0.1:80 -s wrr', 0);
+const FAMILY = getRecordedExchange('ipvsadm -A -t 10.0.0.1:80 -s wrr', 0);
 const FAMILY_ID = 28;
 
 /** NLMSG_ERROR with this errno, by hand. */
-const verdict = (sequence: number, errno: number): Uint8Array =>
+const encodeAck = (sequence: number, errno: number): Uint8Array =>
   new Writer(36)
     .u32Host(36)
     .u16Host(2)
@@ -62,12 +62,12 @@ function answers(refuse: (index: number) => number): (message: NetlinkMessage) =
   return (message) => {
     if (message.type === 0x10) {
       const answer = new Writer(400).u32Host(0).u16Host(0x10).u16Host(0).u32Host(message.sequence).u32Host(1);
-      const datagram = answer.bytes(payloadOf(FAMILY.answers[0]!)).patchU32Host(0, FAMILY.answers[0]!.length).done();
-      return [datagram, verdict(message.sequence, 0)];
+      const datagram = answer.bytes(getPayload(FAMILY.answers[0]!)).patchU32Host(0, FAMILY.answers[0]!.length).done();
+      return [datagram, encodeAck(message.sequence, 0)];
     }
     const errno = refuse(index++);
     const wantsAck = (message.flags & 4) !== 0;
-    return errno !== 0 || wantsAck ? [verdict(message.sequence, errno)] : [];
+    return errno !== 0 || wantsAck ? [encodeAck(message.sequence, errno)] : [];
   };
 }
 
@@ -122,7 +122,7 @@ describe('the IPVS client', () => {
   it('says that ip_vs is not loaded, and finds it once it is', async () => {
     let isLoaded = false;
     const loaded = answers(() => 0);
-    const fake = new FakeKernel((message) => (isLoaded ? loaded(message) : [verdict(message.sequence, 2)]));
+    const fake = new FakeKernel((message) => (isLoaded ? loaded(message) : [encodeAck(message.sequence, 2)]));
     const ipvs = openIpvs(fake.rawio());
     await expect(ipvs.read()).rejects.toThrow('cannot read IPVS table: ip_vs is not loaded; load it: modprobe ip_vs');
     isLoaded = true;
@@ -131,18 +131,18 @@ describe('the IPVS client', () => {
 
   it('finds the module again that was unloaded and loaded, and has another number', async () => {
     const loaded = answers(() => 0);
-    let asked = 0;
+    let dumpCount = 0;
     const done = (sequence: number) =>
       new Writer(20).u32Host(20).u16Host(3).u16Host(2).u32Host(sequence).u32Host(1).u32Host(0).done();
     const ipvs = openIpvs(
       new FakeKernel((message) => {
         if (message.type !== FAMILY_ID) return loaded(message);
-        asked += 1;
-        return asked === 1 ? [verdict(message.sequence, 2)] : [done(message.sequence)];
+        dumpCount += 1;
+        return dumpCount === 1 ? [encodeAck(message.sequence, 2)] : [done(message.sequence)];
       }).rawio(),
     );
     expect(await ipvs.read()).toEqual([]);
-    expect(asked).toBe(2);
+    expect(dumpCount).toBe(2);
   });
 
   it('names the scheduler that is missing and its module', async () => {

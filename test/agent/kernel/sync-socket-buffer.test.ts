@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { KernelError } from '../../../src/agent/kernel/kernel-error.ts';
-import { withSyncRoom } from '../../../src/agent/kernel/sync-socket-buffer.ts';
+import { withRaisedBufferLimit } from '../../../src/agent/kernel/sync-socket-buffer.ts';
 import type { Sysctls } from '../../../src/agent/kernel/sysctls.ts';
 
 const LIMIT = 'net.core.rmem_max';
 
-function started(values: Record<string, string>, isReadOnly = false) {
+function createHarness(values: Record<string, string>, isReadOnly = false) {
   const sysctls: Sysctls = {
     read: (name) => values[name],
     write(name, value) {
@@ -16,7 +16,7 @@ function started(values: Record<string, string>, isReadOnly = false) {
   };
   let during: string | undefined;
   const start = (fails = false) =>
-    withSyncRoom(sysctls, () => {
+    withRaisedBufferLimit(sysctls, () => {
       during = values[LIMIT];
       if (fails) throw new Error('no such device');
     });
@@ -27,7 +27,7 @@ describe('the limit of receive queues', () => {
   const vs = 'net.ipv4.vs.sync_sock_size';
 
   it('is raised while the daemon starts, also when it does not', () => {
-    const one = started({ [vs]: '4194304', [LIMIT]: '212992' });
+    const one = createHarness({ [vs]: '4194304', [LIMIT]: '212992' });
     one.start();
     expect(one.limits()).toEqual(['4194304', '212992']);
     expect(() => one.start(true)).toThrow('no such device');
@@ -40,7 +40,7 @@ describe('the limit of receive queues', () => {
     ['is not this network namespace’s', { [vs]: '4194304' }, false, undefined],
     ['cannot be written', { [vs]: '4194304', [LIMIT]: '212992' }, true, '212992'],
   ])('stays as it is where it %s', (_what, values, isReadOnly, limit) => {
-    const one = started(values, isReadOnly);
+    const one = createHarness(values, isReadOnly);
     one.start();
     expect(one.limits()).toEqual([limit, limit]);
   });

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { type Move, Moves } from '../../../src/agent/notify/state-changes.ts';
-import { subjectsOf } from '../../../src/agent/notify/vrrp-subject.ts';
+import { type StateChange, StateChangeTracker } from '../../../src/agent/notify/state-changes.ts';
+import { listVrrpSubjects } from '../../../src/agent/notify/vrrp-subject.ts';
 import type { InstanceReport } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import type { Config } from '../../../src/model/config/config.ts';
 import { instanceState } from '../../controller/host/facts/agent-state-fixture.ts';
@@ -10,34 +10,34 @@ const inside = instance({ name: 'inside' });
 const both = { name: 'both', members: ['public', 'inside'], notify: inside.notify, alert: true };
 const CONFIG = configuration([instance(), inside], { syncGroups: [both] });
 
-let seen: Move[];
-let moves: Moves;
-const configure = (config: Config) => moves.configure(subjectsOf(config, 'a'), 99);
+let seen: StateChange[];
+let tracker: StateChangeTracker;
+const configure = (config: Config) => tracker.configure(listVrrpSubjects(config, 'a'), 99);
 beforeEach(() => {
   seen = [];
-  moves = new Moves((move) => seen.push(move));
+  tracker = new StateChangeTracker((move) => seen.push(move));
   configure(CONFIG);
 });
 
 /** The same for each test: what came, in short, and then nothing. */
-function told(): string[] {
+function takeChanges(): string[] {
   return seen.splice(0).map(({ subject: { type, name }, to, seen: how }) => `${type} ${name} ${to} ${how}`);
 }
-const go = (name: string, from: string, to: string) =>
-  moves.transition({ type: 'transition', instance: name, from, to, cause: 'because', at: 7, priority: 110 });
+const sendTransition = (name: string, from: string, to: string) =>
+  tracker.onTransition({ type: 'transition', instance: name, from, to, cause: 'because', at: 7, priority: 110 });
 const report = (name: string, state: InstanceReport['state']): InstanceReport =>
   instanceState({ name, state }) as InstanceReport;
 
 describe('moves', () => {
   it('of a group follow those of its members, and never show what it is not', () => {
-    go('public', 'INIT', 'BACKUP');
-    expect(told()).toEqual(['INSTANCE public BACKUP transition']);
-    go('inside', 'INIT', 'BACKUP');
-    go('public', 'BACKUP', 'MASTER');
-    go('inside', 'BACKUP', 'MASTER');
-    go('public', 'MASTER', 'INIT');
-    go('inside', 'MASTER', 'INIT');
-    expect(told()).toEqual([
+    sendTransition('public', 'INIT', 'BACKUP');
+    expect(takeChanges()).toEqual(['INSTANCE public BACKUP transition']);
+    sendTransition('inside', 'INIT', 'BACKUP');
+    sendTransition('public', 'BACKUP', 'MASTER');
+    sendTransition('inside', 'BACKUP', 'MASTER');
+    sendTransition('public', 'MASTER', 'INIT');
+    sendTransition('inside', 'MASTER', 'INIT');
+    expect(takeChanges()).toEqual([
       'INSTANCE inside BACKUP transition',
       'GROUP both BACKUP transition',
       'INSTANCE public MASTER transition',
@@ -49,13 +49,13 @@ describe('moves', () => {
       'INSTANCE inside STOP transition',
       'GROUP both STOP transition',
     ]);
-    expect(moves.areStopped).toBe(true);
+    expect(tracker.areStopped).toBe(true);
   });
 
   it('carry cause, time and priority; a group has none of its own', () => {
-    moves.found([report('public', 'MASTER'), report('inside', 'MASTER')], 1);
+    tracker.onConnected([report('public', 'MASTER'), report('inside', 'MASTER')], 1);
     seen = [];
-    go('public', 'MASTER', 'BACKUP');
+    sendTransition('public', 'MASTER', 'BACKUP');
     expect(seen).toMatchObject([
       { cause: 'because', at: 7, priority: 110 },
       { cause: 'public: because', at: 7, priority: 0 },
@@ -63,17 +63,17 @@ describe('moves', () => {
   });
 
   it('pass over a state that is only passed through, and one of another release', () => {
-    moves.found([report('public', 'MASTER'), report('inside', 'MASTER')], 1);
-    told();
-    go('public', 'MASTER', 'LAME_DUCK');
-    expect(told()).toEqual([]);
-    go('public', 'LAME_DUCK', 'BACKUP');
-    expect(told()).toEqual(['INSTANCE public BACKUP transition', 'GROUP both BACKUP transition']);
+    tracker.onConnected([report('public', 'MASTER'), report('inside', 'MASTER')], 1);
+    takeChanges();
+    sendTransition('public', 'MASTER', 'LAME_DUCK');
+    expect(takeChanges()).toEqual([]);
+    sendTransition('public', 'LAME_DUCK', 'BACKUP');
+    expect(takeChanges()).toEqual(['INSTANCE public BACKUP transition', 'GROUP both BACKUP transition']);
   });
 
   it('that were missed are found with a new connection; an instance that is not there has stopped', () => {
-    moves.found([report('public', 'MASTER')], 1);
-    expect(told()).toEqual([
+    tracker.onConnected([report('public', 'MASTER')], 1);
+    expect(takeChanges()).toEqual([
       'INSTANCE public MASTER found',
       'GROUP both STOP found',
       'INSTANCE inside STOP found',
@@ -82,26 +82,26 @@ describe('moves', () => {
   });
 
   it('end with STOP when an instance leaves the configuration, once the VRRP process has ended it', () => {
-    moves.found([report('public', 'MASTER'), report('inside', 'MASTER')], 1);
-    told();
+    tracker.onConnected([report('public', 'MASTER'), report('inside', 'MASTER')], 1);
+    takeChanges();
     configure(configuration([inside]));
-    expect(told()).toEqual(['GROUP both STOP transition']);
-    go('public', 'MASTER', 'INIT');
-    go('public', 'INIT', 'BACKUP');
-    expect(told()).toEqual(['INSTANCE public STOP transition']);
+    expect(takeChanges()).toEqual(['GROUP both STOP transition']);
+    sendTransition('public', 'MASTER', 'INIT');
+    sendTransition('public', 'INIT', 'BACKUP');
+    expect(takeChanges()).toEqual(['INSTANCE public STOP transition']);
     configure(configuration([]));
-    moves.found([], 1);
-    expect(told()).toEqual(['INSTANCE inside STOP found']);
-    moves.found([], 1);
-    expect(told()).toEqual([]);
+    tracker.onConnected([], 1);
+    expect(takeChanges()).toEqual(['INSTANCE inside STOP found']);
+    tracker.onConnected([], 1);
+    expect(takeChanges()).toEqual([]);
   });
 
   it('go on when the configuration comes back before that', () => {
-    moves.found([report('public', 'MASTER'), report('inside', 'MASTER')], 1);
+    tracker.onConnected([report('public', 'MASTER'), report('inside', 'MASTER')], 1);
     configure(configuration([inside]));
     configure(CONFIG);
-    told();
-    go('public', 'MASTER', 'BACKUP');
-    expect(told()).toEqual(['INSTANCE public BACKUP transition', 'GROUP both BACKUP transition']);
+    takeChanges();
+    sendTransition('public', 'MASTER', 'BACKUP');
+    expect(takeChanges()).toEqual(['INSTANCE public BACKUP transition', 'GROUP both BACKUP transition']);
   });
 });

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { StrangerNotes } from '../../../src/agent/notify/unknown-router-events.ts';
+import { UnknownRouterEvents } from '../../../src/agent/notify/unknown-router-events.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import type { InstanceReport } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import { instanceState } from '../../controller/host/facts/agent-state-fixture.ts';
 
-const stranger = { source: '10.77.1.99', isKnown: false, version: 3, priority: 200, addresses: ['10.77.1.200'], since: 1, at: 2 } as const; // biome-ignore format: short
+const unknownRouter = { source: '10.77.1.99', isKnown: false, version: 3, priority: 200, addresses: ['10.77.1.200'], since: 1, at: 2 } as const; // biome-ignore format: short
 const report = (strangers: InstanceReport['strangers']): InstanceReport => {
   return { ...(instanceState() as InstanceReport), ...(strangers === undefined ? {} : { strangers }) };
 };
@@ -14,12 +14,12 @@ it('are an event when a stranger is heard first, and when it is heard no longer'
     () => undefined,
     () => 1000,
   );
-  const notes = new StrangerNotes(journal);
-  notes.take([report(undefined)]); // a VRRP process of an earlier release
-  notes.take([report([stranger])]);
-  notes.take([report([{ ...stranger, priority: 100 }])]);
-  notes.take([report([])]);
-  notes.take([]);
+  const events = new UnknownRouterEvents(journal);
+  events.onReport([report(undefined)]); // a VRRP process of an earlier release
+  events.onReport([report([unknownRouter])]);
+  events.onReport([report([{ ...unknownRouter, priority: 100 }])]);
+  events.onReport([report([])]);
+  events.onReport([]);
   expect(journal.since(0).map(({ level, kind, message }) => ({ level, kind, message }))).toEqual([
     {
       level: 'warning',

@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { groupState, subjectsOf, type Told, toldState } from '../../../src/agent/notify/vrrp-subject.ts';
+import {
+  getGroupState,
+  listVrrpSubjects,
+  type NotifiedState,
+  toNotifiedState,
+} from '../../../src/agent/notify/vrrp-subject.ts';
 import { configuration, instance, vip } from '../vrrp/protocol/config-fixtures.ts';
 
 describe('subjects', () => {
@@ -11,7 +16,7 @@ describe('subjects', () => {
   const config = configuration([instance(), inside, foreign], { syncGroups });
 
   it('are the instances in which this director takes part, and the groups of any of them', () => {
-    expect(subjectsOf(config, 'a').map(({ type, name, members, vips }) => [type, name, members, vips])).toEqual([
+    expect(listVrrpSubjects(config, 'a').map(({ type, name, members, vips }) => [type, name, members, vips])).toEqual([
       ['INSTANCE', 'public', ['public'], ['10.9.0.100']],
       ['INSTANCE', 'inside', ['inside'], ['10.9.1.100', '10.9.1.101']],
       ['GROUP', 'both', ['public', 'inside'], ['10.9.0.100', '10.9.1.100', '10.9.1.101']],
@@ -27,14 +32,14 @@ describe('states', () => {
     ['FAULT', 'FAULT'],
     ['LAME_DUCK', undefined],
     ['constructor', undefined],
-  ])('%s is told as %s', (state, told) => expect(toldState(state)).toBe(told));
+  ])('%s is told as %s', (state, expected) => expect(toNotifiedState(state)).toBe(expected));
 
-  it.each<[(Told | undefined)[], Told | undefined]>([
+  it.each<[(NotifiedState | undefined)[], NotifiedState | undefined]>([
     [['MASTER', 'MASTER'], 'MASTER'],
     [['MASTER', 'BACKUP'], 'BACKUP'],
     [['BACKUP', 'FAULT'], 'FAULT'],
     [['FAULT', 'STOP'], 'STOP'],
     [['MASTER', 'STOP'], 'STOP'],
     [['MASTER', undefined], undefined],
-  ])('members that are %j make %s', (members, told) => expect(groupState(members)).toBe(told));
+  ])('members that are %j make %s', (members, expected) => expect(getGroupState(members)).toBe(expected));
 });

@@ -42,18 +42,18 @@ it('remembers over a restart what was said and what was taken back', () => {
   expect(store().remove(['web1'], null)).toHaveLength(1);
   const again = store();
   expect(again.all).toEqual([drain({ realserver: 'web2' })]);
-  expect(again.said.removals).toEqual([{ realserver: 'web1', service: null, since: nowMs + 1 }]);
+  expect(again.overrideSet.removals).toEqual([{ realserver: 'web1', service: null, since: nowMs + 1 }]);
 });
 
 it('takes back what only another director knows of', () => {
   const here = store();
-  const unheard = [null, 'http'].map((service) => ({ realserver: 'web1', service }));
-  expect(here.remove(['web1'], null, unheard)).toEqual([]);
+  const remoteTargets = [null, 'http'].map((service) => ({ realserver: 'web1', service }));
+  expect(here.remove(['web1'], null, remoteTargets)).toEqual([]);
   nowMs += 5;
   const others = [drain({ since: nowMs - 10 }), drain({ since: nowMs - 10, service: 'http' })];
-  here.learn({ overrides: others, removals: [] });
+  here.merge({ overrides: others, removals: [] });
   expect(here.all).toEqual([]);
-  here.learn({ overrides: [drain()], removals: [] });
+  here.merge({ overrides: [drain()], removals: [] });
   expect(here.all).toEqual([drain()]);
 });
 
@@ -77,15 +77,17 @@ it('takes the newer one where a crash left both a drain and that it was taken ba
 it('learns of another director what is newer, and says what that has changed', () => {
   const one = store();
   one.add([drain(), drain({ realserver: 'web2' })]);
-  const news = drain({ realserver: 'web3', since: 5 });
+  const newOverride = drain({ realserver: 'web3', since: 5 });
   const removals = [{ realserver: 'web1', service: null, since: nowMs + 1 }];
-  expect(one.learn({ overrides: [news, drain({ realserver: 'web2', since: 3, weight: 9 })], removals })).toEqual({
-    added: [news],
-    gone: [drain()],
-    isNews: true,
-  });
-  expect(one.learn({ overrides: [news], removals })).toEqual({ added: [], gone: [], isNews: false });
-  expect(store().all).toEqual([drain({ realserver: 'web2' }), news]);
+  expect(one.merge({ overrides: [newOverride, drain({ realserver: 'web2', since: 3, weight: 9 })], removals })).toEqual(
+    {
+      added: [newOverride],
+      removed: [drain()],
+      hasChanged: true,
+    },
+  );
+  expect(one.merge({ overrides: [newOverride], removals })).toEqual({ added: [], removed: [], hasChanged: false });
+  expect(store().all).toEqual([drain({ realserver: 'web2' }), newOverride]);
 });
 
 it('does not let a director that was away bring up what has run out meanwhile', () => {
@@ -94,7 +96,7 @@ it('does not let a director that was away bring up what has run out meanwhile', 
   one.add([drain({ until: nowMs + 100 })]);
   nowMs += 100;
   expect(one.expire(nowMs)).toHaveLength(1);
-  expect(one.learn({ overrides: [drain({ since: 1 })], removals: [] })).toMatchObject({ isNews: false });
+  expect(one.merge({ overrides: [drain({ since: 1 })], removals: [] })).toMatchObject({ hasChanged: false });
   expect(store().all).toEqual([]);
 });
 

@@ -6,9 +6,9 @@ import type { StoredConfig } from '../../../src/agent/config/config-schema.ts';
 import type { Override } from '../../../src/agent/ipvs/table/override.ts';
 import { OverrideStore } from '../../../src/agent/overrides/override-store.ts';
 import { sha256 } from '../../../src/agent/peer-sync/datagram-signature.ts';
-import { Exchange } from '../../../src/agent/peer-sync/peer-sync.ts';
+import { PeerSync } from '../../../src/agent/peer-sync/peer-sync.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
-import { keyFileText } from '../../../src/model/config/peer-sync.ts';
+import { formatKeyFile } from '../../../src/model/config/peer-sync.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { FakeDatagrams } from '../kernel/fakes/fake-datagrams.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
@@ -17,7 +17,7 @@ export const ADDRESSES: Readonly<Record<string, string>> = { lb1: '10.77.1.11', 
 
 /** A key file's text. */
 export function keyText(key: Uint8Array): string {
-  return keyFileText(Buffer.from(key).toString('hex'), sha256);
+  return formatKeyFile(Buffer.from(key).toString('hex'), sha256);
 }
 
 export const KEY = new Uint8Array(32).fill(7);
@@ -40,13 +40,13 @@ export class Directors {
   }
 
   end(): void {
-    for (const { exchange } of this.all) exchange.stop();
+    for (const { peerSync } of this.all) peerSync.stop();
     for (const folder of this.folders) rmSync(folder, { recursive: true });
   }
 }
 
 export class Director {
-  readonly exchange: Exchange;
+  readonly peerSync: PeerSync;
   readonly store: OverrideStore;
   readonly lines: string[] = [];
   masters: string[] = [];
@@ -61,18 +61,18 @@ export class Director {
     this.#wall = wall;
     const journal = new Journal((line) => this.lines.push(line), wall);
     this.store = new OverrideStore({ folder, journal, wall });
-    this.exchange = new Exchange({
+    this.peerSync = new PeerSync({
       clock: { now: () => clock.now(), wall, setTimer: (atMs, fn) => clock.setTimer(atMs, fn) },
       datagrams,
       journal,
       keyPath: join(folder, 'exchange.key'),
-      said: () => this.store.said,
+      overrideSet: () => this.store.overrideSet,
       masters: () => this.masters,
-      blind: () => this.blind,
-      learn: (said) => {
-        if (this.store.learn(said).isNews) this.exchange.tell();
+      degradedVips: () => this.blind,
+      mergeOverrides: (remote) => {
+        if (this.store.merge(remote).hasChanged) this.peerSync.broadcast();
       },
-      onNews: () => {},
+      onChange: () => {},
     });
   }
 
@@ -85,19 +85,19 @@ export class Director {
   }
 
   configure(options: Partial<StoredConfig>): void {
-    this.exchange.configure(storedConfig(webTopology({ ports: [1, 2] }), options));
+    this.peerSync.configure(storedConfig(webTopology({ ports: [1, 2] }), options));
   }
 
   drain(realserver: string, change: Partial<Override> = {}): void {
     const since = this.#wall();
     const whole = { realserver, service: null, weight: 0, owner: 'ann', reason: null, since, until: null };
     this.store.add([{ ...whole, ...change }]);
-    this.exchange.tell();
+    this.peerSync.broadcast();
   }
 
   undrain(realserver: string): void {
     this.store.remove([realserver], null);
-    this.exchange.tell();
+    this.peerSync.broadcast();
   }
 
   get drained(): string[] {
@@ -105,6 +105,6 @@ export class Director {
   }
 
   get held(): string[] {
-    return [...new Set(this.exchange.holds().map(({ reason }) => reason))];
+    return [...new Set(this.peerSync.holds().map(({ reason }) => reason))];
   }
 }

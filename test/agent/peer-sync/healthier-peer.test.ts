@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { blindTo, servedBy } from '../../../src/agent/peer-sync/healthier-peer.ts';
+import { listDegradedVips, mapInstanceServices } from '../../../src/agent/peer-sync/healthier-peer.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
 
 const { config } = storedConfig(`
@@ -18,7 +18,7 @@ services:
 `);
 
 describe('what a director sees of virtual routers', () => {
-  const served = servedBy(config);
+  const served = mapInstanceServices(config);
 
   it('is what it sees of the services at their addresses', () => {
     expect(Object.fromEntries(served)).toEqual({ public: ['web', 'both'], other: ['both'], idle: [] });
@@ -29,6 +29,6 @@ describe('what a director sees of virtual routers', () => {
     ['one of them fails', ['both'], ['10.77.1.100']],
     ['one of both fails', ['web'], ['10.77.1.100', '10.77.1.102']],
   ])('%s', (_what, well, expected) => {
-    expect(blindTo(config.instances, served, (service) => well.includes(service))).toEqual(expected);
+    expect(listDegradedVips(config.instances, served, (service) => well.includes(service))).toEqual(expected);
   });
 });

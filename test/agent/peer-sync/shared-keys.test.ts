@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { opened, sealed } from '../../../src/agent/peer-sync/datagram-signature.ts';
-import { ExchangeKeys } from '../../../src/agent/peer-sync/shared-keys.ts';
+import { signDatagram, verifyDatagram } from '../../../src/agent/peer-sync/datagram-signature.ts';
+import { PeerSyncKeys } from '../../../src/agent/peer-sync/shared-keys.ts';
 import { keyText } from './directors-fixture.ts';
 
 const [ONE, TWO, THREE] = [1, 2, 3].map((byte) => new Uint8Array(32).fill(byte)) as [
@@ -12,25 +12,25 @@ const [ONE, TWO, THREE] = [1, 2, 3].map((byte) => new Uint8Array(32).fill(byte))
   Uint8Array,
 ];
 
-const idOf = (key: Uint8Array): string => keyText(key).slice(0, 32);
+const getFingerprint = (key: Uint8Array): string => keyText(key).slice(0, 32);
 
 describe('a seal', () => {
   it('is HMAC-SHA256 behind the bytes (RFC 4231, test case 2)', () => {
     const text = Buffer.from('what do ya want for nothing?');
     expect(
-      Buffer.from(sealed(text, Buffer.from('Jefe')))
+      Buffer.from(signDatagram(text, Buffer.from('Jefe')))
         .subarray(-32)
         .toString('hex'),
     ).toBe('5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843');
   });
 
   it('is opened by one of the keys that made it, and by no other', () => {
-    const datagram = sealed(Uint8Array.of(1, 2, 3), ONE);
-    expect([...(opened(datagram, [TWO, ONE]) ?? [])]).toEqual([1, 2, 3]);
-    expect(opened(datagram, [TWO])).toBeUndefined();
-    expect(opened(datagram, [])).toBeUndefined();
-    expect(opened(datagram.subarray(1), [ONE])).toBeUndefined();
-    expect(opened(datagram.subarray(0, 31), [ONE])).toBeUndefined();
+    const datagram = signDatagram(Uint8Array.of(1, 2, 3), ONE);
+    expect([...(verifyDatagram(datagram, [TWO, ONE]) ?? [])]).toEqual([1, 2, 3]);
+    expect(verifyDatagram(datagram, [TWO])).toBeUndefined();
+    expect(verifyDatagram(datagram, [])).toBeUndefined();
+    expect(verifyDatagram(datagram.subarray(1), [ONE])).toBeUndefined();
+    expect(verifyDatagram(datagram.subarray(0, 31), [ONE])).toBeUndefined();
   });
 });
 
@@ -48,8 +48,8 @@ describe('the key file', () => {
 
   it('has a key and its fingerprint', () => {
     writeFileSync(path, keyText(ONE));
-    const keys = new ExchangeKeys(path, () => now);
-    expect([hex(keys.all), keys.id, keys.error]).toEqual([['01'], idOf(ONE), null]);
+    const keys = new PeerSyncKeys(path, () => now);
+    expect([hex(keys.all), keys.id, keys.error]).toEqual([['01'], getFingerprint(ONE), null]);
   });
 
   it.each([
@@ -58,20 +58,20 @@ describe('the key file', () => {
     ['half a key', keyText(ONE).slice(0, -20)],
   ])('with %s is told of, and gives no key', (_what, text) => {
     writeFileSync(path, text);
-    const keys = new ExchangeKeys(path, () => now);
+    const keys = new PeerSyncKeys(path, () => now);
     expect([keys.all, keys.id, keys.error]).toEqual([[], null, `${path} is damaged; remove it and apply`]);
   });
 
   it('that is replaced leaves the former key valid for an hour, also when it was taken away in between', () => {
     let wallMs = now;
     writeFileSync(path, keyText(ONE));
-    const keys = new ExchangeKeys(path, () => wallMs);
+    const keys = new PeerSyncKeys(path, () => wallMs);
     rmSync(path);
     keys.refresh();
     expect([hex(keys.all), keys.id]).toEqual([['01'], null]);
     writeFileSync(path, keyText(TWO));
     keys.refresh();
-    expect([hex(keys.all), keys.id]).toEqual([['02', '01'], idOf(TWO)]);
+    expect([hex(keys.all), keys.id]).toEqual([['02', '01'], getFingerprint(TWO)]);
     wallMs += 3_600_000;
     expect(hex(keys.all)).toEqual(['02']);
   });
@@ -79,8 +79,8 @@ describe('the key file', () => {
   it('has the former key beside it, for a process that starts meanwhile, as long as that is young', () => {
     writeFileSync(path, keyText(TWO));
     writeFileSync(`${path}.former`, keyText(THREE));
-    expect(hex(new ExchangeKeys(path, () => now).all)).toEqual(['02', '03']);
+    expect(hex(new PeerSyncKeys(path, () => now).all)).toEqual(['02', '03']);
     utimesSync(`${path}.former`, now / 1000 - 3_700, now / 1000 - 3_700);
-    expect(hex(new ExchangeKeys(path, () => now).all)).toEqual(['02']);
+    expect(hex(new PeerSyncKeys(path, () => now).all)).toEqual(['02']);
   });
 });

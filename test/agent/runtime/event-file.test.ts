@@ -8,8 +8,8 @@ import { Journal } from '../../../src/agent/runtime/journal.ts';
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-events-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function journalOn(name: string, complaints: string[] = []) {
-  const file = new EventFile(join(folder, name), (message) => complaints.push(message));
+function openJournal(name: string, errors: string[] = []) {
+  const file = new EventFile(join(folder, name), (message) => errors.push(message));
   return {
     file,
     journal: new Journal(
@@ -21,12 +21,12 @@ function journalOn(name: string, complaints: string[] = []) {
 }
 
 it('events and their numbers go on after a restart, also after a crash in the middle of a line', async () => {
-  const before = journalOn('a');
+  const before = openJournal('a');
   before.journal.record('info', 'agent', 'one');
   before.journal.record('notice', 'vrrp', 'two', { instance: 'public' });
-  await before.file.end();
+  await before.file.close();
   appendFileSync(join(folder, 'a'), '{"seq":3,"at":1');
-  const after = journalOn('a');
+  const after = openJournal('a');
   after.journal.record('info', 'agent', 'three');
   expect(after.journal.since(0).map(({ seq, message }) => [seq, message])).toEqual([
     [1, 'one'],
@@ -38,11 +38,11 @@ it('events and their numbers go on after a restart, also after a crash in the mi
 
 it('keeps the last thousand in files that do not grow without end', async () => {
   for (let run = 0; run < 5; run++) {
-    const { file, journal } = journalOn('b');
+    const { file, journal } = openJournal('b');
     for (let index = 0; index < 700; index++) journal.record('info', 'agent', `${run} ${index}`);
-    await file.end();
+    await file.close();
   }
-  const { journal } = journalOn('b');
+  const { journal } = openJournal('b');
   expect(journal.since(0)).toHaveLength(1_000);
   expect(journal.since(0).at(-1)).toMatchObject({ seq: 3_500, message: '4 699' });
   const lines = ['b', 'b.1'].map((name) => readFileSync(join(folder, name), 'utf8').split('\n').length);
@@ -50,12 +50,12 @@ it('keeps the last thousand in files that do not grow without end', async () => 
 });
 
 it('a disk that cannot be written is told once, and events go on', async () => {
-  const complaints: string[] = [];
-  const { file, journal } = journalOn('a/b', complaints);
+  const errors: string[] = [];
+  const { file, journal } = openJournal('a/b', errors);
   journal.record('info', 'agent', 'one');
-  await file.end();
+  await file.close();
   journal.record('info', 'agent', 'two');
-  await file.end();
-  expect(complaints).toEqual([expect.stringContaining('events are not kept: ')]);
+  await file.close();
+  expect(errors).toEqual([expect.stringContaining('events are not kept: ')]);
   expect(journal.since(0)).toHaveLength(2);
 });

@@ -3,7 +3,7 @@ import { chmodSync, chownSync, lchownSync, mkdirSync, mkdtempSync, rmSync, symli
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { unsafeAsRoot } from '../../../src/agent/runtime/root-script-check.ts';
+import { findRootScriptProblem } from '../../../src/agent/runtime/root-script-check.ts';
 
 const NOBODY = 65_534;
 let folder: string;
@@ -18,8 +18,8 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-const refusal = (program: string, culprit: string): string =>
-  `${program} is not run as root: others than root can change ${culprit}`;
+const expectedError = (program: string, writablePath: string): string =>
+  `${program} is not run as root: others than root can change ${writablePath}`;
 const link = (name: string, target: string): string => {
   symlinkSync(target, join(folder, name));
   return join(folder, name);
@@ -27,20 +27,20 @@ const link = (name: string, target: string): string => {
 
 describe.runIf(process.getuid?.() === 0)('as root', () => {
   it('runs what only root can change, in a sticky folder too, and through links', () => {
-    expect(unsafeAsRoot([script])).toBeUndefined();
-    expect(unsafeAsRoot(['/bin/sh'])).toBeUndefined();
-    expect(unsafeAsRoot([link('one', 'bin/check')])).toBeUndefined();
-    expect(unsafeAsRoot([link('two', `${folder}/bin/../bin/./check`)])).toBeUndefined();
-    expect(unsafeAsRoot([join(link('three', 'bin'), 'check')])).toBeUndefined();
+    expect(findRootScriptProblem([script])).toBeUndefined();
+    expect(findRootScriptProblem(['/bin/sh'])).toBeUndefined();
+    expect(findRootScriptProblem([link('one', 'bin/check')])).toBeUndefined();
+    expect(findRootScriptProblem([link('two', `${folder}/bin/../bin/./check`)])).toBeUndefined();
+    expect(findRootScriptProblem([join(link('three', 'bin'), 'check')])).toBeUndefined();
   });
 
   it.each<[string, () => [program: string, culprit: string]]>([
-    ['the file is for others to write', () => [chmodded(script, 0o757), script]],
-    ['the file is for its group to write', () => [chmodded(script, 0o775), script]],
-    ['the file is of another user', () => [owned(script), script]],
-    ['its folder is for others to write', () => [chmodded(join(folder, 'bin'), 0o777) && script, join(folder, 'bin')]],
-    ['a folder further up is', () => [chmodded(folder, 0o777) && script, folder]],
-    ['a folder is of another user', () => [owned(join(folder, 'bin')) && script, join(folder, 'bin')]],
+    ['the file is for others to write', () => [setMode(script, 0o757), script]],
+    ['the file is for its group to write', () => [setMode(script, 0o775), script]],
+    ['the file is of another user', () => [giveToNobody(script), script]],
+    ['its folder is for others to write', () => [setMode(join(folder, 'bin'), 0o777) && script, join(folder, 'bin')]],
+    ['a folder further up is', () => [setMode(folder, 0o777) && script, folder]],
+    ['a folder is of another user', () => [giveToNobody(join(folder, 'bin')) && script, join(folder, 'bin')]],
     [
       'a link leads to such a file',
       () => {
@@ -74,33 +74,35 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
       },
     ],
   ])('refuses when %s', (_name, make) => {
-    const [program, culprit] = make();
-    expect(unsafeAsRoot([program])).toBe(refusal(program, culprit));
+    const [program, writablePath] = make();
+    expect(findRootScriptProblem([program])).toBe(expectedError(program, writablePath));
   });
 
   it('looks at the script of an interpreter, and not at data', () => {
     chmodSync(script, 0o777);
-    expect(unsafeAsRoot(['/bin/sh', '-e', script])).toBe(refusal(script, script));
-    expect(unsafeAsRoot(['/usr/bin/python3.11', script])).toMatch(
+    expect(findRootScriptProblem(['/bin/sh', '-e', script])).toBe(expectedError(script, script));
+    expect(findRootScriptProblem(['/usr/bin/python3.11', script])).toMatch(
       /python3\.11 could not be started|is not run as root/,
     );
-    expect(unsafeAsRoot(['/bin/cat', script])).toBeUndefined();
-    expect(unsafeAsRoot(['/bin/sh', '-c', 'true'])).toBeUndefined();
+    expect(findRootScriptProblem(['/bin/cat', script])).toBeUndefined();
+    expect(findRootScriptProblem(['/bin/sh', '-c', 'true'])).toBeUndefined();
   });
 
   it('says what is not there, and gives up on links in a circle', () => {
-    expect(unsafeAsRoot([join(folder, 'none')])).toMatch(/none could not be started: ENOENT/);
+    expect(findRootScriptProblem([join(folder, 'none')])).toMatch(/none could not be started: ENOENT/);
     const circle = link('circle', 'circle');
-    expect(unsafeAsRoot([circle])).toBe(`${circle} could not be started: ${circle} leads through too many links`);
+    expect(findRootScriptProblem([circle])).toBe(
+      `${circle} could not be started: ${circle} leads through too many links`,
+    );
   });
 });
 
-function chmodded(path: string, mode: number): string {
+function setMode(path: string, mode: number): string {
   chmodSync(path, mode);
   return path;
 }
 
-function owned(path: string): string {
+function giveToNobody(path: string): string {
   chownSync(path, NOBODY, NOBODY);
   return path;
 }

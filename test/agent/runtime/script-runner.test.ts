@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { programRunner, scriptRunner } from '../../../src/agent/runtime/script-runner.ts';
+import { createProgramRunner, createScriptRunner } from '../../../src/agent/runtime/script-runner.ts';
 
 const helper = join(import.meta.dirname, '../../../dist/native', process.arch, 'lvs-run');
 const isRoot = process.getuid?.() === 0;
@@ -14,7 +14,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const run = (
   argv: readonly string[],
   { timeoutMs = 5_000, user = 'nobody', signal = new AbortController().signal } = {},
-) => scriptRunner(helper)({ run: argv, user, timeoutMs }, signal);
+) => createScriptRunner(helper)({ run: argv, user, timeoutMs }, signal);
 
 describe.runIf(isRoot)('a script', () => {
   beforeAll(() => {
@@ -73,7 +73,7 @@ describe.runIf(isRoot)('a script', () => {
     const line = 'i=0; while [ $i -lt 900 ]; do echo line $i; i=$((i+1)); done; echo "$WORD" >&2; exit 4';
     const program = { run: ['/bin/sh', '-c', line], user: 'nobody', timeoutMs: 5_000, keepsOutput: true };
     const never = new AbortController().signal;
-    const { problem, output } = await programRunner(helper)({ ...program, environment: { WORD: 'bye' } }, never);
+    const { problem, output } = await createProgramRunner(helper)({ ...program, environment: { WORD: 'bye' } }, never);
     expect(output.length).toBeLessThanOrEqual(4_000);
     expect(output).toMatch(/line 898\nline 899\n/);
     expect(output).toContain('bye\n');

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { arpProbe, gratuitousArp, parseArpSender } from '../../../src/agent/wire/arp.ts';
+import { encodeArpProbe, encodeGratuitousArp, parseArpSender } from '../../../src/agent/wire/arp.ts';
 import { type Address, addressFromBytes } from '../../../src/model/address.ts';
 import golden from '../../golden/vrrp.json' with { type: 'json' };
 
@@ -8,13 +8,13 @@ const MAC = Uint8Array.from([2, 0, 0, 0, 0, 1]);
 
 describe('gratuitous ARP', () => {
   it('is byte for byte what keepalived sends for the same MAC and address', () => {
-    const frame = Buffer.from(gratuitousArp(MAC, '10.9.0.100' as Address)).toString('hex');
+    const frame = Buffer.from(encodeGratuitousArp(MAC, '10.9.0.100' as Address)).toString('hex');
     expect(frame).toBe(golden.announcements['10.9.0.100']);
   });
 
   it('refuses a MAC of another length, and IPv6', () => {
-    expect(() => gratuitousArp(MAC.subarray(1), '10.9.0.100' as Address)).toThrow(RangeError);
-    expect(() => gratuitousArp(MAC, '2001:db8::1' as Address)).toThrow(RangeError);
+    expect(() => encodeGratuitousArp(MAC.subarray(1), '10.9.0.100' as Address)).toThrow(RangeError);
+    expect(() => encodeGratuitousArp(MAC, '2001:db8::1' as Address)).toThrow(RangeError);
   });
 });
 
@@ -22,7 +22,7 @@ const hex = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text.repla
 
 describe('an ARP probe', () => {
   it('has no sender address and no target MAC (RFC 5227 section 2.1.1)', () => {
-    expect(Buffer.from(arpProbe(MAC, '10.9.0.100' as Address)).toString('hex')).toBe(
+    expect(Buffer.from(encodeArpProbe(MAC, '10.9.0.100' as Address)).toString('hex')).toBe(
       'ffffffffffff 020000000001 0806 0001 0800 06 04 0001 020000000001 00000000 000000000000 0a090064'.replaceAll(
         ' ',
         '',
@@ -31,8 +31,8 @@ describe('an ARP probe', () => {
   });
 
   it('refuses a MAC of another length, and IPv6', () => {
-    expect(() => arpProbe(MAC.subarray(1), '10.9.0.100' as Address)).toThrow(RangeError);
-    expect(() => arpProbe(MAC, '2001:db8::1' as Address)).toThrow(RangeError);
+    expect(() => encodeArpProbe(MAC.subarray(1), '10.9.0.100' as Address)).toThrow(RangeError);
+    expect(() => encodeArpProbe(MAC, '2001:db8::1' as Address)).toThrow(RangeError);
   });
 });
 
@@ -43,7 +43,7 @@ describe('who sent ARP', () => {
     ['a reply to a probe', `020000000001 ${ENDS}`, SENDER],
     ['a reply that was padded', `020000000001 ${ENDS} 000000000000000000000000000000000000`, SENDER],
     ['a gratuitous request', golden.announcements['10.9.0.100'], { mac: '02:00:00:00:00:01', address: '10.9.0.100' }],
-    ['another one\'s probe', Buffer.from(arpProbe(MAC, '10.9.0.100' as Address)).toString('hex'), { mac: '02:00:00:00:00:01', address: '0.0.0.0' }], // biome-ignore format: a table
+    ['another one\'s probe', Buffer.from(encodeArpProbe(MAC, '10.9.0.100' as Address)).toString('hex'), { mac: '02:00:00:00:00:01', address: '0.0.0.0' }], // biome-ignore format: a table
   ])('%s', (_what, frame, sender) => {
     expect(parseArpSender(hex(frame))).toEqual(sender);
   });
@@ -69,8 +69,8 @@ describe('who sent ARP', () => {
         const text = Buffer.from(mac)
           .toString('hex')
           .replace(/..(?=.)/g, '$&:');
-        expect(parseArpSender(gratuitousArp(mac, address))).toEqual({ mac: text, address });
-        expect(parseArpSender(arpProbe(mac, address))).toEqual({ mac: text, address: '0.0.0.0' });
+        expect(parseArpSender(encodeGratuitousArp(mac, address))).toEqual({ mac: text, address });
+        expect(parseArpSender(encodeArpProbe(mac, address))).toEqual({ mac: text, address: '0.0.0.0' });
       }),
     );
   });

@@ -19,8 +19,8 @@ describe('an echo request', () => {
       payload: fc.uint8Array({ maxLength: 99 }),
     });
     fc.assert(
-      fc.property(echo, (one) => {
-        expect(internetChecksum(encodeEchoRequest(4, one))).toBe(0);
+      fc.property(echo, (item) => {
+        expect(internetChecksum(encodeEchoRequest(4, item))).toBe(0);
       }),
     );
   });

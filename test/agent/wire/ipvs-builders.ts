@@ -3,12 +3,16 @@
 import type { IpvsDestination, IpvsService, ServiceId } from '../../../src/agent/wire/ipvs.ts';
 import type { Address } from '../../../src/model/address.ts';
 
-export function serviceOf(id: ServiceId, rest: Partial<IpvsService> = {}): IpvsService {
+export function buildIpvsService(id: ServiceId, rest: Partial<IpvsService> = {}): IpvsService {
   const plain = { onePacket: false, schedulerFallback: false, schedulerPort: false, persistence: null };
   return { id, scheduler: 'rr', ...plain, ...rest };
 }
 
-export function destinationOf(address: string, port: number, rest: Partial<IpvsDestination> = {}): IpvsDestination {
+export function buildIpvsDestination(
+  address: string,
+  port: number,
+  rest: Partial<IpvsDestination> = {},
+): IpvsDestination {
   const plain = { weight: 1, upperThreshold: 0, lowerThreshold: 0, tunnel: null };
   return { address: address as Address, port, forward: 'dr', ...plain, ...rest };
 }

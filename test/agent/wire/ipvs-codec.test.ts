@@ -11,8 +11,8 @@ import {
 import { NLMSG_DONE } from '../../../src/agent/wire/netlink.ts';
 import { AttributeWriter } from '../../../src/agent/wire/netlink-attributes.ts';
 import type { Address } from '../../../src/model/address.ts';
-import { destinationOf, serviceOf } from './ipvs-builders.ts';
-import { exchange, messagesOf, payloadOf, tree } from './netlink-recordings.ts';
+import { buildIpvsDestination, buildIpvsService } from './ipvs-builders.ts';
+import { decodeDatagrams, getPayload, getRecordedExchange, toAttributeTree } from './netlink-recordings.ts';
 
 const ip = (text: string): Address => text as Address;
 const web: ServiceId = { kind: 'address', protocol: 'tcp', address: ip('10.0.0.1'), port: 80 };
@@ -21,7 +21,7 @@ const dns: ServiceId = { kind: 'address', protocol: 'udp', address: ip('10.0.0.1
 const mark: ServiceId = { kind: 'mark', mark: 5, family: 4 };
 
 const service = (id: ServiceId, scheduler: string, rest: Partial<IpvsService> = {}): IpvsService =>
-  serviceOf(id, { scheduler, ...rest });
+  buildIpvsService(id, { scheduler, ...rest });
 
 const hashed = service(web6, 'sh', {
   schedulerFallback: true,
@@ -39,11 +39,11 @@ const SERVICES: [string, IpvsChange][] = [
   ['ipvsadm -E -t 10.0.0.1:80 -s wlc', { op: 'set-service', service: service(web, 'wlc') }],
 ];
 
-const limited = destinationOf('10.0.0.22', 8080, { forward: 'nat', upperThreshold: 100, lowerThreshold: 80 });
+const limited = buildIpvsDestination('10.0.0.22', 8080, { forward: 'nat', upperThreshold: 100, lowerThreshold: 80 });
 const DESTINATIONS: [string, IpvsChange][] = [
   [
     'ipvsadm -a -t 10.0.0.1:80 -r 10.0.0.21:80 -g -w 2',
-    { op: 'new-destination', id: web, destination: destinationOf('10.0.0.21', 80, { weight: 2 }) },
+    { op: 'new-destination', id: web, destination: buildIpvsDestination('10.0.0.21', 80, { weight: 2 }) },
   ],
   [
     'ipvsadm -a -t 10.0.0.1:80 -r 10.0.0.22:8080 -m -x 100 -y 80',
@@ -51,37 +51,40 @@ const DESTINATIONS: [string, IpvsChange][] = [
   ],
   [
     'ipvsadm -a -t 10.0.0.1:80 -r 10.0.0.23:80 -i --tun-type gue --tun-port 6080 --tun-csum',
-    { op: 'new-destination', id: web, destination: destinationOf('10.0.0.23', 80, { forward: 'tun', tunnel }) },
+    { op: 'new-destination', id: web, destination: buildIpvsDestination('10.0.0.23', 80, { forward: 'tun', tunnel }) },
   ],
   [
     'ipvsadm -e -t 10.0.0.1:80 -r 10.0.0.21:80 -g -w 0',
-    { op: 'set-destination', id: web, destination: destinationOf('10.0.0.21', 80, { weight: 0 }) },
+    { op: 'set-destination', id: web, destination: buildIpvsDestination('10.0.0.21', 80, { weight: 0 }) },
   ],
   [
     'ipvsadm -a -t [2001:db8::1]:443 -r [2001:db8::21]:443 -g -w 1',
-    { op: 'new-destination', id: web6, destination: destinationOf('2001:db8::21', 443) },
+    { op: 'new-destination', id: web6, destination: buildIpvsDestination('2001:db8::21', 443) },
   ],
 ];
 
 describe('IPVS changes', () => {
   it.each(SERVICES)('are byte for byte what ipvsadm sends: %s', (command, change) => {
     expect(Buffer.from(encodeChange(change)).toString('hex')).toBe(
-      Buffer.from(payloadOf(exchange(command).request)).toString('hex'),
+      Buffer.from(getPayload(getRecordedExchange(command).request)).toString('hex'),
     );
   });
 
   it.each(DESTINATIONS)('name the service and carry the attributes that ipvsadm sends: %s', (command, change) => {
-    const theirs = payloadOf(exchange(command).request);
+    const theirs = getPayload(getRecordedExchange(command).request);
     const ours = encodeChange(change);
     expect([...ours.subarray(0, 4)]).toEqual([...theirs.subarray(0, 4)]);
-    const [, [, ourDestination] = []] = tree(ours.slice(4), [1, 2]) as [unknown, [number, [number, string][]]];
-    const [[, theirService] = [], [, theirDestination] = []] = tree(theirs.slice(4), [1, 2]) as [
+    const [, [, ourDestination] = []] = toAttributeTree(ours.slice(4), [1, 2]) as [
+      unknown,
+      [number, [number, string][]],
+    ];
+    const [[, theirService] = [], [, theirDestination] = []] = toAttributeTree(theirs.slice(4), [1, 2]) as [
       [number, [number, string][]],
       [number, [number, string][]],
     ];
     // ipvsadm sends the whole service and a tunnel with every destination; the kernel asks for neither.
     expect(theirDestination).toEqual(expect.arrayContaining(ourDestination ?? []));
-    const [[, ourService] = []] = tree(ours.slice(4), [1, 2]) as [[number, [number, string][]]];
+    const [[, ourService] = []] = toAttributeTree(ours.slice(4), [1, 2]) as [[number, [number, string][]]];
     expect(theirService).toEqual(expect.arrayContaining(ourService ?? []));
     expect(ourService?.map(([type]) => type)).toEqual([1, 2, 3, 4]);
     expect(ourDestination?.map(([type]) => type)).toEqual(
@@ -93,14 +96,14 @@ describe('IPVS changes', () => {
 
   it('delete by identity alone', () => {
     const ours = encodeChange({ op: 'delete-destination', id: web, destination: limited });
-    const theirs = payloadOf(exchange('ipvsadm -d -t 10.0.0.1:80 -r 10.0.0.22:8080').request);
+    const theirs = getPayload(getRecordedExchange('ipvsadm -d -t 10.0.0.1:80 -r 10.0.0.22:8080').request);
     expect(ours[0]).toBe(theirs[0]);
-    expect((tree(ours.slice(4), [1, 2]) as [number, [number, string][]][]).map(([, inner]) => inner.length)).toEqual([
-      4, 3,
-    ]);
+    expect(
+      (toAttributeTree(ours.slice(4), [1, 2]) as [number, [number, string][]][]).map(([, inner]) => inner.length),
+    ).toEqual([4, 3]);
     const deletion = encodeChange({ op: 'delete-service', id: mark });
-    expect(deletion[0]).toBe(payloadOf(exchange('ipvsadm -D -f 5').request)[0]);
-    expect(tree(deletion.slice(4), [1])).toEqual([
+    expect(deletion[0]).toBe(getPayload(getRecordedExchange('ipvsadm -D -f 5').request)[0]);
+    expect(toAttributeTree(deletion.slice(4), [1])).toEqual([
       [
         1,
         [
@@ -113,17 +116,17 @@ describe('IPVS changes', () => {
 });
 
 const data = (command: string, at: number) =>
-  messagesOf(exchange(command, at).answers).filter(({ type }) => type !== NLMSG_DONE && type > 0x10);
+  decodeDatagrams(getRecordedExchange(command, at).answers).filter(({ type }) => type !== NLMSG_DONE && type > 0x10);
 
 /** `ipvsadm -Sn` asks for all services and then for the destinations of each: by what its requests say. */
 function dumps(): { readonly services: Uint8Array[]; readonly destinations: Map<string, Uint8Array[]> } {
   const destinations = new Map<string, Uint8Array[]>();
   let services: Uint8Array[] = [];
   for (let at = -5; at < 0; at++) {
-    const { request } = exchange('ipvsadm -Sn', at);
+    const { request } = getRecordedExchange('ipvsadm -Sn', at);
     const payloads = data('ipvsadm -Sn', at).map(({ payload }) => payload);
     if (request[16] === 4) services = payloads;
-    else destinations.set(Buffer.from(payloadOf(request)).toString('hex'), payloads);
+    else destinations.set(Buffer.from(getPayload(request)).toString('hex'), payloads);
   }
   return { services, destinations };
 }
@@ -144,14 +147,17 @@ describe('the table as a real kernel tells it', () => {
     const found = (destinations.get(key ?? '') ?? []).map((payload) => decodeDestination(payload, 4));
     expect(found.map((entry) => entry.destination)).toEqual(
       expect.arrayContaining([
-        destinationOf('10.0.0.21', 80, { weight: 0 }),
+        buildIpvsDestination('10.0.0.21', 80, { weight: 0 }),
         limited,
-        destinationOf('10.0.0.23', 80, { forward: 'tun', tunnel }),
+        buildIpvsDestination('10.0.0.23', 80, { forward: 'tun', tunnel }),
       ]),
     );
     expect(found[0]?.stats).toEqual({ connections: 0, inPackets: 0, outPackets: 0, inBytes: 0, outBytes: 0 });
-    const ours = tree(encodeDestinationDump(web).slice(4), [1]) as [number, unknown[]][];
-    const theirs = tree(Uint8Array.from(Buffer.from(key ?? '', 'hex')).slice(4), [1]) as [number, unknown[]][];
+    const ours = toAttributeTree(encodeDestinationDump(web).slice(4), [1]) as [number, unknown[]][];
+    const theirs = toAttributeTree(Uint8Array.from(Buffer.from(key ?? '', 'hex')).slice(4), [1]) as [
+      number,
+      unknown[],
+    ][];
     expect(theirs[0]?.[1]).toEqual(expect.arrayContaining(ours[0]?.[1] ?? []));
   });
 
@@ -198,14 +204,14 @@ describe('the table as a real kernel tells it', () => {
 });
 
 const port = fc.nat(0xffff);
-const addressOf = { 4: fc.ipV4(), 6: fc.constantFrom('2001:db8::1', 'fe80::1', '::1', 'ff02::12') };
+const anyAddress = { 4: fc.ipV4(), 6: fc.constantFrom('2001:db8::1', 'fe80::1', '::1', 'ff02::12') };
 const anyService: fc.Arbitrary<IpvsService> = fc.constantFrom<4 | 6>(4, 6).chain((family) =>
   fc.record({
     id: fc.oneof(
       fc.record({
         kind: fc.constant('address' as const),
         protocol: fc.constantFrom('tcp' as const, 'udp' as const, 'sctp' as const),
-        address: addressOf[family].map(ip),
+        address: anyAddress[family].map(ip),
         port,
       }),
       fc.record({
@@ -229,7 +235,7 @@ const anyService: fc.Arbitrary<IpvsService> = fc.constantFrom<4 | 6>(4, 6).chain
 const anyDestination: fc.Arbitrary<IpvsDestination> = fc
   .tuple(
     fc.record({
-      address: fc.oneof(addressOf[4], addressOf[6]).map(ip),
+      address: fc.oneof(anyAddress[4], anyAddress[6]).map(ip),
       port,
       weight: fc.nat(65_535),
       upperThreshold: fc.nat(1_000_000),
@@ -254,7 +260,7 @@ const anyDestination: fc.Arbitrary<IpvsDestination> = fc
 
 /** The kernel's answer has our request's attributes plus the counters; inner attributes are spliced in by hand. */
 function withCounters(request: Uint8Array, type: number, counters: (inner: AttributeWriter) => void): Uint8Array {
-  const parts = tree(request.slice(4)) as [number, string][];
+  const parts = toAttributeTree(request.slice(4)) as [number, string][];
   const inner = Buffer.from(parts.find(([one]) => one === type)?.[1] ?? '', 'hex');
   const extra = new AttributeWriter();
   counters(extra);
@@ -292,7 +298,7 @@ describe('round trips', () => {
     const change = (index: number): IpvsChange => ({
       op: 'new-destination',
       id: web,
-      destination: destinationOf(`10.1.${index >> 8}.${index & 255}`, index),
+      destination: buildIpvsDestination(`10.1.${index >> 8}.${index & 255}`, index),
     });
     const all = Array.from({ length: 2000 }, (_, index) => encodeChange(change(index)));
     const again = all.map((_, index) => encodeChange(change(index)));

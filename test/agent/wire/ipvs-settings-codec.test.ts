@@ -11,7 +11,7 @@ import {
   encodeTimeouts,
 } from '../../../src/agent/wire/ipvs-settings-codec.ts';
 import type { Address } from '../../../src/model/address.ts';
-import { bytesOf, exchange, payloadOf, tree } from './netlink-recordings.ts';
+import { fromHex, getPayload, getRecordedExchange, toAttributeTree } from './netlink-recordings.ts';
 
 const START =
   'ipvsadm --start-daemon master --mcast-interface dummy0 --syncid 7 --sync-maxlen 64 --mcast-group 224.0.0.81 --mcast-port 8848 --mcast-ttl 1';
@@ -28,27 +28,29 @@ const daemon: SyncDaemon = {
 describe('IPVS settings', () => {
   it('set timeouts as ipvsadm does, and leave out what is to stay', () => {
     const ours = encodeTimeouts({ tcpMs: 900_000, tcpFinMs: 120_000, udpMs: 300_000 });
-    expect(ours).toEqual(payloadOf(exchange('ipvsadm --set 900 120 300').request));
-    expect(tree(encodeTimeouts({ tcpMs: null, tcpFinMs: 1500, udpMs: null }).slice(4))).toEqual([[5, '02000000']]);
+    expect(ours).toEqual(getPayload(getRecordedExchange('ipvsadm --set 900 120 300').request));
+    expect(toAttributeTree(encodeTimeouts({ tcpMs: null, tcpFinMs: 1500, udpMs: null }).slice(4))).toEqual([
+      [5, '02000000'],
+    ]);
   });
 
   it("read the kernel's timeouts", () => {
-    const [answer] = exchange('ipvsadm -L --timeout').answers;
-    expect(decodeTimeouts(payloadOf(answer!))).toEqual({ tcpMs: 900_000, tcpFinMs: 120_000, udpMs: 300_000 });
+    const [answer] = getRecordedExchange('ipvsadm -L --timeout').answers;
+    expect(decodeTimeouts(getPayload(answer!))).toEqual({ tcpMs: 900_000, tcpFinMs: 120_000, udpMs: 300_000 });
   });
 
   it('read the version', () => {
-    expect(decodeInfo(bytesOf('0f01000008000100010201000800020000100000'))).toEqual({
+    expect(decodeInfo(fromHex('0f01000008000100010201000800020000100000'))).toEqual({
       version: '1.2.1',
       connectionTableSize: 4096,
     });
   });
 
   it('start a daemon with the attributes that ipvsadm sends', () => {
-    const theirs = payloadOf(exchange(START).request);
+    const theirs = getPayload(getRecordedExchange(START).request);
     const ours = encodeStartDaemon(daemon);
     expect([...ours.subarray(0, 4)]).toEqual([...theirs.subarray(0, 4)]);
-    expect(tree(ours.slice(4), [3])).toEqual(tree(theirs.slice(4), [3]));
+    expect(toAttributeTree(ours.slice(4), [3])).toEqual(toAttributeTree(theirs.slice(4), [3]));
   });
 
   it('stop a daemon by role and id', () => {
@@ -58,8 +60,8 @@ describe('IPVS settings', () => {
   });
 
   it('read the daemon that the kernel runs', () => {
-    const [answer] = exchange('ipvsadm -L --daemon').answers;
-    expect(decodeDaemon(payloadOf(answer!))).toEqual(daemon);
+    const [answer] = getRecordedExchange('ipvsadm -L --daemon').answers;
+    expect(decodeDaemon(getPayload(answer!))).toEqual(daemon);
   });
 
   it('read back any daemon that they started', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { endingMessages, type SyncedConnection } from '../../../src/agent/wire/ipvs-sync.ts';
+import { encodeExpiryMessages, type SyncedConnection } from '../../../src/agent/wire/ipvs-sync.ts';
 import { parseAddress } from '../../../src/model/address.ts';
 
 function connection(client: string, virtual: string, destination: string): SyncedConnection {
@@ -11,7 +11,7 @@ const FOUR = connection('10.77.1.201', '10.77.1.100', '10.77.1.22');
 
 describe('messages that end connections', () => {
   it('are as struct ip_vs_sync_mesg and ip_vs_sync_v4 have it', () => {
-    expect(endingMessages(51, [FOUR]).map(hex)).toEqual([
+    expect(encodeExpiryMessages(51, [FOUR]).map(hex)).toEqual([
       ['00 33 002c 01 01 0000', '00 06 0024 00000183 0006 9c47 0050 0050 00000000 00000001 0a4d01c9 0a4d0164 0a4d0116']
         .join('')
         .replaceAll(' ', ''),
@@ -20,8 +20,8 @@ describe('messages that end connections', () => {
 
   it('are apart for IPv6, and none is longer than every daemon takes', () => {
     const six = connection('2001:db8::c9', '2001:db8::64', '2001:db8::16');
-    const messages = endingMessages(0, [...Array.from({ length: 39 }, () => FOUR), six]);
-    expect(messages.map((one) => [one[4], one.length])).toEqual([
+    const messages = encodeExpiryMessages(0, [...Array.from({ length: 39 }, () => FOUR), six]);
+    expect(messages.map((message) => [message[4], message.length])).toEqual([
       [28, 1016],
       [11, 404],
       [1, 80],

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { internetChecksum } from '../../../src/agent/wire/checksum.ts';
 import {
-  duplicateSolicitation,
-  neighbourAdvertisement,
+  encodeDadSolicitation,
+  encodeNeighbourAdvertisement,
   parseNeighbourAdvertisement,
 } from '../../../src/agent/wire/ndp.ts';
 import { type Address, addressFromBytes } from '../../../src/model/address.ts';
@@ -13,17 +13,17 @@ const MAC = Uint8Array.from([2, 0, 0, 0, 0, 1]);
 
 describe('an unsolicited neighbour advertisement', () => {
   it('is byte for byte what keepalived sends for the same MAC and address on a host that forwards', () => {
-    const frame = Buffer.from(neighbourAdvertisement(MAC, 'fd09::100' as Address)).toString('hex');
+    const frame = Buffer.from(encodeNeighbourAdvertisement(MAC, 'fd09::100' as Address)).toString('hex');
     expect(frame).toBe(golden.announcements['fd09::100']);
   });
 
   it('has Router and Override set and Solicited not (RFC 9568 section 6.4.1)', () => {
-    expect([...neighbourAdvertisement(MAC, 'fd09::100' as Address).subarray(58, 62)]).toEqual([0xa0, 0, 0, 0]);
+    expect([...encodeNeighbourAdvertisement(MAC, 'fd09::100' as Address).subarray(58, 62)]).toEqual([0xa0, 0, 0, 0]);
   });
 
   it('refuses a MAC of another length, and IPv4', () => {
-    expect(() => neighbourAdvertisement(MAC.subarray(1), 'fd09::100' as Address)).toThrow(RangeError);
-    expect(() => neighbourAdvertisement(MAC, '10.9.0.100' as Address)).toThrow(RangeError);
+    expect(() => encodeNeighbourAdvertisement(MAC.subarray(1), 'fd09::100' as Address)).toThrow(RangeError);
+    expect(() => encodeNeighbourAdvertisement(MAC, '10.9.0.100' as Address)).toThrow(RangeError);
   });
 
   it('tells any address and MAC, with a checksum that a receiver computes as 0', () => {
@@ -31,7 +31,7 @@ describe('an unsolicited neighbour advertisement', () => {
     const six = fc.uint8Array({ minLength: 6, maxLength: 6 });
     fc.assert(
       fc.property(sixteen, six, (ip, mac) => {
-        const frame = neighbourAdvertisement(mac, addressFromBytes(ip));
+        const frame = encodeNeighbourAdvertisement(mac, addressFromBytes(ip));
         expect(frame.length).toBe(86);
         expect([frame.slice(6, 12), frame.slice(80)]).toEqual([mac, mac]);
         expect([frame.slice(22, 38), frame.slice(62, 78)]).toEqual([ip, ip]);
@@ -49,7 +49,7 @@ const SIX = fc.uint8Array({ minLength: 6, maxLength: 6 });
 describe('a solicitation of duplicate address detection', () => {
   it('asks the solicited-node group from the unspecified address, without an option (RFC 4862 section 5.4.2)', () => {
     // captured of Linux, which took fd09::100 on 02:00:00:00:00:01 with enhanced_dad off
-    const frame = Buffer.from(duplicateSolicitation(MAC, 'fd09::100' as Address)).toString('hex');
+    const frame = Buffer.from(encodeDadSolicitation(MAC, 'fd09::100' as Address)).toString('hex');
     expect(frame).toBe(
       [
         '3333ff000100 020000000001 86dd 60000000 0018 3a ff',
@@ -62,14 +62,14 @@ describe('a solicitation of duplicate address detection', () => {
   });
 
   it('refuses a MAC of another length, and IPv4', () => {
-    expect(() => duplicateSolicitation(MAC.subarray(1), 'fd09::100' as Address)).toThrow(RangeError);
-    expect(() => duplicateSolicitation(MAC, '10.9.0.100' as Address)).toThrow(RangeError);
+    expect(() => encodeDadSolicitation(MAC.subarray(1), 'fd09::100' as Address)).toThrow(RangeError);
+    expect(() => encodeDadSolicitation(MAC, '10.9.0.100' as Address)).toThrow(RangeError);
   });
 
   it('goes to the last three bytes of any address, with a checksum that a receiver computes as 0', () => {
     fc.assert(
       fc.property(SIXTEEN, SIX, (ip, mac) => {
-        const frame = duplicateSolicitation(mac, addressFromBytes(ip));
+        const frame = encodeDadSolicitation(mac, addressFromBytes(ip));
         expect([frame.length, frame.slice(62)]).toEqual([78, ip]);
         expect([frame.slice(0, 6), frame.slice(51, 54)]).toEqual([
           Uint8Array.from([0x33, 0x33, 0xff, ...ip.subarray(13)]),
@@ -111,8 +111,8 @@ describe('what a neighbour advertisement says', () => {
       fc.property(SIXTEEN, SIX, (ip, mac) => {
         fc.pre(ip[0] !== 0xff);
         const address = addressFromBytes(ip);
-        const told = parseNeighbourAdvertisement(neighbourAdvertisement(mac, address).subarray(54));
-        expect(told).toEqual({
+        const claim = parseNeighbourAdvertisement(encodeNeighbourAdvertisement(mac, address).subarray(54));
+        expect(claim).toEqual({
           address,
           mac: Buffer.from(mac)
             .toString('hex', 0, 6)
@@ -126,8 +126,8 @@ describe('what a neighbour advertisement says', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), fc.boolean(), (bytes, isAdvertisement) => {
         const message = isAdvertisement ? Uint8Array.from([136, 0, ...bytes]) : bytes;
-        const told = parseNeighbourAdvertisement(message);
-        if (told !== undefined) expect(message.length).toBeGreaterThanOrEqual(24);
+        const claim = parseNeighbourAdvertisement(message);
+        if (claim !== undefined) expect(message.length).toBeGreaterThanOrEqual(24);
       }),
     );
   });

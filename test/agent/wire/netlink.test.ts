@@ -4,10 +4,10 @@ import { MalformedError } from '../../../src/agent/wire/byte-cursor.ts';
 import { decodeFamilyId, decodeGeneric, encodeFamilyRequest } from '../../../src/agent/wire/genetlink.ts';
 import { decodeAcknowledgement, decodeMessages, encodeMessages, NLMSG_ERROR } from '../../../src/agent/wire/netlink.ts';
 import { AttributeWriter, decodeAttributes } from '../../../src/agent/wire/netlink-attributes.ts';
-import { bytesOf, exchange, payloadOf } from './netlink-recordings.ts';
+import { fromHex, getPayload, getRecordedExchange } from './netlink-recordings.ts';
 
 /** Linux 6.18's answer to `ip address add 10.1.1.1/32 dev lo`, the address being there: recorded with strace. */
-const EEXIST = bytesOf(
+const EEXIST = fromHex(
   '60000000020000026668016bb7120000efffffff28000000140005066668' +
     '016b00000000022000000100000008000200' +
     '0a010101080001000a010101230001006970763' +
@@ -18,16 +18,16 @@ const FIRST = 'ipvsadm -A -t 10.0.0.1:80 -s wrr';
 
 describe('netlink messages', () => {
   it('are byte for byte those that ipvsadm sends, but for its port', () => {
-    const { request } = exchange(FIRST);
+    const { request } = getRecordedExchange(FIRST);
     const [message] = decodeMessages(request);
-    expect(message).toMatchObject({ flags: 5, payload: payloadOf(request) });
+    expect(message).toMatchObject({ flags: 5, payload: getPayload(request) });
     const theirs = request.slice();
     theirs.fill(0, 12, 16);
     expect(encodeMessages([message!])).toEqual(theirs);
   });
 
   it('come in one datagram or several, an unpadded last one included', () => {
-    const all = exchange('ipvsadm -Sn', -5).answers;
+    const all = getRecordedExchange('ipvsadm -Sn', -5).answers;
     const apart = all.flatMap(decodeMessages);
     const together = decodeMessages(Uint8Array.from(Buffer.concat(all)));
     expect(together).toEqual(apart);
@@ -56,14 +56,14 @@ describe('netlink messages', () => {
     ['a length below the header', '0f000000030000000000000000000000'],
     ['a length beyond the datagram', '11000000030000000000000000000000'],
   ])('are refused whole: %s', (_name, hex) => {
-    expect(() => decodeMessages(bytesOf(hex))).toThrow(MalformedError);
+    expect(() => decodeMessages(fromHex(hex))).toThrow(MalformedError);
   });
 
   it('never throw anything else, whatever the bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         try {
-          for (const one of decodeMessages(bytes)) decodeAcknowledgement(one);
+          for (const message of decodeMessages(bytes)) decodeAcknowledgement(message);
         } catch (error) {
           expect(error).toBeInstanceOf(MalformedError);
         }
@@ -80,9 +80,9 @@ describe('acknowledgements', () => {
   });
 
   it('carry errno 0 for what was done, and an errno without words', () => {
-    const done = exchange(FIRST).answers.flatMap(decodeMessages);
+    const done = getRecordedExchange(FIRST).answers.flatMap(decodeMessages);
     expect(done.map(decodeAcknowledgement)).toEqual([{ errno: 0, text: undefined }]);
-    const refused = exchange('ipvsadm -A -t 10.0.0.9:80 -s nonesuch').answers.flatMap(decodeMessages);
+    const refused = getRecordedExchange('ipvsadm -A -t 10.0.0.9:80 -s nonesuch').answers.flatMap(decodeMessages);
     expect(refused.map(({ type }) => type)).toEqual([NLMSG_ERROR]);
     expect(refused.map(decodeAcknowledgement)).toEqual([{ errno: 2, text: undefined }]);
   });
@@ -90,7 +90,7 @@ describe('acknowledgements', () => {
   it('end a dump, also without an errno of their own', () => {
     const end = { type: 3, flags: 2, sequence: 1, payload: new Uint8Array() };
     expect(decodeAcknowledgement(end)).toEqual({ errno: 0, text: undefined });
-    expect(decodeAcknowledgement({ ...end, payload: bytesOf('fcffffff') }).errno).toBe(4);
+    expect(decodeAcknowledgement({ ...end, payload: fromHex('fcffffff') }).errno).toBe(4);
   });
 });
 
@@ -142,7 +142,7 @@ describe('attributes', () => {
     ['a length below the header', '0300010000000000'],
     ['a length beyond the end', '0900010000000000'],
   ])('are refused: %s', (_name, hex) => {
-    expect(() => decodeAttributes(bytesOf(hex))).toThrow(MalformedError);
+    expect(() => decodeAttributes(fromHex(hex))).toThrow(MalformedError);
   });
 
   it('keep any payload', () => {
@@ -151,7 +151,7 @@ describe('attributes', () => {
         const out = new AttributeWriter();
         for (const type of types) out.raw(type, payload);
         const attributes = decodeAttributes(out.done());
-        for (const type of types) expect(attributes.need(type)).toEqual(payload);
+        for (const type of types) expect(attributes.getRequired(type)).toEqual(payload);
       }),
     );
   });
@@ -159,10 +159,10 @@ describe('attributes', () => {
 
 describe('generic netlink', () => {
   it("asks for a family's number as ipvsadm does, and reads the kernel's answer", () => {
-    const { request, answers } = exchange(FIRST, 0);
-    expect(Buffer.from(encodeFamilyRequest('IPVS')).subarray(4)).toEqual(Buffer.from(payloadOf(request)).subarray(4));
-    const family = decodeFamilyId(payloadOf(answers[0]!));
-    expect(family).toBe(decodeMessages(exchange(FIRST).request)[0]?.type);
+    const { request, answers } = getRecordedExchange(FIRST, 0);
+    expect(Buffer.from(encodeFamilyRequest('IPVS')).subarray(4)).toEqual(Buffer.from(getPayload(request)).subarray(4));
+    const family = decodeFamilyId(getPayload(answers[0]!));
+    expect(family).toBe(decodeMessages(getRecordedExchange(FIRST).request)[0]?.type);
   });
 
   it('refuses a message without a header', () => {

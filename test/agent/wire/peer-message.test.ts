@@ -2,17 +2,17 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedError } from '../../../src/agent/wire/byte-cursor.ts';
 import {
-  decodeExchange,
-  type ExchangeEntry,
-  type ExchangeMessage,
+  decodePeerMessage,
   encodeEntry,
-  encodeExchange,
+  encodePeerMessage,
+  type PeerOverrideEntry,
+  type PeerSyncMessage,
 } from '../../../src/agent/wire/peer-message.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-const bytesOf = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text.replaceAll(/\s/g, ''), 'hex'));
+const fromHex = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text.replaceAll(/\s/g, ''), 'hex'));
 
-const drain: ExchangeEntry = {
+const drain: PeerOverrideEntry = {
   realserver: 'web1',
   service: null,
   weight: 0,
@@ -21,7 +21,7 @@ const drain: ExchangeEntry = {
   since: 256,
   until: null,
 };
-const message: ExchangeMessage = {
+const message: PeerSyncMessage = {
   cluster: 'shop',
   director: 'lb1',
   startedAt: 1,
@@ -43,21 +43,24 @@ const WRITTEN = `4c565358 01 01 0002
 
 describe('the exchange between directors', () => {
   it('is written as its picture says', () => {
-    expect(hex(encodeExchange(message))).toBe(hex(bytesOf(WRITTEN)));
+    expect(hex(encodePeerMessage(message))).toBe(hex(fromHex(WRITTEN)));
   });
 
   it('is read back, whatever a later release puts behind it', () => {
-    expect(decodeExchange(bytesOf(WRITTEN))).toEqual(message);
-    expect(decodeExchange(bytesOf(`${WRITTEN} 0badcafe`))).toEqual(message);
+    expect(decodePeerMessage(fromHex(WRITTEN))).toEqual(message);
+    expect(decodePeerMessage(fromHex(`${WRITTEN} 0badcafe`))).toEqual(message);
   });
 
   it('says what its sender does not see well, after what only a later release knows, too', () => {
-    const told = `01 000a 0008 31302e302e302e31`;
+    const degradedPart = `01 000a 0008 31302e302e302e31`;
     const blind = ['10.0.0.1'];
-    expect(hex(encodeExchange({ ...message, blind }))).toBe(hex(bytesOf(WRITTEN + told)));
-    expect(decodeExchange(bytesOf(`${WRITTEN} 07 0002 ffff ${told} 09 0001 00`))).toEqual({ ...message, blind });
-    expect(decodeExchange(encodeExchange({ ...message, blind: [] })).blind).toEqual([]);
-    expect(() => decodeExchange(bytesOf(`${WRITTEN} 01 0003 0008 31`))).toThrow(MalformedError);
+    expect(hex(encodePeerMessage({ ...message, blind }))).toBe(hex(fromHex(WRITTEN + degradedPart)));
+    expect(decodePeerMessage(fromHex(`${WRITTEN} 07 0002 ffff ${degradedPart} 09 0001 00`))).toEqual({
+      ...message,
+      blind,
+    });
+    expect(decodePeerMessage(encodePeerMessage({ ...message, blind: [] })).blind).toEqual([]);
+    expect(() => decodePeerMessage(fromHex(`${WRITTEN} 01 0003 0008 31`))).toThrow(MalformedError);
   });
 
   it.each([
@@ -69,14 +72,14 @@ describe('the exchange between directors', () => {
     ['a number beyond 2^53', WRITTEN.replace('0000000000000007', '8000000000000007')],
     ['a text that is not UTF-8', WRITTEN.replace('c3a9', 'c3c3')],
   ])('refuses %s', (_what, text) => {
-    expect(() => decodeExchange(bytesOf(text))).toThrow(MalformedError);
+    expect(() => decodePeerMessage(fromHex(text))).toThrow(MalformedError);
   });
 
   it('refuses to write a text that does not fit', () => {
     expect(() => encodeEntry({ ...drain, owner: 'x'.repeat(65_536) })).toThrow(RangeError);
   });
 
-  const whole = fc.maxSafeNat();
+  const anyInteger = fc.maxSafeNat();
   const text = fc.string({ unit: 'binary', maxLength: 20 });
   const entry = fc.record({
     realserver: text,
@@ -84,16 +87,16 @@ describe('the exchange between directors', () => {
     weight: fc.option(fc.nat(2 ** 31 - 1)),
     owner: text,
     reason: fc.option(text),
-    since: whole,
-    until: fc.option(whole),
+    since: anyInteger,
+    until: fc.option(anyInteger),
   });
-  const any: fc.Arbitrary<ExchangeMessage> = fc.record({
+  const any: fc.Arbitrary<PeerSyncMessage> = fc.record({
     cluster: text,
     director: text,
-    startedAt: whole,
-    counter: whole,
-    sentAt: whole,
-    generation: whole,
+    startedAt: anyInteger,
+    counter: anyInteger,
+    sentAt: anyInteger,
+    generation: anyInteger,
     hash: text,
     digest: text,
     masters: fc.array(text, { maxLength: 3 }),
@@ -103,30 +106,30 @@ describe('the exchange between directors', () => {
 
   it('reads back any message', () => {
     fc.assert(
-      fc.property(any, (one) => {
-        expect(decodeExchange(encodeExchange(one))).toEqual(one);
+      fc.property(any, (item) => {
+        expect(decodePeerMessage(encodePeerMessage(item))).toEqual(item);
       }),
     );
   });
 
   it('says MalformedError, and nothing else, of anything cut off or random', () => {
-    const judge = (bytes: Uint8Array): void => {
+    const tryDecode = (bytes: Uint8Array): void => {
       try {
-        decodeExchange(bytes);
+        decodePeerMessage(bytes);
       } catch (error) {
         expect(error).toBeInstanceOf(MalformedError);
       }
     };
-    const whole_ = encodeExchange(message);
-    for (let length = 0; length < whole_.length; length++) {
-      expect(() => decodeExchange(whole_.subarray(0, length))).toThrow(MalformedError);
+    const encoded = encodePeerMessage(message);
+    for (let length = 0; length < encoded.length; length++) {
+      expect(() => decodePeerMessage(encoded.subarray(0, length))).toThrow(MalformedError);
     }
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), judge), { numRuns: 5_000 });
+    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), tryDecode), { numRuns: 5_000 });
     fc.assert(
-      fc.property(any, fc.nat(), fc.nat(255), (one, at, value) => {
-        const bytes = encodeExchange(one);
+      fc.property(any, fc.nat(), fc.nat(255), (item, at, value) => {
+        const bytes = encodePeerMessage(item);
         bytes[at % bytes.length] = value;
-        judge(bytes);
+        tryDecode(bytes);
       }),
       { numRuns: 5_000 },
     );

@@ -4,13 +4,13 @@ import { MalformedError } from '../../../src/agent/wire/byte-cursor.ts';
 import { NLMSG_DONE } from '../../../src/agent/wire/netlink.ts';
 import { decodeAddress, encodeAddress, RTM_NEWADDR } from '../../../src/agent/wire/rtnetlink-address.ts';
 import type { Address } from '../../../src/model/address.ts';
-import { bytesOf, exchange, messagesOf, payloadOf, tree } from './netlink-recordings.ts';
+import { decodeDatagrams, fromHex, getPayload, getRecordedExchange, toAttributeTree } from './netlink-recordings.ts';
 
 const ADD =
   'ip address add 10.1.1.100/32 dev dummy0 label dummy0:vip broadcast 10.1.1.255 valid_lft 30 preferred_lft 30';
 const ADD6 = 'ip -6 address add 2001:db8::100/128 dev dummy0 nodad valid_lft forever preferred_lft 0';
 const ip = (text: string): Address => text as Address;
-const ifindexOf = (request: Uint8Array): number => payloadOf(request)[4]!;
+const getIfindex = (request: Uint8Array): number => getPayload(request)[4]!;
 
 const vip = {
   address: ip('10.1.1.100'),
@@ -23,32 +23,35 @@ const vip = {
 
 describe('rtnetlink addresses', () => {
   it('are added with the header and attributes that ip(8) sends', () => {
-    const { request } = exchange(ADD);
-    const ours = encodeAddress({ ...vip, ifindex: ifindexOf(request) });
-    expect(ours.slice(0, 8)).toEqual(payloadOf(request).slice(0, 8));
-    expect(tree(ours.slice(8))).toEqual(tree(payloadOf(request).slice(8)));
+    const { request } = getRecordedExchange(ADD);
+    const ours = encodeAddress({ ...vip, ifindex: getIfindex(request) });
+    expect(ours.slice(0, 8)).toEqual(getPayload(request).slice(0, 8));
+    expect(toAttributeTree(ours.slice(8))).toEqual(toAttributeTree(getPayload(request).slice(8)));
   });
 
   it('are added without duplicate address detection and deprecated for IPv6, as ip(8) writes these', () => {
-    const { request } = exchange(ADD6);
+    const { request } = getRecordedExchange(ADD6);
     const request6 = { ...vip, address: ip('2001:db8::100'), prefixLength: 128, label: null, broadcast: null };
-    const ours = tree(encodeAddress({ ...request6, ifindex: 2, validSeconds: null }).slice(8)) as [number, string][];
-    const theirs = tree(payloadOf(request).slice(8)) as [number, string][];
+    const ours = toAttributeTree(encodeAddress({ ...request6, ifindex: 2, validSeconds: null }).slice(8)) as [
+      number,
+      string,
+    ][];
+    const theirs = toAttributeTree(getPayload(request).slice(8)) as [number, string][];
     const [addresses, others] = [[1, 2], [6]].map(
       (types) => (list: [number, string][]) => list.filter(([type]) => types.includes(type)),
     );
     expect(addresses!(ours)).toEqual(addresses!(theirs));
     expect(others!(ours)).toEqual(others!(theirs));
     // ip writes this flag in the header's eight bits, we in the attribute of 32.
-    expect([payloadOf(request)[2], ours.find(([type]) => type === 8)]).toEqual([2, [8, '02000000']]);
+    expect([getPayload(request)[2], ours.find(([type]) => type === 8)]).toEqual([2, [8, '02000000']]);
   });
 
   it('are read from a dump of a real kernel', () => {
-    const { answers } = exchange('ip address show dev dummy0');
-    const found = messagesOf(answers)
+    const { answers } = getRecordedExchange('ip address show dev dummy0');
+    const found = decodeDatagrams(answers)
       .filter(({ type }) => type === RTM_NEWADDR)
       .map(({ payload }) => decodeAddress(payload));
-    expect(messagesOf(answers).at(-1)?.type).toBe(NLMSG_DONE);
+    expect(decodeDatagrams(answers).at(-1)?.type).toBe(NLMSG_DONE);
     expect(found.find(({ address }) => address === '10.1.1.100')).toMatchObject({
       family: 4,
       prefixLength: 32,
@@ -98,13 +101,13 @@ describe('rtnetlink addresses', () => {
         expect(error).toBeInstanceOf(MalformedError);
       }
     }
-    expect(() => decodeAddress(bytesOf('1c20000002000000'))).toThrow('family 28');
-    expect(() => decodeAddress(bytesOf('0220000002000000' + '070001000a010100'))).toThrow('3 bytes');
-    expect(() => decodeAddress(bytesOf('0220000002000000'))).toThrow('attribute 1 is missing');
+    expect(() => decodeAddress(fromHex('1c20000002000000'))).toThrow('family 28');
+    expect(() => decodeAddress(fromHex('0220000002000000' + '070001000a010100'))).toThrow('3 bytes');
+    expect(() => decodeAddress(fromHex('0220000002000000'))).toThrow('attribute 1 is missing');
   });
 
   it('have the local one of a point-to-point pair', () => {
-    const pair = bytesOf('0220000002000000' + '080001000a010102' + '080002000a010101');
+    const pair = fromHex('0220000002000000' + '080001000a010102' + '080002000a010101');
     expect(decodeAddress(pair)).toMatchObject({ address: '10.1.1.1', validSeconds: null, label: null });
   });
 });

@@ -10,25 +10,25 @@ import {
   encodeNoIpv6Address,
   encodeUp,
 } from '../../../src/agent/wire/rtnetlink-link.ts';
-import { bytesOf, exchange, messagesOf, payloadOf, tree } from './netlink-recordings.ts';
+import { decodeDatagrams, fromHex, getPayload, getRecordedExchange, toAttributeTree } from './netlink-recordings.ts';
 
 /** IFLA_LINKINFO, and IFLA_INFO_DATA in it. */
 const LINK_INFO = [18, 2];
 
-const attributesOf = (payload: Uint8Array, nested: readonly number[] = []): unknown[] =>
-  tree(payload.slice(16), nested);
+const getAttributes = (payload: Uint8Array, nested: readonly number[] = []): unknown[] =>
+  toAttributeTree(payload.slice(16), nested);
 /** Without the name: ip(8) tells a link that is there by its index. */
 const named = (payload: Uint8Array, nested: readonly number[] = []): unknown[] => {
-  const [first, ...rest] = attributesOf(payload, nested);
+  const [first, ...rest] = getAttributes(payload, nested);
   expect(first).toEqual([3, Buffer.from('vrrp.51\0').toString('hex')]);
   return rest;
 };
-const flagsOf = (payload: Uint8Array): string => Buffer.from(payload.slice(8, 16)).toString('hex');
+const getFlags = (payload: Uint8Array): string => Buffer.from(payload.slice(8, 16)).toString('hex');
 
 describe('rtnetlink links', () => {
   it("are read from a real kernel's answer", () => {
-    const { answers } = exchange('ip link show dev dummy0');
-    const [link] = messagesOf(answers).filter(({ type }) => type === 16);
+    const { answers } = getRecordedExchange('ip link show dev dummy0');
+    const [link] = decodeDatagrams(answers).filter(({ type }) => type === 16);
     expect(decodeLink(link!.payload)).toMatchObject({
       name: 'dummy0',
       up: true,
@@ -42,12 +42,12 @@ describe('rtnetlink links', () => {
   it('have no MAC where the address is not Ethernet, nor for loopback', () => {
     const header = '0000000001000000' + '4100000000000000';
     const name = '070003006c6f0000';
-    expect(decodeLink(bytesOf(`${header}${name}0a0001000000000000000000`))).toMatchObject({
+    expect(decodeLink(fromHex(`${header}${name}0a0001000000000000000000`))).toMatchObject({
       name: 'lo',
       mac: '',
       mtu: 0,
     });
-    expect(decodeLink(bytesOf(`${header}${name}080001000a000001`)).mac).toBe('');
+    expect(decodeLink(fromHex(`${header}${name}080001000a000001`)).mac).toBe('');
   });
 
   it('are refused when cut or nameless', () => {
@@ -56,8 +56,8 @@ describe('rtnetlink links', () => {
   });
 
   it('show a macvlan with what it lies on, its mode and its alias', () => {
-    const { answers } = exchange('ip -d link show dev vrrp.51', 2);
-    const [link] = messagesOf(answers).filter(({ type }) => type === 16);
+    const { answers } = getRecordedExchange('ip -d link show dev vrrp.51', 2);
+    const [link] = decodeDatagrams(answers).filter(({ type }) => type === 16);
     expect(decodeLink(link!.payload)).toMatchObject({
       name: 'vrrp.51',
       up: true,
@@ -65,12 +65,12 @@ describe('rtnetlink links', () => {
       alias: 'ours',
       macvlan: { baseIndex: 3, isVepa: true },
     });
-    const [base] = messagesOf(exchange('ip -d link show dev vrrp.51', 3).answers);
+    const [base] = decodeDatagrams(getRecordedExchange('ip -d link show dev vrrp.51', 3).answers);
     expect(decodeLink(base!.payload)).toMatchObject({ index: 3, name: 'dummy0', alias: '', macvlan: null });
   });
 
   it('of other kinds and modes are no such macvlan', () => {
-    const link = (info: string): unknown => decodeLink(bytesOf(`${'00'.repeat(16)}07000300780000${'00'}${info}`));
+    const link = (info: string): unknown => decodeLink(fromHex(`${'00'.repeat(16)}07000300780000${'00'}${info}`));
     const kind = '0c0001006d6163766c616e00';
     expect(link('')).toMatchObject({ macvlan: null });
     expect(link('0c00120008000100767400' + '00')).toMatchObject({ macvlan: null });
@@ -94,26 +94,26 @@ describe('rtnetlink links', () => {
 
 describe('requests for links', () => {
   it('make a macvlan as ip(8) does', () => {
-    const { request } = exchange(
+    const { request } = getRecordedExchange(
       'ip link add name vrrp.51 link dummy0 address 00:00:5e:00:01:33 type macvlan mode vepa',
     );
     const ours = encodeMacvlan({ name: 'vrrp.51', baseIndex: 3, mac: '00:00:5e:00:01:33' });
     expect(ours.slice(0, 16)).toEqual(new Uint8Array(16));
     // the kind with its NUL, where ip leaves it out: the kernel takes either (nla_strscpy)
-    const theirs = JSON.stringify(attributesOf(payloadOf(request), LINK_INFO));
-    expect(JSON.stringify(attributesOf(ours, LINK_INFO))).toBe(theirs.replace('6d6163766c616e', '6d6163766c616e00'));
+    const theirs = JSON.stringify(getAttributes(getPayload(request), LINK_INFO));
+    expect(JSON.stringify(getAttributes(ours, LINK_INFO))).toBe(theirs.replace('6d6163766c616e', '6d6163766c616e00'));
   });
 
   it('name it, keep IPv6 from giving it an address, and set it up, as ip(8) does', () => {
-    const theirs = (command: string): Uint8Array => payloadOf(exchange(command).request);
+    const theirs = (command: string): Uint8Array => getPayload(getRecordedExchange(command).request);
     const alias = theirs('ip link set dev vrrp.51 alias ours');
     expect(JSON.stringify(named(encodeAlias('vrrp.51', 'ours')))).toBe(
-      JSON.stringify(attributesOf(alias)).replace('6f757273', '6f75727300'),
+      JSON.stringify(getAttributes(alias)).replace('6f757273', '6f75727300'),
     );
     const mode = theirs('ip link set dev vrrp.51 addrgenmode none');
-    expect(named(encodeNoIpv6Address('vrrp.51'), [26, 10])).toEqual(attributesOf(mode, [26, 10]));
-    expect(flagsOf(encodeUp('vrrp.51', true))).toBe(flagsOf(theirs('ip link set dev vrrp.51 up')));
-    expect(flagsOf(encodeUp('vrrp.51', false))).toBe('0000000001000000');
+    expect(named(encodeNoIpv6Address('vrrp.51'), [26, 10])).toEqual(getAttributes(mode, [26, 10]));
+    expect(getFlags(encodeUp('vrrp.51', true))).toBe(getFlags(theirs('ip link set dev vrrp.51 up')));
+    expect(getFlags(encodeUp('vrrp.51', false))).toBe('0000000001000000');
     expect(encodeLinkRemoval(4)).toEqual(theirs('ip link del dev vrrp.51'));
   });
 

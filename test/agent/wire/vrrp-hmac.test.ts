@@ -3,22 +3,22 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Advertisement, encodeAdvertisement, parseAdvertisement } from '../../../src/agent/wire/vrrp.ts';
 import {
+  buildTrailer,
   type HmacSha256,
   isSignedBy,
   parseTrailer,
   splitTrailer,
   TRAILER_BYTES,
-  trailerOf,
 } from '../../../src/agent/wire/vrrp-hmac.ts';
-import { type Address, familyOf } from '../../../src/model/address.ts';
+import { type Address, getFamily } from '../../../src/model/address.ts';
 import golden from '../../golden/vrrp-hmac.json' with { type: 'json' };
 
 const hmac: HmacSha256 = (key, bytes) => createHmac('sha256', key).update(bytes).digest();
-const bytesOf = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
+const fromHex = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
 
 type Vector = (typeof golden.vectors)[number];
 
-const advertisementOf = ({ version, vrid, priority, addresses, interval }: Vector): Advertisement => ({
+const toAdvertisement = ({ version, vrid, priority, addresses, interval }: Vector): Advertisement => ({
   version: version as 2 | 3,
   vrid,
   priority,
@@ -26,19 +26,19 @@ const advertisementOf = ({ version, vrid, priority, addresses, interval }: Vecto
   advertIntervalMs: version === 2 ? interval * 1000 : interval * 10,
   authentication: version === 2 ? { type: 0, data: '' } : null,
 });
-const endpointsOf = (one: Vector) => ({ source: one.source as Address, destination: one.destination as Address });
-const sequenceOf = ({ seconds, fraction, counter }: Vector): bigint =>
+const toEndpoints = (item: Vector) => ({ source: item.source as Address, destination: item.destination as Address });
+const toSequence = ({ seconds, fraction, counter }: Vector): bigint =>
   (BigInt(seconds) << 32n) | (BigInt(fraction) << 16n) | BigInt(counter);
 
 /** As a receiver takes it apart. */
-function apart(payload: Uint8Array, source: Address): { message: Uint8Array; trailer: Uint8Array } {
-  const { message, trailer } = splitTrailer(payload, familyOf(source));
+function split(payload: Uint8Array, source: Address): { message: Uint8Array; trailer: Uint8Array } {
+  const { message, trailer } = splitTrailer(payload, getFamily(source));
   if (trailer === null) throw new Error('no trailer');
   return { message, trailer };
 }
 
 const signedBy = (key: string, hex: string, source: string): boolean =>
-  isSignedBy(bytesOf(key), { ...apart(bytesOf(hex), source as Address), source: source as Address }, hmac);
+  isSignedBy(fromHex(key), { ...split(fromHex(hex), source as Address), source: source as Address }, hmac);
 
 describe('signed advertisements that another program made', () => {
   it('are here in every form, with the two of the draft', () => {
@@ -46,39 +46,39 @@ describe('signed advertisements that another program made', () => {
     expect(names).toEqual(expect.arrayContaining(['draft, IPv4', 'draft, IPv6', 'version 2', 'passphrase']));
   });
 
-  it.each(golden.vectors)('$name is what we would send', (one) => {
-    const source = one.source as Address;
-    const signing = { source, keyId: one.keyId, key: bytesOf(one.key), sequence: sequenceOf(one) };
-    const bytes = encodeAdvertisement(advertisementOf(one), one.checksum as 'plain', endpointsOf(one), (message) =>
-      trailerOf(message, signing, hmac),
+  it.each(golden.vectors)('$name is what we would send', (item) => {
+    const source = item.source as Address;
+    const signing = { source, keyId: item.keyId, key: fromHex(item.key), sequence: toSequence(item) };
+    const bytes = encodeAdvertisement(toAdvertisement(item), item.checksum as 'plain', toEndpoints(item), (message) =>
+      buildTrailer(message, signing, hmac),
     );
-    expect(Buffer.from(bytes).toString('hex')).toBe(one.hex);
+    expect(Buffer.from(bytes).toString('hex')).toBe(item.hex);
   });
 
-  it.each(golden.vectors)('$name is read and believed', (one) => {
-    const { message, trailer } = apart(bytesOf(one.hex), one.source as Address);
-    expect(parseAdvertisement(message, endpointsOf(one), trailer)).toEqual({
+  it.each(golden.vectors)('$name is read and believed', (item) => {
+    const { message, trailer } = split(fromHex(item.hex), item.source as Address);
+    expect(parseAdvertisement(message, toEndpoints(item), trailer)).toEqual({
       ok: true,
-      advertisement: advertisementOf(one),
-      checksum: one.version === 2 ? 'plain' : one.checksum,
+      advertisement: toAdvertisement(item),
+      checksum: item.version === 2 ? 'plain' : item.checksum,
     });
-    expect(parseTrailer(trailer)).toMatchObject({ keyId: one.keyId, sequence: sequenceOf(one) });
-    expect(signedBy(one.key, one.hex, one.source)).toBe(true);
+    expect(parseTrailer(trailer)).toMatchObject({ keyId: item.keyId, sequence: toSequence(item) });
+    expect(signedBy(item.key, item.hex, item.source)).toBe(true);
   });
 
-  it.each(golden.vectors)('$name is of nobody who has another key, speaks from elsewhere or turned a bit', (one) => {
-    expect(signedBy(`${one.key.slice(0, -2)}00`, one.hex, one.source)).toBe(false);
-    expect(signedBy(one.key, one.hex, one.source.replace(/10$/, '20'))).toBe(false);
-    const good = bytesOf(one.hex);
+  it.each(golden.vectors)('$name is of nobody who has another key, speaks from elsewhere or turned a bit', (item) => {
+    expect(signedBy(`${item.key.slice(0, -2)}00`, item.hex, item.source)).toBe(false);
+    expect(signedBy(item.key, item.hex, item.source.replace(/10$/, '20'))).toBe(false);
+    const good = fromHex(item.hex);
     for (let bit = 0; bit < good.length * 8; bit++) {
       // the count says where the trailer begins, and the checksum is not signed
       if (bit >> 3 === 3 || bit >> 3 === 6 || bit >> 3 === 7) continue;
       const bytes = good.slice();
       bytes[bit >> 3] = (bytes[bit >> 3] ?? 0) ^ (1 << (bit & 7));
-      const { message, trailer } = splitTrailer(bytes, familyOf(one.source as Address));
-      const isBelieved =
-        trailer !== null && isSignedBy(bytesOf(one.key), { message, trailer, source: one.source as Address }, hmac);
-      expect(isBelieved, `bit ${bit}`).toBe(false);
+      const { message, trailer } = splitTrailer(bytes, getFamily(item.source as Address));
+      const isAccepted =
+        trailer !== null && isSignedBy(fromHex(item.key), { message, trailer, source: item.source as Address }, hmac);
+      expect(isAccepted, `bit ${bit}`).toBe(false);
     }
   });
 });
@@ -95,22 +95,22 @@ describe('a trailer', () => {
     ['with something in its reserved field', `01010001${good.slice(8)}`],
     ['with something in the first byte of that', `01018000${good.slice(8)}`],
   ])('%s is none', (_name, hex) => {
-    expect(parseTrailer(bytesOf(good))).toBeDefined();
-    expect(parseTrailer(bytesOf(hex))).toBeUndefined();
+    expect(parseTrailer(fromHex(good))).toBeDefined();
+    expect(parseTrailer(fromHex(hex))).toBeUndefined();
   });
 
   it('is found by the length that the message tells, and by nothing else', () => {
-    const payload = bytesOf(golden.vectors[0]?.hex ?? '');
-    expect(splitTrailer(payload, 4).trailer).toEqual(bytesOf(good));
+    const payload = fromHex(golden.vectors[0]?.hex ?? '');
+    expect(splitTrailer(payload, 4).trailer).toEqual(fromHex(good));
     for (let length = 0; length < payload.length; length++)
       expect(splitTrailer(payload.subarray(0, length), 4).trailer).toBeNull();
     expect(splitTrailer(Uint8Array.from([...payload, 0]), 4).trailer).toBeNull();
     expect(splitTrailer(payload, 6).trailer).toBeNull();
     // seven more IPv4 addresses are as long as a trailer
     const eight = encodeAdvertisement(
-      { ...advertisementOf(golden.vectors[0]!), addresses: Array.from({ length: 8 }, () => '192.0.2.1' as Address) },
+      { ...toAdvertisement(golden.vectors[0]!), addresses: Array.from({ length: 8 }, () => '192.0.2.1' as Address) },
       'plain',
-      endpointsOf(golden.vectors[0]!),
+      toEndpoints(golden.vectors[0]!),
     );
     expect(splitTrailer(eight, 4)).toEqual({ message: eight, trailer: null });
   });
@@ -138,7 +138,7 @@ describe('a trailer', () => {
         key,
         address,
         (message, keyId, sequence, own, other, source) => {
-          const trailer = trailerOf(message, { source, keyId, key: own, sequence }, hmac);
+          const trailer = buildTrailer(message, { source, keyId, key: own, sequence }, hmac);
           expect(trailer.length).toBe(TRAILER_BYTES);
           expect(parseTrailer(trailer)).toEqual({ keyId, sequence, mac: trailer.slice(12) });
           expect(isSignedBy(own, { message, trailer, source }, hmac)).toBe(true);

@@ -5,7 +5,7 @@ import { type Address, addressFromBytes } from '../../../src/model/address.ts';
 import golden from '../../golden/vrrp.json' with { type: 'json' };
 
 const ENDPOINTS = { source: '10.9.0.1' as Address, destination: '224.0.0.18' as Address };
-const bytesOf = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
+const fromHex = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
 
 /** What the daemon was told to send, as our value. */
 function configuredValue({ configured }: (typeof golden.packets)[number]): Advertisement {
@@ -39,7 +39,7 @@ describe('packets of real daemons', () => {
 
   it.each(golden.packets)('$name is read', (packet) => {
     const endpoints = { source: packet.source as Address, destination: packet.destination as Address };
-    expect(parseAdvertisement(bytesOf(packet.hex), endpoints)).toEqual({
+    expect(parseAdvertisement(fromHex(packet.hex), endpoints)).toEqual({
       ok: true,
       advertisement: configuredValue(packet),
       checksum: packet.configured.checksum,
@@ -70,7 +70,7 @@ describe('version 3 without the pseudo-header', () => {
   };
 
   it('is read, and told apart', () => {
-    expect(parseAdvertisement(bytesOf(hex), ENDPOINTS)).toEqual({ ok: true, advertisement: value, checksum: 'plain' });
+    expect(parseAdvertisement(fromHex(hex), ENDPOINTS)).toEqual({ ok: true, advertisement: value, checksum: 'plain' });
   });
 
   it('is sent when it is asked for', () => {
@@ -82,7 +82,7 @@ describe('malformed packets', () => {
   /** VRID 255, priority 1, 1 s. By hand: 31ff + 0101 + 0064 + 0a09 + 0064 = 3dd1, inverted c22e. */
   const good = '31ff01010064c22e0a090064';
   it('are made from a good one', () => {
-    expect(parseAdvertisement(bytesOf(good), ENDPOINTS).ok).toBe(true);
+    expect(parseAdvertisement(fromHex(good), ENDPOINTS).ok).toBe(true);
   });
 
   it.each([
@@ -109,13 +109,13 @@ describe('malformed packets', () => {
       { problem: 'checksum', vrid: 51, version: 2 },
     ],
   ])('%s', (_name, hex, refused) => {
-    expect(parseAdvertisement(bytesOf(hex), ENDPOINTS)).toEqual({ ok: false, ...refused });
+    expect(parseAdvertisement(fromHex(hex), ENDPOINTS)).toEqual({ ok: false, ...refused });
   });
 
   it('may also be the good one with any single byte changed: never believed as it was, never a throw', () => {
     for (let index = 0; index < good.length / 2; index++) {
       for (let value = 0; value < 256; value++) {
-        const bytes = bytesOf(good);
+        const bytes = fromHex(good);
         if (bytes[index] === value) continue;
         bytes[index] = value;
         expect(parseAdvertisement(bytes, ENDPOINTS).ok).toBe(false);
@@ -183,7 +183,7 @@ describe('round trip', () => {
   });
 
   it('reads from the middle of a larger buffer', () => {
-    const wide = bytesOf(`ffff${golden.packets[0]?.hex}ffff`);
+    const wide = fromHex(`ffff${golden.packets[0]?.hex}ffff`);
     expect(parseAdvertisement(wide.subarray(2, -2), ENDPOINTS).ok).toBe(true);
   });
 });

@@ -7,13 +7,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { probePlan } from '../../../src/agent/checks/health/probe-plan.ts';
+import { buildProbePlan } from '../../../src/agent/checks/health/probe-plan.ts';
 import { Prober } from '../../../src/agent/checks/prober.ts';
-import { probeMaker } from '../../../src/agent/checks/probes/probe-factory.ts';
+import { createProbeFactory } from '../../../src/agent/checks/probes/probe-factory.ts';
 import { systemClock } from '../../../src/agent/kernel/clock.ts';
-import { openPeerSockets } from '../../../src/agent/kernel/probe-sockets.ts';
+import { openProbeSockets } from '../../../src/agent/kernel/probe-sockets.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
-import { openStreams } from '../../../src/agent/kernel/tcp-connector.ts';
+import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
 import { LatenessWatch } from '../director/lateness.ts';
 import { end, filesIn, start, startVrrp } from '../director/processes.ts';
 import { DIP, storedConfig } from '../director/topology.ts';
@@ -57,15 +57,15 @@ const lateQuiet = await quiet.end();
 let checks = 0;
 let failed = 0;
 const rawio = loadRawio();
-const probeOf = probeMaker({
-  sockets: openPeerSockets(rawio),
-  streams: openStreams(rawio),
+const probeOf = createProbeFactory({
+  sockets: openProbeSockets(rawio),
+  streams: createTcpConnector(rawio),
   runScript: () => Promise.resolve({ exitCode: null, problem: 'no scripts here' }),
 });
 const prober = new Prober({
   clock: systemClock,
   random: Math.random,
-  probeOf: (spec) => {
+  createProbe: (spec) => {
     const probe = probeOf(spec);
     return async (signal) => {
       const result = await probe(signal);
@@ -74,11 +74,11 @@ const prober = new Prober({
       return result;
     };
   },
-  damps: () => true,
-  onVerdict: () => {},
-  onWeight: () => {},
+  shouldDamp: () => true,
+  onHealthChange: () => {},
+  onWeightChange: () => {},
 });
-prober.configure(probePlan(stored.config, stored.self));
+prober.configure(buildProbePlan(stored.config, stored.self));
 await sleep(WARMUP_MS);
 const watch = new LatenessWatch(vrrpSocket);
 const [checksBefore, failedBefore, before, from] = [checks, failed, process.cpuUsage(), performance.now()];

@@ -76,7 +76,7 @@ function familyOf(pid: number): number[] {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   const parents = new Map(pids.map((name) => [Number(name), parentOf(name)]));
   const found = [pid];
-  for (const one of found) for (const [child, parent] of parents) if (parent === one) found.push(child);
+  for (const item of found) for (const [child, parent] of parents) if (parent === item) found.push(child);
   return found;
 }
 

@@ -29,7 +29,8 @@ export function topologyText(setting: Setting): string {
   const { mode, advertMs } = setting;
   const net = inside(setting);
   const dips = [...new Set(['front', net] as const)];
-  const dip = (director: Director) => dips.map((one) => `${interfaceOf(one)}: ${addressOf(director, one)}`).join(', ');
+  const dip = (director: Director) =>
+    dips.map((item) => `${interfaceOf(item)}: ${addressOf(director, item)}`).join(', ');
   const gateway = mode === 'nat' ? `, gateway: ${GATEWAY}` : '';
   const advert = `advert_interval: ${advertMs}ms`;
   return [
@@ -101,7 +102,7 @@ interface InstanceWish extends KeepalivedWish {
 
 function keepalivedInstance(wish: InstanceWish): string {
   const { name, vrid, network, vip, setting, director, preempts = false } = wish;
-  const peer = DIRECTORS.find((one) => one !== director) ?? director;
+  const peer = DIRECTORS.find((candidate) => candidate !== director) ?? director;
   return `vrrp_instance ${name} {
   state BACKUP
   interface ${interfaceOf(network)}

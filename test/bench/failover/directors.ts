@@ -49,9 +49,9 @@ export async function settled({ lab }: Stage, peer: Peer): Promise<Director> {
   const seen = await until(
     async () => ({
       held: await holders(lab),
-      ready: await Promise.all(DIRECTORS.map((one) => isReady(lab, one, peer))),
+      ready: await Promise.all(DIRECTORS.map((director) => isReady(lab, director, peer))),
     }),
-    ({ held, ready }) => held.length === 1 && ready.every((one) => one),
+    ({ held, ready }) => held.length === 1 && ready.every((item) => item),
     90_000,
   );
   return seen.held[0] ?? 'lb1';

@@ -63,6 +63,6 @@ function print(plan: BenchPlan, { rounds, busy }: Figures): void {
   const faults = new Set(rows.map(({ fault }) => fault));
   console.log(`\n${[...faults].map((fault) => `${fault}: ${FAULT_TEXTS[fault]}`).join('\n')}\n`);
   console.log(tableText(rows));
-  for (const one of busy) console.log(busyText(one));
+  for (const item of busy) console.log(busyText(item));
   console.log(`\n${goals.map(goalText).join('\n')}`);
 }

@@ -33,7 +33,7 @@ export async function watchHolders(lab: Lab, vip: string, master: Director): Pro
     changes,
     async taken(director, timeoutMs) {
       for (const deadline = nowMs() + timeoutMs; ; await sleep(5)) {
-        const change = changes.find((one) => one.director === director && one.holds);
+        const change = changes.find((candidate) => candidate.director === director && candidate.holds);
         if (change !== undefined) return change;
         if (nowMs() > deadline) throw new Error(`${director} did not take the VIP within ${timeoutMs} ms`);
       }

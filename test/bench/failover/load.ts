@@ -46,7 +46,7 @@ export async function startLoad(lab: Lab, rate: number): Promise<Load> {
   const held = { freshSource: true, everyMs: 0, patienceMs: PATIENCE_MS };
   const early = startHeld(lab, URL_OF_SERVICE, { ...held, connections: EARLY, downloads: DOWNLOADS, spacingMs: 10 });
   const all = [requests, probes, early];
-  const endAll = () => Promise.allSettled([...all, late].map((one) => one.stop()));
+  const endAll = () => Promise.allSettled([...all, late].map((item) => item.stop()));
   const late = startHeld(lab, URL_OF_SERVICE, { ...held, connections: 5_000, spacingMs: OPENING_EVERY_MS });
   try {
     await early.until(

@@ -29,7 +29,7 @@ export function parseOptions(args: readonly string[]): BenchPlan {
     peers: listOf(values.peer, PEERS, '--peer') ?? base.peers,
     modes: listOf(values.mode, MODES, '--mode') ?? base.modes,
     advertsMs: values.advert?.split(',').map(parseDurationMs) ?? base.advertsMs,
-    rates: values.rate?.split(',').map((one) => countOf(one, '--rate')) ?? base.rates,
+    rates: values.rate?.split(',').map((item) => countOf(item, '--rate')) ?? base.rates,
     faults: only === undefined ? base.faults : FAULTS.filter((fault) => only.includes(fault)),
     runs: values.runs === undefined ? base.runs : countOf(values.runs, '--runs'),
     busySeconds: only === undefined || only.includes('busy') ? busySeconds : 0,

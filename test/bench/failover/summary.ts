@@ -39,7 +39,8 @@ export function rowsOf(rounds: readonly Round[]): Row[] {
     const [first] = group;
     if (first === undefined) return [];
     const measured = group.flatMap((round) => round.measured ?? []);
-    const sum = (of: (one: (typeof measured)[number]) => number) => measured.reduce((total, one) => total + of(one), 0);
+    const sum = (of: (item: (typeof measured)[number]) => number) =>
+      measured.reduce((total, item) => total + of(item), 0);
     return [
       {
         peer: first.peer,

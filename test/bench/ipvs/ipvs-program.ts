@@ -7,8 +7,8 @@ import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StoredConfig } from '../../../src/agent/config/config-schema.ts';
-import { type DesiredService, desiredTable } from '../../../src/agent/ipvs/table/desired-table.ts';
-import { TableKeeper } from '../../../src/agent/ipvs/table-reconciler.ts';
+import { buildDesiredTable, type DesiredService } from '../../../src/agent/ipvs/table/desired-table.ts';
+import { TableReconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
 import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
@@ -44,28 +44,28 @@ function restored(table: readonly string[]): number {
 }
 
 function wanted({ config }: StoredConfig): DesiredService[] {
-  return desiredTable(config, {
-    judge: () => ({ verdict: 'up', forMs: 0, weight: null }),
+  return buildDesiredTable(config, {
+    getHealth: () => ({ verdict: 'up', forMs: 0, weight: null }),
     overrides: [],
     wallMs: Date.now(),
   });
 }
 
 /** As the agent has it, remembering on a disk of its own what is ours. */
-function keeperOf(name: string): TableKeeper {
-  return new TableKeeper({
+function keeperOf(name: string): TableReconciler {
+  return new TableReconciler({
     ipvs,
     journal: new Journal(() => {}, Date.now),
     wall: Date.now,
     ownershipPath: join(folder, `${name}.json`),
     withdrawn: () => new Set(),
-    isOurs: () => false,
-    forgetting: (work) => work(),
-    reschedule: () => {},
+    isInternal: () => false,
+    withConnectionExpiry: (work) => work(),
+    setRescheduling: () => {},
   });
 }
 
-async function reconciled(keeper: TableKeeper, desired: readonly DesiredService[]): Promise<Taken> {
+async function reconciled(keeper: TableReconciler, desired: readonly DesiredService[]): Promise<Taken> {
   const [took, { errors }] = await taken(() => keeper.reconcile(desired, 'the benchmark'));
   if (errors.length > 0) throw new Error(errors[0]);
   return took;
@@ -101,7 +101,10 @@ async function bigService(): Promise<BigService> {
   const [read, entries] = await taken(() => ipvs.read());
   const unchanged = await reconciled(keeper, desired);
   const [service] = desired;
-  const changed = service?.destinations.map((one, index) => (index === big - 1 ? { ...one, weight: 7 } : one)) ?? [];
+  const changed =
+    service?.destinations.map((destination, index) =>
+      index === big - 1 ? { ...destination, weight: 7 } : destination,
+    ) ?? [];
   const oneWeight = await reconciled(keeper, service === undefined ? [] : [{ ...service, destinations: changed }]);
   const ours = saved();
   await ipvs.flush();

@@ -23,7 +23,7 @@ export interface IpvsSummary {
 
 export function summaryOf(rounds: readonly IpvsRound[]): IpvsSummary {
   const of = (value: (round: IpvsRound) => number) => median(rounds.map(value));
-  const unchanged = (value: (taken: Taken) => number) => median(rounds.flatMap((one) => one.unchanged.map(value)));
+  const unchanged = (value: (taken: Taken) => number) => median(rounds.flatMap((round) => round.unchanged.map(value)));
   return {
     lines: rounds[0]?.lines ?? 0,
     programMs: of(({ program }) => program.wallMs),

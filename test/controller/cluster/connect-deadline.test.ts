@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { promptConnect } from '../../../src/controller/cluster/connect-deadline.ts';
-import { failureOf } from '../../../src/controller/cluster/failure.ts';
+import { withConnectDeadline } from '../../../src/controller/cluster/connect-deadline.ts';
+import { toHostFailure } from '../../../src/controller/cluster/failure.ts';
 import type { Connect, Connection, HostConnection } from '../../../src/controller/transport/ssh/connection.ts';
 
 const host = (name: string) => ({ name }) as HostConnection;
 
 function transport() {
-  const waiting = new Map<string, { resolve: (one: Connection) => void; reject: (error: Error) => void }>();
+  const waiting = new Map<string, { resolve: (connection: Connection) => void; reject: (error: Error) => void }>();
   const closed: string[] = [];
   const aborted: string[] = [];
   const connect: Connect = ({ name }, options) =>
@@ -22,8 +22,11 @@ function transport() {
 describe('connecting promptly', () => {
   it('gives up whoever answers much later than the first, and closes what comes too late', async () => {
     const { connect, answer, closed, aborted } = transport();
-    const prompt = promptConnect(connect, 20);
-    const [one, other] = [prompt(host('lb1')), prompt(host('lb2')).catch((error: unknown) => failureOf('lb2', error))];
+    const prompt = withConnectDeadline(connect, 20);
+    const [one, other] = [
+      prompt(host('lb1')),
+      prompt(host('lb2')).catch((error: unknown) => toHostFailure('lb2', error)),
+    ];
     answer('lb1');
     await one;
     expect(await other).toMatchObject({
@@ -37,7 +40,7 @@ describe('connecting promptly', () => {
 
   it('waits for the first as long as that takes, and heeds no failure', async () => {
     const { connect, answer, fail, aborted } = transport();
-    const prompt = promptConnect(connect, 1);
+    const prompt = withConnectDeadline(connect, 1);
     const [one, other] = [prompt(host('lb1')), prompt(host('lb2'))];
     fail('lb1');
     await expect(one).rejects.toThrow('refused');

@@ -5,7 +5,12 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { breakText, freeText, lookText, takeText } from '../../../src/controller/cluster/lock-script.ts';
+import {
+  buildAcquireScript,
+  buildBreakScript,
+  buildInspectScript,
+  buildReleaseScript,
+} from '../../../src/controller/cluster/lock-script.ts';
 
 let root = '';
 let folder = '';
@@ -22,7 +27,7 @@ afterEach(() => {
 });
 
 /** `ss -Htnpi` as iproute2 6.1 prints it: a line for the socket, one for its figures. */
-function playSs(pid: number, figures: string): string {
+function fakeSs(pid: number, figures: string): string {
   const bin = join(root, 'bin');
   mkdirSync(bin);
   const text = `ESTAB 0 0 10.77.0.12:22 10.77.0.254:40000 users:(("sshd",pid=${pid},fd=4))
@@ -39,14 +44,14 @@ async function startHolder(): Promise<{
   readonly shell: number;
   readonly ended: Promise<unknown>;
 }> {
-  const inner = `${takeText(folder, '{"token":"old","who":"other"}')}\necho $$; read -r _`;
+  const inner = `${buildAcquireScript(folder, '{"token":"old","who":"other"}')}\necho $$; read -r _`;
   const child = spawn('sh', ['-c', 'sh -c "$0"; :', inner], { stdio: ['pipe', 'pipe', 'inherit'] });
   started.push(child);
   const [printed] = await once(child.stdout, 'data');
   return { sshd: child.pid ?? 0, shell: Number(String(printed)), ended: once(child, 'exit') };
 }
 
-const isThere = (pid: number) =>
+const isAlive = (pid: number) =>
   existsSync(`/proc/${pid}`) && !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
 
 describe.each([
@@ -59,14 +64,14 @@ describe.each([
       stdio: 'pipe',
       env: { PATH: `${bin}:${process.env['PATH']}` },
     });
-  const take = (bin?: string) => sh(takeText(folder, '{"token":"new","who":"me"}'), bin);
+  const take = (bin?: string) => sh(buildAcquireScript(folder, '{"token":"new","who":"me"}'), bin);
 
   it('gives an abandoned lock to one of two that find it at once', () => {
     take();
     const bin = join(root, 'bin');
     mkdirSync(bin);
     // The second comes just as the first is about to put the old lock aside.
-    const second = `PATH=\${PATH#*:}\n(${takeText(folder, '{"token":"second"}')}) >${root}/second\nexec mv "$@"`;
+    const second = `PATH=\${PATH#*:}\n(${buildAcquireScript(folder, '{"token":"second"}')}) >${root}/second\nexec mv "$@"`;
     writeFileSync(join(bin, 'mv'), `#!/bin/sh\n${second}\n`, { mode: 0o755 });
     expect(take(bin)).toBe('');
     expect(readFileSync(join(root, 'second'), 'utf8')).toMatch(/^held/);
@@ -74,11 +79,11 @@ describe.each([
 
   it('takes a lock that nobody has, and gives back its own only', () => {
     expect(take()).toBe('');
-    sh(freeText(folder, 'other'));
+    sh(buildReleaseScript(folder, 'other'));
     expect(existsSync(folder)).toBe(true);
-    sh(freeText(folder, 'new'));
+    sh(buildReleaseScript(folder, 'new'));
     expect(existsSync(folder)).toBe(false);
-    sh(freeText(folder, 'new'));
+    sh(buildReleaseScript(folder, 'new'));
   });
 
   it('takes over the lock of a shell that is gone', () => {
@@ -92,42 +97,42 @@ describe.each([
     ['heard it just now', 'lastsnd:4 lastack:70000'],
   ])('leaves the lock to a shell whose connection %s', async (_what, figures) => {
     const { sshd, shell } = await startHolder();
-    expect(take(playSs(sshd, figures))).toBe('held\n{"token":"old","who":"other"}\n');
-    expect(isThere(shell)).toBe(true);
+    expect(take(fakeSs(sshd, figures))).toBe('held\n{"token":"old","who":"other"}\n');
+    expect(isAlive(shell)).toBe(true);
   });
 
   it('leaves the lock to a shell of which it knows no connection', async () => {
     await startHolder();
-    expect(take(playSs(1, 'lastsnd:99999 lastrcv:99999 lastack:99999'))).toContain('held');
+    expect(take(fakeSs(1, 'lastsnd:99999 lastrcv:99999 lastack:99999'))).toContain('held');
   });
 
   it.each(['lastsnd:99999 lastrcv:30001 lastack:50000', 'lastsnd:4 lastrcv:1.2e+06 lastack:1.2e+06'])(
     'ends a shell whose client has been silent (%s), and takes its lock',
     async (figures) => {
       const { sshd, shell, ended } = await startHolder();
-      expect(take(playSs(sshd, figures))).toBe('');
+      expect(take(fakeSs(sshd, figures))).toBe('');
       await ended;
-      await expect.poll(() => isThere(shell)).toBe(false);
+      await expect.poll(() => isAlive(shell)).toBe(false);
       expect(readFileSync(join(folder, 'holder'), 'utf8')).toContain('"new"');
     },
   );
 
   it('tells who has the lock, and whether that shell lives, is deaf or is gone', async () => {
-    expect(sh(lookText(folder))).toBe('');
+    expect(sh(buildInspectScript(folder))).toBe('');
     take();
-    expect(sh(lookText(folder))).toBe('gone\n{"token":"new","who":"me"}\n');
+    expect(sh(buildInspectScript(folder))).toBe('gone\n{"token":"new","who":"me"}\n');
     const { sshd } = await startHolder();
-    expect(sh(lookText(folder))).toBe('lives\n{"token":"old","who":"other"}\n');
-    const silent = playSs(sshd, 'lastsnd:99999 lastrcv:99999 lastack:99999');
-    expect(sh(lookText(folder), silent)).toMatch(/^deaf\n/);
+    expect(sh(buildInspectScript(folder))).toBe('lives\n{"token":"old","who":"other"}\n');
+    const silent = fakeSs(sshd, 'lastsnd:99999 lastrcv:99999 lastack:99999');
+    expect(sh(buildInspectScript(folder), silent)).toMatch(/^deaf\n/);
   });
 
   it('is broken with the shell that holds it, and where there is none nothing happens', async () => {
-    sh(breakText(folder));
+    sh(buildBreakScript(folder));
     const { shell, ended } = await startHolder();
-    sh(breakText(folder));
+    sh(buildBreakScript(folder));
     await ended;
-    expect(isThere(shell)).toBe(false);
+    expect(isAlive(shell)).toBe(false);
     expect(existsSync(folder)).toBe(false);
   });
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { fail, type HostRun, type Run } from '../../../src/controller/cluster/apply/run.ts';
-import { hostFailure } from '../../../src/controller/cluster/failure.ts';
-import { maskFor, secretsIn } from '../../../src/controller/cluster/redact.ts';
+import { failHost, type HostRun, type Run } from '../../../src/controller/cluster/apply/run.ts';
+import { createHostFailure } from '../../../src/controller/cluster/failure.ts';
+import { createRedactor, findSecrets } from '../../../src/controller/cluster/redact.ts';
 
 const CONFIG = {
   alerts: { smtp: { password: { source: 'literal', value: 'pa"ss\\word' } } },
@@ -12,11 +12,11 @@ const CONFIG = {
 
 describe('masking', () => {
   it('knows secrets by their shape, wherever they are', () => {
-    expect(secretsIn(CONFIG)).toEqual(['pa"ss\\word', 'ab']);
+    expect(findSecrets(CONFIG)).toEqual(['pa"ss\\word', 'ab']);
   });
 
   it('hides them as they are and as JSON writes them, but no two letters that may be anything', () => {
-    const mask = maskFor(CONFIG);
+    const mask = createRedactor(CONFIG);
     expect(mask('login with pa"ss\\word failed')).toBe('login with *** failed');
     expect(mask(`sent ${JSON.stringify({ password: 'pa"ss\\word' })}`)).toBe('sent {"password":"***"}');
     expect(mask('a table')).toBe('a table');
@@ -24,13 +24,13 @@ describe('masking', () => {
 
   it('hides them in the failure that a host keeps, which playbooks and migrations print', () => {
     const host = {} as HostRun;
-    const run: Partial<Run> = { emit: () => {}, mask: maskFor({ source: 'literal', value: 'geheim' }) };
-    fail(run as Run, host, hostFailure('lb1', 'not geheim', ['change geheim']));
+    const run: Partial<Run> = { emit: () => {}, mask: createRedactor({ source: 'literal', value: 'geheim' }) };
+    failHost(run as Run, host, createHostFailure('lb1', 'not geheim', ['change geheim']));
     expect(host.failure).toMatchObject({ message: 'lb1: not ***', hints: ['change ***'] });
   });
 
   it('hides the longer of two secrets whole', () => {
     const both = ['geheim', 'geheimnis'].map((value) => ({ source: 'literal', value }));
-    expect(maskFor(both)('geheimnis, geheim')).toBe('***, ***');
+    expect(createRedactor(both)('geheimnis, geheim')).toBe('***, ***');
   });
 });

@@ -2,13 +2,17 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { failedLastTime, journalFolder, openJournal } from '../../../src/controller/cluster/run-history.ts';
+import {
+  findLastFailedHosts,
+  getRunHistoryFolder,
+  openRunHistory,
+} from '../../../src/controller/cluster/run-history.ts';
 
 let folder = '';
 let seconds = 0;
 const now = () => new Date(1_790_000_000_000 + 1000 * ++seconds);
 const begin = (cluster = 'shop') =>
-  openJournal({ cluster, why: `apply of ${cluster}`, who: 'ops@desk', hosts: ['lb1', 'web1', 'web2'] }, folder, now);
+  openRunHistory({ cluster, why: `apply of ${cluster}`, who: 'ops@desk', hosts: ['lb1', 'web1', 'web2'] }, folder, now);
 
 beforeEach(() => {
   folder = join(mkdtempSync(join(tmpdir(), 'journal-')), 'runs');
@@ -17,10 +21,10 @@ afterEach(() => rmSync(join(folder, '..'), { recursive: true, force: true }));
 
 describe('the journal of runs', () => {
   it('has a file a run, a value a line, with the time', () => {
-    const journal = begin();
-    journal.write({ type: 'doing', host: 'lb1', what: 'director' });
-    journal.write({ type: 'end', ended: 'done' });
-    journal.close();
+    const history = begin();
+    history.write({ type: 'doing', host: 'lb1', what: 'director' });
+    history.write({ type: 'end', ended: 'done' });
+    history.close();
     const [name = ''] = readdirSync(folder);
     const lines = readFileSync(join(folder, name), 'utf8').trim().split('\n');
     expect(lines.map((line) => JSON.parse(line))).toMatchObject([
@@ -31,29 +35,29 @@ describe('the journal of runs', () => {
   });
 
   it('knows who failed last time in this cluster', async () => {
-    expect(await failedLastTime('shop', folder)).toBeNull();
+    expect(await findLastFailedHosts('shop', folder)).toBeNull();
     const first = begin();
     first.write({ type: 'failed', host: 'web1', message: 'web1: no', hints: [] });
     first.write({ type: 'end', ended: 'done' });
     first.close();
     begin('other').close();
-    expect(await failedLastTime('shop', folder)).toEqual(['web1']);
+    expect(await findLastFailedHosts('shop', folder)).toEqual(['web1']);
     const second = begin();
     second.write({ type: 'doing', host: 'lb1', what: 'director' });
     second.write({ type: 'end', ended: 'done' });
     second.close();
-    expect(await failedLastTime('shop', folder)).toEqual([]);
+    expect(await findLastFailedHosts('shop', folder)).toEqual([]);
   });
 
   it('counts whoever was at work when the run was killed, up to a line that was cut off', async () => {
-    const journal = begin();
-    journal.write({ type: 'doing', host: 'web1', what: 'realserver' });
-    journal.write({ type: 'changed', host: 'web1', what: 'realserver', changes: [] });
-    journal.write({ type: 'doing', host: 'web2', what: 'realserver' });
-    journal.close();
+    const history = begin();
+    history.write({ type: 'doing', host: 'web1', what: 'realserver' });
+    history.write({ type: 'changed', host: 'web1', what: 'realserver', changes: [] });
+    history.write({ type: 'doing', host: 'web2', what: 'realserver' });
+    history.close();
     const [name = ''] = readdirSync(folder);
     writeFileSync(join(folder, name), '{"type":"doing","ho', { flag: 'a' });
-    expect(await failedLastTime('shop', folder)).toEqual(['web2']);
+    expect(await findLastFailedHosts('shop', folder)).toEqual(['web2']);
   });
 
   it('keeps the newest two hundred, and nothing that is not its own is touched', () => {
@@ -66,13 +70,13 @@ describe('the journal of runs', () => {
 
   it('lets a run go on where it cannot be written', () => {
     writeFileSync(folder, 'a file in the place of the folder');
-    const journal = begin();
-    journal.write({ type: 'end', ended: 'done' });
-    journal.close();
+    const history = begin();
+    history.write({ type: 'end', ended: 'done' });
+    history.close();
   });
 
   it('is where the XDG specification has state', () => {
-    expect(journalFolder({ XDG_STATE_HOME: '/s' })).toBe('/s/lvsctl/runs');
-    expect(journalFolder({ XDG_STATE_HOME: 'relative' })).toMatch(/\/\.local\/state\/lvsctl\/runs$/);
+    expect(getRunHistoryFolder({ XDG_STATE_HOME: '/s' })).toBe('/s/lvsctl/runs');
+    expect(getRunHistoryFolder({ XDG_STATE_HOME: 'relative' })).toMatch(/\/\.local\/state\/lvsctl\/runs$/);
   });
 });

@@ -3,17 +3,17 @@
  * What the provisioner sends is so tried whole, in any order of topologies, without a machine.
  */
 
-import type { Wanted } from '../../../src/controller/host/desired/desired-host.ts';
-import { sysctlPath } from '../../../src/controller/host/facts/sysctls.ts';
-import type { Command, Word } from '../../../src/controller/transport/shell/command.ts';
+import type { DesiredHost } from '../../../src/controller/host/desired/desired-host.ts';
+import { toSysctlPath } from '../../../src/controller/host/facts/sysctls.ts';
+import type { Command, CommandArgument } from '../../../src/controller/transport/shell/command.ts';
 import type { ScriptResult, Step, StepResult } from '../../../src/controller/transport/shell/step.ts';
 import type { Connection } from '../../../src/controller/transport/ssh/connection.ts';
 import type { Config } from '../../../src/model/config/config.ts';
-import { speechOf } from '../../../src/model/config/vrrp-compatibility.ts';
+import { getVrrpParameters } from '../../../src/model/config/vrrp-compatibility.ts';
 import type { AgentState, InstanceState } from '../../../src/model/status/agent-state.ts';
 import { agentState, instanceState } from '../host/facts/agent-state-fixture.ts';
 
-export class ModelHost {
+export class SimulatedHost {
   readonly name: string;
   readonly addresses = new Set<string>();
   readonly rules = new Set<string>();
@@ -31,7 +31,7 @@ export class ModelHost {
   /** Host and step of everything that was done, shared by a cluster. */
   readonly log: string[];
   /** Called after every command: what must never be true. */
-  readonly check: (host: ModelHost) => void;
+  readonly check: (host: SimulatedHost) => void;
   /** A step of this name fails. */
   failing: string | null = null;
   holds: NonNullable<AgentState['holds']> = [];
@@ -46,7 +46,7 @@ export class ModelHost {
   /** The roles that the agent takes when it has a configuration. */
   role: (instance: string) => 'MASTER' | 'BACKUP' = () => 'MASTER';
 
-  constructor(name: string, log: string[] = [], check: (host: ModelHost) => void = () => {}) {
+  constructor(name: string, log: string[] = [], check: (host: SimulatedHost) => void = () => {}) {
     this.name = name;
     this.log = log;
     this.check = check;
@@ -74,7 +74,7 @@ export class ModelHost {
     const results: StepResult[] = [];
     for (const [index, step] of steps.entries()) {
       const failed = step.name === this.failing && 'commands' in step;
-      const stdout = failed ? '' : 'commands' in step ? this.#perform(step) : this.#printed(step.name, step.text);
+      const stdout = failed ? '' : 'commands' in step ? this.#perform(step) : this.#printFact(step.name, step.text);
       const result = {
         name: step.name,
         exitCode: failed ? 1 : 0,
@@ -123,18 +123,18 @@ export class ModelHost {
     else if (argv[0] === 'modprobe') for (const name of argv.slice(2)) this.modules.add(name);
     else if (argv[0] === 'sysctl') for (const pair of argv.slice(3)) this.sysctls.set(...split(pair));
     else if (argv[0] === 'systemctl') this.#systemctl(argv);
-    else if (argv[0]?.endsWith('/stdio')) return this.#told(input);
-    else this.#changes(argv);
+    else if (argv[0]?.endsWith('/stdio')) return this.#handleRequest(input);
+    else this.#runFileCommand(argv);
     return '';
   }
 
-  #changes([program = '', ...rest]: readonly string[]): void {
+  #runFileCommand([program = '', ...rest]: readonly string[]): void {
     if (program === 'mv') this.releases.add(rest.at(-1)?.split('/').at(-1) ?? '');
-    if (program === 'rm') this.#removed(rest.slice(1));
+    if (program === 'rm') this.#removePaths(rest.slice(1));
     if (program === 'userdel' || program === 'useradd') this.hasScriptUser = program === 'useradd';
   }
 
-  #removed(paths: readonly string[]): void {
+  #removePaths(paths: readonly string[]): void {
     for (const file of this.files.keys()) if (paths.some((path) => file.startsWith(path))) this.files.delete(file);
     if (!paths.includes('/opt/lvs-agent')) return;
     this.releases.clear();
@@ -164,7 +164,7 @@ export class ModelHost {
     }
     if (argv[1] === 'start' || argv[1] === 'restart') this.active.add(unit);
     if (argv[1] === 'stop') {
-      for (const one of argv.slice(2)) this.active.delete(one);
+      for (const item of argv.slice(2)) this.active.delete(item);
       this.state = null;
     }
     if (unit === 'lvs-agent.service' && this.active.has(unit)) {
@@ -175,21 +175,21 @@ export class ModelHost {
     this.onUnit(argv[1] ?? '', unit);
   }
 
-  #told(request: string): string {
+  #handleRequest(request: string): string {
     const [head = '', body = ''] = request.split('\r\n\r\n');
     if (head.startsWith('PUT')) {
       const { generation } = JSON.parse(body);
       const before = this.state?.config.generation ?? 0;
       if (generation < before) return `HTTP/1.1 409 Conflict\r\n\r\n{"error":"${generation} is older than ${before}"}`;
       this.#configure(body);
-    } else this.#posted(head.split(' ')[1] ?? '', JSON.parse(body));
+    } else this.#handlePost(head.split(' ')[1] ?? '', JSON.parse(body));
     return 'HTTP/1.1 200 OK\r\n\r\n{}';
   }
 
-  #posted(path: string, { instance, owner, reason }: { instance: string; owner: string; reason: string }): void {
+  #handlePost(path: string, { instance, owner, reason }: { instance: string; owner: string; reason: string }): void {
     if (path === '/v1/yield') this.onYield(instance);
     if (path === '/v1/hold') this.holds.push({ instance, owner, reason, since: 1, until: 600_001 });
-    if (path === '/v1/release') this.holds = this.holds.filter((one) => one.owner !== owner);
+    if (path === '/v1/release') this.holds = this.holds.filter((hold) => hold.owner !== owner);
     this.log.push(`${this.name}: ${path} ${instance ?? owner}`);
     if (this.state !== null) this.state = { ...this.state, holds: this.holds };
   }
@@ -203,7 +203,14 @@ export class ModelHost {
       const speaker = speakers.find(({ director }) => director === self);
       if (speaker === undefined) return [];
       const addresses = vips.map(({ address }) => address);
-      const router = { name, vrid, version, interface: speaker.interface, vips: addresses, speech: speechOf(instance) };
+      const router = {
+        name,
+        vrid,
+        version,
+        interface: speaker.interface,
+        vips: addresses,
+        speech: getVrrpParameters(instance),
+      };
       return [instanceState({ ...router, state: this.role(name), master: '192.0.2.1', ...this.#fault(router) })];
     });
     this.holds = [...this.holds, ...JSON.parse(this.files.get('/var/lib/lvs-agent/holds.json') ?? '[]')];
@@ -225,18 +232,18 @@ export class ModelHost {
     return { state: 'FAULT', cause: `${router.vips[0]} is in use by ${mac}`, since: agentState().at - forMs, owners };
   }
 
-  #printed(name: string, script: string): string {
+  #printFact(name: string, script: string): string {
     const printers: Readonly<Record<string, () => string>> = {
       system: () => 'kernel 6.1\narch x64\nsystemd\nlibstdcxx\nglibc 2.36\n',
       modules: () =>
-        wordsIn(script, /for m in (.*); do/)
-          .map((one) => `${one} ${this.modules.has(one) ? 'loaded' : 'available'}\n`)
+        extractWords(script, /for m in (.*); do/)
+          .map((item) => `${item} ${this.modules.has(item) ? 'loaded' : 'available'}\n`)
           .join(''),
       texts: () =>
         [
           ...[...this.sysctls]
-            .map(([key, value]) => [sysctlPath(key), `${value}\n`] as const)
-            .filter(([path]) => wordsIn(script, /head (.*) 2>/).includes(path)),
+            .map(([key, value]) => [toSysctlPath(key), `${value}\n`] as const)
+            .filter(([path]) => extractWords(script, /head (.*) 2>/).includes(path)),
           ...this.files,
           [
             '/etc/passwd',
@@ -253,7 +260,7 @@ export class ModelHost {
         ].join(''),
       'exchange key': () => this.#keyFile,
       agent: () =>
-        [...this.releases].map((one) => `release ${one} 22 b0\n`).join('') +
+        [...this.releases].map((item) => `release ${item} 22 b0\n`).join('') +
         (this.current ? `current ${this.current}\ncommand\n` : '') +
         (this.#keyFile === '' ? '' : `key ${this.#keyFile.split('\n')[0]}\n`) +
         (this.state ? `answer\nHTTP/1.1 200 OK\r\n\r\n${JSON.stringify(this.state)}` : ''),
@@ -262,27 +269,27 @@ export class ModelHost {
   }
 
   #network(): string {
-    const addresses = [...this.addresses].map((one) =>
-      one.replace(/(\S+) dev (\S+)/, '1: $2    inet $1 scope host $2'),
+    const addresses = [...this.addresses].map((item) =>
+      item.replace(/(\S+) dev (\S+)/, '1: $2    inet $1 scope host $2'),
     );
-    const rules = [...this.rules].map((one) => one.replace(/(.*) priority (\d+)/, '$2:\t$1'));
+    const rules = [...this.rules].map((item) => item.replace(/(.*) priority (\d+)/, '$2:\t$1'));
     return [
       ...(this.isTunnelUp ? ['up tunl0'] : []),
       ...addresses,
       ...rules,
       ...(this.via ? [`default via ${this.via} dev eth2`] : []),
     ]
-      .map((one) => `${one}\n`)
+      .map((item) => `${item}\n`)
       .join('');
   }
 }
 
 /** What a model must have for its preconditions not to matter: nothing here is about them. */
-export function targetOf(host: ModelHost, wanted: Wanted) {
+export function createTarget(host: SimulatedHost, wanted: DesiredHost) {
   return { wanted, connection: host.connection().host };
 }
 
-function text(word: Word): string {
+function text(word: CommandArgument): string {
   return typeof word === 'string' ? word : word.secret;
 }
 
@@ -291,6 +298,6 @@ function split(pair: string): [string, string] {
   return [pair.slice(0, cut), pair.slice(cut + 1)];
 }
 
-function wordsIn(script: string, pattern: RegExp): string[] {
+function extractWords(script: string, pattern: RegExp): string[] {
   return (pattern.exec(script)?.[1] ?? '').split(' ').map((word) => word.replaceAll("'", ''));
 }

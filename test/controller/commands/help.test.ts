@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { describe, expect, it } from 'vitest';
 import { CATALOGUE } from '../../../src/controller/commands/catalogue.ts';
 
-function helpOf(command: Command): string {
+function renderHelp(command: Command): string {
   let text = '';
   command.configureOutput({ writeOut: (part) => (text += part) });
   command.outputHelp();
@@ -15,15 +15,15 @@ describe.each(CATALOGUE.map((entry) => [entry.name, entry] as const))('%s', (nam
     const command = await load();
     expect(summary).not.toBe('');
     expect(command.description()).toMatch(/^[A-Z].*\.$/s);
-    const [, examples = ''] = helpOf(command).split(/^Examples?:$/m);
+    const [, examples = ''] = renderHelp(command).split(/^Examples?:$/m);
     expect(examples).toMatch(new RegExp(`lvsctl ${name}\\b`));
   });
 
   it('describes all that is below it, and every option', async () => {
     const command = await load();
-    for (const one of [command, ...command.commands]) {
-      expect(one.description(), one.name()).not.toBe('');
-      for (const { description, flags } of one.options) expect(description, flags).not.toBe('');
+    for (const item of [command, ...command.commands]) {
+      expect(item.description(), item.name()).not.toBe('');
+      for (const { description, flags } of item.options) expect(description, flags).not.toBe('');
     }
   });
 });

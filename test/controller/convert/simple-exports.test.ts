@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { ansibleText } from '../../../src/controller/convert/ansible-inventory.ts';
-import { zoneText } from '../../../src/controller/convert/dns-zone.ts';
-import { dotted, ipvsadmText } from '../../../src/controller/convert/ipvsadm-rules.ts';
+import { formatAnsibleInventory } from '../../../src/controller/convert/ansible-inventory.ts';
+import { formatDnsZone } from '../../../src/controller/convert/dns-zone.ts';
+import { formatIpvsadmRules, formatNetmask } from '../../../src/controller/convert/ipvsadm-rules.ts';
 import { loadInventory } from '../../../src/controller/inventory/load-inventory.ts';
 import { resolveHosts } from '../../../src/controller/inventory/resolve-hosts.ts';
 import type { Config } from '../../../src/model/config/config.ts';
@@ -12,7 +12,7 @@ import { loadTopology } from '../../../src/model/config/load-topology.ts';
 
 const TOPOLOGIES = resolve(import.meta.dirname, '../../../inventory/topologies');
 
-function shipped(name: string): Config {
+function loadExample(name: string): Config {
   const loaded = loadTopology(readFileSync(resolve(TOPOLOGIES, `${name}.yaml`), 'utf8'), name, TOPOLOGIES);
   if ('problems' in loaded) throw new Error('it does not validate');
   return loaded.config;
@@ -20,7 +20,7 @@ function shipped(name: string): Config {
 
 describe('ipvsadm', () => {
   it('gets persistence, masks, flags, tunnels and thresholds', () => {
-    expect(ipvsadmText(shipped('full')).split('\n')).toEqual(
+    expect(formatIpvsadmRules(loadExample('full')).split('\n')).toEqual(
       expect.arrayContaining([
         '-A -t 192.0.2.101:80 -s mh -b mh-fallback,mh-port',
         '-a -t 192.0.2.101:80 -r 192.0.2.21:80 -g -w 10 -x 5000 -y 4000',
@@ -33,7 +33,7 @@ describe('ipvsadm', () => {
   });
 
   it('gets IPv6 in brackets', () => {
-    expect(ipvsadmText(shipped('ipv6'))).toContain('-a -t [fd77:1::101]:8080 -r [fd77:2::23]:80 -m -w 1\n');
+    expect(formatIpvsadmRules(loadExample('ipv6'))).toContain('-a -t [fd77:1::101]:8080 -r [fd77:2::23]:80 -m -w 1\n');
   });
 });
 
@@ -42,19 +42,19 @@ it.each([
   [8, '255.0.0.0'],
   [20, '255.255.240.0'],
   [32, '255.255.255.255'],
-])('/%d is the mask %s', (bits, mask) => expect(dotted(bits)).toBe(mask));
+])('/%d is the mask %s', (bits, mask) => expect(formatNetmask(bits)).toBe(mask));
 
 it('a zone has a line for each address of a name', () => {
-  expect(zoneText({ dns: { 'a.example': ['192.0.2.1', '2001:db8::1'] as never } }, 60)).toBe(
+  expect(formatDnsZone({ dns: { 'a.example': ['192.0.2.1', '2001:db8::1'] as never } }, 60)).toBe(
     'a.example. 60 IN A 192.0.2.1\na.example. 60 IN AAAA 2001:db8::1\n',
   );
 });
 
 it('an inventory reaches the hosts as the topology does, with its own addresses where it names none', () => {
-  const config = shipped('full');
-  const loaded = loadInventory(ansibleText(config), 'inventory.yaml');
+  const config = loadExample('full');
+  const loaded = loadInventory(formatAnsibleInventory(config), 'inventory.yaml');
   if ('problems' in loaded) throw new Error(JSON.stringify(loaded.problems));
-  const bare = { ...config, ssh: {}, directors: config.directors.map((one) => ({ ...one, ssh: {} })) };
+  const bare = { ...config, ssh: {}, directors: config.directors.map((director) => ({ ...director, ssh: {} })) };
   const hosts = resolveHosts(bare, loaded.inventory);
   expect(hosts.map(({ name, address }) => [name, address])).toEqual([
     ['lb1', 'lb1.mgmt.example.com'],

@@ -9,14 +9,14 @@ interface Listed {
 }
 
 /** The same hosts with the same variables, and the same members of each group, in the same order. */
-export function expectSameAs({ hosts, groups }: Inventory, file: string): void {
+export function expectSameAsAnsible({ hosts, groups }: Inventory, file: string): void {
   const { _meta: meta, ...listed } = JSON.parse(readFileSync(file, 'utf8'));
   const known = hosts.filter(({ vars }) => Object.keys(vars).length > 0);
   expect(Object.fromEntries(known.map(({ name, vars }) => [name, vars]))).toEqual(meta.hostvars);
-  const membersOf = (name: string): string[] => {
+  const listMembers = (name: string): string[] => {
     const { hosts: own = [], children = [] }: Listed = listed[name] ?? {};
-    return [...own, ...children.flatMap(membersOf)];
+    return [...own, ...children.flatMap(listMembers)];
   };
-  const members = Object.keys(listed).map((name) => [name, [...new Set(membersOf(name))].sort()]);
+  const members = Object.keys(listed).map((name) => [name, [...new Set(listMembers(name))].sort()]);
   expect(members).toEqual(members.map(([name]) => [name, [...(groups.get(String(name)) ?? [])].sort()]));
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type Groups, groupsOf, matchHosts } from '../../../src/controller/inventory/host-pattern.ts';
+import { type Groups, indexHostsByGroup, matchHosts } from '../../../src/controller/inventory/host-pattern.ts';
 
 const GROUPS: Groups = new Map([
   ['all', ['lb1', 'lb2', 'web1', 'web2', 'web3', 'db1.example.com', '2001:db8::1']],
@@ -76,7 +76,7 @@ describe('matchHosts', () => {
 });
 
 it('groupsOf puts every host into all', () => {
-  const groups = groupsOf([
+  const groups = indexHostsByGroup([
     { name: 'web1', groups: ['all', 'web'] },
     { name: 'lb1', groups: [] },
   ]);

@@ -7,24 +7,24 @@ import { matchHosts } from '../../../src/controller/inventory/host-pattern.ts';
 import { expandRange } from '../../../src/controller/inventory/host-range.ts';
 import { loadInventory } from '../../../src/controller/inventory/load-inventory.ts';
 import { parseSshArguments, splitWords } from '../../../src/controller/inventory/ssh-arguments.ts';
-import { problemLine } from '../../../src/model/config/problem.ts';
-import { casesIn } from '../../model/config/validation-cases.ts';
-import { expectSameAs } from './ansible-golden.ts';
+import { formatProblem } from '../../../src/model/config/problem.ts';
+import { loadCases } from '../../model/config/validation-cases.ts';
+import { expectSameAsAnsible } from './ansible-golden.ts';
 
-function inventoryOf(text: string): Inventory {
+function loadOrThrow(text: string): Inventory {
   const loaded = loadInventory(text, 'hosts');
-  if ('problems' in loaded) throw new Error(loaded.problems.map(problemLine).join('\n'));
+  if ('problems' in loaded) throw new Error(loaded.problems.map(formatProblem).join('\n'));
   return loaded.inventory;
 }
 
 describe('loadInventory says what is wrong, at its line and column', () => {
   const cases = ['yaml', 'ini'].flatMap((kind) =>
-    casesIn(`cases/*.${kind}`, import.meta.dirname).map((one) => [one.title, kind, one] as const),
+    loadCases(`cases/*.${kind}`, import.meta.dirname).map((item) => [item.title, kind, item] as const),
   );
   it.each(cases)('%s', (_title, kind, { text, expected }) => {
     const loaded = loadInventory(text, `t.${kind}`);
     const problems = 'problems' in loaded ? loaded.problems : [];
-    expect(problems.map((problem) => problemLine(problem).replace(/^t\.\w+:/, ''))).toEqual(expected);
+    expect(problems.map((problem) => formatProblem(problem).replace(/^t\.\w+:/, ''))).toEqual(expected);
   });
 });
 
@@ -36,14 +36,14 @@ describe('what Ansible 2.14 makes of the same file', () => {
     ['hosts.ini', 'hosts.json'],
   ])('%s', (name, expected) => {
     const loaded = loadInventory(readFileSync(resolve(folder, name), 'utf8'), name);
-    if ('problems' in loaded) throw new Error(loaded.problems.map(problemLine).join('\n'));
-    expectSameAs(loaded.inventory, resolve(folder, expected));
+    if ('problems' in loaded) throw new Error(loaded.problems.map(formatProblem).join('\n'));
+    expectSameAsAnsible(loaded.inventory, resolve(folder, expected));
   });
 });
 
 describe('what Ansible 2.14 matches by a pattern', () => {
   const folder = resolve(import.meta.dirname, 'golden');
-  const { groups } = inventoryOf(readFileSync(resolve(folder, 'hosts.ini'), 'utf8'));
+  const { groups } = loadOrThrow(readFileSync(resolve(folder, 'hosts.ini'), 'utf8'));
   const [, ...lines] = readFileSync(resolve(folder, 'patterns.tsv'), 'utf8').trim().split('\n');
 
   it.each(lines.map((line) => line.split('\t')))('%s', (pattern = '', hosts = '') => {
@@ -53,7 +53,7 @@ describe('what Ansible 2.14 matches by a pattern', () => {
 
 describe('groups and variables', () => {
   it('all < parent < child < host, whatever the order in the file', () => {
-    const { hosts } = inventoryOf(`
+    const { hosts } = loadOrThrow(`
 all:
   children:
     child: { hosts: { web1: { d: host } }, vars: { c: child, d: child } }
@@ -66,7 +66,7 @@ all:
   });
 
   it('a group and a host may stand in several places', () => {
-    const { hosts } = inventoryOf(`
+    const { hosts } = loadOrThrow(`
 web: { hosts: { web1: { x: 1 } }, vars: { color: red } }
 eu: { children: { web: { hosts: { web2: } } }, vars: { region: eu } }
 all: { hosts: { web1: { y: 2 }, alone: } }
@@ -79,7 +79,7 @@ all: { hosts: { web1: { y: 2 }, alone: } }
   });
 
   it('any other variable may be anything', () => {
-    const [host] = inventoryOf('all: { hosts: { w: { list: [1, { a: ~ }], __proto__: x, text: "{{ y }}" } } }').hosts;
+    const [host] = loadOrThrow('all: { hosts: { w: { list: [1, { a: ~ }], __proto__: x, text: "{{ y }}" } } }').hosts;
     expect(host?.vars['list']).toEqual([1, { a: null }]);
     expect(Object.hasOwn(host?.vars ?? {}, '__proto__')).toBe(true);
     expect(host?.vars['text']).toBe('{{ y }}');
@@ -90,7 +90,7 @@ all: { hosts: { web1: { y: 2 }, alone: } }
     ['example', ['lb1', 'lb2', 'lb3', 'web1', 'web2', 'web3']],
   ])('reads the %s inventory that ships', (name, hosts) => {
     const text = readFileSync(resolve(import.meta.dirname, `../../../inventory/${name}.yaml`), 'utf8');
-    expect(inventoryOf(text).hosts.map((host) => host.name)).toEqual(hosts);
+    expect(loadOrThrow(text).hosts.map((host) => host.name)).toEqual(hosts);
   });
 });
 
@@ -159,7 +159,7 @@ describe('mutated inventories', () => {
         const loaded = loadInventory(broken, `t.${kind}`);
         if ('inventory' in loaded) return;
         expect(loaded.problems.length).toBeGreaterThan(0);
-        for (const problem of loaded.problems) expect(problemLine(problem)).toMatch(/^t\.\w+:\d+:\d+: /);
+        for (const problem of loaded.problems) expect(formatProblem(problem)).toMatch(/^t\.\w+:\d+:\d+: /);
       }),
       { numRuns: inject('soak') ? 10_000 : 500 },
     );

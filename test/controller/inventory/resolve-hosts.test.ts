@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import type { Host } from '../../../src/controller/inventory/host.ts';
 import { loadInventory } from '../../../src/controller/inventory/load-inventory.ts';
-import { hostsBeside, hostsOf, resolveHosts } from '../../../src/controller/inventory/resolve-hosts.ts';
+import {
+  resolveAllHosts,
+  resolveHosts,
+  resolveInventoryHosts,
+} from '../../../src/controller/inventory/resolve-hosts.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 
 const HEAD = `
@@ -22,7 +26,7 @@ function hosts(inventoryText: string | null, resolve = resolveHosts): Map<string
 
 describe('hostsBeside', () => {
   it('has the other hosts of an inventory, and takes none for a director or realserver that the topology does not', () => {
-    const found = hosts('[realservers]\nweb1\nweb9\n[directors]\nweb1\nlb9\n[spare]\nweb9\n', hostsBeside);
+    const found = hosts('[realservers]\nweb1\nweb9\n[directors]\nweb1\nlb9\n[spare]\nweb9\n', resolveAllHosts);
     const members = (group: string) =>
       [...found.values()].filter(({ groups }) => groups.includes(group)).map(({ name }) => name);
     expect(['directors', 'realservers', 'spare'].map(members)).toEqual([['lb1', 'lb2'], ['web1'], ['web9']]);
@@ -87,7 +91,7 @@ describe('resolveHosts', () => {
   it('gives the hosts of an inventory by themselves, too', () => {
     const loaded = loadInventory('web: { hosts: { "w[1:2]": { ansible_port: 5 } } }', 'i');
     if ('problems' in loaded) throw new Error('wrong');
-    expect(hostsOf(loaded.inventory).map(({ name, port, groups }) => [name, port, groups])).toEqual([
+    expect(resolveInventoryHosts(loaded.inventory).map(({ name, port, groups }) => [name, port, groups])).toEqual([
       ['w1', 5, ['all', 'web']],
       ['w2', 5, ['all', 'web']],
     ]);

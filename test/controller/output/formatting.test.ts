@@ -1,8 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { type ExitCode, exitCodeOf, type Outcome, outcomeOf } from '../../../src/controller/output/exit-code.ts';
-import { type HostRecap, outcomeOfRecap, recapText } from '../../../src/controller/output/recap.ts';
-import { styleFor } from '../../../src/controller/output/style.ts';
-import { table } from '../../../src/controller/output/table.ts';
+import {
+  type ExitCode,
+  exitCodeToOutcome,
+  type Outcome,
+  toExitCode,
+} from '../../../src/controller/output/exit-code.ts';
+import { formatRecap, getRecapOutcome, type HostRecap } from '../../../src/controller/output/recap.ts';
+import { createStyle } from '../../../src/controller/output/style.ts';
+import { formatTable } from '../../../src/controller/output/table.ts';
 
 describe('the exit code of a run', () => {
   it.each<[readonly Outcome[], ExitCode]>([
@@ -18,12 +23,12 @@ describe('the exit code of a run', () => {
     [['refused', 'unexpected'], 1],
     [['interrupted', 'refused'], 130],
   ])('of %j is %i', (outcomes, code) => {
-    expect(exitCodeOf(outcomes)).toBe(code);
-    expect(exitCodeOf([...outcomes].reverse())).toBe(code);
+    expect(toExitCode(outcomes)).toBe(code);
+    expect(toExitCode([...outcomes].reverse())).toBe(code);
   });
 
   it('knows what each code stands for', () => {
-    expect([0, 1, 2, 3, 4, 5, 6, 7, 130].map((code) => outcomeOf(code as ExitCode))).toEqual([
+    expect([0, 1, 2, 3, 4, 5, 6, 7, 130].map((code) => exitCodeToOutcome(code as ExitCode))).toEqual([
       'done',
       'unexpected',
       'failed',
@@ -44,13 +49,15 @@ describe('table', () => {
       ['web1', '7', 'up'],
       ['a long name', '1200', ''],
     ];
-    expect(table(rows, { right: [1] })).toBe('NAME         CONNS  STATE\nweb1             7  up\na long name   1200');
+    expect(formatTable(rows, { right: [1] })).toBe(
+      'NAME         CONNS  STATE\nweb1             7  up\na long name   1200',
+    );
   });
 
   it('gives colour no room', () => {
-    const style = styleFor(true);
+    const style = createStyle(true);
     expect(
-      table([
+      formatTable([
         [style.good('up'), 'x'],
         ['down', 'y'],
       ]),
@@ -58,7 +65,7 @@ describe('table', () => {
   });
 
   it('takes rows of different lengths', () => {
-    expect(table([['a'], ['b', 'c'], []])).toBe('a\nb  c\n');
+    expect(formatTable([['a'], ['b', 'c'], []])).toBe('a\nb  c\n');
   });
 });
 
@@ -76,7 +83,10 @@ describe('PLAY RECAP', () => {
   });
 
   it('has the columns of Ansible', () => {
-    const text = recapText([recap('h1', { ok: 3, changed: 1 }), recap('web10', { unreachable: 1 })], styleFor(false));
+    const text = formatRecap(
+      [recap('h1', { ok: 3, changed: 1 }), recap('web10', { unreachable: 1 })],
+      createStyle(false),
+    );
     const [title, first, second] = text.split('\n');
     expect(title).toMatch(/^PLAY RECAP \*{69}$/);
     // As ansible-playbook 2.14 prints it, blanks and all but those at the end.
@@ -89,7 +99,7 @@ describe('PLAY RECAP', () => {
   it('counts for the exit code', () => {
     expect(
       [recap('a', { failed: 1, unreachable: 1 }), recap('a', { unreachable: 1 }), recap('a', { changed: 2 })].map(
-        outcomeOfRecap,
+        getRecapOutcome,
       ),
     ).toEqual(['failed', 'unreachable', 'done']);
   });

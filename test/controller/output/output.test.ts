@@ -8,7 +8,7 @@ import {
   type Sink,
 } from '../../../src/controller/output/output.ts';
 import { createProgress } from '../../../src/controller/output/progress.ts';
-import { isExplained, report } from '../../../src/controller/output/report-error.ts';
+import { isExpectedError, reportError } from '../../../src/controller/output/report-error.ts';
 
 class FakeSink extends EventEmitter implements Sink {
   written = '';
@@ -30,7 +30,7 @@ function streams(isTTY = false, env: Record<string, string> = {}): OutputStreams
   return { out: new FakeSink(isTTY), err: new FakeSink(isTTY), env };
 }
 
-function used(options: GlobalOptions, to = streams()): { out: string; err: string } {
+function writeEveryKind(options: GlobalOptions, to = streams()): { out: string; err: string } {
   const output = createOutput(options, to);
   output.text('text');
   output.document({ a: 1 });
@@ -44,16 +44,16 @@ function used(options: GlobalOptions, to = streams()): { out: string; err: strin
 
 describe('output', () => {
   it('puts data on stdout and messages on stderr', () => {
-    expect(used({})).toEqual({ out: 'text\n', err: 'note\nwarning: warn\nerror: error\n' });
+    expect(writeEveryKind({})).toEqual({ out: 'text\n', err: 'note\nwarning: warn\nerror: error\n' });
   });
 
   it('puts JSON and nothing else on stdout with --json', () => {
-    expect(used({ json: true }).out).toBe('{\n  "a": 1\n}\n{"b":2}\n');
+    expect(writeEveryKind({ json: true }).out).toBe('{\n  "a": 1\n}\n{"b":2}\n');
   });
 
   it('says less with -q and more with -v', () => {
-    expect(used({ quiet: true }).err).toBe('warning: warn\nerror: error\n');
-    expect(used({ verbose: 1 }).err).toBe('note\ndetail\nwarning: warn\nerror: error\n');
+    expect(writeEveryKind({ quiet: true }).err).toBe('warning: warn\nerror: error\n');
+    expect(writeEveryKind({ verbose: 1 }).err).toBe('note\ndetail\nwarning: warn\nerror: error\n');
   });
 
   it.each([
@@ -65,7 +65,7 @@ describe('output', () => {
     ['a dumb terminal', {}, streams(true, { TERM: 'dumb' }), false],
   ])('colours %s or not', (_what, options, to, coloured) => {
     expect(createOutput(options, to).style.bad('x') !== 'x').toBe(coloured);
-    expect(used(options, to).err.includes('\x1b')).toBe(coloured);
+    expect(writeEveryKind(options, to).err.includes('\x1b')).toBe(coloured);
   });
 
   it('lets no escape sequence of a host through', () => {
@@ -87,35 +87,38 @@ describe('output', () => {
 });
 
 describe('the report of a failure', () => {
-  const reported = (error: unknown, options: GlobalOptions = {}): { code: number; text: string } => {
+  const captureReport = (error: unknown, options: GlobalOptions = {}): { code: number; text: string } => {
     const to = streams();
-    const code = report(error, createOutput(options, to));
+    const code = reportError(error, createOutput(options, to));
     return { code, text: to.err.written };
   };
 
   it('has the sentence, the next steps and the code', () => {
-    expect(reported(new Failure(6, 'locked by ann', ['Wait.', 'Or: lvsctl lock release']))).toEqual({
+    expect(captureReport(new Failure(6, 'locked by ann', ['Wait.', 'Or: lvsctl lock release']))).toEqual({
       code: 6,
       text: 'error: locked by ann\n  Wait.\n  Or: lvsctl lock release\n',
     });
   });
 
   it('knows failures of other folders by their shape', () => {
-    expect(isExplained(Object.assign(new Error('x'), { code: 4, hints: [] }))).toBe(true);
-    expect(isExplained(Object.assign(new Error('x'), { code: 'ENOENT', hints: [] }))).toBe(false);
-    expect(isExplained(Object.assign(new Error('x'), { code: 99, hints: [] }))).toBe(false);
+    expect(isExpectedError(Object.assign(new Error('x'), { code: 4, hints: [] }))).toBe(true);
+    expect(isExpectedError(Object.assign(new Error('x'), { code: 'ENOENT', hints: [] }))).toBe(false);
+    expect(isExpectedError(Object.assign(new Error('x'), { code: 99, hints: [] }))).toBe(false);
   });
 
   it('shows of the unexpected one line, and the stack only when asked', () => {
     const error = new TypeError('x is not a function\nsecond line');
-    expect(reported(error)).toEqual({ code: 1, text: 'error: unexpected: x is not a function (-vv shows where)\n' });
-    expect(reported(error, { verbose: 2 }).text).toContain('output.test.ts');
-    expect(reported('a string').code).toBe(1);
-    expect(reported(undefined).code).toBe(1);
+    expect(captureReport(error)).toEqual({
+      code: 1,
+      text: 'error: unexpected: x is not a function (-vv shows where)\n',
+    });
+    expect(captureReport(error, { verbose: 2 }).text).toContain('output.test.ts');
+    expect(captureReport('a string').code).toBe(1);
+    expect(captureReport(undefined).code).toBe(1);
   });
 
   it('takes an abort for an interruption', () => {
-    expect(reported(new DOMException('stop', 'AbortError')).code).toBe(130);
+    expect(captureReport(new DOMException('stop', 'AbortError')).code).toBe(130);
   });
 });
 

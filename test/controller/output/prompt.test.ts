@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { askSecret, type KeyInput } from '../../../src/controller/output/prompt.ts';
+import { type KeyInput, promptSecret } from '../../../src/controller/output/prompt.ts';
 
 class Keyboard extends EventEmitter implements KeyInput {
   readonly modes: boolean[] = [];
@@ -17,21 +17,21 @@ class Keyboard extends EventEmitter implements KeyInput {
   }
 }
 
-async function typing(
+async function promptAndType(
   ...chunks: (string | Buffer)[]
 ): Promise<{ answer: string | null; shown: string; modes: boolean[] }> {
   const keyboard = new Keyboard();
   let shown = '';
-  const asked = askSecret('Passphrase: ', keyboard, (text) => {
+  const pending = promptSecret('Passphrase: ', keyboard, (text) => {
     shown += text;
   });
-  const [answer] = await Promise.all([asked, keyboard.type(...chunks)]);
+  const [answer] = await Promise.all([pending, keyboard.type(...chunks)]);
   return { answer, shown, modes: keyboard.modes };
 }
 
 describe('askSecret', () => {
   it('reads until Enter, shows nothing of it and gives the terminal back', async () => {
-    expect(await typing('open', ' sesame\r')).toEqual({
+    expect(await promptAndType('open', ' sesame\r')).toEqual({
       answer: 'open sesame',
       shown: 'Passphrase: \n',
       modes: [true, false],
@@ -40,18 +40,18 @@ describe('askSecret', () => {
 
   it('takes back by Backspace, and characters of several bytes however they come', async () => {
     const bytes = Buffer.from('é漢');
-    expect((await typing('ax\u007fb', bytes.subarray(0, 1), bytes.subarray(1), '\u0008\n')).answer).toBe('abé');
+    expect((await promptAndType('ax\u007fb', bytes.subarray(0, 1), bytes.subarray(1), '\u0008\n')).answer).toBe('abé');
   });
 
   it('is null for an empty line and for ^D', async () => {
-    expect((await typing('\r')).answer).toBeNull();
-    expect((await typing('\u0004')).answer).toBeNull();
+    expect((await promptAndType('\r')).answer).toBeNull();
+    expect((await promptAndType('\u0004')).answer).toBeNull();
   });
 
   it('is interrupted by ^C, and then still answers the next', async () => {
     const keyboard = new Keyboard();
-    const first = askSecret('1: ', keyboard, () => {});
-    const second = askSecret('2: ', keyboard, () => {});
+    const first = promptSecret('1: ', keyboard, () => {});
+    const second = promptSecret('2: ', keyboard, () => {});
     const refused = expect(first).rejects.toMatchObject({ name: 'AbortError' });
     await keyboard.type('x\u0003');
     await refused;

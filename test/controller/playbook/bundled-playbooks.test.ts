@@ -1,15 +1,16 @@
 /** The playbooks that come with lvsctl: each is sound, and site.yaml does what an apply does. */
+
 import { globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { applyPart, changesOf } from '../../../src/controller/cluster/apply/phases.ts';
+import type { ApplyPhase } from '../../../src/controller/cluster/apply/phases.ts';
+import { applyPhase, listPhaseChanges } from '../../../src/controller/cluster/apply/phases.ts';
 import { planHosts } from '../../../src/controller/cluster/plan/plan.ts';
-import type { Part } from '../../../src/controller/playbook/definition/cluster-operations.ts';
 import type { Task } from '../../../src/controller/playbook/definition/playbook.ts';
-import { DISK } from '../../../src/controller/playbook/local-files.ts';
-import { readPlaybook } from '../../../src/controller/playbook/parse/parse-playbook.ts';
-import { ModelCluster } from '../cluster/simulated-cluster.ts';
-import { topology } from '../host/desired/example-topologies.ts';
+import { DISK_FILES } from '../../../src/controller/playbook/local-files.ts';
+import { parsePlaybook } from '../../../src/controller/playbook/parse/parse-playbook.ts';
+import { SimulatedCluster } from '../cluster/simulated-cluster.ts';
+import { loadExampleTopology } from '../host/desired/example-topologies.ts';
 
 const RELEASE = vi.hoisted(() => ({ hash: 'bb', node: '22', vrrpParts: 'b0' }));
 
@@ -22,12 +23,12 @@ vi.mock(import('../../../src/controller/cluster/release/release.ts'), async (ori
 const FOLDER = resolve(import.meta.dirname, '../../../playbooks');
 
 function read(name: string) {
-  const result = readPlaybook(resolve(FOLDER, name), DISK);
+  const result = parsePlaybook(resolve(FOLDER, name), DISK_FILES);
   if ('problems' in result) throw new Error(JSON.stringify(result.problems, null, 1));
   return result.playbook;
 }
 
-const PARTS: Readonly<Record<string, Part>> = {
+const PHASES: Readonly<Record<string, ApplyPhase>> = {
   'realserver prepare': 'realservers',
   'agent ': 'agents',
   'director ': 'directors',
@@ -35,9 +36,9 @@ const PARTS: Readonly<Record<string, Part>> = {
 };
 
 /** The parts of an apply that site.yaml has, in its order. */
-function partsOfSite(): Part[] {
+function getSitePhases(): ApplyPhase[] {
   const tasks = read('site.yaml').plays.flatMap(({ sections }) => sections.flat()) as Task[];
-  return tasks.map(({ moduleName, args }) => PARTS[`${moduleName} ${args.get('phase')?.value ?? ''}`]!);
+  return tasks.map(({ moduleName, args }) => PHASES[`${moduleName} ${args.get('phase')?.value ?? ''}`]!);
 }
 
 describe('playbooks/', () => {
@@ -54,34 +55,34 @@ describe('playbooks/', () => {
   it.each(['dr', 'nat', 'tun', 'dual-master'] as const)(
     'site.yaml plans and does for %s what apply does',
     async (name) => {
-      const config = topology(name);
-      const [whole, inParts] = [new ModelCluster(), new ModelCluster()];
-      await whole.apply(topology('dr'));
-      await inParts.apply(topology('dr'));
+      const config = loadExampleTopology(name);
+      const [whole, inParts] = [new SimulatedCluster(), new SimulatedCluster()];
+      await whole.apply(loadExampleTopology('dr'));
+      await inParts.apply(loadExampleTopology('dr'));
       const { hosts, shared } = await inParts.runs(config);
       const planned = planHosts(
         hosts.map(({ target, connection, facts }) => ({ target, connection, facts })),
         shared,
       );
       for (const { host, changes } of planned) {
-        const { target, facts } = hosts.find((one) => one.target.wanted.host === host)!;
-        const parts = partsOfSite().flatMap((part) => changesOf(target, facts, shared, part));
+        const { target, facts } = hosts.find((hostRun) => hostRun.target.wanted.host === host)!;
+        const parts = getSitePhases().flatMap((part) => listPhaseChanges(target, facts, shared, part));
         const names = (all: typeof changes) => [...new Set(all.map(({ sign, what }) => `${sign} ${what}`))].sort();
         expect(names(parts)).toEqual(names(changes.filter(({ sign }) => sign !== '!')));
       }
       await whole.apply(config);
-      for (const part of partsOfSite()) {
+      for (const part of getSitePhases()) {
         const run = await inParts.runs(config);
         const quiet = { ...run, absent: [], emit: () => {}, stopping: () => false };
         expect(
-          await applyPart(
+          await applyPhase(
             quiet,
             part,
             run.hosts.map(({ target }) => target.wanted.host),
           ),
         ).toBe('done');
       }
-      expect(await inParts.left(config)).toEqual([]);
+      expect(await inParts.pendingChanges(config)).toEqual([]);
       for (const host of ['web1', 'web2']) {
         expect(inParts.host(host).addresses).toEqual(whole.host(host).addresses);
         expect(inParts.host(host).rules).toEqual(whole.host(host).rules);

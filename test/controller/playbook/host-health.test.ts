@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import { whyUnwell } from '../../../src/controller/playbook/host-health.ts';
+import { findHealthProblem } from '../../../src/controller/playbook/host-health.ts';
 import type { CheckState } from '../../../src/model/status/agent-state.ts';
-import { topology } from '../host/desired/example-topologies.ts';
+import { loadExampleTopology } from '../host/desired/example-topologies.ts';
 import { agentState } from '../host/facts/agent-state-fixture.ts';
 
-const CONFIG = topology('dr');
+const CONFIG = loadExampleTopology('dr');
 const FROM = new Map([['lb1', 100_000]]);
 
 /** What lb1 says of web1 so long after it was asked first. */
-function whyAfter(ms: number, checks: readonly Partial<CheckState>[]): string | null {
+function problemAfter(ms: number, checks: readonly Partial<CheckState>[]): string | null {
   const check = {
     service: 'http',
     realserver: 'web1',
@@ -17,14 +17,14 @@ function whyAfter(ms: number, checks: readonly Partial<CheckState>[]): string | 
     since: 0,
     lastError: null,
   };
-  const state = agentState({ at: 100_000 + ms, checks: checks.map((one) => ({ ...check, ...one }) as CheckState) });
-  return whyUnwell(CONFIG, [{ director: 'lb1', state, silence: null }], 'web1', FROM);
+  const state = agentState({ at: 100_000 + ms, checks: checks.map((item) => ({ ...check, ...item }) as CheckState) });
+  return findHealthProblem(CONFIG, [{ director: 'lb1', state, silence: null }], 'web1', FROM);
 }
 
 it('a realserver is well when its checks have passed since it was asked for, not by what was true before a reboot', () => {
-  expect(whyAfter(0, [{}])).toBe('lb1 has not checked it again yet');
-  expect(whyAfter(8_000, [{}])).toBeNull();
-  expect(whyAfter(500, [{ since: 100_400 }])).toBeNull();
-  expect(whyAfter(8_000, [{ verdict: 'down' }])).toBe('http /index.html is down at lb1');
-  expect(whyAfter(8_000, [])).toBe('lb1 does not check it yet');
+  expect(problemAfter(0, [{}])).toBe('lb1 has not checked it again yet');
+  expect(problemAfter(8_000, [{}])).toBeNull();
+  expect(problemAfter(500, [{ since: 100_400 }])).toBeNull();
+  expect(problemAfter(8_000, [{ verdict: 'down' }])).toBe('http /index.html is down at lb1');
+  expect(problemAfter(8_000, [])).toBe('lb1 does not check it yet');
 });

@@ -1,29 +1,29 @@
 /** Hosts that are all this machine: their scripts are run by sh here, so that whole playbooks are tried without SSH. */
 import { spawn } from 'node:child_process';
 import { tmpdir } from 'node:os';
-import { DISK, localFiles } from '../../../src/controller/playbook/local-files.ts';
-import { readPlaybook } from '../../../src/controller/playbook/parse/parse-playbook.ts';
-import type { Files } from '../../../src/controller/playbook/parse/source-file.ts';
+import { createLocalFileFinder, DISK_FILES } from '../../../src/controller/playbook/local-files.ts';
+import { parsePlaybook } from '../../../src/controller/playbook/parse/parse-playbook.ts';
+import type { FileReader } from '../../../src/controller/playbook/parse/source-file.ts';
 import type { PlayHost } from '../../../src/controller/playbook/run/host-state.ts';
 import type { PlayEvent } from '../../../src/controller/playbook/run/play-events.ts';
 import type { PlayOptions } from '../../../src/controller/playbook/run/run-context.ts';
-import { type PlayEnd, runPlaybook } from '../../../src/controller/playbook/run/run-playbook.ts';
+import { type PlaybookOutcome, runPlaybook } from '../../../src/controller/playbook/run/run-playbook.ts';
 import { PRELUDE } from '../../../src/controller/transport/shell/prelude.ts';
-import { scriptText } from '../../../src/controller/transport/shell/render-script.ts';
+import { renderScript } from '../../../src/controller/transport/shell/render-script.ts';
 import type { Step } from '../../../src/controller/transport/shell/step.ts';
 import { Transcript } from '../../../src/controller/transport/shell/transcript.ts';
 import type { Connection, HostConnection } from '../../../src/controller/transport/ssh/connection.ts';
-import { problemLine } from '../../../src/model/config/problem.ts';
+import { formatProblem } from '../../../src/model/config/problem.ts';
 
 const NONCE = '0'.repeat(32);
 
 /** @param trips counts round trips by host */
-export function localConnection(host: HostConnection, trips: string[]): Connection {
+export function localConnection(host: HostConnection, roundTrips: string[]): Connection {
   const functions: Step[] = [];
   return {
     host,
     async runScript(steps, options = {}) {
-      trips.push(`${host.name}: ${steps.map(({ name }) => name).join(', ')}`);
+      roundTrips.push(`${host.name}: ${steps.map(({ name }) => name).join(', ')}`);
       const all = [...functions, ...steps];
       functions.push(...steps.filter(({ name }) => name === 'functions'));
       const child = spawn('sh', [], { cwd: tmpdir(), env: { ...process.env, HOME: tmpdir() } });
@@ -37,7 +37,7 @@ export function localConnection(host: HostConnection, trips: string[]): Connecti
       };
       child.stdout.on('data', take('stdout'));
       child.stderr.on('data', take('stderr'));
-      child.stdin.end(PRELUDE + scriptText(all, NONCE));
+      child.stdin.end(PRELUDE + renderScript(all, NONCE));
       await new Promise((resolve) => child.once('close', resolve));
       const results = transcript.result().steps.slice(all.length - steps.length);
       return { steps: results, failed: results.find(({ exitCode }) => exitCode !== 0) ?? null };
@@ -48,12 +48,12 @@ export function localConnection(host: HostConnection, trips: string[]): Connecti
   };
 }
 
-export interface Played extends PlayEnd {
+export interface PlayedResult extends PlaybookOutcome {
   readonly events: readonly PlayEvent[];
   /** `host: step, step`, one a round trip. */
-  readonly trips: readonly string[];
+  readonly roundTrips: readonly string[];
   /** `task host status[ item]`, as told. */
-  readonly told: readonly string[];
+  readonly results: readonly string[];
 }
 
 export function host(
@@ -65,35 +65,35 @@ export function host(
 }
 
 /** Other files of the playbook by name, beside it. */
-export interface PlayGiven extends Partial<PlayOptions> {
+export interface TestPlayOptions extends Partial<PlayOptions> {
   readonly hosts?: readonly PlayHost[];
   readonly here?: PlayHost;
   readonly files?: Readonly<Record<string, string>>;
   readonly limit?: readonly string[];
   /** Hosts that do not answer. */
-  readonly dead?: readonly string[];
+  readonly unreachable?: readonly string[];
 }
 
 /** @throws when the playbook has problems, with all of them */
-export async function play(text: string, given: PlayGiven = {}): Promise<Played> {
-  const { hosts = [host('web1')], here = null, files = {}, limit = null, dead = [], ...options } = given;
+export async function play(text: string, overrides: TestPlayOptions = {}): Promise<PlayedResult> {
+  const { hosts = [host('web1')], here = null, files = {}, limit = null, unreachable = [], ...options } = overrides;
   const all: Readonly<Record<string, string>> = { 'play.yml': text, ...files };
-  const inMemory: Files = {
+  const inMemory: FileReader = {
     read: (path) => all[path.slice('/books/'.length)] ?? null,
-    list: (folder) => DISK.list(folder).concat(Object.keys(all).map((name) => name.split('/').at(-1) ?? '')),
+    list: (folder) => DISK_FILES.list(folder).concat(Object.keys(all).map((name) => name.split('/').at(-1) ?? '')),
   };
-  const read = readPlaybook('/books/play.yml', inMemory);
-  if ('problems' in read) throw new Error(read.problems.map(problemLine).join('\n'));
+  const read = parsePlaybook('/books/play.yml', inMemory);
+  if ('problems' in read) throw new Error(read.problems.map(formatProblem).join('\n'));
   const events: PlayEvent[] = [];
-  const trips: string[] = [];
+  const roundTrips: string[] = [];
   const end = await runPlaybook(
     read.playbook,
     { hosts, here, limit },
     {
-      connect: async (one) => {
-        if (dead.includes(one.name))
-          throw Object.assign(new Error(`${one.name}: no route to it`), { code: 4, hints: [] });
-        return localConnection(one, trips);
+      connect: async (connection) => {
+        if (unreachable.includes(connection.name))
+          throw Object.assign(new Error(`${connection.name}: no route to it`), { code: 4, hints: [] });
+        return localConnection(connection, roundTrips);
       },
       extraVars: {},
       check: false,
@@ -106,15 +106,15 @@ export async function play(text: string, given: PlayGiven = {}): Promise<Played>
       emit: (event) => events.push(event),
       signal: new AbortController().signal,
       stopping: () => false,
-      localFile: localFiles('/books/play.yml'),
+      localFile: createLocalFileFinder('/books/play.yml'),
       ask: async () => null,
       ...options,
     },
   );
-  const told = events.flatMap((event) =>
+  const results = events.flatMap((event) =>
     event.type === 'result'
-      ? [[event.task, event.host, event.status, event.item].filter((one) => one !== undefined).join(' ')]
+      ? [[event.task, event.host, event.status, event.item].filter((candidate) => candidate !== undefined).join(' ')]
       : [],
   );
-  return { ...end, events, trips, told };
+  return { ...end, events, roundTrips, results };
 }

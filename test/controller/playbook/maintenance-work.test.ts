@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Around } from '../../../src/controller/cluster/maintenance/command-work.ts';
-import { Lines } from '../../../src/controller/cluster/maintenance/host-sessions.ts';
-import { localFiles } from '../../../src/controller/playbook/local-files.ts';
-import { playbookWork } from '../../../src/controller/playbook/maintenance-work.ts';
-import { readPlaybook } from '../../../src/controller/playbook/parse/parse-playbook.ts';
+import type { WorkContext } from '../../../src/controller/cluster/maintenance/command-work.ts';
+import { HostSessions } from '../../../src/controller/cluster/maintenance/host-sessions.ts';
+import { createLocalFileFinder } from '../../../src/controller/playbook/local-files.ts';
+import { createPlaybookWork } from '../../../src/controller/playbook/maintenance-work.ts';
+import { parsePlaybook } from '../../../src/controller/playbook/parse/parse-playbook.ts';
 import { host, localConnection } from './local-hosts.ts';
 
 const top = mkdtempSync(join(tmpdir(), 'lvsctl-playbook-work-'));
@@ -15,45 +15,52 @@ afterAll(() => rmSync(top, { recursive: true, force: true }));
 
 const HOSTS = [host('web1'), host('web2')];
 
-function workOf(tasks: string, extraVars: Readonly<Record<string, unknown>> = {}) {
-  const read = readPlaybook('/upgrade.yaml', {
+function createWork(tasks: string, extraVars: Readonly<Record<string, unknown>> = {}) {
+  const read = parsePlaybook('/upgrade.yaml', {
     read: () => `- { hosts: all, gather_facts: false, tasks: [${tasks}] }\n`,
     list: () => [],
   });
   if ('problems' in read) throw new Error(JSON.stringify(read.problems));
   const connect = async (target: (typeof HOSTS)[number]['connection']) => localConnection(target, []);
   const targets = new Map(HOSTS.map(({ name, connection }) => [name, connection]));
-  const around = { connect, localFile: localFiles('/upgrade.yaml'), environment: {}, ask: async () => null };
-  return playbookWork(
-    { playbook: read.playbook, hosts: HOSTS, extraVars, options: { ...around, verbosity: 0 } },
-    new Lines(targets, connect, join(top, 'memory')),
+  const playOptions = {
+    connect,
+    localFile: createLocalFileFinder('/upgrade.yaml'),
+    environment: {},
+    ask: async () => null,
+  };
+  return createPlaybookWork(
+    { playbook: read.playbook, hosts: HOSTS, extraVars, options: { ...playOptions, verbosity: 0 } },
+    new HostSessions(targets, connect, join(top, 'memory')),
   );
 }
 
-const said: string[] = [];
-const around: Around = {
+const output: string[] = [];
+const context: WorkContext = {
   timeoutMs: 60_000,
   signal: new AbortController().signal,
   doing: () => {},
-  said: (name, line) => said.push(`${name}| ${line}`),
+  said: (name, line) => output.push(`${name}| ${line}`),
   time: { now: () => performance.now(), pause: async () => {} },
 };
 
 describe('a playbook as the work', () => {
   it('runs only where somebody is out, and is known to be done until it is forgotten or another', async () => {
-    const work = workOf(`{ name: upgrade, command: 'true' }`);
+    const work = createWork(`{ name: upgrade, command: 'true' }`);
     expect(await work.finished(['web1'])).toEqual(new Set());
-    expect(await work.perform(['web1'], around)).toEqual(new Map([['web1', { outcome: 'done', note: null }]]));
-    expect(said).toEqual(['web1| upgrade: changed']);
+    expect(await work.perform(['web1'], context)).toEqual(new Map([['web1', { outcome: 'done', note: null }]]));
+    expect(output).toEqual(['web1| upgrade: changed']);
     expect(await work.finished(['web1'])).toEqual(new Set(['web1']));
-    expect(await workOf(`{ name: upgrade, command: 'true' }`, { version: 2 }).finished(['web1'])).toEqual(new Set());
+    expect(await createWork(`{ name: upgrade, command: 'true' }`, { version: 2 }).finished(['web1'])).toEqual(
+      new Set(),
+    );
     await work.forget(['web1']);
     expect(await work.finished(['web1'])).toEqual(new Set());
   });
 
   it('tells who failed, by which task', async () => {
-    const work = workOf(`{ name: upgrade, command: 'false', when: "inventory_hostname == 'web2'" }`);
-    const ends = await work.perform(['web1', 'web2'], around);
+    const work = createWork(`{ name: upgrade, command: 'false', when: "inventory_hostname == 'web2'" }`);
+    const ends = await work.perform(['web1', 'web2'], context);
     expect(ends.get('web1')).toEqual({ outcome: 'done', note: null });
     expect(ends.get('web2')).toMatchObject({
       outcome: 'failed',

@@ -1,11 +1,11 @@
 /** Runs a module's task on this machine by sh, as the engine does on a host. */
 import { spawnSync } from 'node:child_process';
 import type { HostModule, ModuleResult } from '../../../src/controller/playbook/definition/module.ts';
-import { FUNCTIONS_STEP, taskStep } from '../../../src/controller/playbook/host-scripts/task-step.ts';
-import { localFiles } from '../../../src/controller/playbook/local-files.ts';
+import { buildTaskStep, FUNCTIONS_STEP } from '../../../src/controller/playbook/host-scripts/task-step.ts';
+import { createLocalFileFinder } from '../../../src/controller/playbook/local-files.ts';
 import { MODULES_BY_NAME } from '../../../src/controller/playbook/modules/module-registry.ts';
 import { PRELUDE } from '../../../src/controller/transport/shell/prelude.ts';
-import { scriptText } from '../../../src/controller/transport/shell/render-script.ts';
+import { renderScript } from '../../../src/controller/transport/shell/render-script.ts';
 import { Transcript } from '../../../src/controller/transport/shell/transcript.ts';
 
 const NONCE = '0'.repeat(32);
@@ -24,17 +24,17 @@ export function runModule(name: string, args: Record<string, unknown>, options: 
   const context = { check, diff: true, file, evaluate: () => null, render: (text: string) => text, others: {} };
   const text = module.step(values, context);
   if (typeof text === 'string') return { changed: false, failed: true, msg: text };
-  const steps = [FUNCTIONS_STEP, taskStep(text, { name, check, diff: true, environment: {}, user: null })];
-  const input = PRELUDE + scriptText(steps, NONCE);
+  const steps = [FUNCTIONS_STEP, buildTaskStep(text, { name, check, diff: true, environment: {}, user: null })];
+  const input = PRELUDE + renderScript(steps, NONCE);
   const { stdout, stderr } = spawnSync(shell, flags, { input });
   const transcript = new Transcript(steps, NONCE);
   transcript.push('stdout', stdout);
   transcript.push('stderr', stderr);
-  const printed = transcript.result().steps[1];
-  if (printed === undefined) throw new Error(`the step did not run: ${stderr}`);
-  return module.result(printed, values, context);
+  const output = transcript.result().steps[1];
+  if (output === undefined) throw new Error(`the step did not run: ${stderr}`);
+  return module.result(output, values, context);
 }
 
 function file(path: string) {
-  return localFiles('/play.yml')(path, []);
+  return createLocalFileFinder('/play.yml')(path, []);
 }

@@ -1,10 +1,10 @@
 /** A cluster of any size as its directors would tell it, and a screen on which it is looked at. */
 
-import { clusterAfter, type LiveCluster, newCluster } from '../../../src/controller/tui/data/live-cluster.ts';
-import { themeFor } from '../../../src/controller/tui/layout/theme.ts';
+import { createLiveCluster, type LiveCluster, updateCluster } from '../../../src/controller/tui/data/live-cluster.ts';
+import { createTheme } from '../../../src/controller/tui/layout/theme.ts';
 import type { Model } from '../../../src/controller/tui/state/model.ts';
 import { Store } from '../../../src/controller/tui/state/store.ts';
-import { FIRST, initialUi, type Kept } from '../../../src/controller/tui/state/ui-state.ts';
+import { createUiState, DEFAULT_PREFERENCES, type Preferences } from '../../../src/controller/tui/state/ui-state.ts';
 import type { AgentState, DestinationState, ServiceState } from '../../../src/model/status/agent-state.ts';
 import { agentState, instanceState } from '../host/facts/agent-state-fixture.ts';
 
@@ -16,22 +16,22 @@ export interface Size {
 const AT = 1_795_253_965_000;
 
 /** @param second - counts up: connections grow by it */
-export function stateOf(director: string, { services, realservers }: Size, second = 0): AgentState {
+export function createAgentState(director: string, { services, realservers }: Size, second = 0): AgentState {
   const isMaster = director === 'lb1';
   const instance = instanceState(
     isMaster ? {} : { state: 'BACKUP', priority: 100, basePriority: 100, cause: 'started' },
   );
-  const all = Array.from({ length: services }, (_, index) => serviceOf(index, realservers, isMaster ? second : 0));
+  const all = Array.from({ length: services }, (_, index) => createService(index, realservers, isMaster ? second : 0));
   return agentState({
     director,
     at: AT + 1_000 * second,
     vrrp: { ...agentState().vrrp, instances: [instance] },
     ipvs: { inSync: true, error: null, leaving: [], services: all },
     checks: all.flatMap(({ name, destinations }) =>
-      destinations.map((one) => ({
+      destinations.map((destination) => ({
         service: name ?? '',
-        realserver: one.name ?? '',
-        check: `tcp ${one.address}:80`,
+        realserver: destination.name ?? '',
+        check: `tcp ${destination.address}:80`,
         verdict: 'up' as const,
         since: AT - 60_000,
         lastError: null,
@@ -41,11 +41,11 @@ export function stateOf(director: string, { services, realservers }: Size, secon
   });
 }
 
-function trafficOf(connections: number) {
+function createTraffic(connections: number) {
   return { connections, inPackets: 7 * connections, outPackets: 0, inBytes: 900 * connections, outBytes: 0 };
 }
 
-function serviceOf(index: number, realservers: number, second: number): ServiceState {
+function createService(index: number, realservers: number, second: number): ServiceState {
   const destinations = Array.from({ length: realservers }, (_, place): DestinationState => {
     const connections = second * (place + 1);
     return {
@@ -57,8 +57,8 @@ function serviceOf(index: number, realservers: number, second: number): ServiceS
       active: place,
       inactive: 10 * place,
       persistent: 0,
-      ...trafficOf(connections),
-      ...(second > 0 && { rates: trafficOf(place + 1) }),
+      ...createTraffic(connections),
+      ...(second > 0 && { rates: createTraffic(place + 1) }),
     };
   });
   const identity = { protocol: 'tcp', address: '10.77.1.100', port: 80 + index, mark: null } as const;
@@ -72,34 +72,38 @@ function serviceOf(index: number, realservers: number, second: number): ServiceS
   };
 }
 
-export function clusterOf(size: Size, seconds = 1): LiveCluster {
-  let cluster = newCluster('shop', ['lb1', 'lb2']);
+export function createCluster(size: Size, seconds = 1): LiveCluster {
+  let cluster = createLiveCluster('shop', ['lb1', 'lb2']);
   for (let second = 0; second <= seconds; second++)
     for (const director of ['lb1', 'lb2'])
-      cluster = clusterAfter(
+      cluster = updateCluster(
         cluster,
-        { type: 'state', director, state: stateOf(director, size, second) },
+        { type: 'state', director, state: createAgentState(director, size, second) },
         1_000 * second,
       );
   return cluster;
 }
 
-export function modelOf(cluster: LiveCluster, change: Partial<Model> = {}, kept: Kept = FIRST): Model {
-  const heardMs = Math.max(...cluster.directors.map((one) => one.heardMs));
+export function createModel(
+  cluster: LiveCluster,
+  change: Partial<Model> = {},
+  kept: Preferences = DEFAULT_PREFERENCES,
+): Model {
+  const heardMs = Math.max(...cluster.directors.map((director) => director.heardMs));
   return {
     cluster,
-    ui: initialUi(kept),
+    ui: createUiState(kept),
     nowMs: heardMs,
     connections: null,
     runs: [],
     isReadonly: false,
-    theme: themeFor({ color: false, ascii: false }),
+    theme: createTheme({ color: false, ascii: false }),
     ...change,
   };
 }
 
 /** Its clock stands still. */
-export function storeOf(cluster: LiveCluster, change: Partial<Model> = {}): Store {
-  const model = modelOf(cluster, change);
+export function createStore(cluster: LiveCluster, change: Partial<Model> = {}): Store {
+  const model = createModel(cluster, change);
   return new Store(model, () => model.nowMs);
 }

@@ -3,7 +3,7 @@ import headless from '@xterm/headless';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createOutput, type GlobalOptions } from '../../../src/controller/output/output.ts';
 import { createProgress, type Progress } from '../../../src/controller/output/progress.ts';
-import { hostsProgress } from '../../../src/controller/tui/hosts-progress.ts';
+import { createHostsProgress } from '../../../src/controller/tui/hosts-progress.ts';
 
 const UTF8 = { LANG: 'C.UTF-8' };
 let progress: Progress;
@@ -41,18 +41,18 @@ class Screen {
 
 let nowMs = 1_000_000;
 
-function begin(screen: Screen, env: Record<string, string> = UTF8, options: GlobalOptions = {}): void {
+function startProgress(screen: Screen, env: Record<string, string> = UTF8, options: GlobalOptions = {}): void {
   const output = createOutput(options, { out: screen, err: screen, env });
   progress = createProgress(output, {
     now: () => new Date(0),
-    live: (one) => hostsProgress(one, { now: () => nowMs }),
+    live: (item) => createHostsProgress(item, { now: () => nowMs }),
   });
 }
 
 describe('hosts at work', () => {
   it('have a line each, which stays with what they have come to', async () => {
     const screen = new Screen();
-    begin(screen, UTF8, { color: false });
+    startProgress(screen, UTF8, { color: false });
     progress.doing('web1', 'realserver');
     progress.doing('lb1', 'director');
     nowMs += 4_000;
@@ -77,7 +77,7 @@ describe('hosts at work', () => {
 
   it('fit a low and narrow terminal, those at work first, and are all there at the end', async () => {
     const screen = new Screen(30, 6);
-    begin(screen, {});
+    startProgress(screen, {});
     for (let host = 1; host <= 9; host++) progress.doing(`h${host}`, `a long sentence about ${host}`);
     for (let host = 1; host <= 7; host++) progress.done(`h${host}`, 'nothing to do', 'good');
     const live = await screen.lines();
@@ -92,7 +92,7 @@ describe('hosts at work', () => {
 
   it('make way for what else is printed', async () => {
     const screen = new Screen();
-    begin(screen);
+    startProgress(screen);
     progress.doing('web1', 'waits');
     progress.pause();
     screen.write('ok: [web2]\n');
@@ -102,13 +102,13 @@ describe('hosts at work', () => {
 
   it('have no colours where none are wanted, and are plain lines for who hears them', () => {
     const quiet = new Screen();
-    begin(quiet, { ...UTF8, NO_COLOR: '1' });
+    startProgress(quiet, { ...UTF8, NO_COLOR: '1' });
     progress.done('web1', 'no', 'bad');
     // biome-ignore lint/suspicious/noControlCharactersInRegex: that is what it is about
     expect(quiet.written).not.toMatch(/\x1b\[[\d;]*m/);
-    const heard = new Screen();
-    begin(heard, { ...UTF8, INK_SCREEN_READER: 'true' });
+    const screenReader = new Screen();
+    startProgress(screenReader, { ...UTF8, INK_SCREEN_READER: 'true' });
     progress.doing('web1', 'realserver');
-    expect(heard.written).toBe('00:00:00 web1: realserver\n');
+    expect(screenReader.written).toBe('00:00:00 web1: realserver\n');
   });
 });

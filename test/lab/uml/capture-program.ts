@@ -81,6 +81,6 @@ const recorded = COMMANDS.map((command) => {
   });
   const all = exchanges(readFileSync('/tmp/trace', 'utf8'));
   const isWhole = command === COMMANDS[0] || command.startsWith('ip ');
-  return { command, exchanges: isWhole ? all : all.filter((one) => !isFamilyLookup(one)) };
+  return { command, exchanges: isWhole ? all : all.filter((exchange) => !isFamilyLookup(exchange)) };
 });
 console.log(`RESULT ${JSON.stringify(recorded)}`);

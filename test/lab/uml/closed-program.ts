@@ -15,7 +15,7 @@ const PLACE = { id: 7, group: ip('224.0.0.81'), port: 8848 };
 function known(): Record<string, number> {
   const lines = readFileSync('/proc/net/ip_vs_conn', 'latin1').split('\n');
   const listeners = lines.filter((line) => line.startsWith('TCP')).map((line) => line.split(/\s+/)[3] ?? '');
-  return Object.fromEntries([...Map.groupBy(listeners, (one) => one)].map(([one, all]) => [one, all.length]));
+  return Object.fromEntries([...Map.groupBy(listeners, (item) => item)].map(([one, all]) => [one, all.length]));
 }
 
 execFileSync('/bin/sh', [
@@ -39,7 +39,7 @@ for (const vip of [...VIPS, ...VIPS, ...Array.from({ length: MANY }, () => VIPS[
 }
 const before = known();
 const place = { ...PLACE, device: 'dummy0', address: ip('10.9.9.1') };
-await systemClosedConnections.forget([ip('10.9.9.100'), ip('fd77::100')], place);
+await systemClosedConnections.expire([ip('10.9.9.100'), ip('fd77::100')], place);
 console.log(`RESULT ${JSON.stringify({ before, after: known() })}`);
 ipvs.close();
 server.close();

@@ -1,13 +1,13 @@
 /** Runs inside User-Mode Linux: drives the kernel's IPVS through our code and asks ipvsadm what it sees. Prints one RESULT line. */
 import { execFileSync } from 'node:child_process';
-import { ListingReader, listedName } from '../../../src/agent/kernel/ipvs-proc-listing.ts';
+import { formatListedName, ListingReader } from '../../../src/agent/kernel/ipvs-proc-listing.ts';
 import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { openFirewall } from '../../../src/agent/kernel/system-firewall.ts';
 import type { IpvsChange, ServiceId } from '../../../src/agent/wire/ipvs.ts';
 import type { Address } from '../../../src/model/address.ts';
 import { FakeIpvs } from '../../agent/kernel/fakes/fake-ipvs.ts';
-import { destinationOf, serviceOf } from '../../agent/wire/ipvs-builders.ts';
+import { buildIpvsDestination, buildIpvsService } from '../../agent/wire/ipvs-builders.ts';
 
 const ip = (text: string): Address => text as Address;
 const sh = (command: string): string[] =>
@@ -37,43 +37,50 @@ async function kinds(): Promise<void> {
   const mark: ServiceId = { kind: 'mark', mark: 5, family: 4 };
   const mark6: ServiceId = { kind: 'mark', mark: 6, family: 6 };
   const udp: ServiceId = { kind: 'address', protocol: 'udp', address: ip('10.0.0.1'), port: 53 };
-  const ops = serviceOf(udp, { onePacket: true });
+  const ops = buildIpvsService(udp, { onePacket: true });
   const persistence = { timeoutMs: 300_000, prefixLength: 24 };
   const changes: IpvsChange[] = [
-    { op: 'new-service', service: serviceOf(tcp('10.0.0.1', 80), { scheduler: 'wrr' }) },
-    { op: 'new-destination', id: tcp('10.0.0.1', 80), destination: destinationOf('10.0.0.21', 80, { weight: 2 }) },
+    { op: 'new-service', service: buildIpvsService(tcp('10.0.0.1', 80), { scheduler: 'wrr' }) },
     {
       op: 'new-destination',
       id: tcp('10.0.0.1', 80),
-      destination: destinationOf('10.0.0.22', 8080, { forward: 'nat' }),
+      destination: buildIpvsDestination('10.0.0.21', 80, { weight: 2 }),
     },
     {
       op: 'new-destination',
       id: tcp('10.0.0.1', 80),
-      destination: destinationOf('10.0.0.23', 80, {
+      destination: buildIpvsDestination('10.0.0.22', 8080, { forward: 'nat' }),
+    },
+    {
+      op: 'new-destination',
+      id: tcp('10.0.0.1', 80),
+      destination: buildIpvsDestination('10.0.0.23', 80, {
         forward: 'tun',
         tunnel: { type: 'gue', port: 6080, checksum: 'full' },
       }),
     },
-    { op: 'new-service', service: serviceOf(v6, { scheduler: 'sh', schedulerFallback: true, schedulerPort: true }) },
+    {
+      op: 'new-service',
+      service: buildIpvsService(v6, { scheduler: 'sh', schedulerFallback: true, schedulerPort: true }),
+    },
     {
       op: 'new-destination',
       id: v6,
-      destination: destinationOf('2001:db8::21', 443, { upperThreshold: 100, lowerThreshold: 80 }),
+      destination: buildIpvsDestination('2001:db8::21', 443, { upperThreshold: 100, lowerThreshold: 80 }),
     },
-    { op: 'new-service', service: serviceOf(mark, { scheduler: 'wlc', persistence }) },
-    { op: 'new-destination', id: mark, destination: destinationOf('10.0.0.21', 0, { weight: 0 }) },
-    { op: 'new-service', service: serviceOf(mark6, { persistence: { timeoutMs: 60_000, prefixLength: 64 } }) },
+    { op: 'new-service', service: buildIpvsService(mark, { scheduler: 'wlc', persistence }) },
+    { op: 'new-destination', id: mark, destination: buildIpvsDestination('10.0.0.21', 0, { weight: 0 }) },
+    { op: 'new-service', service: buildIpvsService(mark6, { persistence: { timeoutMs: 60_000, prefixLength: 64 } }) },
     { op: 'new-service', service: ops },
-    { op: 'new-service', service: serviceOf(tcp('10.0.0.2', 80), { scheduler: 'nonesuch' }) },
-    { op: 'set-destination', id: tcp('10.0.0.9', 80), destination: destinationOf('10.0.0.21', 80) },
-    { op: 'new-service', service: serviceOf(tcp('10.0.0.3', 80), { scheduler: 'mh' }) },
-    { op: 'new-service', service: serviceOf(tcp('10.0.0.3', 80)) },
-    { op: 'set-service', service: serviceOf(tcp('10.0.0.4', 80)) },
+    { op: 'new-service', service: buildIpvsService(tcp('10.0.0.2', 80), { scheduler: 'nonesuch' }) },
+    { op: 'set-destination', id: tcp('10.0.0.9', 80), destination: buildIpvsDestination('10.0.0.21', 80) },
+    { op: 'new-service', service: buildIpvsService(tcp('10.0.0.3', 80), { scheduler: 'mh' }) },
+    { op: 'new-service', service: buildIpvsService(tcp('10.0.0.3', 80)) },
+    { op: 'set-service', service: buildIpvsService(tcp('10.0.0.4', 80)) },
     { op: 'delete-service', id: tcp('10.0.0.4', 80) },
-    { op: 'new-destination', id: tcp('10.0.0.1', 80), destination: destinationOf('10.0.0.21', 80) },
-    { op: 'set-destination', id: tcp('10.0.0.1', 80), destination: destinationOf('10.0.0.99', 80) },
-    { op: 'delete-destination', id: tcp('10.0.0.1', 80), destination: destinationOf('10.0.0.99', 80) },
+    { op: 'new-destination', id: tcp('10.0.0.1', 80), destination: buildIpvsDestination('10.0.0.21', 80) },
+    { op: 'set-destination', id: tcp('10.0.0.1', 80), destination: buildIpvsDestination('10.0.0.99', 80) },
+    { op: 'delete-destination', id: tcp('10.0.0.1', 80), destination: buildIpvsDestination('10.0.0.99', 80) },
   ];
   result['kinds'] = {
     errors: (await ipvs.apply(changes)).map((error) => error?.message ?? null),
@@ -81,10 +88,13 @@ async function kinds(): Promise<void> {
     read: await ipvs.read(),
   };
   const listing = new ListingReader().read();
-  result['listed'] = (await ipvs.read()).map(({ service: { id } }) => [listedName(id), listing.has(listedName(id))]);
+  result['listed'] = (await ipvs.read()).map(({ service: { id } }) => [
+    formatListedName(id),
+    listing.has(formatListedName(id)),
+  ]);
   sh('ipvsadm -e -t 10.0.0.1:80 -r 10.0.0.21:80 -g -w 3; ipvsadm -D -t 10.0.0.3:80; ipvsadm -A -t 10.0.0.3:80 -s mh');
-  result['edited'] = (await ipvs.read()).flatMap((one) =>
-    one.destinations.map(({ destination }) => destination.weight),
+  result['edited'] = (await ipvs.read()).flatMap((serviceEntry) =>
+    serviceEntry.destinations.map(({ destination }) => destination.weight),
   );
   const fake = new FakeIpvs();
   fake.missingSchedulers.add('nonesuch');
@@ -92,13 +102,17 @@ async function kinds(): Promise<void> {
   const again: IpvsChange[] = [
     {
       op: 'set-service',
-      service: serviceOf(tcp('10.0.0.1', 80), {
+      service: buildIpvsService(tcp('10.0.0.1', 80), {
         scheduler: 'rr',
         persistence: { timeoutMs: 60_000, prefixLength: 32 },
       }),
     },
-    { op: 'set-destination', id: tcp('10.0.0.1', 80), destination: destinationOf('10.0.0.21', 80, { weight: 0 }) },
-    { op: 'delete-destination', id: tcp('10.0.0.1', 80), destination: destinationOf('10.0.0.22', 8080) },
+    {
+      op: 'set-destination',
+      id: tcp('10.0.0.1', 80),
+      destination: buildIpvsDestination('10.0.0.21', 80, { weight: 0 }),
+    },
+    { op: 'delete-destination', id: tcp('10.0.0.1', 80), destination: buildIpvsDestination('10.0.0.22', 8080) },
     { op: 'delete-service', id: v6 },
     { op: 'delete-service', id: mark },
     { op: 'delete-service', id: mark6 },
@@ -150,10 +164,14 @@ async function firewall(): Promise<void> {
     sh('iptables-legacy-save -t mangle; ip6tables-legacy-save -t mangle').filter((line) => line.startsWith('-A'));
   const before = await ours.read();
   const applied = [await ours.apply(rules), await ours.apply(rules)].map((error) => error?.message ?? null);
-  const full = { before, applied, read: await ours.read(), holds: await ours.holds(rules), saved: saved() };
+  const full = { before, applied, read: await ours.read(), holds: await ours.hasExactly(rules), saved: saved() };
   sh('iptables-legacy -t mangle -I LVS-AGENT -p tcp --dport 26 -j MARK --set-mark 10');
-  const disturbed = await ours.holds(rules);
-  const changed = { error: (await ours.apply(rest))?.message ?? null, holds: await ours.holds(rest), saved: saved() };
+  const disturbed = await ours.hasExactly(rules);
+  const changed = {
+    error: (await ours.apply(rest))?.message ?? null,
+    holds: await ours.hasExactly(rest),
+    saved: saved(),
+  };
   const removed = { error: (await ours.apply([]))?.message ?? null, read: await ours.read(), saved: saved() };
   result['firewall'] = { ...full, disturbed, changed, removed };
 }
@@ -168,9 +186,9 @@ async function speed(): Promise<void> {
   const changes: IpvsChange[] = [];
   for (let index = 0; index < 1000; index++) {
     const id = tcp(`10.${10 + (index >> 8)}.${index & 255}.1`, 80);
-    changes.push({ op: 'new-service', service: serviceOf(id, { scheduler: 'wlc' }) });
+    changes.push({ op: 'new-service', service: buildIpvsService(id, { scheduler: 'wlc' }) });
     for (let host = 1; host <= 10; host++) {
-      changes.push({ op: 'new-destination', id, destination: destinationOf(`10.1.0.${host}`, 80) });
+      changes.push({ op: 'new-destination', id, destination: buildIpvsDestination(`10.1.0.${host}`, 80) });
     }
   }
   // The best of three: the machine is shared, and the first run is spent in V8's interpreter.

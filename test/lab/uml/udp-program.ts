@@ -6,7 +6,7 @@ import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import type { DestinationId, ServiceId } from '../../../src/agent/wire/ipvs.ts';
 import type { Address } from '../../../src/model/address.ts';
-import { destinationOf } from '../../agent/wire/ipvs-builders.ts';
+import { buildIpvsDestination } from '../../agent/wire/ipvs-builders.ts';
 
 const VIP = '10.9.9.100';
 const PORT = 9;
@@ -34,7 +34,7 @@ async function sent(): Promise<string | undefined> {
 
 const first = await sent();
 const dead: DestinationId = { address: `10.9.9.${first?.endsWith('1') ? 1 : 2}` as Address, port: PORT };
-await ipvs.apply([{ op: 'set-destination', id, destination: destinationOf(dead.address, PORT, { weight: 0 }) }]);
+await ipvs.apply([{ op: 'set-destination', id, destination: buildIpvsDestination(dead.address, PORT, { weight: 0 }) }]);
 const atWeight0 = await sent();
 writeFileSync(EXPIRY, '1');
 await ipvs.apply([{ op: 'delete-destination', id, destination: dead }]);

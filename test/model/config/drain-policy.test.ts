@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { objectionsTo } from '../../../src/model/config/drain-policy.ts';
+import { findDrainObjections } from '../../../src/model/config/drain-policy.ts';
 import type { ServiceConfig } from '../../../src/model/config/virtual-service.ts';
 import { storedConfig, webTopology } from '../../agent/stored-config-fixture.ts';
 
@@ -19,8 +19,8 @@ describe('the quorum', () => {
     ['does not count who serves nobody', 4, set(1), set(1, 2), ['http would keep weight 2 of 3, and its quorum is 4']],
     ['is not lost by one that serves nobody anyway', 4, set(3), set(1, 2), []],
     ['is no matter of realservers of others', 6, new Set(['db1']), ALL, []],
-  ])('%s', (_what, weight, leaving, serving, objections) => {
-    expect(objectionsTo(web(quorum(weight)), leaving, serving)).toEqual(objections);
+  ])('%s', (_what, weight, draining, serving, objections) => {
+    expect(findDrainObjections(web(quorum(weight)), draining, serving)).toEqual(objections);
   });
 });
 
@@ -33,12 +33,12 @@ describe('the scheduler', () => {
     [{ scheduler: 'mh', schedulerFallback: false }, /^http is scheduled by mh without fallback, which refuses/],
     [{ scheduler: 'dh', schedulerFallback: true }, /^http is scheduled by dh, which refuses/],
   ])('%j', (change, objection) => {
-    const found = objectionsTo(web(change), set(1), ALL);
+    const found = findDrainObjections(web(change), set(1), ALL);
     expect(found).toEqual(objection === null ? [] : [expect.stringMatching(objection)]);
   });
 
   it('objects to one that serves nobody just now, too: it will not when its check passes', () => {
-    expect(objectionsTo(web({ scheduler: 'dh' }), set(1), set(2, 3))).toHaveLength(1);
-    expect(objectionsTo(web({ scheduler: 'dh' }), new Set(['db1']), ALL)).toEqual([]);
+    expect(findDrainObjections(web({ scheduler: 'dh' }), set(1), set(2, 3))).toHaveLength(1);
+    expect(findDrainObjections(web({ scheduler: 'dh' }), new Set(['db1']), ALL)).toEqual([]);
   });
 });

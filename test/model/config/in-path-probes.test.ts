@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import {
-  inPathProbes,
-  pathKey,
-  probeMarkCount,
-  probeSource,
-  reservedMarks,
+  countProbeMarks,
+  formatPathKey,
+  getReservedMarks,
+  listInPathProbes,
+  selectProbeSource,
 } from '../../../src/model/config/in-path-probes.ts';
 import { storedConfig } from '../../agent/stored-config-fixture.ts';
 
-function configOf(services: string) {
+function buildConfig(services: string) {
   return storedConfig(`
 cluster: test
 directors:
@@ -23,15 +23,15 @@ services:
 ${services}`).config;
 }
 
-const told = (services: string): string[] =>
-  inPathProbes(configOf(services).services).map(
-    ({ path, endpoint: { address, port } }) => `${pathKey(path)} by ${address}:${port}`,
+const describeProbes = (services: string): string[] =>
+  listInPathProbes(buildConfig(services).services).map(
+    ({ path, endpoint: { address, port } }) => `${formatPathKey(path)} by ${address}:${port}`,
   );
 
 describe('in-path probes', () => {
   it('ask each realserver by every listener, whatever weight it has', () => {
     expect(
-      told(
+      describeProbes(
         `  a: { listen: ['10.77.1.100:80', '10.77.1.101:80'], mode: dr, checks: [{ tcp: true, via: vip }, { http: /, via: vip }, ping] }`,
       ),
     ).toEqual([
@@ -45,7 +45,7 @@ describe('in-path probes', () => {
   it('ask by the listeners of their protocol and port only', () => {
     const listen = "['10.77.1.100:53', '10.77.1.100:53/udp', '10.77.1.100:853']";
     const service = (check: string) =>
-      told(`  a: { listen: ${listen}, mode: dr, realservers: [web2], checks: [${check}] }`);
+      describeProbes(`  a: { listen: ${listen}, mode: dr, realservers: [web2], checks: [${check}] }`);
     expect(service('{ dns: ., type: SOA, via: vip }')).toEqual(['dr 10.77.1.22 by 10.77.1.100:53']);
     expect(service('{ https: /, verify: false, port: 853, via: vip }')).toEqual(['dr 10.77.1.22 by 10.77.1.100:853']);
     expect(service('{ tcp: true, via: vip }')).toHaveLength(2);
@@ -53,7 +53,7 @@ describe('in-path probes', () => {
 
   it('go where the service forwards: with the port of NAT, by the tunnel, to the sorry server in its own mode', () => {
     expect(
-      told(`  a: { listen: '10.77.1.100:80', mode: nat, realservers: [{ name: web1, port: 8080 }], checks: [{ tcp: true, via: vip }] }
+      describeProbes(`  a: { listen: '10.77.1.100:80', mode: nat, realservers: [{ name: web1, port: 8080 }], checks: [{ tcp: true, via: vip }] }
   b: { listen: '10.77.1.100:81', mode: tun, realservers: [web1], checks: [{ tcp: true, via: vip }], sorry: { address: 10.77.2.99, mode: dr, checks: [{ tcp: true, via: vip }] } }`),
     ).toEqual([
       'nat 10.77.2.21 8080 by 10.77.1.100:80',
@@ -63,27 +63,27 @@ describe('in-path probes', () => {
   });
 
   it('come from the address of the director that is nearest to the realserver', () => {
-    const { directors, services } = configOf(
+    const { directors, services } = buildConfig(
       "  a: { listen: '10.77.1.100:80', mode: dr, checks: [{ tcp: true, via: vip }] }",
     );
     const [lb1] = directors;
     if (lb1 === undefined) throw new Error('no director');
-    expect(inPathProbes(services).map(({ path }) => probeSource(lb1, path)?.address)).toEqual([
+    expect(listInPathProbes(services).map(({ path }) => selectProbeSource(lb1, path)?.address)).toEqual([
       '10.77.2.11',
       '10.77.1.11',
     ]);
-    expect(probeSource({ dips: [] }, inPathProbes(services)[0]?.path as never)).toBeUndefined();
+    expect(selectProbeSource({ dips: [] }, listInPathProbes(services)[0]?.path as never)).toBeUndefined();
   });
 
   it('have marks without 0 and without those of relays', () => {
-    const config = configOf("  a: { listen: '10.77.1.100:80', mode: dr }");
+    const config = buildConfig("  a: { listen: '10.77.1.100:80', mode: dr }");
     const withMarks = (base: number, prefixLength: number) => ({
       ...config,
       ipvs: { ...config.ipvs, probeMarks: { base, prefixLength } },
     });
-    expect(reservedMarks(withMarks(0, 30).ipvs)).toEqual({ first: 1, last: 3 });
-    expect(probeMarkCount(withMarks(0, 30))).toBe(2);
-    expect(probeMarkCount(withMarks(0x4c56_0000, 16))).toBe(65_535);
-    expect(probeMarkCount(withMarks(0x100, 32))).toBe(0);
+    expect(getReservedMarks(withMarks(0, 30).ipvs)).toEqual({ first: 1, last: 3 });
+    expect(countProbeMarks(withMarks(0, 30))).toBe(2);
+    expect(countProbeMarks(withMarks(0x4c56_0000, 16))).toBe(65_535);
+    expect(countProbeMarks(withMarks(0x100, 32))).toBe(0);
   });
 });

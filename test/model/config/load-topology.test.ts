@@ -2,9 +2,9 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Config } from '../../../src/model/config/config.ts';
-import { type Loaded, loadTopology } from '../../../src/model/config/load-topology.ts';
-import { problemLine } from '../../../src/model/config/problem.ts';
-import { casesIn } from './validation-cases.ts';
+import { type LoadedTopology, loadTopology } from '../../../src/model/config/load-topology.ts';
+import { formatProblem } from '../../../src/model/config/problem.ts';
+import { loadCases } from './validation-cases.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 const TOPOLOGIES = globSync('inventory/topologies/*.yaml', { cwd: ROOT }).sort();
@@ -13,25 +13,25 @@ function read(path: string): string {
   return readFileSync(resolve(ROOT, path), 'utf8');
 }
 
-function loaded(text: string, file = '/etc/lvs/topology.yaml'): Loaded {
+function loadOrThrow(text: string, file = '/etc/lvs/topology.yaml'): LoadedTopology {
   const result = loadTopology(text, file);
-  if ('problems' in result) throw new Error(result.problems.map(problemLine).join('\n'));
+  if ('problems' in result) throw new Error(result.problems.map(formatProblem).join('\n'));
   return result;
 }
 
-function linesOf(text: string): string[] {
+function listProblemLines(text: string): string[] {
   const result = loadTopology(text, 't');
   const problems = 'problems' in result ? result.problems : result.warnings;
-  return problems.map((problem) => problemLine(problem).replace(/^t:/, ''));
+  return problems.map((problem) => formatProblem(problem).replace(/^t:/, ''));
 }
 
 describe('loadTopology says all that is wrong, at its line and column', () => {
-  const cases = casesIn('cases/*.yaml', import.meta.dirname);
+  const cases = loadCases('cases/*.yaml', import.meta.dirname);
 
   it('has cases', () => expect(cases.length).toBeGreaterThan(50));
 
-  it.each(cases.map((one) => [one.title, one] as const))('%s', (_title, { text, expected }) => {
-    expect(linesOf(text)).toEqual(expected);
+  it.each(cases.map((item) => [item.title, item] as const))('%s', (_title, { text, expected }) => {
+    expect(listProblemLines(text)).toEqual(expected);
   });
 });
 
@@ -39,16 +39,16 @@ describe('the topologies that ship', () => {
   it('are nine', () => expect(TOPOLOGIES.length).toBe(9));
 
   it.each(TOPOLOGIES)('%s is valid', (path) => {
-    expect(loaded(read(path), path).config.cluster).not.toBe('');
+    expect(loadOrThrow(read(path), path).config.cluster).not.toBe('');
   });
 
   it.each(TOPOLOGIES.filter((path) => basename(path) !== 'full.yaml'))('%s is right without a warning', (path) => {
-    expect(loaded(read(path), path).warnings).toEqual([]);
+    expect(loadOrThrow(read(path), path).warnings).toEqual([]);
   });
 });
 
 describe('the Config of dr.yaml', () => {
-  const { config } = loaded(read('inventory/topologies/dr.yaml'));
+  const { config } = loadOrThrow(read('inventory/topologies/dr.yaml'));
 
   it('has the defaults of the design', () => {
     const [instance] = config.instances;
@@ -131,10 +131,10 @@ describe('the Config of dr.yaml', () => {
 });
 
 describe('the Config of the other topologies', () => {
-  const configOf = (name: string): Config => loaded(read(`inventory/topologies/${name}.yaml`)).config;
+  const loadExample = (name: string): Config => loadOrThrow(read(`inventory/topologies/${name}.yaml`)).config;
 
   it('nat.yaml: interface by name, gateways by policy, ports translated, no conn_reuse_mode', () => {
-    const config = configOf('nat');
+    const config = loadExample('nat');
     expect(config.instances.map(({ speakers }) => speakers[0]?.interface)).toEqual(['eth1', 'eth2']);
     expect(config.realservers[0]?.gateway).toEqual({ via: '10.77.2.1', scope: 'rip' });
     expect(config.services[0]?.realservers[0]).toMatchObject({ port: 80, weight: 100 });
@@ -144,18 +144,18 @@ describe('the Config of the other topologies', () => {
   });
 
   it('fwmark.yaml: one service on a mark, destinations without a port, probes with theirs', () => {
-    const [service] = configOf('fwmark').services;
+    const [service] = loadExample('fwmark').services;
     expect(service).toMatchObject({ mark: 6, persistence: { timeoutMs: 300_000, netmask: 24 } });
     expect(service?.realservers[0]?.port).toBe(0);
     expect(service?.realservers[0]?.checks.map(({ target }) => target.port)).toEqual([80, 443]);
   });
 
   it('vrrp-only.yaml: the script takes the instance to FAULT', () => {
-    expect(configOf('vrrp-only').instances[0]?.track.scripts).toEqual([{ name: 'nginx', weight: 0 }]);
+    expect(loadExample('vrrp-only').instances[0]?.track.scripts).toEqual([{ name: 'nginx', weight: 0 }]);
   });
 
   it('IPv4 and IPv6 on one interface: each instance speaks from an address of its own family, or from the link-local one', () => {
-    const { config } = loaded(`cluster: both
+    const { config } = loadOrThrow(`cluster: both
 directors:
   lb1: { dip: { eth1: [192.0.2.11, "2001:db8:0::11"], eth2: 198.51.100.11 } }
   lb2: { dip: { eth1: ["2001:db8::12", 192.0.2.12], eth2: 198.51.100.12 } }
@@ -170,7 +170,9 @@ vrrp:
       { interface: 'eth1', address: '2001:db8::11' },
       { interface: 'eth2', address: '198.51.100.11' },
     ]);
-    const sources = config.instances.map(({ speakers }) => speakers.map((one) => `${one.interface} ${one.source}`));
+    const sources = config.instances.map(({ speakers }) =>
+      speakers.map((speaker) => `${speaker.interface} ${speaker.source}`),
+    );
     expect(sources).toEqual([
       ['eth1 192.0.2.11', 'eth1 192.0.2.12'],
       ['eth1 2001:db8::11', 'eth1 2001:db8::12'],
@@ -181,19 +183,19 @@ vrrp:
   });
 
   it('ipv6.yaml: connection sync goes over the family that the interface has', () => {
-    expect(configOf('ipv6').sync.group).toBe('ff02::81');
-    expect(configOf('nat').sync.group).toBe('224.0.0.81');
+    expect(loadExample('ipv6').sync.group).toBe('ff02::81');
+    expect(loadExample('nat').sync.group).toBe('224.0.0.81');
     const text = read('inventory/topologies/ipv6.yaml');
-    expect(loaded(`${text}sync: { interface: eth1 }\n`).config.sync.group).toBe('ff02::81');
+    expect(loadOrThrow(`${text}sync: { interface: eth1 }\n`).config.sync.group).toBe('ff02::81');
     const both = text.replace('eth2: "fd77:2::11"', 'eth2: ["fd77:2::11", 10.77.2.11]');
-    expect(loaded(both).config.sync.group).toBe('224.0.0.81');
-    expect(loaded(`${both}sync: { interface: eth1 }\n`).config.sync.group).toBe('ff02::81');
+    expect(loadOrThrow(both).config.sync.group).toBe('224.0.0.81');
+    expect(loadOrThrow(`${both}sync: { interface: eth1 }\n`).config.sync.group).toBe('ff02::81');
   });
 
   it('persistent clients leave a realserver at weight 0, unless a persistent service waits for them', () => {
     const text = read('inventory/topologies/dr.yaml');
     const templates = (more: string) => {
-      const { ipvs, services } = loaded(`${text}${more}`).config;
+      const { ipvs, services } = loadOrThrow(`${text}${more}`).config;
       return [ipvs.sysctl['expire_quiescent_template'], services[0]?.onFail.action];
     };
     expect(templates('    persistence: 5m\n')).toEqual(['1', 'quiesce']);
@@ -202,8 +204,8 @@ vrrp:
   });
 
   it('full.yaml: written values stand, groups are expanded, a later entry overrides, marks are chosen', () => {
-    const config = configOf('full');
-    const service = (name: string) => config.services.find((one) => one.name === name);
+    const config = loadExample('full');
+    const service = (name: string) => config.services.find((candidate) => candidate.name === name);
     expect(service('http')?.realservers.map(({ name, weight }) => [name, weight])).toEqual([
       ['web1', 10],
       ['web2', 2],
@@ -230,8 +232,8 @@ vrrp:
     const service = (name: string, port: number) => `  ${name}: { listen: 10.0.0.9:${port}, fwmark: auto, mode: dr }\n`;
     const head =
       'cluster: a\ndirectors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }\nrealservers: { w: { rip: 10.0.0.2 } }\nservices:\n';
-    const alone = loaded(head + service('web', 80)).config.services[0]?.mark;
-    const more = loaded(head + service('app', 81) + service('web', 80)).config.services;
+    const alone = loadOrThrow(head + service('web', 80)).config.services[0]?.mark;
+    const more = loadOrThrow(head + service('app', 81) + service('web', 80)).config.services;
     expect(more[1]?.mark).toBe(alone);
     expect(more[0]?.mark).not.toBe(alone);
   });

@@ -2,39 +2,41 @@ import { globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { allKeys, explainKey } from '../../../src/model/config/explain-keys.ts';
-import { topologyJsonSchema } from '../../../src/model/config/json-schema.ts';
-import type { Shape } from '../../../src/model/config/parser/combinators.ts';
+import { explainKey, listKeyDocs } from '../../../src/model/config/explain-keys.ts';
+import { buildTopologyJsonSchema } from '../../../src/model/config/json-schema.ts';
+import type { ValueParser } from '../../../src/model/config/parser/combinators.ts';
 import type { Raw } from '../../../src/model/config/parser/raw-tree.ts';
-import { readDocument } from '../../../src/model/config/parser/yaml-document.ts';
+import { parseYamlDocument } from '../../../src/model/config/parser/yaml-document.ts';
 import type { Finding } from '../../../src/model/config/problem.ts';
 import { topology } from '../../../src/model/config/schema/topology.ts';
-import { fits } from './json-schema-validator.ts';
-import { casesIn } from './validation-cases.ts';
+import { findSchemaErrors } from './json-schema-validator.ts';
+import { loadCases } from './validation-cases.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 const FULL = readFileSync(resolve(ROOT, 'inventory/topologies/full.yaml'), 'utf8');
 
 /** `vrrp.public.vips[0].label` as steps, without the indexes. */
-function pathsIn(raw: Raw, steps: readonly string[] = []): string[][] {
+function listKeyPaths(raw: Raw, steps: readonly string[] = []): string[][] {
   const here = [...steps];
   if (raw.kind === 'scalar') return [here];
-  if (raw.kind === 'list') return [here, ...raw.items.flatMap((item) => pathsIn(item, steps))];
-  return [here, ...[...raw.entries].flatMap(([key, child]) => pathsIn(child, [...steps, key]))];
+  if (raw.kind === 'list') return [here, ...raw.items.flatMap((item) => listKeyPaths(item, steps))];
+  return [here, ...[...raw.entries].flatMap(([key, child]) => listKeyPaths(child, [...steps, key]))];
 }
 
-function isAt(pattern: string, steps: readonly string[]): boolean {
+function matchesPattern(pattern: string, steps: readonly string[]): boolean {
   const wanted = pattern.split('.');
   return wanted.length === steps.length && wanted.every((step, index) => step === '*' || step === steps[index]);
 }
 
 describe('the schema and full.yaml', () => {
-  const { root } = readDocument(FULL);
+  const { root } = parseYamlDocument(FULL);
   if (root === null) throw new Error('full.yaml cannot be read');
-  const paths = pathsIn(root);
+  const paths = listKeyPaths(root);
 
   it('every key of the schema stands in full.yaml', () => {
-    const missing = allKeys().filter((key) => !key.paths.some((path) => paths.some((steps) => isAt(path, steps))));
+    const missing = listKeyDocs().filter(
+      (key) => !key.paths.some((path) => paths.some((steps) => matchesPattern(path, steps))),
+    );
     // Some keys stand there under another one: `port` of a check is short for `connect: { port }`, the timing of checks
     // stands in check_defaults, and the kind `ping` as the bare word.
     const names = new Set([...paths.map((steps) => steps.at(-1)), 'ping']);
@@ -51,7 +53,7 @@ describe('the schema and full.yaml', () => {
 });
 
 describe('explanations', () => {
-  const keys = allKeys();
+  const keys = listKeyDocs();
 
   it('cover more than a hundred keys', () => expect(keys.length).toBeGreaterThan(150));
 
@@ -64,21 +66,21 @@ describe('explanations', () => {
 
   it.each(keys.map((key) => [key.paths[0] ?? '', key] as const))('the example of %s is right', (path, key) => {
     const findings: Finding[] = [];
-    const { root, findings: syntax } = readDocument(key.example);
+    const { root, findings: syntax } = parseYamlDocument(key.example);
     expect(syntax).toEqual([]);
     if (root === null) throw new Error(`the example of ${path} is empty`);
-    shapeAt(topology, path.split('.')).parse(root, findings);
+    getParserAt(topology, path.split('.')).parse(root, findings);
     expect(findings).toEqual([]);
   });
 
   /** The shape of a key by its path, through lists and spellings. */
-  function shapeAt(shape: Shape<unknown>, steps: readonly string[]): Shape<unknown> {
+  function getParserAt(shape: ValueParser<unknown>, steps: readonly string[]): ValueParser<unknown> {
     const found = search(shape, steps);
     if (found === undefined) throw new Error(`no shape at ${steps.join('.')}`);
     return found;
   }
 
-  function search(shape: Shape<unknown>, steps: readonly string[]): Shape<unknown> | undefined {
+  function search(shape: ValueParser<unknown>, steps: readonly string[]): ValueParser<unknown> | undefined {
     const [step, ...rest] = steps;
     if (step === undefined) return shape;
     for (const below of shape.below) {
@@ -110,7 +112,7 @@ describe('explanations', () => {
 });
 
 describe('the JSON Schema', () => {
-  const schema = topologyJsonSchema();
+  const schema = buildTopologyJsonSchema();
 
   it('is of draft 2020-12 and plain JSON', () => {
     expect(schema['$schema']).toBe('https://json-schema.org/draft/2020-12/schema');
@@ -118,23 +120,23 @@ describe('the JSON Schema', () => {
   });
 
   it.each(globSync('inventory/topologies/*.yaml', { cwd: ROOT }).sort())('accepts %s', (path) => {
-    expect(fits(parse(readFileSync(resolve(ROOT, path), 'utf8')), schema)).toEqual([]);
+    expect(findSchemaErrors(parse(readFileSync(resolve(ROOT, path), 'utf8')), schema)).toEqual([]);
   });
 
   it('refuses what is plainly wrong', () => {
     const good = { cluster: 'a', directors: { lb1: { dip: { eth1: '10.0.0.1' } } } };
-    expect(fits(good, schema)).toEqual([]);
-    expect(fits({ ...good, clutser: 'b' }, schema)).not.toEqual([]);
-    expect(fits({ directors: good.directors }, schema)).not.toEqual([]);
-    expect(fits({ ...good, check_defaults: { interval: 5 } }, schema)).not.toEqual([]);
-    expect(fits({ ...good, firewall: 'mange' }, schema)).not.toEqual([]);
+    expect(findSchemaErrors(good, schema)).toEqual([]);
+    expect(findSchemaErrors({ ...good, clutser: 'b' }, schema)).not.toEqual([]);
+    expect(findSchemaErrors({ directors: good.directors }, schema)).not.toEqual([]);
+    expect(findSchemaErrors({ ...good, check_defaults: { interval: 5 } }, schema)).not.toEqual([]);
+    expect(findSchemaErrors({ ...good, firewall: 'mange' }, schema)).not.toEqual([]);
   });
 
   it('accepts what validate accepts', () => {
-    const valid = casesIn('cases/*.yaml', import.meta.dirname).filter(({ expected }) =>
+    const valid = loadCases('cases/*.yaml', import.meta.dirname).filter(({ expected }) =>
       expected.every((line) => line.includes(': warning: ')),
     );
     expect(valid.length).toBeGreaterThan(3);
-    for (const { text } of valid) expect(fits(parse(text, { merge: true }), schema)).toEqual([]);
+    for (const { text } of valid) expect(findSchemaErrors(parse(text, { merge: true }), schema)).toEqual([]);
   });
 });

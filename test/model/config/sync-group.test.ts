@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { inGroup } from '../../../src/model/config/sync-group.ts';
+import { applySyncGroupSettings } from '../../../src/model/config/sync-group.ts';
 import type { InstanceConfig } from '../../../src/model/config/vrrp-instance.ts';
 import { configuration, instance } from '../../agent/vrrp/protocol/config-fixtures.ts';
 
@@ -11,24 +11,24 @@ const scripts = (...weights: readonly [string, number][]): InstanceConfig['track
 });
 
 /** The first of the group as it acts within it. */
-function first(...members: readonly Partial<InstanceConfig>[]): InstanceConfig {
+function resolveFirstMember(...members: readonly Partial<InstanceConfig>[]): InstanceConfig {
   const instances = members.map((more, index) => instance({ name: `i${index}`, ...more }));
   const group = { name: 'g', members: instances.map(({ name }) => name), notify: instances[0]!.notify, alert: false };
   const config = configuration([...instances, instance({ name: 'other', track: scripts(['z', -9]) })], {
     syncGroups: [group],
   });
-  return inGroup(config, instances[0]!);
+  return applySyncGroupSettings(config, instances[0]!);
 }
 
 describe('an instance in a sync group', () => {
   it('is as it is where there is no other member', () => {
     const alone = instance({ track: scripts(['x', -5]) });
-    expect(inGroup(configuration([alone]), alone)).toBe(alone);
-    expect(first({ track: scripts(['x', -5]) }).track.scripts).toEqual([{ name: 'x', weight: -5 }]);
+    expect(applySyncGroupSettings(configuration([alone]), alone)).toBe(alone);
+    expect(resolveFirstMember({ track: scripts(['x', -5]) }).track.scripts).toEqual([{ name: 'x', weight: -5 }]);
   });
 
   it('has the weights of the others after its own, each once; faults are shared anyway', () => {
-    const { track } = first(
+    const { track } = resolveFirstMember(
       { track: scripts(['x', -5]) },
       { track: scripts(['x', -5], ['y', -6], ['f', 0]) },
       { track: scripts(['y', -6]) },
@@ -52,6 +52,6 @@ describe('an instance in a sync group', () => {
       9,
     ],
   ])('%s', (_name, members, preempt, preemptDelayMs) => {
-    expect(first(...members)).toMatchObject({ preempt, preemptDelayMs });
+    expect(resolveFirstMember(...members)).toMatchObject({ preempt, preemptDelayMs });
   });
 });

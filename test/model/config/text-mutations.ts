@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 
 /** What breaks parsers: YAML's own signs, odd numbers, names of Object's properties, control characters. */
-const SPLINTERS = [
+const FRAGMENTS = [
   '',
   ' ',
   '\n',
@@ -67,10 +67,10 @@ interface Edit {
 const edit: fc.Arbitrary<Edit> = fc.record({
   at: fc.double({ min: 0, max: 1, noNaN: true }),
   remove: fc.oneof(fc.constant(0), fc.integer({ min: 0, max: 12 })),
-  insert: fc.oneof(fc.constantFrom(...SPLINTERS), fc.string({ maxLength: 6 })),
+  insert: fc.oneof(fc.constantFrom(...FRAGMENTS), fc.string({ maxLength: 6 })),
 });
 
-function mutated(text: string, edits: readonly Edit[]): string {
+function applyEdits(text: string, edits: readonly Edit[]): string {
   return edits.reduce((now, { at, remove, insert }) => {
     const from = Math.floor(at * now.length);
     return now.slice(0, from) + insert + now.slice(from + remove);
@@ -84,7 +84,7 @@ interface Change {
   readonly value: string;
 }
 
-function changed(lines: readonly string[], { line, other, kind, value }: Change): string[] {
+function applyLineChange(lines: readonly string[], { line, other, kind, value }: Change): string[] {
   const at = line % lines.length;
   const to = other % lines.length;
   const [here = '', there = ''] = [lines[at], lines[to]];
@@ -104,22 +104,22 @@ function changed(lines: readonly string[], { line, other, kind, value }: Change)
 }
 
 /** One of `texts` with some bytes changed. */
-export function edited(texts: readonly string[]): fc.Arbitrary<string> {
+export function withByteEdits(texts: readonly string[]): fc.Arbitrary<string> {
   return fc
     .tuple(fc.constantFrom(...texts), fc.array(edit, { minLength: 1, maxLength: 4 }))
-    .map(([text, edits]) => mutated(text, edits));
+    .map(([text, edits]) => applyEdits(text, edits));
 }
 
 const change: fc.Arbitrary<Change> = fc.record({
   line: fc.nat(200),
   other: fc.nat(200),
   kind: fc.constantFrom('drop' as const, 'double' as const, 'swap' as const, 'value' as const),
-  value: fc.constantFrom(...SPLINTERS),
+  value: fc.constantFrom(...FRAGMENTS),
 });
 
 /** One of `texts` with some lines changed. */
-export function shuffled(texts: readonly string[]): fc.Arbitrary<string> {
+export function withLineChanges(texts: readonly string[]): fc.Arbitrary<string> {
   return fc
     .tuple(fc.constantFrom(...texts), fc.array(change, { minLength: 1, maxLength: 3 }))
-    .map(([text, changes]) => changes.reduce(changed, text.split('\n')).join('\n'));
+    .map(([text, changes]) => changes.reduce(applyLineChange, text.split('\n')).join('\n'));
 }

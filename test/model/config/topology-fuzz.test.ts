@@ -4,8 +4,8 @@ import { resolve } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
-import { problemLine } from '../../../src/model/config/problem.ts';
-import { edited, shuffled } from './text-mutations.ts';
+import { formatProblem } from '../../../src/model/config/problem.ts';
+import { withByteEdits, withLineChanges } from './text-mutations.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 const TEXTS = globSync('inventory/topologies/*.yaml', { cwd: ROOT })
@@ -13,7 +13,7 @@ const TEXTS = globSync('inventory/topologies/*.yaml', { cwd: ROOT })
   .map((path) => readFileSync(resolve(ROOT, path), 'utf8'));
 
 /** @returns whether there were problems. */
-function judge(text: string): boolean {
+function expectConfigOrProblems(text: string): boolean {
   const result = loadTopology(text, 'topology.yaml');
   if ('config' in result) {
     expect(JSON.parse(JSON.stringify(result.config))).toEqual(result.config);
@@ -27,7 +27,7 @@ function judge(text: string): boolean {
     expect(problem.line).toBeLessThanOrEqual(lines + 1);
     expect(problem.column).toBeGreaterThanOrEqual(1);
     expect(problem.message).not.toBe('');
-    expect(problemLine(problem)).toMatch(/^topology\.yaml:\d+:\d+: /);
+    expect(formatProblem(problem)).toMatch(/^topology\.yaml:\d+:\d+: /);
     expect(problem.message).not.toMatch(/undefined|\[object|NaN|at .*\.ts:/);
   }
   return true;
@@ -36,21 +36,21 @@ function judge(text: string): boolean {
 describe('mutated topologies', () => {
   it('bytes changed anywhere', () => {
     fc.assert(
-      fc.property(edited(TEXTS), (text) => judge(text) !== undefined),
+      fc.property(withByteEdits(TEXTS), (text) => expectConfigOrProblems(text) !== undefined),
       { numRuns: 600 },
     );
   }, 120_000);
 
   it('values replaced, lines lost, doubled or swapped', () => {
     fc.assert(
-      fc.property(shuffled(TEXTS), (text) => judge(text) !== undefined),
+      fc.property(withLineChanges(TEXTS), (text) => expectConfigOrProblems(text) !== undefined),
       { numRuns: 400 },
     );
   }, 120_000);
 
   it('anything at all', () => {
     fc.assert(
-      fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (text) => judge(text) !== undefined),
+      fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (text) => expectConfigOrProblems(text) !== undefined),
       { numRuns: 150 },
     );
   });
@@ -83,7 +83,7 @@ describe('hostile YAML', () => {
     ['two documents', `${head}---\n${head}`],
   ])('%s: problems, and soon', (_title, text) => {
     const started = performance.now();
-    expect(judge(text)).toBe(true);
+    expect(expectConfigOrProblems(text)).toBe(true);
     expect(performance.now() - started).toBeLessThan(8_000);
   });
 });

@@ -11,13 +11,13 @@ export interface Case {
   readonly expected: readonly string[];
 }
 
-export function casesIn(pattern: string, folder: string): Case[] {
+export function loadCases(pattern: string, folder: string): Case[] {
   return globSync(pattern, { cwd: folder })
     .sort()
-    .flatMap((file) => split(readFileSync(resolve(folder, file), 'utf8'), basename(file, '.yaml')));
+    .flatMap((file) => splitCases(readFileSync(resolve(folder, file), 'utf8'), basename(file, '.yaml')));
 }
 
-function split(text: string, file: string): Case[] {
+function splitCases(text: string, file: string): Case[] {
   const [, ...parts] = text.split(/^--- # (.*)\n/m);
   const cases: Case[] = [];
   for (let index = 0; index + 1 < parts.length; index += 2) {

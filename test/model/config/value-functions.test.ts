@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { canonicalJson } from '../../../src/model/config/canonical-json.ts';
+import { toCanonicalJson } from '../../../src/model/config/canonical-json.ts';
 import { parseDuration } from '../../../src/model/config/duration.ts';
-import { folderOf, pathFrom } from '../../../src/model/config/file-path.ts';
-import { problemLine } from '../../../src/model/config/problem.ts';
-import { closest, editDistance } from '../../../src/model/config/suggest-name.ts';
+import { getParentFolder, resolveFilePath } from '../../../src/model/config/file-path.ts';
+import { formatProblem } from '../../../src/model/config/problem.ts';
+import { editDistance, suggestName } from '../../../src/model/config/suggest-name.ts';
 
 describe('parseDuration', () => {
   it.each([
@@ -47,7 +47,7 @@ describe('closest', () => {
     ['zebra', null],
     ['', null],
   ])('%s → %s', (written, name) => {
-    expect(closest(written, ['weight', 'advert_interval', 'listen', 'realservers', 'wlc'])).toBe(name);
+    expect(suggestName(written, ['weight', 'advert_interval', 'listen', 'realservers', 'wlc'])).toBe(name);
   });
 
   it('measures as a distance does', () => {
@@ -74,24 +74,24 @@ describe('paths', () => {
     ['/etc', '/abs', '/abs'],
     ['/etc', '~/key', '~/key'],
     ['/etc', '~key', '/etc/~key'],
-  ])('%s + %s → %s', (base, path, whole) => expect(pathFrom(base, path)).toBe(whole));
+  ])('%s + %s → %s', (base, path, whole) => expect(resolveFilePath(base, path)).toBe(whole));
 
   it.each([
     ['/etc/lvs/t.yaml', '/etc/lvs'],
     ['t.yaml', '.'],
     ['/t.yaml', '/'],
     ['a/t.yaml', 'a'],
-  ])('the folder of %s is %s', (file, folder) => expect(folderOf(file)).toBe(folder));
+  ])('the folder of %s is %s', (file, folder) => expect(getParentFolder(file)).toBe(folder));
 });
 
 describe('canonicalJson', () => {
   it('does not depend on the order of keys', () => {
-    expect(canonicalJson({ b: [1, { d: null, c: 'x' }], a: undefined })).toBe('{"b":[1,{"c":"x","d":null}]}');
+    expect(toCanonicalJson({ b: [1, { d: null, c: 'x' }], a: undefined })).toBe('{"b":[1,{"c":"x","d":null}]}');
     fc.assert(
       fc.property(fc.dictionary(fc.string(), fc.jsonValue()), (value) => {
         const turned = Object.fromEntries(Object.entries(value).reverse());
-        expect(canonicalJson(turned)).toBe(canonicalJson(value));
-        expect(JSON.parse(canonicalJson(value))).toEqual(JSON.parse(JSON.stringify(value)));
+        expect(toCanonicalJson(turned)).toBe(toCanonicalJson(value));
+        expect(JSON.parse(toCanonicalJson(value))).toEqual(JSON.parse(JSON.stringify(value)));
       }),
     );
   });
@@ -108,5 +108,5 @@ describe('problemLine', () => {
       "t.yaml:3:5: a.b: wrong (expected x; did you mean 'y'?)",
     ],
     [{ ...base, path: '', severity: 'warning' as const }, 't.yaml:3:5: warning: wrong'],
-  ])('%j', (problem, line) => expect(problemLine(problem)).toBe(line));
+  ])('%j', (problem, line) => expect(formatProblem(problem)).toBe(line));
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { misunderstandings, speechOf } from '../../../src/model/config/vrrp-compatibility.ts';
+import { findVrrpIncompatibilities, getVrrpParameters } from '../../../src/model/config/vrrp-compatibility.ts';
 import type { InstanceConfig } from '../../../src/model/config/vrrp-instance.ts';
 import { address, instance } from '../../agent/vrrp/protocol/config-fixtures.ts';
 
@@ -10,13 +10,13 @@ const pass = (value: string): Partial<InstanceConfig> => ({
 const hmac = (value: string, mode: 'enforce' | 'permissive' = 'enforce'): Partial<InstanceConfig> => ({
   hmac: { key: { source: 'literal', value }, mode },
 });
-const speaker = (director: string, source: string) => ({
+const router = (director: string, source: string) => ({
   director,
   interface: 'eth1',
   source: address(source),
   priority: 100,
 });
-const three = [speaker('a', '10.9.0.1'), speaker('b', '10.9.0.2'), speaker('c', '10.9.0.3')];
+const three = [router('a', '10.9.0.1'), router('b', '10.9.0.2'), router('c', '10.9.0.3')];
 const multicast = { transport: 'multicast' } as const;
 
 describe('directors', () => {
@@ -31,7 +31,7 @@ describe('directors', () => {
     [
       'source',
       {},
-      { speakers: [speaker('a', '10.9.0.1'), speaker('b', '10.9.0.9')] },
+      { speakers: [router('a', '10.9.0.1'), router('b', '10.9.0.9')] },
       ['source of b 10.9.0.2 → 10.9.0.9'],
     ],
     ['third one', {}, { speakers: three }, ['c joins']],
@@ -42,8 +42,10 @@ describe('directors', () => {
       ['c joins'],
     ],
     ['third one less', { speakers: three }, {}, ['c leaves']],
-  ])('with another %s do not understand each other', (_what, before, after, words) => {
-    expect(misunderstandings(speechOf(instance(before)), speechOf(instance(after)))).toEqual(words);
+  ])('with another %s do not understand each other', (_what, before, after, differences) => {
+    expect(findVrrpIncompatibilities(getVrrpParameters(instance(before)), getVrrpParameters(instance(after)))).toEqual(
+      differences,
+    );
   });
 
   it.each<[string, Partial<InstanceConfig>, Partial<InstanceConfig>]>([
@@ -61,17 +63,19 @@ describe('directors', () => {
     ['beginning of signing', {}, hmac('one')],
     ['name', {}, { name: 'other' }],
   ])('with another %s do', (_what, before, after) => {
-    expect(misunderstandings(speechOf(instance(before)), speechOf(instance(after)))).toEqual([]);
+    expect(findVrrpIncompatibilities(getVrrpParameters(instance(before)), getVrrpParameters(instance(after)))).toEqual(
+      [],
+    );
   });
 
   it('tell of a key no more than four digits', () => {
-    expect(speechOf(instance(hmac('s3cret'))).hmac).toMatch(/^[0-9a-f]{4}$/);
-    expect(JSON.stringify(speechOf(instance(hmac('s3cret'))))).not.toContain('s3cret');
+    expect(getVrrpParameters(instance(hmac('s3cret'))).hmac).toMatch(/^[0-9a-f]{4}$/);
+    expect(JSON.stringify(getVrrpParameters(instance(hmac('s3cret'))))).not.toContain('s3cret');
   });
 
   it('tell of a secret no more than four digits', () => {
-    const { secret } = speechOf(instance(pass('s3cret')));
+    const { secret } = getVrrpParameters(instance(pass('s3cret')));
     expect(secret).toMatch(/^[0-9a-f]{4}$/);
-    expect(JSON.stringify(speechOf(instance(pass('s3cret'))))).not.toContain('s3cret');
+    expect(JSON.stringify(getVrrpParameters(instance(pass('s3cret'))))).not.toContain('s3cret');
   });
 });

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { effectivePriority } from '../../../src/model/config/vrrp-priority.ts';
+import { computeEffectivePriority } from '../../../src/model/config/vrrp-priority.ts';
 
 const up = (weight: number) => ({ weight, isDown: false });
 const down = (weight: number) => ({ weight, isDown: true });
 
-it.each<[string, number, Parameters<typeof effectivePriority>[1], number]>([
+it.each<[string, number, Parameters<typeof computeEffectivePriority>[1], number]>([
   ['nothing tracked', 100, [], 100],
   ['a negative weight counts while down', 100, [down(-30), up(-20)], 70],
   ['a positive weight counts while up', 100, [up(30), down(20)], 130],
@@ -13,6 +13,6 @@ it.each<[string, number, Parameters<typeof effectivePriority>[1], number]>([
   ['never below 1', 100, [down(-253)], 1],
   ['the sum is brought into range, not its parts', 200, [up(100), down(-100)], 200],
   ['the owner stays the owner', 255, [down(-100), up(20)], 255],
-])('%s', (_name, base, weighed, expected) => {
-  expect(effectivePriority(base, weighed)).toBe(expected);
+])('%s', (_name, base, trackers, expected) => {
+  expect(computeEffectivePriority(base, trackers)).toBe(expected);
 });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { certificateAlarm } from '../../../src/model/status/certificate-expiry.ts';
+import { formatCertificateAlarm } from '../../../src/model/status/certificate-expiry.ts';
 
 const CHECK = { service: 'https', realserver: 'web1', check: 'https 10.77.1.21:443 /', verdict: 'up' } as const;
 const REST = { since: 0, lastError: null, latencyMs: 1 };
@@ -12,5 +12,5 @@ it.each([
   [NOW + 3 * DAY_MS, ["web1's certificate ends on 2026-03-04 (check https 10.77.1.21:443 /)"]],
 ])('a certificate until %s', (certificateUntil, alarms) => {
   const until = certificateUntil === undefined ? {} : { certificateUntil };
-  expect(certificateAlarm({ ...CHECK, ...REST, ...until }, NOW)).toEqual(alarms);
+  expect(formatCertificateAlarm({ ...CHECK, ...REST, ...until }, NOW)).toEqual(alarms);
 });

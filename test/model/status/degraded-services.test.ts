@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { CheckState } from '../../../src/model/status/agent-state.ts';
-import { livingAlarms } from '../../../src/model/status/degraded-services.ts';
+import { formatDegradedServiceAlarms } from '../../../src/model/status/degraded-services.ts';
 
 /** `+` up, `-` down, `?` unknown; two checks a realserver. */
 function checks(service: string, verdicts: string): CheckState[] {
@@ -23,5 +23,5 @@ it.each([
   ['++---', ['only 2 of 5 realservers of http live']],
   ['---', []],
 ])('%s', (verdicts, alarms) => {
-  expect(livingAlarms([...checks('http', verdicts), ...checks('dns', '++')])).toEqual(alarms);
+  expect(formatDegradedServiceAlarms([...checks('http', verdicts), ...checks('dns', '++')])).toEqual(alarms);
 });

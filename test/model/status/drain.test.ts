@@ -1,6 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import type { DestinationState, OverrideState, ServiceState } from '../../../src/model/status/agent-state.ts';
-import { countsOf, drainAlarm, drainOf, drainRows, servingIn } from '../../../src/model/status/drain.ts';
+import {
+  buildDrainRows,
+  countConnections,
+  findActiveDrain,
+  findServingRealservers,
+  formatStaleDrainAlarm,
+} from '../../../src/model/status/drain.ts';
 import { agentState } from '../../controller/host/facts/agent-state-fixture.ts';
 
 function destination(name: string | null, change: Partial<DestinationState> = {}): DestinationState {
@@ -38,15 +44,15 @@ describe('what is left of a realserver', () => {
       service('https', destination('web1', { active: 100, weight: 7 })),
       service(null, destination('web1', { active: 1000 })),
     );
-    expect(countsOf(found, 'web1', ['http'])).toEqual({ active: 12, inactive: 3, persistent: 1, weight: 1 });
-    expect(countsOf(found, 'web1', ['http', 'https'])).toMatchObject({ active: 112, weight: 7 });
-    expect(countsOf(found, 'web9', ['http'])).toEqual({ active: 0, inactive: 0, persistent: 0, weight: 0 });
+    expect(countConnections(found, 'web1', ['http'])).toEqual({ active: 12, inactive: 3, persistent: 1, weight: 1 });
+    expect(countConnections(found, 'web1', ['http', 'https'])).toMatchObject({ active: 112, weight: 7 });
+    expect(countConnections(found, 'web9', ['http'])).toEqual({ active: 0, inactive: 0, persistent: 0, weight: 0 });
   });
 
   it('is served to where it has a weight', () => {
     const found = state(service('http', destination('web1'), destination('web2', { weight: 0 }), destination(null)));
-    expect([...servingIn(found, 'http')]).toEqual(['web1']);
-    expect([...servingIn(found, 'https')]).toEqual([]);
+    expect([...findServingRealservers(found, 'http')]).toEqual(['web1']);
+    expect([...findServingRealservers(found, 'https')]).toEqual([]);
   });
 });
 
@@ -60,7 +66,7 @@ describe('the drain that holds', () => {
     ['is no weight', [{ weight: 5 }], undefined],
   ])('%s', (_what, changes, reason) => {
     const overrides = changes.map(override);
-    expect(drainOf(agentState({ overrides }), 'web1', 'http')?.reason).toBe(reason);
+    expect(findActiveDrain(agentState({ overrides }), 'web1', 'http')?.reason).toBe(reason);
   });
 });
 
@@ -74,7 +80,7 @@ describe('the table of drains', () => {
     const older = override({ reason: 'old', since: 1_794_000_000_000 });
     const newer = override({ reason: 'disk', until: 1_795_007_200_000 });
     const other = override({ realserver: 'web2', service: 'http', owner: 'bob@ops' });
-    const rows = drainRows([view('lb1', older), view('lb2', newer, other), { director: 'lb3', state: null }]);
+    const rows = buildDrainRows([view('lb1', older), view('lb2', newer, other), { director: 'lb3', state: null }]);
     expect(rows).toEqual([
       ['Realserver', 'Service', 'Weight', 'At', 'Since (UTC)', 'Until (UTC)', 'By', 'Reason'],
       ['web1', 'all', '0', 'all directors', '2026-11-18 11:06:40', '2026-11-18 13:06:40', 'ann@ops', 'disk'],
@@ -83,16 +89,16 @@ describe('the table of drains', () => {
   });
 
   it('is its head alone where nothing is drained', () => {
-    expect(drainRows([view('lb1')])).toHaveLength(1);
+    expect(buildDrainRows([view('lb1')])).toHaveLength(1);
   });
 });
 
 it('alarms of a drain that is older than a day and has no end', () => {
   const day = 86_400_000;
   const { since } = override();
-  expect(drainAlarm(override(), since + day - 1)).toEqual([]);
-  expect(drainAlarm(override({ until: since + 9 * day }), since + 2 * day)).toEqual([]);
-  expect(drainAlarm(override({ service: 'http', reason: 'disk' }), since + day)).toEqual([
+  expect(formatStaleDrainAlarm(override(), since + day - 1)).toEqual([]);
+  expect(formatStaleDrainAlarm(override({ until: since + 9 * day }), since + 2 * day)).toEqual([]);
+  expect(formatStaleDrainAlarm(override({ service: 'http', reason: 'disk' }), since + day)).toEqual([
     'web1 is drained in http since 2026-11-18 11:06:40 UTC by ann@ops (disk)',
   ]);
 });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { AgentEvent } from '../../../src/model/status/event.ts';
-import { EventQueue, isWanted, sorted } from '../../../src/model/status/event-order.ts';
+import { EventQueue, matchesEventFilter, sortEvents } from '../../../src/model/status/event-order.ts';
 
 const event = (director: string, seq: number, at: number, more: Partial<AgentEvent> = {}): AgentEvent => ({
   director,
@@ -22,7 +22,7 @@ it('merges by time, and leaves what one director tells in its order, whatever it
     event('lb2', 9, 12),
     event('lb2', 10, 40),
   ];
-  expect(names(sorted(events.toReversed()))).toBe('lb1 1, lb1 2, lb2 9, lb1 3, lb2 10');
+  expect(names(sortEvents(events.toReversed()))).toBe('lb1 1, lb1 2, lb2 9, lb1 3, lb2 10');
 });
 
 it('holds what comes in for a moment, so that a director that is far away comes in its place', () => {
@@ -35,7 +35,7 @@ it('holds what comes in for a moment, so that a director that is far away comes 
   expect(names(queue.take(600))).toBe('lb2 2');
 });
 
-it.each<[string, Partial<Parameters<typeof isWanted>[1]>, boolean]>([
+it.each<[string, Partial<Parameters<typeof matchesEventFilter>[1]>, boolean]>([
   ['all', {}, true],
   ['its instance', { instance: 'public' }, true],
   ['another instance', { instance: 'inside' }, false],
@@ -45,5 +45,7 @@ it.each<[string, Partial<Parameters<typeof isWanted>[1]>, boolean]>([
   ['later things', { from: 11 }, false],
 ])('is shown to who asks for %s: %o', (_what, filter, expected) => {
   const all = { instance: null, service: null, realserver: null, level: 'info', from: 0 } as const;
-  expect(isWanted(event('lb1', 1, 10, { fields: { instance: 'public' } }), { ...all, ...filter })).toBe(expected);
+  expect(matchesEventFilter(event('lb1', 1, 10, { fields: { instance: 'public' } }), { ...all, ...filter })).toBe(
+    expected,
+  );
 });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { CheckState } from '../../../src/model/status/agent-state.ts';
-import { failingRows } from '../../../src/model/status/failing-checks.ts';
+import { buildFailingCheckRows } from '../../../src/model/status/failing-checks.ts';
 import { agentState } from '../../controller/host/facts/agent-state-fixture.ts';
 
 const SINCE = Date.UTC(2026, 10, 21, 11, 0, 0);
@@ -22,7 +22,7 @@ it('names each check that fails, at which directors, and since when for the firs
     { director: 'lb2', state: agentState({ checks: [check('web1', { ...refused, since: SINCE - 2_000 })] }) },
     { director: 'lb3', state: null },
   ];
-  expect(failingRows(views).slice(1)).toEqual([
+  expect(buildFailingCheckRows(views).slice(1)).toEqual([
     ['web1', 'http', 'all directors', '2026-11-21 10:59:58', 'tcp web1:80', 'connection refused'],
     ['web2', 'http', 'lb1', '2026-11-21 11:00:00', 'tcp web2:80', 'connection refused'],
   ]);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { agentState as parse } from '../../../src/model/status/agent-state.ts';
-import { hmacAlarms, hmacWords } from '../../../src/model/status/hmac.ts';
-import { vrrpRows } from '../../../src/model/status/status-tables.ts';
+import { describeHmacState, formatHmacAlarms } from '../../../src/model/status/hmac.ts';
+import { buildVrrpRows } from '../../../src/model/status/status-tables.ts';
 import { agentState, instanceState } from '../../controller/host/facts/agent-state-fixture.ts';
 
 const hmac = { mode: 'enforce', keyId: 9, signsWith: 9, agreed: true, settled: true, formerAt: null } as const;
@@ -24,15 +24,15 @@ describe('signed advertisements in words', () => {
       { ...hmac, mode: 'off' as const, keyId: null, agreed: false, settled: false },
       ['signing ends: signs with key 9 until all directors have it'],
     ],
-  ])('%o', (said, words) => {
-    expect(hmacWords({ hmac: said })).toEqual(words);
+  ])('%o', (state, expected) => {
+    expect(describeHmacState({ hmac: state })).toEqual(expected);
   });
 
   it('stand in the table beside the cause', () => {
     const state = agentState({
       vrrp: { alive: true, latenessMs: { last: 0, worst: 0 }, instances: [instanceState({ hmac })] },
     });
-    expect(vrrpRows([{ director: 'lb1', state, silence: null }])[1]?.at(-1)).toBe(
+    expect(buildVrrpRows([{ director: 'lb1', state, silence: null }])[1]?.at(-1)).toBe(
       'nobody else advertises; hmac enforce, key 9',
     );
   });
@@ -59,7 +59,7 @@ describe('what is not believed', () => {
   });
 
   it('is an alarm for a minute, with whom it came from', () => {
-    expect(hmacAlarms([instance], at)).toEqual([
+    expect(formatHmacAlarms([instance], at)).toEqual([
       'public drops advertisements that are not signed (40, the last from 10.9.0.2)',
     ]);
   });
@@ -67,7 +67,7 @@ describe('what is not believed', () => {
   it('has words for each reason', () => {
     for (const reason of ['missing', 'malformed', 'unknown-key', 'wrong', 'stale', 'replayed']) {
       const lastDropped = { [`hmac-${reason}`]: { source: '10.9.0.2', at } };
-      expect(hmacAlarms([instanceState({ lastDropped })], at)).toHaveLength(1);
+      expect(formatHmacAlarms([instanceState({ lastDropped })], at)).toHaveLength(1);
     }
   });
 });

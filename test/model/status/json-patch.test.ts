@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { difference, PatchError, patched } from '../../../src/model/status/json-patch.ts';
+import { applyPatch, createPatch, PatchError } from '../../../src/model/status/json-patch.ts';
 
 const before = { at: 1, name: 'lb1', gone: true, list: [{ weight: 1, counts: [1, 2] }, { weight: 2 }], same: { a: 1 } };
 
@@ -13,7 +13,7 @@ describe('a patch', () => {
       same: { a: 1 },
       is: null,
     };
-    expect(difference(before, after)).toEqual({ at: 2, list: { 0: { weight: 0 } }, is: [null], gone: [] });
+    expect(createPatch(before, after)).toEqual({ at: 2, list: { 0: { weight: 0 } }, is: [null], gone: [] });
   });
 
   it.each<[string, unknown, unknown, unknown]>([
@@ -24,7 +24,7 @@ describe('a patch', () => {
     ['an object for nothing', { a: null }, { a: {} }, { a: [{}] }],
     ['an undefined field, which JSON leaves out', { a: 1, b: undefined }, { a: undefined, b: undefined }, { a: [] }],
   ])('of %s', (_name, from, to, patch) => {
-    expect(difference(from, to)).toEqual(patch);
+    expect(createPatch(from, to)).toEqual(patch);
   });
 
   it('gives back the whole, whatever it was, by way of JSON', () => {
@@ -38,16 +38,16 @@ describe('a patch', () => {
     })).node;
     fc.assert(
       fc.property(value, value, (from, to) => {
-        const patch = difference(from, to);
+        const patch = createPatch(from, to);
         if (patch === undefined) expect(to).toEqual(from);
-        else expect(patched(from, JSON.parse(JSON.stringify(patch)))).toEqual(to);
+        else expect(applyPatch(from, JSON.parse(JSON.stringify(patch)))).toEqual(to);
       }),
       { numRuns: 2_000 },
     );
   });
 
   it('leaves what it does not name the same object', () => {
-    const after = patched(before, { list: { 1: { weight: 7 } } }) as typeof before;
+    const after = applyPatch(before, { list: { 1: { weight: 7 } } }) as typeof before;
     expect(after.list[1]).toEqual({ weight: 7 });
     expect(after.list[0]).toBe(before.list[0]);
     expect(after.same).toBe(before.same);
@@ -63,6 +63,6 @@ describe('a patch', () => {
     ['takes away the whole', []],
     ['would change what all objects have', JSON.parse('{"__proto__": {"x": 1}}')],
   ])('is refused that %s', (_name, patch) => {
-    expect(() => patched(before, patch)).toThrow(PatchError);
+    expect(() => applyPatch(before, patch)).toThrow(PatchError);
   });
 });

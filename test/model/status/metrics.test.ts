@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { AgentState, CheckState, DestinationState } from '../../../src/model/status/agent-state.ts';
-import { metricsText } from '../../../src/model/status/metrics.ts';
-import { expositionText } from '../../../src/model/status/prometheus-format.ts';
+import { formatMetrics } from '../../../src/model/status/metrics.ts';
+import { formatExposition } from '../../../src/model/status/prometheus-format.ts';
 import { agentState, instanceState } from '../../controller/host/facts/agent-state-fixture.ts';
 import { parseExposition } from './prometheus-parser.ts';
 
@@ -79,10 +79,10 @@ const whole = agentState({
 });
 
 describe('metrics', () => {
-  const families = parseExposition(metricsText(whole));
+  const families = parseExposition(formatMetrics(whole));
   const value = (name: string, labels: Record<string, string> = {}): number | undefined =>
-    [...(families.get(name)?.series.values() ?? [])].find((one) =>
-      Object.entries(labels).every(([label, text]) => one.labels[label] === text),
+    [...(families.get(name)?.series.values() ?? [])].find((candidate) =>
+      Object.entries(labels).every(([label, text]) => candidate.labels[label] === text),
     )?.value;
 
   it.each<[string, Record<string, string>, number]>([
@@ -124,7 +124,7 @@ describe('metrics', () => {
   it('have one series a state, of which one holds', () => {
     const states = [...(families.get('lvs_vrrp_state')?.series.values() ?? [])];
     expect(states).toHaveLength(8);
-    expect(states.reduce((sum, one) => sum + one.value, 0)).toBe(2);
+    expect(states.reduce((sum, item) => sum + item.value, 0)).toBe(2);
   });
 
   it('of an agent that has nothing yet are in order, too', () => {
@@ -132,7 +132,7 @@ describe('metrics', () => {
       cluster: '',
       vrrp: { alive: false, latenessMs: { last: 0, worst: 0 }, instances: [] },
     });
-    expect([...parseExposition(metricsText(empty)).keys()]).toContain('lvs_vrrp_process_up');
+    expect([...parseExposition(formatMetrics(empty)).keys()]).toContain('lvs_vrrp_process_up');
   });
 
   it('are in order whatever the names are', () => {
@@ -144,7 +144,7 @@ describe('metrics', () => {
           vrrp: { ...whole.vrrp, instances: [instanceState({ name, dropped: { [reason]: 1 } })] },
           checks: [check(realserver, 'up', { check: name }), check(realserver, 'up', { check: name })],
         });
-        const parsed = parseExposition(metricsText(odd));
+        const parsed = parseExposition(formatMetrics(odd));
         expect([...(parsed.get('lvs_agent_info')?.series.values() ?? [])][0]?.labels['cluster']).toBe(name);
       }),
     );
@@ -153,12 +153,12 @@ describe('metrics', () => {
 
 describe('the text format', () => {
   const of = (value: number): string =>
-    expositionText([{ name: 'a', type: 'gauge', help: 'back\\slash\nand line', samples: [{ labels: {}, value }] }]);
+    formatExposition([{ name: 'a', type: 'gauge', help: 'back\\slash\nand line', samples: [{ labels: {}, value }] }]);
 
   it('writes numbers, and escapes', () => {
     expect(of(1.5e-7)).toBe('# HELP a back\\\\slash\\nand line\n# TYPE a gauge\na 1.5e-7\n');
     expect([of(Number.POSITIVE_INFINITY), of(Number.NEGATIVE_INFINITY), of(Number.NaN)].map((text) => text.split('\n').at(-2))).toEqual(['a +Inf', 'a -Inf', 'a NaN']); // biome-ignore format: short
-    expect(expositionText([{ name: 'a', type: 'gauge', help: 'x', samples: [] }])).toBe('');
+    expect(formatExposition([{ name: 'a', type: 'gauge', help: 'x', samples: [] }])).toBe('');
   });
 
   it.each([

@@ -2,7 +2,7 @@
  * The grammar of Prometheus' text format, as far as promtool's `check metrics` holds one to it: what it does not allow is an
  * Error with the line.
  */
-export interface Parsed {
+export interface ParsedFamily {
   readonly name: string;
   readonly help: string;
   type: string;
@@ -17,10 +17,10 @@ const LABEL = /^([a-zA-Z_][a-zA-Z0-9_]*)="((?:[^"\\\n]|\\["\\n])*)"(?:,|$)/;
 const UNESCAPED: Readonly<Record<string, string>> = { '\\n': '\n', '\\"': '"', '\\\\': '\\' };
 
 /** @throws Error at the first line that is not in order */
-export function parseExposition(text: string): Map<string, Parsed> {
+export function parseExposition(text: string): Map<string, ParsedFamily> {
   if (text !== '' && !text.endsWith('\n')) throw new Error('the last line has no end');
-  const families = new Map<string, Parsed>();
-  let current: Parsed | undefined;
+  const families = new Map<string, ParsedFamily>();
+  let current: ParsedFamily | undefined;
   for (const line of text.split('\n').slice(0, -1)) {
     const [, keyword, name = '', rest = ''] = COMMENT.exec(line) ?? [];
     if (keyword === 'HELP') {
@@ -28,14 +28,14 @@ export function parseExposition(text: string): Map<string, Parsed> {
       if (families.has(name)) throw new Error(`twice: ${line}`);
       current = { name, help: rest, type: '', series: new Map() };
       families.set(name, current);
-    } else if (keyword === 'TYPE') takeType(current, name, rest);
-    else takeSample(current, line);
+    } else if (keyword === 'TYPE') parseType(current, name, rest);
+    else parseSample(current, line);
   }
   for (const { name, series } of families.values()) if (series.size === 0) throw new Error(`${name} has no samples`);
   return families;
 }
 
-function takeType(family: Parsed | undefined, name: string, type: string): void {
+function parseType(family: ParsedFamily | undefined, name: string, type: string): void {
   if (family?.name !== name || family.type !== '') throw new Error(`the type of ${name} is out of place`);
   if (type !== 'gauge' && type !== 'counter') throw new Error(`${name} has type ${type}`);
   if ((type === 'counter') !== name.endsWith('_total'))
@@ -43,17 +43,17 @@ function takeType(family: Parsed | undefined, name: string, type: string): void 
   family.type = type;
 }
 
-function takeSample(family: Parsed | undefined, line: string): void {
+function parseSample(family: ParsedFamily | undefined, line: string): void {
   const [, name, labelText = '', value = ''] = SAMPLE.exec(line) ?? [];
   if (name === undefined) throw new Error(`no sample: ${line}`);
   if (family?.name !== name || family.type === '') throw new Error(`out of place: ${line}`);
-  const labels = labelsOf(labelText);
+  const labels = parseLabels(labelText);
   const key = JSON.stringify(Object.entries(labels).sort());
   if (family.series.has(key)) throw new Error(`a series twice: ${line}`);
   family.series.set(key, { labels, value: Number(value.replace('Inf', 'Infinity')) });
 }
 
-function labelsOf(text: string): Record<string, string> {
+function parseLabels(text: string): Record<string, string> {
   const labels: Record<string, string> = {};
   for (let rest = text; rest !== ''; ) {
     const [whole, label, value] = LABEL.exec(rest) ?? [];

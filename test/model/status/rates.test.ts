@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { DestinationState, ServiceState } from '../../../src/model/status/agent-state.ts';
-import { ratesIn, ratesText } from '../../../src/model/status/rates.ts';
+import { collectRates, formatRates } from '../../../src/model/status/rates.ts';
 
 const destination = (address: string, connections: number, inBytes: number): DestinationState => ({
   name: null,
@@ -36,7 +36,7 @@ it("tells the kernel's rates and their sum in the columns of ipvsadm", () => {
     destination('10.77.1.22', 5, 200),
     destination('10.77.1.23', 0, 0),
   );
-  expect(ratesText(ratesIn([http]))).toBe(
+  expect(formatRates(collectRates([http]))).toBe(
     `
 Prot LocalAddress:Port                 CPS    InPPS   OutPPS    InBPS   OutBPS
   -> RemoteAddress:Port

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { agentState as agentStateSchema, type InstanceState } from '../../../src/model/status/agent-state.ts';
-import { alarmsOf } from '../../../src/model/status/status-tables.ts';
+import { collectClusterAlarms } from '../../../src/model/status/status-tables.ts';
 import { agentState, instanceState } from '../../controller/host/facts/agent-state-fixture.ts';
 
 const [LB1, LB2] = ['10.77.1.11', '10.77.1.12'];
@@ -10,8 +10,8 @@ function view(director: string, change: Partial<InstanceState>) {
   const instances = [instanceState({ since: at - 60_000, lastAdvert: null, lastDropped: {}, ...change })];
   return { director, state: agentState({ director, vrrp: { ...agentState().vrrp, instances } }), silence: null };
 }
-const alarm = (one: Partial<InstanceState>, other: Partial<InstanceState>) => [
-  ...alarmsOf([view('lb1', { source: LB1, ...one }), view('lb2', { source: LB2, ...other })]),
+const alarm = (item: Partial<InstanceState>, other: Partial<InstanceState>) => [
+  ...collectClusterAlarms([view('lb1', { source: LB1, ...item }), view('lb2', { source: LB2, ...other })]),
 ];
 const heard = (source: string, agoMs = 500) => ({ source, priority: 100, at: at - agoMs });
 
@@ -44,8 +44,8 @@ describe('two MASTERs of one instance', () => {
       { lastAdvert: heard(LB1), since: at - 400 },
       'lb1 hears lb2 (priority 100), lb2 hears lb1 (priority 100); lb2 has only just taken over, which may be all: look again; the next advertisement should settle it',
     ],
-  ])('%s', (_name, one, other, text) => {
-    expect(alarm(one, other)).toEqual([`public has 2 MASTERs: lb1 and lb2; ${text}`]);
+  ])('%s', (_name, item, other, text) => {
+    expect(alarm(item, other)).toEqual([`public has 2 MASTERs: lb1 and lb2; ${text}`]);
   });
 
   it('are told of with older agents, too, which do not say whom they hear', () => {
@@ -54,6 +54,6 @@ describe('two MASTERs of one instance', () => {
       const vrrp = { ...agentState().vrrp, instances: [older] };
       return { director, state: agentStateSchema.parse(agentState({ director, vrrp })), silence: null };
     });
-    expect(alarmsOf(states)).toEqual([`public has 2 MASTERs: lb1 and lb2; ${network}`]);
+    expect(collectClusterAlarms(states)).toEqual([`public has 2 MASTERs: lb1 and lb2; ${network}`]);
   });
 });

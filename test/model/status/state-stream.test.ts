@@ -1,25 +1,31 @@
 /** What a line of an agent does to the state that is known, and which lines are not believed. */
 import { describe, expect, it } from 'vitest';
 import type { AgentState } from '../../../src/model/status/agent-state.ts';
-import { stateAfter } from '../../../src/model/status/state-stream.ts';
-import { stateOf } from '../../controller/tui/cluster-fixture.ts';
+import { applyStreamLine } from '../../../src/model/status/state-stream.ts';
+import { createAgentState } from '../../controller/tui/cluster-fixture.ts';
 
-const first = stateAfter(null, { schema: 1, everyMs: 1_000, state: stateOf('lb1', { services: 3, realservers: 2 }) });
+const first = applyStreamLine(null, {
+  schema: 1,
+  everyMs: 1_000,
+  state: createAgentState('lb1', { services: 3, realservers: 2 }),
+});
 
 /** Of the second realserver of the third service. */
-const patchOf = (change: object) => ({ patch: { ipvs: { services: { 2: { destinations: { 1: change } } } } } });
+const destinationPatch = (change: object) => ({
+  patch: { ipvs: { services: { 2: { destinations: { 1: change } } } } },
+});
 
 describe('a line of the state stream', () => {
   it('changes what it names, and leaves the rest the same objects', () => {
-    const next = stateAfter(first, patchOf({ active: 7 }));
+    const next = applyStreamLine(first, destinationPatch({ active: 7 }));
     expect(next.ipvs.services[2]?.destinations[1]).toMatchObject({ name: 'web2', active: 7 });
     expect(next.ipvs.services[1]).toBe(first.ipvs.services[1]);
   });
 
   it.each<[string, object, string]>([
-    ['a value of another kind', patchOf({ active: 'many' }), 'ipvs.services.2.destinations.1.active'],
-    ['a part of what is counted', patchOf({ active: 1.5 }), 'ipvs.services.2.destinations.1.active'],
-    ['a field that is taken away', patchOf({ weight: [] }), 'ipvs.services.2.destinations.1.weight'],
+    ['a value of another kind', destinationPatch({ active: 'many' }), 'ipvs.services.2.destinations.1.active'],
+    ['a part of what is counted', destinationPatch({ active: 1.5 }), 'ipvs.services.2.destinations.1.active'],
+    ['a field that is taken away', destinationPatch({ weight: [] }), 'ipvs.services.2.destinations.1.weight'],
     [
       'a realserver that is none',
       { patch: { ipvs: { services: { 0: { destinations: { 2: [null] } } } } } },
@@ -36,7 +42,7 @@ describe('a line of the state stream', () => {
     ['no state before it', { patch: {} }, ''],
   ])('is refused at its place: %s', (_what, line, place) => {
     // biome-ignore format: a table
-    const before: AgentState | null = place === '' ? null : stateAfter(first, patchOf({ active: 8 }));
-    expect(() => stateAfter(before, line)).toThrow(`${place}: `);
+    const before: AgentState | null = place === '' ? null : applyStreamLine(first, destinationPatch({ active: 8 }));
+    expect(() => applyStreamLine(before, line)).toThrow(`${place}: `);
   });
 });

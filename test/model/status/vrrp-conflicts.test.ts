@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { strangerAlarms } from '../../../src/model/status/vrrp-conflicts.ts';
+import { formatConflictAlarms } from '../../../src/model/status/vrrp-conflicts.ts';
 import { instanceState } from '../../controller/host/facts/agent-state-fixture.ts';
 
 const stranger = { source: '10.77.1.99', isKnown: false, version: 3, priority: 200, addresses: ['10.77.1.200'], since: 1, at: 2 } as const; // biome-ignore format: short
@@ -7,8 +7,8 @@ const owner = { address: '10.77.1.100', interface: 'eth1', mac: '02:00:00:00:00:
 
 describe('alarms of strangers', () => {
   it('are none where nobody is strange, or an earlier release does not tell', () => {
-    expect(strangerAlarms(instanceState())).toEqual([]);
-    expect(strangerAlarms(instanceState({ strangers: [], owners: [] }))).toEqual([]);
+    expect(formatConflictAlarms(instanceState())).toEqual([]);
+    expect(formatConflictAlarms(instanceState({ strangers: [], owners: [] }))).toEqual([]);
   });
 
   it.each([
@@ -24,9 +24,9 @@ describe('alarms of strangers', () => {
       { ...stranger, isKnown: true, version: 2 as const },
       'VRID 51 on eth1 is not the same everywhere: 10.77.1.99 advertises it with 10.77.1.200 (version 2, priority 200); public here is version 3 with 10.77.1.100',
     ],
-  ])('say who speaks for our VRID, and with what', (one, alarm) => {
+  ])('say who speaks for our VRID, and with what', (item, alarm) => {
     // biome-ignore format: a table
-    expect(strangerAlarms(instanceState({ strangers: [{ ...one, addresses: [...one.addresses] }] }))).toEqual([alarm]);
+    expect(formatConflictAlarms(instanceState({ strangers: [{ ...item, addresses: [...item.addresses] }] }))).toEqual([alarm]);
   });
 
   it.each([
@@ -40,8 +40,8 @@ describe('alarms of strangers', () => {
       ['10.77.1.100', '10.77.1.101'],
       '10.77.1.100 on eth1 is in use by a neighbour that does not tell its MAC: public takes it and its other addresses only when nobody answers for it any more',
     ],
-  ])('say who has an address of ours', (one, vips, alarm) => {
+  ])('say who has an address of ours', (item, vips, alarm) => {
     // biome-ignore format: a table
-    expect(strangerAlarms(instanceState({ state: 'FAULT', vips, owners: [one] }))).toEqual([alarm]);
+    expect(formatConflictAlarms(instanceState({ state: 'FAULT', vips, owners: [item] }))).toEqual([alarm]);
   });
 });

@@ -41,15 +41,17 @@ export async function announced({ witness }: Stage, { conf, speaker }: Part, sin
   const mac = witness.last(speaker.source)?.mac;
   for (const vip of conf.vips)
     await until(`${vip} is announced at ${mac}`, () =>
-      witness.announcements.find((one) => one.address === vip && one.mac === mac && one.atMs >= sinceMs),
+      witness.announcements.find(
+        (announcement) => announcement.address === vip && announcement.mac === mac && announcement.atMs >= sinceMs,
+      ),
     );
 }
 
 /** Nothing is heard of it any more, while the other speaks three times. */
-export async function silent({ witness }: Stage, one: Part, other: Part, sinceMs: number): Promise<void> {
+export async function silent({ witness }: Stage, part: Part, other: Part, sinceMs: number): Promise<void> {
   let atMs = sinceMs;
   for (let count = 0; count < 3; count++) atMs = (await witness.next(other.speaker.source, atMs)).atMs;
-  const said = witness.seen.filter((advert) => advert.source === one.speaker.source && advert.atMs > sinceMs);
+  const said = witness.seen.filter((advert) => advert.source === part.speaker.source && advert.atMs > sinceMs);
   expect(said).toEqual([]);
 }
 

@@ -12,7 +12,7 @@ export const frr: MakeSpeaker = (lan, host, conf) => {
   const mac = `00:00:5e:00:0${conf.family === 4 ? 1 : 2}:33`;
   let vrrpd: ChildProcess | undefined;
   const vtysh = (...commands: string[]): string =>
-    lan.exec(host, 'vtysh', '--vty_socket', lan.dir, '-d', 'vrrpd', ...commands.flatMap((one) => ['-c', one]));
+    lan.exec(host, 'vtysh', '--vty_socket', lan.dir, '-d', 'vrrpd', ...commands.flatMap((command) => ['-c', command]));
   const link = (): string => lan.ip(host, `-d -o link show ${MACVLAN}`);
   const start = (name: string, ...options: string[]): ChildProcess => {
     const common = ['-z', file('zserv.api'), '--vty_socket', lan.dir, '-i', file(`${name}.pid`), '--log', 'syslog'];

@@ -4,7 +4,7 @@ import type { AddressRequest } from '../../../src/agent/kernel/addresses.ts';
 import { systemClock } from '../../../src/agent/kernel/clock.ts';
 import { NETLINK_ROUTE } from '../../../src/agent/kernel/linux-abi.ts';
 import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
-import { messagesOf, NetlinkSocket } from '../../../src/agent/kernel/netlink-socket.ts';
+import { decodeDump, NetlinkSocket } from '../../../src/agent/kernel/netlink-socket.ts';
 import { openFrameSender } from '../../../src/agent/kernel/packet-frame-sender.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { openAddresses } from '../../../src/agent/kernel/rtnetlink-addresses.ts';
@@ -25,13 +25,13 @@ const vip: AddressRequest = {
   broadcast: '10.1.1.255' as Address,
   validSeconds: 2,
 };
-const find = (address: string) => addresses.addresses().find((one) => one.address === address);
+const find = (address: string) => addresses.addresses().find((candidate) => candidate.address === address);
 const events: string[] = [];
 
 ip('link add v0 address 02:00:00:00:00:01 type veth peer name v1 address 02:00:00:00:00:02');
 addresses.watch({
   onLink: (link, change) => events.push(`link ${change} ${link.name} ${link.running ? 'running' : 'down'}`),
-  onAddress: (one, change) => events.push(`address ${change} ${one.address}/${one.prefixLength}`),
+  onAddress: (address, change) => events.push(`address ${change} ${address.address}/${address.prefixLength}`),
   onLost: () => events.push('lost'),
 });
 
@@ -42,8 +42,8 @@ ip('link set v1 up');
 await until('v0 running', running);
 result['link'] = addresses.links().find(({ name }) => name === 'v0');
 const frames = openFrameSender(rawio);
-result['mac'] = [...(frames.macOf('v0') ?? [])];
-result['noMac'] = frames.macOf('lo') === undefined && frames.macOf('nope') === undefined;
+result['mac'] = [...(frames.getMac('v0') ?? [])];
+result['noMac'] = frames.getMac('lo') === undefined && frames.getMac('nope') === undefined;
 
 // Lifetimes
 const addedAtMs = systemClock.now();
@@ -79,7 +79,7 @@ const routes = new NetlinkSocket(rawio, NETLINK_ROUTE).dump(
   { type: RTM_GETROUTE, flags: 0, payload: encodeLocalRouteDump() },
   { operation: 'list', target: '' },
 );
-result['localRoutes'] = messagesOf(routes).map(({ payload }) => decodeLocalRoute(payload));
+result['localRoutes'] = decodeDump(routes).map(({ payload }) => decodeLocalRoute(payload));
 result['v6'] = [refusal, find(v6.address)];
 await until('it is told', () => events.includes('address new 2001:db8::100/128'));
 result['removed'] = [addresses.remove(v6)?.message ?? null, find(v6.address) === undefined];
@@ -120,12 +120,12 @@ result['firewall'] = {
   before: await firewall.read(),
   applied: [await firewall.apply(rules), await firewall.apply(rules)].map((error) => error?.message ?? null),
   read: await firewall.read(),
-  holds: await firewall.holds(rules),
+  holds: await firewall.hasExactly(rules),
   listing: nft('list', 'table', 'inet', 'lvs_agent'),
 };
 nft('add', 'rule', 'inet', 'lvs_agent', 'prerouting', 'tcp', 'dport', '25', 'accept');
-result['disturbed'] = await firewall.holds(rules);
-result['mended'] = [(await firewall.apply(rules))?.message ?? null, await firewall.holds(rules)];
+result['disturbed'] = await firewall.hasExactly(rules);
+result['mended'] = [(await firewall.apply(rules))?.message ?? null, await firewall.hasExactly(rules)];
 result['emptied'] = [(await firewall.apply([]))?.message ?? null, nft('list', 'tables').trim()];
 frames.close();
 addresses.close();

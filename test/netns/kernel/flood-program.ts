@@ -13,8 +13,8 @@ addresses.watch({
   onLink: () => {
     told += 1;
   },
-  onAddress: (one) => {
-    lastAddress = one.address;
+  onAddress: (address) => {
+    lastAddress = address.address;
   },
   onLost: () => {
     lost += 1;

@@ -3,27 +3,27 @@ import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { probeMaker } from '../../../src/agent/checks/probes/probe-factory.ts';
-import { openPeerSockets } from '../../../src/agent/kernel/probe-sockets.ts';
+import { createProbeFactory } from '../../../src/agent/checks/probes/probe-factory.ts';
+import { openProbeSockets } from '../../../src/agent/kernel/probe-sockets.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
-import { openStreams } from '../../../src/agent/kernel/tcp-connector.ts';
+import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
 import type { CheckConfig } from '../../../src/model/config/virtual-service.ts';
-import { checkOf, specOf } from '../../agent/checks/probes/probe-builders.ts';
+import { buildCheck, buildSpec } from '../../agent/checks/probes/probe-builders.ts';
 import { ip, openSockets, report } from './namespace.ts';
 
-const probeOf = probeMaker({
-  streams: openStreams(loadRawio()),
-  sockets: openPeerSockets(loadRawio()),
+const probeOf = createProbeFactory({
+  streams: createTcpConnector(loadRawio()),
+  sockets: openProbeSockets(loadRawio()),
   runScript: () => Promise.resolve({ exitCode: null, problem: 'no scripts here' }),
 });
 
 async function ask(check: CheckConfig, address: string, port = 0, signal = new AbortController().signal) {
-  const result = await probeOf(specOf(check, port, address))(signal);
+  const result = await probeOf(buildSpec(check, port, address))(signal);
   return result.ok ? 'passed' : result.error;
 }
-const ping = (timeoutMs = 5_000): CheckConfig => checkOf({ kind: 'ping' }, { timeoutMs });
+const ping = (timeoutMs = 5_000): CheckConfig => buildCheck({ kind: 'ping' }, { timeoutMs });
 const udp = (expectHex: string | null = null, timeoutMs = 5_000): CheckConfig =>
-  checkOf({ kind: 'udp', sendHex: '3031', expectHex }, { timeoutMs });
+  buildCheck({ kind: 'udp', sendHex: '3031', expectHex }, { timeoutMs });
 const from = (check: CheckConfig, address: string | null, port = 0): CheckConfig =>
   ({ ...check, target: { ...check.target, from: { address, port } } }) as CheckConfig;
 
@@ -68,7 +68,7 @@ const [front, back] = [createSocket('udp4'), createSocket('udp4')];
 front.on('message', (_bytes, peer) => back.send('01', peer.port, peer.address)).bind(8, '10.1.1.1');
 back.bind(8, '127.0.0.9');
 await Promise.all([once(front, 'listening'), once(back, 'listening')]);
-for (const one of [front, back]) one.unref();
+for (const socket of [front, back]) socket.unref();
 
 const before = new Set(openSockets());
 
@@ -100,7 +100,7 @@ const result: Record<string, unknown> = {
   pingNoRoute: await ask(ping(), '10.9.1.1'),
 };
 const together = await Promise.all(Array.from({ length: 200 }, () => ask(ping(), '127.0.0.1')));
-result['together'] = together.filter((one) => one === 'passed').length;
+result['together'] = together.filter((candidate) => candidate === 'passed').length;
 const aborter = new AbortController();
 const stopped = ask(ping(), '127.0.0.67', 0, aborter.signal);
 aborter.abort();

@@ -4,27 +4,27 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { probeMaker } from '../../../src/agent/checks/probes/probe-factory.ts';
-import { openPeerSockets } from '../../../src/agent/kernel/probe-sockets.ts';
+import { createProbeFactory } from '../../../src/agent/checks/probes/probe-factory.ts';
+import { openProbeSockets } from '../../../src/agent/kernel/probe-sockets.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
-import { openStreams } from '../../../src/agent/kernel/tcp-connector.ts';
+import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
 import type { CheckConfig } from '../../../src/model/config/virtual-service.ts';
-import { checkOf, specOf } from '../../agent/checks/probes/probe-builders.ts';
+import { buildCheck, buildSpec } from '../../agent/checks/probes/probe-builders.ts';
 import { ip, openSockets, report } from './namespace.ts';
 
-const probeOf = probeMaker({
-  streams: openStreams(loadRawio()),
-  sockets: openPeerSockets(loadRawio()),
+const probeOf = createProbeFactory({
+  streams: createTcpConnector(loadRawio()),
+  sockets: openProbeSockets(loadRawio()),
   runScript: () => Promise.resolve({ exitCode: null, problem: 'no scripts here' }),
 });
 
 const MARK = 0xfedc_ba98; // beyond 31 bits: marks are unsigned
 const marked = (check: CheckConfig, port = 0, mark = MARK): CheckConfig =>
   ({ ...check, target: { ...check.target, mark, from: { address: '10.1.1.9', port } } }) as CheckConfig;
-const http = checkOf({ kind: 'http', path: '/' }, { timeoutMs: 5_000 });
+const http = buildCheck({ kind: 'http', path: '/' }, { timeoutMs: 5_000 });
 
 async function ask(check: CheckConfig, port: number, signal = new AbortController().signal, address = '10.1.1.1') {
-  const result = await probeOf(specOf(check, port, address))(signal);
+  const result = await probeOf(buildSpec(check, port, address))(signal);
   return result.ok ? 'passed' : `${result.isUnsent ? 'unsent: ' : ''}${result.error}`;
 }
 
@@ -60,19 +60,19 @@ const bulk = createServer((socket) => {
       socket.end(`HTTP/1.1 200 OK\r\n\r\n${'x'.repeat(BULK)}`);
   });
 }).listen(83, '0.0.0.0');
-await Promise.all([server, silent, bulk].map((one) => once(one, 'listening')));
-for (const one of [server, silent, bulk]) one.unref();
+await Promise.all([server, silent, bulk].map((item) => once(item, 'listening')));
+for (const item of [server, silent, bulk]) item.unref();
 
 const before = new Set(openSockets());
 
 const result: Record<string, unknown> = {
   passed: await ask(marked(http), 80),
   wrongMark: await ask({ ...marked({ ...http, timing: { ...http.timing, timeoutMs: 300 } }, 0, 7) }, 80),
-  tcp: await ask(marked(checkOf({ kind: 'tcp' })), 80),
+  tcp: await ask(marked(buildCheck({ kind: 'tcp' })), 80),
   refused: await ask(marked(http), 82),
-  silent: await ask(marked(checkOf({ kind: 'http', path: '/' }, { timeoutMs: 300 })), 81),
-  udp: await ask(marked(checkOf({ kind: 'udp', sendHex: '30', expectHex: null }, { timeoutMs: 5_000 })), 82),
-  ping: await ask(marked(checkOf({ kind: 'ping' }, { timeoutMs: 5_000 })), 0),
+  silent: await ask(marked(buildCheck({ kind: 'http', path: '/' }, { timeoutMs: 300 })), 81),
+  udp: await ask(marked(buildCheck({ kind: 'udp', sendHex: '30', expectHex: null }, { timeoutMs: 5_000 })), 82),
+  ping: await ask(marked(buildCheck({ kind: 'ping' }, { timeoutMs: 5_000 })), 0),
   port: [await ask(marked(http, 61_000), 80), askers.at(-1)],
   // the same again at once: nothing of the first is left behind
   again: [await ask(marked(http, 61_000), 80), askers.at(-1)],
@@ -83,13 +83,13 @@ const result: Record<string, unknown> = {
 };
 const page = createHash('sha256').update('x'.repeat(BULK)).digest('hex');
 const large = { kind: 'http', path: '/', headers: { large: 'x'.repeat(BULK) } } as const;
-result['large'] = await ask(marked(checkOf({ ...large, sha256: page }, PATIENT)), 83);
+result['large'] = await ask(marked(buildCheck({ ...large, sha256: page }, PATIENT)), 83);
 // more than V8 can remember of its tries
-result['pattern'] = await ask(marked(checkOf({ ...large, body: '^(x|y)*$' }, PATIENT)), 83);
+result['pattern'] = await ask(marked(buildCheck({ ...large, body: '^(x|y)*$' }, PATIENT)), 83);
 const foreign = { ...http, target: { ...http.target, mark: MARK, from: { address: '10.1.1.99', port: 0 } } };
 result['noSource'] = await ask(foreign as CheckConfig, 80);
 const together = await Promise.all(Array.from({ length: 200 }, () => ask(marked(http), 80)));
-result['together'] = together.filter((one) => one === 'passed').length;
+result['together'] = together.filter((candidate) => candidate === 'passed').length;
 const [connecting, talking] = [new AbortController(), new AbortController()];
 const stopped = [ask(marked(http), 80, connecting.signal), ask(marked(http), 81, talking.signal)];
 connecting.abort();

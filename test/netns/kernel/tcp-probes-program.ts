@@ -3,18 +3,18 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { probeMaker } from '../../../src/agent/checks/probes/probe-factory.ts';
-import { openPeerSockets } from '../../../src/agent/kernel/probe-sockets.ts';
+import { createProbeFactory } from '../../../src/agent/checks/probes/probe-factory.ts';
+import { openProbeSockets } from '../../../src/agent/kernel/probe-sockets.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
-import { openStreams } from '../../../src/agent/kernel/tcp-connector.ts';
-import { checkOf, specOf } from '../../agent/checks/probes/probe-builders.ts';
+import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
+import { buildCheck, buildSpec } from '../../agent/checks/probes/probe-builders.ts';
 import { ip, openSockets, report } from './namespace.ts';
 
 const MANY = 500;
 
-const probeOf = probeMaker({
-  sockets: openPeerSockets(loadRawio()),
-  streams: openStreams(loadRawio()),
+const probeOf = createProbeFactory({
+  sockets: openProbeSockets(loadRawio()),
+  streams: createTcpConnector(loadRawio()),
   runScript: () => Promise.resolve({ exitCode: null, problem: 'no scripts here' }),
 });
 
@@ -26,9 +26,9 @@ interface Wish {
 }
 
 async function ask(address: string, { port = 80, from, timeoutMs = 5_000, signal }: Wish = {}) {
-  const check = checkOf({ kind: 'tcp' }, { timeoutMs });
+  const check = buildCheck({ kind: 'tcp' }, { timeoutMs });
   const asking = { ...check, target: { ...check.target, from: from ?? null } } as typeof check;
-  const result = await probeOf(specOf(asking, port, address))(signal ?? new AbortController().signal);
+  const result = await probeOf(buildSpec(asking, port, address))(signal ?? new AbortController().signal);
   return result.ok ? 'passed' : result.error;
 }
 
@@ -90,7 +90,7 @@ result['stopped'] = await stopped;
 accepted = 0;
 ends = [];
 const together = await Promise.all(Array.from({ length: MANY }, () => ask('10.1.1.1')));
-result['together'] = together.filter((one) => one === 'passed').length;
+result['together'] = together.filter((candidate) => candidate === 'passed').length;
 await isTrueInTime(() => ends.length >= accepted && accepted > 0);
 result['ends'] = [...new Set(ends)];
 result['timeWaits'] = timeWaits();

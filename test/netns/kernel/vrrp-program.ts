@@ -77,23 +77,23 @@ async function runMain(): Promise<void> {
   const told: unknown[] = [];
   createInterface({ input: child.stdout }).on('line', (line) => told.push(JSON.parse(line)));
   const connect = async (): Promise<void> => {
-    const readies = told.filter((one) => one === 'ready').length;
+    const readies = told.filter((candidate) => candidate === 'ready').length;
     ip(`link add eth1 address 02:00:00:00:00:01 type veth peer name eth1 netns ${child.pid}`);
     configure();
-    await until('the peer is ready', () => told.filter((one) => one === 'ready').length > readies);
+    await until('the peer is ready', () => told.filter((candidate) => candidate === 'ready').length > readies);
     await until('eth1 runs', () => addresses.links().some(({ name, running }) => name === 'eth1' && running));
   };
   const packets = (): Record<string, unknown>[] =>
-    told.filter((one): one is Record<string, unknown> => typeof one === 'object');
+    told.filter((candidate): candidate is Record<string, unknown> => typeof candidate === 'object');
   /** Until the peer has it: an IPv6 neighbour may take a moment after the link is there. */
   const send = async (name: string, tag: number, destination: Address): Promise<unknown> => {
     const has = (): boolean =>
-      packets().some((one) => one['socket'] === name && (one['payload'] as number[])[1] === tag);
+      packets().some((candidate) => candidate['socket'] === name && (candidate['payload'] as number[])[1] === tag);
     await until(`packet ${tag} arrives at ${name}`, () => {
       if (!has()) socketOf(name).send(payload(tag), destination);
       return has();
     });
-    return packets().find((one) => one['socket'] === name && (one['payload'] as number[])[1] === tag);
+    return packets().find((candidate) => candidate['socket'] === name && (candidate['payload'] as number[])[1] === tag);
   };
 
   const result: Record<string, unknown> = {
@@ -106,7 +106,7 @@ async function runMain(): Promise<void> {
   result['multicast6'] = await send('multicast6', 4, address('ff02::12'));
   result['unicast6'] = await send('unicast6', 5, peer6);
   result['unicastHeardMulticast'] = packets().some(
-    (one) => one['socket'] === 'unicast' && one['destination'] === '224.0.0.18',
+    (candidate) => candidate['socket'] === 'unicast' && candidate['destination'] === '224.0.0.18',
   );
   result['heardMyself'] = heard.length;
 

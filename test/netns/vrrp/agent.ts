@@ -79,7 +79,7 @@ export class VrrpAgent {
   }
 
   instance(name = 'public'): InstanceReport | undefined {
-    return this.#report?.instances.find((one) => one.name === name);
+    return this.#report?.instances.find((instance) => instance.name === name);
   }
 
   get latenessMs(): { readonly last: number; readonly worst: number } | undefined {

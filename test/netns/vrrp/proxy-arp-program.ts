@@ -1,7 +1,7 @@
 /** Answers every ARP request on eth1, as a router with proxy ARP for its whole network does; also probes, which Linux's own leaves alone. */
 import { ETH_P_ARP } from '../../../src/agent/kernel/linux-abi.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
-import { packetSockaddr } from '../../../src/agent/kernel/socket-address.ts';
+import { encodePacketSockaddr } from '../../../src/agent/kernel/socket-address.ts';
 
 /** AF_PACKET, SOCK_RAW. */
 const [FAMILY, RAW] = [17, 3];
@@ -10,7 +10,7 @@ const own = Buffer.from(mac.replaceAll(':', ''), 'hex');
 
 const rawio = loadRawio();
 const fd = rawio.socket(FAMILY, RAW, 0);
-const link = packetSockaddr(rawio.ifIndex('eth1'), ETH_P_ARP);
+const link = encodePacketSockaddr(rawio.ifIndex('eth1'), ETH_P_ARP);
 if (rawio.bind(fd, link) < 0) throw new Error('no packet socket');
 rawio.poll(fd, 1, () => {
   const frame = Buffer.alloc(64);

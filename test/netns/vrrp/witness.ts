@@ -48,21 +48,21 @@ export class Witness {
   }
 
   last(source: string, vrid = 51): SeenAdvert | undefined {
-    return this.#adverts.findLast((one) => one.source === source && one.vrid === vrid);
+    return this.#adverts.findLast((advert) => advert.source === source && advert.vrid === vrid);
   }
 
   /** The first advertisement of `source` after `afterMs`. */
   async next(source: string, afterMs: number, vrid = 51, withinMs?: number): Promise<SeenAdvert> {
     const find = (): SeenAdvert | undefined =>
-      this.#adverts.find((one) => one.source === source && one.vrid === vrid && one.atMs > afterMs);
+      this.#adverts.find((advert) => advert.source === source && advert.vrid === vrid && advert.atMs > afterMs);
     return until(`an advertisement of ${source}`, find, withinMs);
   }
 
   /** The longest silence on a VRID between two moments, whoever speaks. */
   longestGapMs(fromMs: number, toMs: number, vrid = 51): number {
     const times = this.#adverts
-      .filter((one) => one.vrid === vrid && one.atMs >= fromMs && one.atMs <= toMs)
-      .map((one) => one.atMs);
+      .filter((advert) => advert.vrid === vrid && advert.atMs >= fromMs && advert.atMs <= toMs)
+      .map((advert) => advert.atMs);
     return Math.max(...[...times, toMs].map((atMs, index) => atMs - (times[index - 1] ?? fromMs)));
   }
 

@@ -8,9 +8,9 @@
  *                                              rise successes in a row (more for one that flaps: damping.ts)
  */
 import type { CheckTiming } from '../../../model/config/virtual-service.ts';
-import { dampedRise, fallsAfter } from './flap-damping.ts';
+import { computeDampedRise, nextFlapCount } from './flap-damping.ts';
 
-export type Verdict = 'up' | 'down' | 'unknown';
+export type HealthStatus = 'up' | 'down' | 'unknown';
 
 /** What one probe found. `error` is a sentence for people, and says whom it speaks of. */
 export type ProbeResult =
@@ -31,16 +31,16 @@ export type ProbeResult =
     };
 
 /** What could not be asked for a reason of the director's own, one clause: that says nothing of the realserver. */
-export interface Unasked {
+export interface SkippedProbe {
   readonly unasked: string;
 }
 
-export interface Standing {
-  readonly verdict: Verdict;
+export interface CheckState {
+  readonly verdict: HealthStatus;
   /** When it came to this verdict. */
   readonly sinceMs: number;
   /** Results in a row that speak against the verdict. */
-  readonly against: number;
+  readonly contraryResults: number;
   /** When the next probe starts. */
   readonly nextMs: number;
   /** Why the last failed probe failed; null once it is up again. */
@@ -61,52 +61,66 @@ export interface Standing {
  * @param verdict - `unknown` for what is new; what the kernel's table says for what is adopted
  * @param random - 0 ≤ random < 1
  */
-export function firstStanding(verdict: Verdict, timing: CheckTiming, nowMs: number, random: number): Standing {
+export function createCheckState(
+  verdict: HealthStatus,
+  timing: CheckTiming,
+  nowMs: number,
+  random: number,
+): CheckState {
   const nextMs = nowMs + Math.floor(random * timing.warmupMs);
-  return { verdict, sinceMs: nowMs, against: 0, nextMs, lastError: null, latencyMs: null, weight: null, falls: 0 };
+  return {
+    verdict,
+    sinceMs: nowMs,
+    contraryResults: 0,
+    nextMs,
+    lastError: null,
+    latencyMs: null,
+    weight: null,
+    falls: 0,
+  };
 }
 
 /**
  * The standing after a probe that ran from `startedMs` to `endedMs`.
  * @param damps - whether one that flaps has to prove more than its `rise`; it need not where nothing better is left
  */
-export function afterProbe(
-  standing: Standing,
+export function updateCheckState(
+  state: CheckState,
   timing: CheckTiming,
   result: ProbeResult,
   startedMs: number,
   endedMs: number,
-  damps = true,
-): Standing {
+  useDamping = true,
+): CheckState {
   const regularMs = Math.max(startedMs + timing.intervalMs, endedMs);
-  const seen = { ...standing, ...toldBy(result), nextMs: regularMs };
-  const agrees = standing.verdict === (result.ok ? 'up' : 'down');
-  if (agrees) return { ...seen, against: 0, lastError: result.ok ? null : result.error };
-  const against = standing.against + 1;
-  if (against < needed(standing, timing, damps)) {
+  const updated = { ...state, ...getResultFields(result), nextMs: regularMs };
+  const confirmsStatus = state.verdict === (result.ok ? 'up' : 'down');
+  if (confirmsStatus) return { ...updated, contraryResults: 0, lastError: result.ok ? null : result.error };
+  const contraryResults = state.contraryResults + 1;
+  if (contraryResults < countResultsNeeded(state, timing, useDamping)) {
     // Only a failure is tried again early: a recovery is believed at the pace of the interval.
-    return { ...seen, against, nextMs: result.ok ? regularMs : endedMs + timing.retryDelayMs };
+    return { ...updated, contraryResults, nextMs: result.ok ? regularMs : endedMs + timing.retryDelayMs };
   }
   const lastError = result.ok ? null : result.error;
-  const falls = result.ok ? standing.falls : fallsAfter(standing.falls, endedMs - standing.sinceMs);
-  return { ...seen, verdict: result.ok ? 'up' : 'down', sinceMs: endedMs, against: 0, lastError, falls };
+  const falls = result.ok ? state.falls : nextFlapCount(state.falls, endedMs - state.sinceMs);
+  return { ...updated, verdict: result.ok ? 'up' : 'down', sinceMs: endedMs, contraryResults: 0, lastError, falls };
 }
 
 /** What a result changes whatever the verdict is. */
-function toldBy(result: ProbeResult): Partial<Standing> {
+function getResultFields(result: ProbeResult): Partial<CheckState> {
   if (!result.ok) return { lastError: result.error };
   const { latencyMs, weight = null, certificateUntil } = result;
   return { latencyMs, weight, ...(certificateUntil === undefined ? {} : { certificateUntil }) };
 }
 
 /** Results in a row that turn a verdict; nothing is known before the first, so the first decides. */
-function needed({ verdict, falls }: Standing, timing: CheckTiming, damps: boolean): number {
+function countResultsNeeded({ verdict, falls }: CheckState, timing: CheckTiming, useDamping: boolean): number {
   if (verdict === 'unknown') return 1;
-  return verdict === 'up' ? 1 + timing.retries : dampedRise(timing, damps ? falls : 0);
+  return verdict === 'up' ? 1 + timing.retries : computeDampedRise(timing, useDamping ? falls : 0);
 }
 
 /** All checks of a destination must pass: one down is down, else one unknown is unknown. Without checks it is up. */
-export function allOf(verdicts: readonly Verdict[]): Verdict {
-  if (verdicts.includes('down')) return 'down';
-  return verdicts.includes('unknown') ? 'unknown' : 'up';
+export function combineStatuses(statuses: readonly HealthStatus[]): HealthStatus {
+  if (statuses.includes('down')) return 'down';
+  return statuses.includes('unknown') ? 'unknown' : 'up';
 }

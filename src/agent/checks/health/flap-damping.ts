@@ -6,29 +6,32 @@
 import type { CheckTiming } from '../../../model/config/virtual-service.ts';
 
 /** Up for so long, it does not flap any more. */
-const STEADY_MS = 300_000;
+const STABLE_AFTER_MS = 300_000;
 /** No wait for successes is longer, unless `rise` itself asks for it. */
-const LONGEST_MS = 300_000;
+const MAX_DAMPING_MS = 300_000;
 
 /** Falls in a row, this one too, with less than five minutes of being up between them. */
-export function fallsAfter(falls: number, upForMs: number): number {
-  return upForMs < STEADY_MS ? falls + 1 : 1;
+export function nextFlapCount(falls: number, upForMs: number): number {
+  return upForMs < STABLE_AFTER_MS ? falls + 1 : 1;
 }
 
 /** Successes in a row that turn down into up. */
-export function dampedRise({ rise, intervalMs }: Pick<CheckTiming, 'rise' | 'intervalMs'>, falls: number): number {
-  const own = Math.max(1, rise);
-  const most = Math.max(own, Math.ceil(LONGEST_MS / intervalMs));
-  return Math.min(own * 2 ** Math.max(0, falls - 1), most);
+export function computeDampedRise(
+  { rise, intervalMs }: Pick<CheckTiming, 'rise' | 'intervalMs'>,
+  falls: number,
+): number {
+  const configured = Math.max(1, rise);
+  const maximum = Math.max(configured, Math.ceil(MAX_DAMPING_MS / intervalMs));
+  return Math.min(configured * 2 ** Math.max(0, falls - 1), maximum);
 }
 
-interface Fallen {
+interface FlapState {
   readonly falls: number;
   readonly verdict: 'up' | 'down' | 'unknown';
   readonly sinceMs: number;
 }
 
 /** Whether it flaps, as far as is known. */
-export function isDamped({ falls, verdict, sinceMs }: Fallen, nowMs: number): boolean {
-  return falls > 1 && (verdict === 'down' || nowMs - sinceMs < STEADY_MS);
+export function isDamped({ falls, verdict, sinceMs }: FlapState, nowMs: number): boolean {
+  return falls > 1 && (verdict === 'down' || nowMs - sinceMs < STABLE_AFTER_MS);
 }

@@ -3,7 +3,7 @@
  * many services and listeners use its answer: a realserver behind forty services is asked once.
  */
 import type { Config } from '../../../model/config/config.ts';
-import { endpointsAsked, type ProbePath, pathTo } from '../../../model/config/in-path-probes.ts';
+import { buildProbePath, listProbeEndpoints, type ProbePath } from '../../../model/config/in-path-probes.ts';
 import type {
   CheckConfig,
   CheckTiming,
@@ -25,10 +25,10 @@ export interface ProbeSpec {
 }
 
 /** What the sorry server of a service is called among its realservers; no realserver can be called so. */
-export const SORRY = 'sorry server';
+export const SORRY_SERVER_NAME = 'sorry server';
 
 /** A destination of a service and the probes that judge it. */
-export interface Judged {
+export interface CheckedDestination {
   readonly service: string;
   /** Its name, or {@link SORRY}. */
   readonly realserver: string;
@@ -37,19 +37,21 @@ export interface Judged {
 
 export interface ProbePlan {
   readonly probes: ReadonlyMap<string, ProbeSpec>;
-  readonly judged: readonly Judged[];
+  readonly destinations: readonly CheckedDestination[];
   /** Whom each probe judges. */
-  readonly users: ReadonlyMap<string, readonly Judged[]>;
+  readonly users: ReadonlyMap<string, readonly CheckedDestination[]>;
 }
 
-export const NO_PROBES: ProbePlan = { probes: new Map(), judged: [], users: new Map() };
+export const NO_PROBES: ProbePlan = { probes: new Map(), destinations: [], users: new Map() };
 
 /** @param self - the director that asks */
-export function probePlan(config: Config, self: string): ProbePlan {
+export function buildProbePlan(config: Config, self: string): ProbePlan {
   const probes = new Map<string, ProbeSpec>();
-  const judged = config.services.flatMap((service) =>
-    [...realserversOf(service), ...sorryOf(service)].map((destination): Judged => {
-      const specs = destination.checks.flatMap((check) => specsOf(introduced(check, self), destination, service));
+  const destinations = config.services.flatMap((service) =>
+    [...listRealserverTargets(service), ...listSorryTargets(service)].map((destination): CheckedDestination => {
+      const specs = destination.checks.flatMap((check) =>
+        buildSpecs(withDefaultHelo(check, self), destination, service),
+      );
       for (const spec of specs) if (!probes.has(spec.key)) probes.set(spec.key, spec);
       return {
         service: service.name,
@@ -58,57 +60,61 @@ export function probePlan(config: Config, self: string): ProbePlan {
       };
     }),
   );
-  return { probes, judged, users: usersOf(judged) };
+  return { probes, destinations, users: groupByProbe(destinations) };
 }
 
-type Asked = Pick<DestinationConfig, 'name' | 'address' | 'port' | 'checks'> & { readonly mode: Mode };
+type ProbeTarget = Pick<DestinationConfig, 'name' | 'address' | 'port' | 'checks'> & { readonly mode: Mode };
 
-function realserversOf({ realservers, mode }: ServiceConfig): Asked[] {
-  return realservers.map((one) => ({ ...one, mode }));
+function listRealserverTargets({ realservers, mode }: ServiceConfig): ProbeTarget[] {
+  return realservers.map((realserver) => ({ ...realserver, mode }));
 }
 
-function sorryOf({ sorry }: ServiceConfig): Asked[] {
-  return sorry?.kind === 'host' ? [{ ...sorry, name: SORRY }] : [];
+function listSorryTargets({ sorry }: ServiceConfig): ProbeTarget[] {
+  return sorry?.kind === 'host' ? [{ ...sorry, name: SORRY_SERVER_NAME }] : [];
 }
 
-function usersOf(judged: readonly Judged[]): ReadonlyMap<string, readonly Judged[]> {
-  const users = new Map<string, Judged[]>();
-  for (const one of judged) {
-    for (const key of one.probes) {
+function groupByProbe(destinations: readonly CheckedDestination[]): ReadonlyMap<string, readonly CheckedDestination[]> {
+  const users = new Map<string, CheckedDestination[]>();
+  for (const judged of destinations) {
+    for (const key of judged.probes) {
       const known = users.get(key);
-      if (known === undefined) users.set(key, [one]);
-      else known.push(one);
+      if (known === undefined) users.set(key, [judged]);
+      else known.push(judged);
     }
   }
   return users;
 }
 
 /** Who asks says its own name, unless it is given another. */
-function introduced(check: CheckConfig, self: string): CheckConfig {
+function withDefaultHelo(check: CheckConfig, self: string): CheckConfig {
   return check.kind === 'smtp' && check.helo === null ? { ...check, helo: self } : check;
 }
 
 /** A check without a port of its own asks every port that the destination serves. */
-function specsOf(check: CheckConfig, destination: Asked, service: ServiceConfig): ProbeSpec[] {
-  if (check.target.via === 'vip') return inPathSpecs(check, destination, service);
+function buildSpecs(check: CheckConfig, destination: ProbeTarget, service: ServiceConfig): ProbeSpec[] {
+  if (check.target.via === 'vip') return buildInPathSpecs(check, destination, service);
   // What is on the director itself is the same for all.
   const address = check.kind === 'file' ? '' : (check.target.address ?? destination.address);
-  return portsOf(check, destination, service).map((port) => {
-    const { timing, ...asked } = check;
-    return { key: JSON.stringify([address, port, asked, timing]), check, address, port, timing };
+  return listProbePorts(check, destination, service).map((port) => {
+    const { timing, ...request } = check;
+    return { key: JSON.stringify([address, port, request, timing]), check, address, port, timing };
   });
 }
 
 /** By each listener that it asks: the VIP of one may be missing on the realserver where that of another is not. */
-function inPathSpecs(check: CheckConfig, destination: Asked, { listen, tunnel }: ServiceConfig): ProbeSpec[] {
-  return endpointsAsked(check, listen).map(({ address, port }) => {
-    const { timing, ...asked } = check;
-    const path = pathTo(destination.mode, tunnel, destination, address);
-    return { key: JSON.stringify([address, port, asked, timing, path]), check, address, port, timing, path };
+function buildInPathSpecs(
+  check: CheckConfig,
+  destination: ProbeTarget,
+  { listen, tunnel }: ServiceConfig,
+): ProbeSpec[] {
+  return listProbeEndpoints(check, listen).map(({ address, port }) => {
+    const { timing, ...request } = check;
+    const path = buildProbePath(destination.mode, tunnel, destination, address);
+    return { key: JSON.stringify([address, port, request, timing, path]), check, address, port, timing, path };
   });
 }
 
-function portsOf(check: CheckConfig, destination: Asked, service: ServiceConfig): number[] {
+function listProbePorts(check: CheckConfig, destination: ProbeTarget, service: ServiceConfig): number[] {
   if (check.kind === 'ping' || check.kind === 'script' || check.kind === 'file') return [0];
   if (check.target.port !== null) return [check.target.port];
   if (destination.port !== null && destination.port !== 0) return [destination.port];
@@ -118,17 +124,19 @@ function portsOf(check: CheckConfig, destination: Asked, service: ServiceConfig)
 
 /** As a person would say it: `http 10.77.1.21:80 /index.html`, `tcp 10.77.1.100:80 through IPVS to 10.77.1.21`. */
 export function describeProbe(spec: ProbeSpec): string {
-  return spec.path === undefined ? questionOf(spec) : `${questionOf(spec)} through IPVS to ${spec.path.address}`;
+  return spec.path === undefined
+    ? describeRequest(spec)
+    : `${describeRequest(spec)} through IPVS to ${spec.path.address}`;
 }
 
-function questionOf({ check, address, port }: ProbeSpec): string {
-  const where = port === 0 ? address : `${address.includes(':') ? `[${address}]` : address}:${port}`;
+function describeRequest({ check, address, port }: ProbeSpec): string {
+  const endpoint = port === 0 ? address : `${address.includes(':') ? `[${address}]` : address}:${port}`;
   switch (check.kind) {
     case 'http':
     case 'https':
-      return `${check.kind} ${where} ${check.path}`;
+      return `${check.kind} ${endpoint} ${check.path}`;
     case 'dns':
-      return `dns ${where} ${check.type} ${check.name}`;
+      return `dns ${endpoint} ${check.type} ${check.name}`;
     case 'script':
       return `script ${check.run.join(' ')} for ${address}`;
     case 'file':
@@ -137,6 +145,6 @@ function questionOf({ check, address, port }: ProbeSpec): string {
     case 'ping':
     case 'smtp':
     case 'udp':
-      return `${check.kind} ${where}`;
+      return `${check.kind} ${endpoint}`;
   }
 }

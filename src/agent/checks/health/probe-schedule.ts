@@ -2,7 +2,7 @@
  * Which probe is due next: a binary heap of (time, key), so that ten thousand checks need one timer between them.
  * A key may be pushed again with another time; what was pushed before is then stale and is skipped.
  */
-export class Schedule {
+export class ProbeSchedule {
   readonly #heap: Entry[] = [];
   readonly #valid = new Map<string, number>();
 
@@ -10,7 +10,7 @@ export class Schedule {
   set(key: string, atMs: number): void {
     this.#valid.set(key, atMs);
     this.#heap.push({ atMs, key });
-    this.#rise(this.#heap.length - 1);
+    this.#siftUp(this.#heap.length - 1);
     if (this.#heap.length > 64 && this.#heap.length > 4 * this.#valid.size) this.#rebuild();
   }
 
@@ -20,19 +20,19 @@ export class Schedule {
 
   /** When the earliest is due, or undefined when nothing is. */
   get nextMs(): number | undefined {
-    return this.#top()?.atMs;
+    return this.#peek()?.atMs;
   }
 
   /** Takes the earliest that is due at `nowMs`, or undefined. */
   take(nowMs: number): string | undefined {
-    const top = this.#top();
+    const top = this.#peek();
     if (top === undefined || top.atMs > nowMs) return undefined;
     this.#pop();
     this.#valid.delete(top.key);
     return top.key;
   }
 
-  #top(): Entry | undefined {
+  #peek(): Entry | undefined {
     for (;;) {
       const top = this.#heap[0];
       if (top === undefined || this.#valid.get(top.key) === top.atMs) return top;
@@ -44,7 +44,7 @@ export class Schedule {
     const last = this.#heap.pop();
     if (last === undefined || this.#heap.length === 0) return;
     this.#heap[0] = last;
-    this.#sink(0);
+    this.#siftDown(0);
   }
 
   #rebuild(): void {
@@ -53,7 +53,7 @@ export class Schedule {
     this.#heap.sort((a, b) => a.atMs - b.atMs);
   }
 
-  #rise(from: number): void {
+  #siftUp(from: number): void {
     for (let at = from; at > 0; ) {
       const parent = (at - 1) >> 1;
       if (!this.#swapIfEarlier(at, parent)) return;
@@ -61,16 +61,16 @@ export class Schedule {
     }
   }
 
-  #sink(from: number): void {
+  #siftDown(from: number): void {
     for (let at = from; ; ) {
       const left = 2 * at + 1;
-      const child = this.#earlier(left + 1, left) ? left + 1 : left;
+      const child = this.#isEarlier(left + 1, left) ? left + 1 : left;
       if (!this.#swapIfEarlier(child, at)) return;
       at = child;
     }
   }
 
-  #earlier(a: number, b: number): boolean {
+  #isEarlier(a: number, b: number): boolean {
     return (this.#heap[a]?.atMs ?? Number.POSITIVE_INFINITY) < (this.#heap[b]?.atMs ?? Number.POSITIVE_INFINITY);
   }
 

@@ -4,18 +4,18 @@
  * between it stays as it is. Other than there, a realserver that has not been judged yet loses no quorum. Pure.
  */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type { LivingWeight } from './service-tracker.ts';
+import type { HealthyWeight } from './service-tracker.ts';
 
 export type Quorum = 'up' | 'down' | 'unknown';
 
 /** @param before - `unknown`: nothing was decided yet; then the first verdicts decide, and in between it counts as up */
-export function quorumAfter(
+export function updateQuorum(
   before: Quorum,
-  { alive, undecided }: LivingWeight,
+  { alive, undecided }: HealthyWeight,
   { weight, hysteresis }: Pick<ServiceConfig['quorum'], 'weight' | 'hysteresis'>,
 ): Quorum {
-  const most = alive + undecided;
-  if (most === 0 || most < weight - hysteresis) return 'down';
+  const maxPossible = alive + undecided;
+  if (maxPossible === 0 || maxPossible < weight - hysteresis) return 'down';
   if (alive >= weight + hysteresis) return 'up';
   return before === 'unknown' && undecided === 0 ? 'up' : before;
 }

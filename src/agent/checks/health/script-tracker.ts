@@ -3,25 +3,25 @@
  * first result decides alone, as keepalived's vrrp_script has it. Pure.
  */
 import type { TrackScriptConfig } from '../../../model/config/vrrp-instance.ts';
-import type { Verdict } from './check-state.ts';
+import type { HealthStatus } from './check-state.ts';
 
-export interface TrackerStanding {
-  readonly state: Verdict;
+export interface ScriptTrackerState {
+  readonly state: HealthStatus;
   /** Results in a row that speak against the state. */
-  readonly against: number;
+  readonly contraryResults: number;
   /** By results; before that it is only what the configuration starts from, and says nothing against what was known before. */
   readonly isSettled: boolean;
 }
 
-export function afterRun(
-  { state, against, isSettled }: TrackerStanding,
+export function updateScriptTracker(
+  { state, contraryResults, isSettled }: ScriptTrackerState,
   { rise, fall }: Pick<TrackScriptConfig, 'rise' | 'fall'>,
   ok: boolean,
-): TrackerStanding {
-  const says = ok ? 'up' : 'down';
-  if (state === says) return { state, against: 0, isSettled: true };
+): ScriptTrackerState {
+  const result = ok ? 'up' : 'down';
+  if (state === result) return { state, contraryResults: 0, isSettled: true };
   const needed = state === 'unknown' ? 1 : ok ? rise : fall;
-  return against + 1 >= needed
-    ? { state: says, against: 0, isSettled: true }
-    : { state, against: against + 1, isSettled };
+  return contraryResults + 1 >= needed
+    ? { state: result, contraryResults: 0, isSettled: true }
+    : { state, contraryResults: contraryResults + 1, isSettled };
 }

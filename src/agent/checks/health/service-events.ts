@@ -1,44 +1,47 @@
 /** What there is to tell of a service from one look to the next, in sentences. Pure. */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type { ServiceRules, ServiceStanding } from './service-health.ts';
+import type { ServiceHealth, ServiceRules } from './service-health.ts';
 
-export interface ServiceNews {
+export interface ServiceChange {
   readonly service: ServiceConfig;
   readonly level: 'warning' | 'notice';
   /** With the cause. */
   readonly message: string;
 }
 
-export function serviceNews(
+export function listServiceChanges(
   service: ServiceConfig,
   rules: ServiceRules,
-  before: ServiceStanding,
-  now: ServiceStanding,
-): ServiceNews[] {
-  const news: ServiceNews[] = [];
-  const tell = (level: ServiceNews['level'], message: string): void => void news.push({ service, level, message });
+  before: ServiceHealth,
+  now: ServiceHealth,
+): ServiceChange[] {
+  const changes: ServiceChange[] = [];
+  const report = (level: ServiceChange['level'], message: string): void =>
+    void changes.push({ service, level, message });
   const { name } = service;
   const [wasOpen, isOpen] = [before.failOpen.open, now.failOpen.open];
   if (wasOpen === null && isOpen !== null) {
     const seconds = Math.ceil(rules.failOpen.windowMs / 1_000);
-    const who = [...isOpen.held].join(', ');
-    tell('warning', `${name} fails open: ${who} failed within ${seconds} s; the last set goes on serving`);
+    const names = [...isOpen.held].join(', ');
+    report('warning', `${name} fails open: ${names} failed within ${seconds} s; the last set goes on serving`);
   }
-  if (wasOpen !== null && isOpen === null) tell('notice', `${name} no longer fails open: ${endOfFailOpen(now)}`);
+  if (wasOpen !== null && isOpen === null)
+    report('notice', `${name} no longer fails open: ${describeFailOpenEnd(now)}`);
   if (before.quorum !== now.quorum && now.quorum !== 'unknown') {
     // That enough lives from the beginning is what everybody expects.
-    if (now.quorum === 'down') tell('warning', `${name} has lost its quorum: ${quorumCause(service, now)}`);
-    else if (before.quorum === 'down') tell('notice', `${name} has its quorum again: ${quorumCause(service, now)}`);
+    if (now.quorum === 'down') report('warning', `${name} has lost its quorum: ${describeQuorum(service, now)}`);
+    else if (before.quorum === 'down')
+      report('notice', `${name} has its quorum again: ${describeQuorum(service, now)}`);
   }
-  if (!before.sorryServes && now.sorryServes) tell('warning', `the sorry server of ${name} serves`);
-  if (before.sorryServes && !now.sorryServes) tell('notice', `the sorry server of ${name} no longer serves`);
-  return news;
+  if (!before.isSorryActive && now.isSorryActive) report('warning', `the sorry server of ${name} serves`);
+  if (before.isSorryActive && !now.isSorryActive) report('notice', `the sorry server of ${name} no longer serves`);
+  return changes;
 }
 
-export function quorumCause({ quorum }: ServiceConfig, { living }: Pick<ServiceStanding, 'living'>): string {
+export function describeQuorum({ quorum }: ServiceConfig, { living }: Pick<ServiceHealth, 'living'>): string {
   return `living realservers weigh ${living.alive}, and it needs ${quorum.weight}`;
 }
 
-function endOfFailOpen({ failOpen: { up } }: ServiceStanding): string {
+function describeFailOpenEnd({ failOpen: { up } }: ServiceHealth): string {
   return `${up.size} of its realservers ${up.size === 1 ? 'passes' : 'pass'} the checks`;
 }

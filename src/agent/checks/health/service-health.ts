@@ -4,32 +4,32 @@
  * connections (slow start). Pure: each look gives the next standing. All times are milliseconds of one monotonic clock.
  */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type { Verdict } from './check-state.ts';
-import { type FailOpen, type FailOpenRules, failOpenAfter, NOTHING_FELL } from './fail-open.ts';
-import { type Quorum, quorumAfter } from './quorum.ts';
-import type { LivingWeight } from './service-tracker.ts';
+import type { HealthStatus } from './check-state.ts';
+import { type FailOpenRules, type FailOpenState, INITIAL_FAIL_OPEN_STATE, updateFailOpen } from './fail-open.ts';
+import { type Quorum, updateQuorum } from './quorum.ts';
+import type { HealthyWeight } from './service-tracker.ts';
 
-export interface ServiceStanding {
+export interface ServiceHealth {
   readonly quorum: Quorum;
   /** When the quorum came to be so. */
   readonly quorumSinceMs: number;
   /** Sums of the weights that realservers have while they live. */
-  readonly living: LivingWeight;
-  readonly failOpen: FailOpen;
+  readonly living: HealthyWeight;
+  readonly failOpen: FailOpenState;
   /** The sorry server has the place of the realservers. */
-  readonly sorryServes: boolean;
+  readonly isSorryActive: boolean;
   /** Who is given connections, and since when. */
   readonly servingSince: ReadonlyMap<string, number>;
 }
 
 /** A realserver at one look. */
-export interface Member {
+export interface ServiceMember {
   readonly name: string;
-  readonly verdict: Verdict;
+  readonly verdict: HealthStatus;
   /** Down by weight 0 in the kernel alone, as an agent that starts finds it: no check has said so yet. */
   readonly isPresumed: boolean;
   /** Down because somebody wants it so (a `file` check): that all of them are says nothing of a broken check. */
-  readonly isMeant: boolean;
+  readonly isDeliberate: boolean;
   readonly sinceMs: number;
   /** That it has while it lives; 0: drained. */
   readonly weight: number;
@@ -46,55 +46,57 @@ export interface ServiceRules {
 }
 
 /** Before the first look. */
-export function startingStanding(nowMs: number, adopted: Partial<ServiceStanding> = {}): ServiceStanding {
+export function createServiceHealth(nowMs: number, adopted: Partial<ServiceHealth> = {}): ServiceHealth {
   return {
     quorum: 'unknown',
     quorumSinceMs: nowMs,
     living: { alive: 0, undecided: 0 },
-    failOpen: NOTHING_FELL,
-    sorryServes: false,
+    failOpen: INITIAL_FAIL_OPEN_STATE,
+    isSorryActive: false,
     servingSince: new Map(),
     ...adopted,
   };
 }
 
 /** @param sorry - the verdict on the sorry server: one that is dead is no better than the realservers that are left */
-export function afterLook(
-  before: ServiceStanding,
+export function updateServiceHealth(
+  before: ServiceHealth,
   rules: ServiceRules,
-  members: readonly Member[],
-  sorry: Verdict,
+  members: readonly ServiceMember[],
+  sorry: HealthStatus,
   nowMs: number,
-): ServiceStanding {
-  const wanted = members.filter(({ weight }) => weight > 0);
-  const failing = wanted.filter(({ isMeant }) => !isMeant);
-  const failOpen = failOpenAfter(before.failOpen, rules.failOpen, failing, nowMs);
-  const lives = ({ name, verdict }: Member): boolean =>
-    verdict === 'up' || (verdict === 'unknown' && rules.startsUp) || isHeld({ failOpen }, name);
-  const sum = (some: readonly Member[]): number => some.reduce((total, { weight }) => total + weight, 0);
+): ServiceHealth {
+  const undrained = members.filter(({ weight }) => weight > 0);
+  const candidates = undrained.filter(({ isDeliberate }) => !isDeliberate);
+  const failOpen = updateFailOpen(before.failOpen, rules.failOpen, candidates, nowMs);
+  const isHealthy = ({ name, verdict }: ServiceMember): boolean =>
+    verdict === 'up' || (verdict === 'unknown' && rules.startsUp) || isKeptByFailOpen({ failOpen }, name);
+  const sum = (some: readonly ServiceMember[]): number => some.reduce((total, { weight }) => total + weight, 0);
   const living = {
-    alive: sum(wanted.filter(lives)),
-    undecided: sum(wanted.filter((one) => !lives(one) && (one.verdict === 'unknown' || one.isPresumed))),
+    alive: sum(undrained.filter(isHealthy)),
+    undecided: sum(
+      undrained.filter((member) => !isHealthy(member) && (member.verdict === 'unknown' || member.isPresumed)),
+    ),
   };
-  const quorum = quorumAfter(before.quorum, living, rules.quorum);
+  const quorum = updateQuorum(before.quorum, living, rules.quorum);
   // One that was never asked is not begun with; one that serves goes on until its check says otherwise.
-  const canServe = sorry === 'up' || (sorry === 'unknown' && before.sorryServes);
-  const sorryServes = rules.hasSorry && quorum === 'down' && canServe;
-  const serving = sorryServes ? [] : wanted.filter(lives);
+  const canServe = sorry === 'up' || (sorry === 'unknown' && before.isSorryActive);
+  const isSorryActive = rules.hasSorry && quorum === 'down' && canServe;
+  const serving = isSorryActive ? [] : undrained.filter(isHealthy);
   // What nearly all are held for was no failure of theirs: they go on where they were.
-  const sinceOf = ({ name }: Member): number =>
-    before.servingSince.get(name) ?? (isHeld({ failOpen }, name) ? Number.NEGATIVE_INFINITY : nowMs);
+  const getServingSince = ({ name }: ServiceMember): number =>
+    before.servingSince.get(name) ?? (isKeptByFailOpen({ failOpen }, name) ? Number.NEGATIVE_INFINITY : nowMs);
   return {
     quorum,
     quorumSinceMs: quorum === before.quorum ? before.quorumSinceMs : nowMs,
     living,
     failOpen,
-    sorryServes,
-    servingSince: new Map(serving.map((one) => [one.name, sinceOf(one)])),
+    isSorryActive,
+    servingSince: new Map(serving.map((member) => [member.name, getServingSince(member)])),
   };
 }
 
 /** It fails, and serves all the same. */
-export function isHeld({ failOpen }: Pick<ServiceStanding, 'failOpen'>, realserver: string): boolean {
+export function isKeptByFailOpen({ failOpen }: Pick<ServiceHealth, 'failOpen'>, realserver: string): boolean {
   return failOpen.open?.held.has(realserver) ?? false;
 }

@@ -4,18 +4,18 @@
  * to move. Pure.
  */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type { Verdict } from './check-state.ts';
-import type { Judged } from './probe-plan.ts';
+import type { HealthStatus } from './check-state.ts';
+import type { CheckedDestination } from './probe-plan.ts';
 
 /** Sums of weights as configured. */
-export interface LivingWeight {
+export interface HealthyWeight {
   readonly alive: number;
   /** Of realservers whose first verdict is not in. */
   readonly undecided: number;
 }
 
 /** Unknown while the first verdicts can still make it enough. */
-export function enoughLives({ alive, undecided }: LivingWeight, needed: number): Verdict {
+export function evaluateHealthyWeight({ alive, undecided }: HealthyWeight, needed: number): HealthStatus {
   if (alive >= needed) return 'up';
   return alive + undecided >= needed ? 'unknown' : 'down';
 }
@@ -24,16 +24,16 @@ export function enoughLives({ alive, undecided }: LivingWeight, needed: number):
  * @param judged - of this service; a realserver that is not among them yet is undecided
  * @param judge - the verdict over all checks of a realserver
  */
-export function serviceTracker(
+export function evaluateTrackedService(
   { realservers, quorum }: Pick<ServiceConfig, 'realservers' | 'quorum'>,
-  judged: readonly Judged[],
-  judge: (probes: readonly string[]) => { readonly verdict: Verdict },
-): Verdict {
-  const probesOf = new Map(judged.map(({ realserver, probes }) => [realserver, probes]));
+  destinations: readonly CheckedDestination[],
+  getHealth: (probes: readonly string[]) => { readonly verdict: HealthStatus },
+): HealthStatus {
+  const probesByRealserver = new Map(destinations.map(({ realserver, probes }) => [realserver, probes]));
   const sums = { up: 0, down: 0, unknown: 0 };
   for (const { name, weight } of realservers) {
-    const probes = probesOf.get(name);
-    sums[probes === undefined ? 'unknown' : judge(probes).verdict] += weight;
+    const probes = probesByRealserver.get(name);
+    sums[probes === undefined ? 'unknown' : getHealth(probes).verdict] += weight;
   }
-  return enoughLives({ alive: sums.up, undecided: sums.unknown }, quorum.weight);
+  return evaluateHealthyWeight({ alive: sums.up, undecided: sums.unknown }, quorum.weight);
 }

@@ -4,16 +4,16 @@
  */
 
 /** @returns tells the same time until the code that runs now, and what is queued behind it, is through */
-export function momentOf(now: () => number): () => number {
-  let known: number | undefined;
-  const forget = (): void => {
-    known = undefined;
+export function createCachedClock(now: () => number): () => number {
+  let cached: number | undefined;
+  const clear = (): void => {
+    cached = undefined;
   };
   return () => {
-    if (known === undefined) {
-      known = now();
-      void Promise.resolve().then(forget);
+    if (cached === undefined) {
+      cached = now();
+      void Promise.resolve().then(clear);
     }
-    return known;
+    return cached;
   };
 }

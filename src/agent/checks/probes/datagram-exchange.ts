@@ -1,48 +1,49 @@
 /** One probe over a socket that speaks with one peer (UDP, ICMP echo): what is sent, and what is made of what comes back. */
 
 import type { Address } from '../../../model/address.ts';
-import type { Peer, PeerSockets } from '../../kernel/probe-sockets.ts';
+import type { ProbePeer, ProbeSockets } from '../../kernel/probe-sockets.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
-import { type Attempt, attempt, where } from './attempt.ts';
-import { inTurn } from './endpoint-mutex.ts';
+import { type Attempt, describeTarget, runAttempt } from './attempt.ts';
+import { withEndpointLock } from './endpoint-mutex.ts';
 
-export interface Conversation {
-  readonly kind: Peer['kind'];
+export interface DatagramExchange {
+  readonly kind: ProbePeer['kind'];
   readonly request: Uint8Array;
   /** Called for all that comes, until it settles the attempt. */
   readonly onData: (bytes: Uint8Array, current: Attempt) => void;
   /** Silence until the deadline is a success: nothing has come back that says otherwise. */
-  readonly passesSilence?: boolean;
+  readonly passesOnTimeout?: boolean;
 }
 
-export function converse(
+export function exchangeDatagrams(
   spec: ProbeSpec,
-  sockets: PeerSockets,
+  sockets: ProbeSockets,
   signal: AbortSignal,
-  { kind, request, onData, passesSilence = false }: Conversation,
+  { kind, request, onData, passesOnTimeout = false }: DatagramExchange,
 ): Promise<ProbeResult> {
   const { from, mark } = spec.check.target;
   const peer = { kind, address: spec.address as Address, port: spec.port, from, mark };
-  const talk = (): Promise<ProbeResult> =>
-    attempt(
+  const run = (): Promise<ProbeResult> =>
+    runAttempt(
       spec,
       signal,
       (current) => {
         const socket = sockets.open(peer, {
           onData: (bytes) => onData(bytes, current),
-          onError: (code, isUnsent) => current.settle(`${where(spec)} ${CAUSES[code] ?? `failed: ${code}`}`, isUnsent),
+          onError: (code, isUnsent) =>
+            current.settle(`${describeTarget(spec)} ${ERROR_MESSAGES[code] ?? `failed: ${code}`}`, isUnsent),
         });
         socket.send(request);
         return () => socket.close();
       },
-      passesSilence ? 'passes' : 'fails',
+      passesOnTimeout ? 'passes' : 'fails',
     );
-  if (kind !== 'udp' || from === null || from.port === 0) return talk();
-  return inTurn(`${from.address ?? ''}:${from.port} ${where(spec)}`, talk);
+  if (kind !== 'udp' || from === null || from.port === 0) return run();
+  return withEndpointLock(`${from.address ?? ''}:${from.port} ${describeTarget(spec)}`, run);
 }
 
-const CAUSES: Readonly<Record<string, string>> = {
+const ERROR_MESSAGES: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'answered that nobody listens on this port (ICMP port unreachable, ECONNREFUSED)',
   EHOSTUNREACH: 'is unreachable: no route, nobody answers ARP for it, or a firewall says so (EHOSTUNREACH)',
   ENETUNREACH: 'is unreachable: no route to its network (ENETUNREACH)',

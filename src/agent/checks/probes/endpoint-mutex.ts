@@ -4,17 +4,17 @@
  */
 
 /** By the two ends: until the last that was begun is over. */
-const busy = new Map<string, Promise<unknown>>();
+const queues = new Map<string, Promise<unknown>>();
 
 /** Never rejects unless `talk` does. */
-export async function inTurn<Result>(ends: string, talk: () => Promise<Result>): Promise<Result> {
-  const before = busy.get(ends);
-  const mine = before === undefined ? talk() : before.then(talk);
-  const over = mine.catch(() => undefined);
-  busy.set(ends, over);
+export async function withEndpointLock<Result>(endpoints: string, run: () => Promise<Result>): Promise<Result> {
+  const previous = queues.get(endpoints);
+  const result = previous === undefined ? run() : previous.then(run);
+  const finished = result.catch(() => undefined);
+  queues.set(endpoints, finished);
   try {
-    return await mine;
+    return await result;
   } finally {
-    if (busy.get(ends) === over) busy.delete(ends);
+    if (queues.get(endpoints) === finished) queues.delete(endpoints);
   }
 }

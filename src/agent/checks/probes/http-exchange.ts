@@ -1,122 +1,128 @@
 /** One HTTP/1.1 request over a connected stream, and what its answer must be; the same over TCP and TLS. */
 import { createHash, type Hash } from 'node:crypto';
 import type { HttpExpectation } from '../../../model/config/virtual-service.ts';
-import type { Line } from '../../kernel/raw-connection.ts';
+import type { ProbeConnection } from '../../kernel/raw-connection.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
-import { type Attempt, endpoint, where } from './attempt.ts';
+import { type Attempt, describeTarget, formatProbeEndpoint } from './attempt.ts';
 import { type ResponseHead, ResponseReader } from './http-response.ts';
-import { sentence } from './tcp-connection.ts';
+import { formatSocketError } from './tcp-connection.ts';
 
 /** A body that nobody asks about is read this far, to see that it comes; more would only be load. */
-const ENOUGH_BODY = 262_144;
+const MAX_UNCHECKED_BODY_BYTES = 262_144;
 /** A body that must match is held or hashed up to here. */
-const MAX_BODY = 16_777_216;
+const MAX_BODY_BYTES = 16_777_216;
 
-export function exchange(spec: ProbeSpec, want: HttpExpectation, stream: Line, attempt: Attempt): void {
+export function exchangeHttp(
+  spec: ProbeSpec,
+  expected: HttpExpectation,
+  stream: ProbeConnection,
+  attempt: Attempt,
+): void {
   // Over TLS, what comes behind the answer and the end of the stream are still told when all is said.
-  let isOver = false;
+  let isSettled = false;
   const settle = (error?: string): void => {
-    isOver = true;
+    isSettled = true;
     attempt.settle(error);
   };
-  const fail = (what: string): void => settle(`${where(spec)} ${what}`);
-  const body = new BodyJudge(want);
-  let unwanted: string | undefined;
+  const fail = (what: string): void => settle(`${describeTarget(spec)} ${what}`);
+  const body = new BodyMatcher(expected);
+  let statusError: string | undefined;
   const reader = new ResponseReader(
-    want.method,
+    expected.method,
     (head) => {
-      unwanted = statusProblem(want, head);
+      statusError = findStatusProblem(expected, head);
       attempt.stage = 'while reading the body';
     },
     (part) => body.add(part),
   );
   const conclude = (problem: string | undefined): void => {
-    const wrong = problem ?? unwanted;
-    if (wrong !== undefined) fail(wrong);
-    else if (body.isTooLong) fail(`sent a body of more than ${MAX_BODY} bytes`);
+    const error = problem ?? statusError;
+    if (error !== undefined) fail(error);
+    else if (body.isTooLong) fail(`sent a body of more than ${MAX_BODY_BYTES} bytes`);
     else if (reader.isComplete) {
-      const mismatch = body.problem();
+      const mismatch = body.findMismatch();
       if (mismatch === undefined) settle();
       else fail(mismatch);
     } else if (body.isEnough) settle();
   };
   attempt.stage = 'the connection was accepted, but nothing came';
   stream.on('data', (data: Buffer) => {
-    if (!isOver) conclude(reader.push(data));
+    if (!isSettled) conclude(reader.push(data));
   });
   stream.on('end', () => {
-    if (!isOver) conclude(reader.end());
+    if (!isSettled) conclude(reader.end());
   });
-  stream.on('error', (error) => settle(sentence(spec, error, attempt.stage)));
-  stream.write(requestText(spec, want));
+  stream.on('error', (error) => settle(formatSocketError(spec, error, attempt.stage)));
+  stream.write(formatRequest(spec, expected));
 }
 
-function statusProblem({ status: ranges }: HttpExpectation, { status, reason }: ResponseHead): string | undefined {
+function findStatusProblem({ status: ranges }: HttpExpectation, { status, reason }: ResponseHead): string | undefined {
   if (ranges.some(([low, high]) => low <= status && status <= high)) return undefined;
   const wanted = ranges.map(([low, high]) => (low === high ? `${low}` : `${low}–${high}`)).join(', ');
   return `answered ${status}${reason === '' ? '' : ` ${reason.slice(0, 60)}`}, expected ${wanted}`;
 }
 
 /** `Host` is the check's, else the target as a URL would write it (RFC 9110 section 7.2). */
-export function requestText(spec: ProbeSpec, want: HttpExpectation): string {
-  const standard = spec.check.kind === 'https' ? 443 : 80;
-  const target = spec.port === standard ? endpoint(spec).slice(0, -`:${spec.port}`.length) : endpoint(spec);
+export function formatRequest(spec: ProbeSpec, expected: HttpExpectation): string {
+  const defaultPort = spec.check.kind === 'https' ? 443 : 80;
+  const target =
+    spec.port === defaultPort ? formatProbeEndpoint(spec).slice(0, -`:${spec.port}`.length) : formatProbeEndpoint(spec);
   const headers = new Map<string, readonly [string, string]>();
   const put = (name: string, value: string): void => {
     headers.set(name.toLowerCase(), [name, value]);
   };
-  put('Host', want.host ?? target);
+  put('Host', expected.host ?? target);
   put('User-Agent', 'lvs-agent');
   put('Accept', '*/*');
-  for (const [name, value] of Object.entries(want.headers)) put(name, value);
+  for (const [name, value] of Object.entries(expected.headers)) put(name, value);
   put('Connection', 'close');
-  const lines = [...headers.values()].map(([name, value]) => `${oneLine(name)}: ${oneLine(value)}\r\n`);
-  return `${oneLine(want.method)} ${oneLine(want.path)} HTTP/1.1\r\n${lines.join('')}\r\n`;
+  const lines = [...headers.values()].map(([name, value]) => `${stripLineBreaks(name)}: ${stripLineBreaks(value)}\r\n`);
+  return `${stripLineBreaks(expected.method)} ${stripLineBreaks(expected.path)} HTTP/1.1\r\n${lines.join('')}\r\n`;
 }
 
 /** A line break in a configured value would be a second request. */
-function oneLine(text: string): string {
+function stripLineBreaks(text: string): string {
   return text.replace(/[\r\n]+/g, ' ');
 }
 
-class BodyJudge {
-  readonly #want: HttpExpectation;
+class BodyMatcher {
+  readonly #expected: HttpExpectation;
   readonly #md5: Hash | undefined;
   readonly #sha256: Hash | undefined;
   readonly #parts: Buffer[] = [];
   #length = 0;
 
-  constructor(want: HttpExpectation) {
-    this.#want = want;
-    this.#md5 = want.md5 === null ? undefined : createHash('md5');
-    this.#sha256 = want.sha256 === null ? undefined : createHash('sha256');
+  constructor(expected: HttpExpectation) {
+    this.#expected = expected;
+    this.#md5 = expected.md5 === null ? undefined : createHash('md5');
+    this.#sha256 = expected.sha256 === null ? undefined : createHash('sha256');
   }
 
   add(part: Buffer): void {
     this.#length += part.length;
     this.#md5?.update(part);
     this.#sha256?.update(part);
-    if (this.#want.body !== null && this.#length <= MAX_BODY) this.#parts.push(part);
+    if (this.#expected.body !== null && this.#length <= MAX_BODY_BYTES) this.#parts.push(part);
   }
 
   get #mustMatch(): boolean {
-    return this.#want.md5 !== null || this.#want.sha256 !== null || this.#want.body !== null;
+    return this.#expected.md5 !== null || this.#expected.sha256 !== null || this.#expected.body !== null;
   }
 
   get isTooLong(): boolean {
-    return this.#mustMatch && this.#length > MAX_BODY;
+    return this.#mustMatch && this.#length > MAX_BODY_BYTES;
   }
 
   get isEnough(): boolean {
-    return !this.#mustMatch && this.#length >= ENOUGH_BODY;
+    return !this.#mustMatch && this.#length >= MAX_UNCHECKED_BODY_BYTES;
   }
 
-  problem(): string | undefined {
-    const { md5, sha256, body } = this.#want;
-    const [hasMd5, hasSha256] = [this.#md5?.digest('hex'), this.#sha256?.digest('hex')];
-    if (md5 !== null && hasMd5 !== md5.toLowerCase()) return `sent a body with MD5 ${hasMd5}, expected ${md5}`;
-    if (sha256 !== null && hasSha256 !== sha256.toLowerCase()) {
-      return `sent a body with SHA-256 ${hasSha256}, expected ${sha256}`;
+  findMismatch(): string | undefined {
+    const { md5, sha256, body } = this.#expected;
+    const [actualMd5, actualSha256] = [this.#md5?.digest('hex'), this.#sha256?.digest('hex')];
+    if (md5 !== null && actualMd5 !== md5.toLowerCase()) return `sent a body with MD5 ${actualMd5}, expected ${md5}`;
+    if (sha256 !== null && actualSha256 !== sha256.toLowerCase()) {
+      return `sent a body with SHA-256 ${actualSha256}, expected ${sha256}`;
     }
     if (body === null) return undefined;
     // Unparsable patterns are refused with the configuration; the flag makes "." and classes see whole characters.

@@ -11,9 +11,9 @@ export interface ResponseHead {
 }
 
 /** Bytes of status line and headers; the same limit as nginx's and Node's. */
-const MAX_HEAD = 16_384;
+const MAX_HEAD_BYTES = 16_384;
 /** A chunk size line is some hex digits and perhaps an extension. */
-const MAX_LINE = 1_024;
+const MAX_LINE_BYTES = 1_024;
 
 type Framing = { readonly kind: 'length'; left: number } | { readonly kind: 'chunked' } | { readonly kind: 'close' };
 type Stage = 'head' | 'body' | 'chunk-size' | 'chunk-data' | 'chunk-end' | 'trailer' | 'done';
@@ -86,15 +86,15 @@ export class ResponseReader {
     const end = this.#buffer.indexOf('\r\n\r\n');
     if (end < 0) {
       if (!looksLikeHttp(this.#buffer)) return 'does not speak HTTP';
-      return this.#buffer.length > MAX_HEAD ? `sent more than ${MAX_HEAD} bytes of headers` : false;
+      return this.#buffer.length > MAX_HEAD_BYTES ? `sent more than ${MAX_HEAD_BYTES} bytes of headers` : false;
     }
-    if (end > MAX_HEAD) return `sent more than ${MAX_HEAD} bytes of headers`;
+    if (end > MAX_HEAD_BYTES) return `sent more than ${MAX_HEAD_BYTES} bytes of headers`;
     const head = parseHead(this.#buffer.toString('latin1', 0, end));
     if (typeof head === 'string') return head;
     this.#buffer = this.#buffer.subarray(end + 4);
     // Interim responses (RFC 9110 section 15.2) come before the real one.
     if (head.status < 200 && head.status !== 101) return true;
-    const framing = this.#isHeadRequest || head.status === 204 || head.status === 304 ? EMPTY : framingOf(head);
+    const framing = this.#isHeadRequest || head.status === 204 || head.status === 304 ? EMPTY : getFraming(head);
     if (typeof framing === 'string') return framing;
     this.#framing = { ...framing };
     this.#expected = framing.kind === 'length' ? framing.left : null;
@@ -113,8 +113,8 @@ export class ResponseReader {
   }
 
   #readChunkSize(): boolean | string {
-    const line = this.#line();
-    if (line === undefined) return this.#buffer.length > MAX_LINE ? 'sent a malformed chunk' : false;
+    const line = this.#readLine();
+    if (line === undefined) return this.#buffer.length > MAX_LINE_BYTES ? 'sent a malformed chunk' : false;
     const digits = line.split(';')[0]?.trim() ?? '';
     if (!/^[0-9a-f]{1,12}$/i.test(digits)) return 'sent a malformed chunk';
     this.#chunkLeft = Number.parseInt(digits, 16);
@@ -131,14 +131,14 @@ export class ResponseReader {
 
   #readChunkEnd(): boolean | string {
     if (this.#buffer.length < 2) return false;
-    if (this.#line() !== '') return 'sent a malformed chunk';
+    if (this.#readLine() !== '') return 'sent a malformed chunk';
     this.#stage = 'chunk-size';
     return true;
   }
 
   #readTrailer(): boolean | string {
-    const line = this.#line();
-    if (line === undefined) return this.#buffer.length > MAX_HEAD ? 'sent a malformed trailer' : false;
+    const line = this.#readLine();
+    if (line === undefined) return this.#buffer.length > MAX_HEAD_BYTES ? 'sent a malformed trailer' : false;
     if (line === '') this.#stage = 'done';
     return true;
   }
@@ -151,7 +151,7 @@ export class ResponseReader {
     return part.length;
   }
 
-  #line(): string | undefined {
+  #readLine(): string | undefined {
     const end = this.#buffer.indexOf('\r\n');
     if (end < 0) return undefined;
     const line = this.#buffer.toString('latin1', 0, end);
@@ -183,7 +183,7 @@ function parseHead(text: string): ResponseHead | string {
 }
 
 /** RFC 9112 section 6.3: chunked goes before a length; without either the body ends with the connection. */
-function framingOf({ headers }: ResponseHead): Framing | string {
+function getFraming({ headers }: ResponseHead): Framing | string {
   const encoding = headers.get('transfer-encoding');
   if (encoding !== undefined) {
     return /(^|,)\s*chunked$/i.test(encoding) ? { kind: 'chunked' } : { kind: 'close' };

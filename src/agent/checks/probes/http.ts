@@ -1,16 +1,16 @@
 /** GET (or another method) over plain TCP: status, digest and body as the check expects them. */
 import type { HttpExpectation } from '../../../model/config/virtual-service.ts';
-import type { Streams } from '../../kernel/tcp-connector.ts';
+import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
-import { exchange } from './http-exchange.ts';
-import { talk } from './tcp-connection.ts';
+import { exchangeHttp } from './http-exchange.ts';
+import { withRawConnection } from './tcp-connection.ts';
 
-export function httpProbe(
+export function runHttpProbe(
   spec: ProbeSpec,
-  want: HttpExpectation,
-  streams: Streams,
+  expected: HttpExpectation,
+  connector: TcpConnector,
   signal: AbortSignal,
 ): Promise<ProbeResult> {
-  return talk(spec, streams, signal, (attempt) => exchange(spec, want, attempt.socket, attempt));
+  return withRawConnection(spec, connector, signal, (attempt) => exchangeHttp(spec, expected, attempt.socket, attempt));
 }

@@ -2,61 +2,61 @@
 import { isIP } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import type { CheckKind } from '../../../model/config/virtual-service.ts';
-import type { Streams } from '../../kernel/tcp-connector.ts';
+import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
-import { where } from './attempt.ts';
-import { exchange } from './http-exchange.ts';
-import { type Dialled, dial } from './tcp-connection.ts';
-import { systemTrust } from './tls-trust-store.ts';
+import { describeTarget } from './attempt.ts';
+import { exchangeHttp } from './http-exchange.ts';
+import { type SocketAttempt, withSocket } from './tcp-connection.ts';
+import { getSystemTrustStore } from './tls-trust-store.ts';
 
 type HttpsCheck = Extract<CheckKind, { kind: 'https' }>;
 
-export async function httpsProbe(
+export async function runHttpsProbe(
   spec: ProbeSpec,
   check: HttpsCheck,
-  streams: Streams,
+  connector: TcpConnector,
   signal: AbortSignal,
 ): Promise<ProbeResult> {
   let certificateUntil = Number.NaN;
-  const result = await dial(spec, streams, signal, (attempt) => {
+  const result = await withSocket(spec, connector, signal, (attempt) => {
     attempt.stage = 'during the TLS handshake';
-    const tls = handshake(spec, check, attempt);
+    const tls = startHandshake(spec, check, attempt);
     tls.once('secureConnect', () => {
       certificateUntil = Date.parse(tls.getPeerCertificate().valid_to);
-      const expiring = expiryProblem(check, certificateUntil);
-      if (expiring !== undefined) attempt.settle(`${where(spec)} ${expiring}`);
-      else exchange(spec, check, tls, attempt);
+      const expiring = findExpiryProblem(check, certificateUntil);
+      if (expiring !== undefined) attempt.settle(`${describeTarget(spec)} ${expiring}`);
+      else exchangeHttp(spec, check, tls, attempt);
     });
   });
   return result.ok && !Number.isNaN(certificateUntil) ? { ...result, certificateUntil } : result;
 }
 
-function handshake(spec: ProbeSpec, check: HttpsCheck, attempt: Dialled): TLSSocket {
+function startHandshake(spec: ProbeSpec, check: HttpsCheck, attempt: SocketAttempt): TLSSocket {
   // A certificate names hosts: the SNI name, else the Host header's, else the address itself.
-  const name = check.sni ?? hostName(check.host);
+  const name = check.sni ?? stripPort(check.host);
   const tls = connect({
     socket: attempt.socket,
     ...(name !== null && isIP(name) === 0 ? { servername: name } : { host: name ?? spec.address }),
     rejectUnauthorized: check.verify,
-    ...(check.verify ? { secureContext: systemTrust() } : {}),
+    ...(check.verify ? { secureContext: getSystemTrustStore() } : {}),
     ALPNProtocols: ['http/1.1'],
   });
-  tls.on('error', (error) => attempt.settle(tlsSentence(spec, error, attempt.stage)));
+  tls.on('error', (error) => attempt.settle(formatTlsError(spec, error, attempt.stage)));
   tls.once('close', () => {
     if (attempt.stage === 'during the TLS handshake') {
-      attempt.settle(`${where(spec)} closed the connection (${attempt.stage})`);
+      attempt.settle(`${describeTarget(spec)} closed the connection (${attempt.stage})`);
     }
   });
   return tls;
 }
 
 /** Of a Host header, which may carry a port. */
-function hostName(host: string | null): string | null {
+function stripPort(host: string | null): string | null {
   return host === null ? null : host.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
 }
 
-function expiryProblem({ expiresWithinMs }: HttpsCheck, until: number): string | undefined {
+function findExpiryProblem({ expiresWithinMs }: HttpsCheck, until: number): string | undefined {
   if (expiresWithinMs === null || Number.isNaN(until) || until - Date.now() > expiresWithinMs) return undefined;
   return `has a certificate that expires on ${new Date(until).toISOString().slice(0, 10)}`;
 }
@@ -72,8 +72,8 @@ const CERTIFICATE_PROBLEMS: Readonly<Record<string, string>> = {
   ECONNRESET: 'reset the connection',
 };
 
-function tlsSentence(spec: ProbeSpec, error: NodeJS.ErrnoException, stage: string): string {
+function formatTlsError(spec: ProbeSpec, error: NodeJS.ErrnoException, stage: string): string {
   const known = CERTIFICATE_PROBLEMS[error.code ?? ''];
-  if (known === undefined) return `${where(spec)} failed TLS: ${error.message.trim()} (${stage})`;
-  return `${where(spec)} ${known} (${error.code})`;
+  if (known === undefined) return `${describeTarget(spec)} failed TLS: ${error.message.trim()} (${stage})`;
+  return `${describeTarget(spec)} ${known} (${error.code})`;
 }

@@ -4,12 +4,12 @@
  */
 
 import type { Address } from '../../../model/address.ts';
-import type { ProbeResult, Unasked } from '../health/check-state.ts';
+import type { ProbeResult, SkippedProbe } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
 import type { Probe } from './probe-factory.ts';
 
 /** What one probe has for itself while it runs. */
-export interface Passage {
+export interface PathReservation {
   readonly mark: number;
   readonly from: { readonly address: Address; readonly port: number };
   /**
@@ -17,26 +17,30 @@ export interface Passage {
    * @param unsent - why nothing was sent; null: something was
    * @returns why a result says nothing of the realserver, one clause; null: it does
    */
-  end(unsent: string | null): Promise<string | null>;
+  release(unsent: string | null): Promise<string | null>;
 }
 
-export interface Passages {
+export interface PathReservations {
   /** Never rejects. */
-  take(spec: ProbeSpec): Promise<Passage | Unasked>;
+  reserve(spec: ProbeSpec): Promise<PathReservation | SkippedProbe>;
 }
 
 /** Asks once, or tells why it could not. Never rejects. */
-export type InPathProbe = (signal: AbortSignal) => Promise<ProbeResult | Unasked>;
+export type InPathProbe = (signal: AbortSignal) => Promise<ProbeResult | SkippedProbe>;
 
 /** @param probeOf - a probe over sockets with mark and source as its target says */
-export function inPathProbe(spec: ProbeSpec, passages: Passages, probeOf: (spec: ProbeSpec) => Probe): InPathProbe {
+export function createInPathProbe(
+  spec: ProbeSpec,
+  reservations: PathReservations,
+  createProbe: (spec: ProbeSpec) => Probe,
+): InPathProbe {
   return async (signal) => {
-    const passage = await passages.take(spec);
-    if ('unasked' in passage) return passage;
-    const { mark, from } = passage;
+    const reservation = await reservations.reserve(spec);
+    if ('unasked' in reservation) return reservation;
+    const { mark, from } = reservation;
     const target = { ...spec.check.target, mark, from };
-    const result = await probeOf({ ...spec, check: { ...spec.check, target } })(signal);
-    const doubt = await passage.end(!result.ok && result.isUnsent ? result.error : null);
-    return doubt === null ? result : { unasked: doubt };
+    const result = await createProbe({ ...spec, check: { ...spec.check, target } })(signal);
+    const skipReason = await reservation.release(!result.ok && result.isUnsent ? result.error : null);
+    return skipReason === null ? result : { unasked: skipReason };
   };
 }

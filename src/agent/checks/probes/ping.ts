@@ -1,19 +1,19 @@
 /** An echo request (RFC 792, RFC 4443 section 4.1), and its reply. */
 import { randomBytes, randomInt } from 'node:crypto';
-import { type Address, familyOf } from '../../../model/address.ts';
-import type { PeerSockets } from '../../kernel/probe-sockets.ts';
+import { type Address, getFamily } from '../../../model/address.ts';
+import type { ProbeSockets } from '../../kernel/probe-sockets.ts';
 import { encodeEchoRequest, parseEchoReply } from '../../wire/icmp-echo.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
-import { converse } from './datagram-exchange.ts';
+import { exchangeDatagrams } from './datagram-exchange.ts';
 
 /** As ping(8) sends; what goes out tells a reply to us from those to all others that ask at the same time. */
 const PAYLOAD_BYTES = 56;
 
-export function pingProbe(spec: ProbeSpec, sockets: PeerSockets, signal: AbortSignal): Promise<ProbeResult> {
-  const family = familyOf(spec.address as Address);
+export function runPingProbe(spec: ProbeSpec, sockets: ProbeSockets, signal: AbortSignal): Promise<ProbeResult> {
+  const family = getFamily(spec.address as Address);
   const sent = { id: randomInt(0x1_0000), sequence: 1, payload: randomBytes(PAYLOAD_BYTES) };
-  return converse(spec, sockets, signal, {
+  return exchangeDatagrams(spec, sockets, signal, {
     kind: 'echo',
     request: encodeEchoRequest(family, sent),
     onData: (message, { settle }) => {

@@ -9,7 +9,7 @@ import type { ProbeSpec } from '../health/probe-plan.ts';
 type ScriptCheck = Extract<CheckKind, { kind: 'script' }>;
 
 /** How a command has ended. */
-export interface ScriptEnd {
+export interface ScriptOutcome {
   /** null: it was not started, or did not end by itself or in time. */
   readonly exitCode: number | null;
   /** Why that is a failure, a sentence; undefined with 0. */
@@ -25,12 +25,12 @@ export type RunScript = (
     readonly environment: Readonly<Record<string, string>>;
   },
   signal: AbortSignal,
-) => Promise<ScriptEnd>;
+) => Promise<ScriptOutcome>;
 
 /** Codes of `sets_weight` from here on are weights. */
-const FIRST_WEIGHT = 2;
+const FIRST_WEIGHT_EXIT_CODE = 2;
 
-export async function scriptProbe(
+export async function runScriptProbe(
   { address, timing }: ProbeSpec,
   { run, user, setsWeight }: ScriptCheck,
   runScript: RunScript,
@@ -40,7 +40,7 @@ export async function scriptProbe(
   const environment = { LVS_ADDRESS: address };
   const { exitCode, problem } = await runScript({ run, user, timeoutMs: timing.timeoutMs, environment }, signal);
   const latencyMs = performance.now() - started;
-  if (setsWeight && exitCode !== null && exitCode >= FIRST_WEIGHT)
-    return { ok: true, latencyMs, weight: exitCode - FIRST_WEIGHT };
+  if (setsWeight && exitCode !== null && exitCode >= FIRST_WEIGHT_EXIT_CODE)
+    return { ok: true, latencyMs, weight: exitCode - FIRST_WEIGHT_EXIT_CODE };
   return problem === undefined ? { ok: true, latencyMs } : { ok: false, latencyMs, error: problem };
 }

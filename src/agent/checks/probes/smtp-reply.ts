@@ -7,7 +7,7 @@ export interface SmtpReply {
 }
 
 /** Section 4.5.3.1.5 has 512 for a line; a greeting of many lines is still a greeting. */
-const MAX_REPLY = 8_192;
+const MAX_REPLY_BYTES = 8_192;
 const LINE = /^([2-5]\d\d)(?:([ -])(.*))?$/;
 
 export class ReplyReader {
@@ -20,7 +20,8 @@ export class ReplyReader {
     this.#length += data.length;
     for (;;) {
       const end = this.#buffer.indexOf('\n');
-      if (end < 0) return this.#length > MAX_REPLY ? `sent a reply of more than ${MAX_REPLY} bytes` : undefined;
+      if (end < 0)
+        return this.#length > MAX_REPLY_BYTES ? `sent a reply of more than ${MAX_REPLY_BYTES} bytes` : undefined;
       const line = this.#buffer.slice(0, end).replace(/\r$/, '');
       this.#buffer = this.#buffer.slice(end + 1);
       const [, code, separator, text = ''] = LINE.exec(line) ?? [];

@@ -4,41 +4,41 @@
  */
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 import type { Address } from '../../../model/address.ts';
-import type { Line } from '../../kernel/raw-connection.ts';
-import type { Streams } from '../../kernel/tcp-connector.ts';
+import type { ProbeConnection } from '../../kernel/raw-connection.ts';
+import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
-import { type Attempt, attempt, where } from './attempt.ts';
+import { type Attempt, describeTarget, runAttempt } from './attempt.ts';
 
 /** An attempt over a connection. */
-export interface Dialled extends Attempt {
+export interface SocketAttempt extends Attempt {
   readonly socket: Socket;
 }
 
 /** An attempt over plain TCP. */
-export interface Connected extends Attempt {
-  readonly socket: Line;
+export interface RawAttempt extends Attempt {
+  readonly socket: ProbeConnection;
 }
 
 /** As {@link dial}, without what only TLS needs: for a question and its answer. */
-export function talk(
+export function withRawConnection(
   spec: ProbeSpec,
-  streams: Streams,
+  connector: TcpConnector,
   signal: AbortSignal,
-  converse: (connected: Connected) => void,
+  onConnected: (rawAttempt: RawAttempt) => void,
 ): Promise<ProbeResult> {
   const { address, port, check } = spec;
   const { from, mark } = check.target;
-  return attempt(spec, signal, (current) => {
+  return runAttempt(spec, signal, (current) => {
     current.stage = 'while connecting';
-    const pending = streams.talk(
+    const pending = connector.openRaw(
       { address: address as Address, port, from, mark },
       {
         onOpen: (socket) => {
-          socket.on('error', (error) => current.settle(sentence(spec, error, current.stage)));
-          converse(Object.assign(current, { socket }));
+          socket.on('error', (error) => current.settle(formatSocketError(spec, error, current.stage)));
+          onConnected(Object.assign(current, { socket }));
         },
-        onError: (code, isUnsent) => current.settle(sentence(spec, { code }, current.stage), isUnsent),
+        onError: (code, isUnsent) => current.settle(formatSocketError(spec, { code }, current.stage), isUnsent),
       },
     );
     return () => pending.close();
@@ -46,58 +46,66 @@ export function talk(
 }
 
 /** Connects and hands over to `converse`, which ends by calling {@link Attempt.settle}. */
-export function dial(
+export function withSocket(
   spec: ProbeSpec,
-  streams: Streams,
+  connector: TcpConnector,
   signal: AbortSignal,
-  converse: (dialled: Dialled) => void,
+  onConnected: (socketAttempt: SocketAttempt) => void,
 ): Promise<ProbeResult> {
-  return attempt(spec, signal, (current) => {
+  return runAttempt(spec, signal, (current) => {
     current.stage = 'while connecting';
     const { mark } = spec.check.target;
-    return mark === null ? dialPlain(spec, current, converse) : dialMarked(spec, mark, streams, current, converse);
+    return mark === null
+      ? connectUnmarked(spec, current, onConnected)
+      : connectMarked(spec, mark, connector, current, onConnected);
   });
 }
 
-type Converse = (dialled: Dialled) => void;
+type OnConnected = (socketAttempt: SocketAttempt) => void;
 
-function dialPlain(spec: ProbeSpec, current: Attempt, converse: Converse): () => void {
-  const socket = connect(connectOptions(spec));
-  const dialled = heard(spec, current, socket);
-  socket.once('connect', () => converse(dialled));
-  return () => hangUp(socket);
+function connectUnmarked(spec: ProbeSpec, current: Attempt, onConnected: OnConnected): () => void {
+  const socket = connect(buildConnectOptions(spec));
+  const socketAttempt = attachSocket(spec, current, socket);
+  socket.once('connect', () => onConnected(socketAttempt));
+  return () => resetSocket(socket);
 }
 
-function dialMarked(spec: ProbeSpec, mark: number, streams: Streams, current: Attempt, converse: Converse): () => void {
+function connectMarked(
+  spec: ProbeSpec,
+  mark: number,
+  connector: TcpConnector,
+  current: Attempt,
+  onConnected: OnConnected,
+): () => void {
   const { address, port, check } = spec;
   const target = { address: address as Address, port, from: check.target.from, mark };
   let socket: Socket | undefined;
-  const pending = streams.open(target, {
+  const pending = connector.open(target, {
     onOpen: (opened) => {
       socket = opened;
-      converse(heard(spec, current, opened));
+      onConnected(attachSocket(spec, current, opened));
     },
-    onError: (code, isUnsent) => current.settle(sentence(spec, { code }, current.stage), isUnsent),
+    onError: (code, isUnsent) => current.settle(formatSocketError(spec, { code }, current.stage), isUnsent),
   });
   return () => {
     if (socket === undefined) pending.close();
-    else hangUp(socket);
+    else resetSocket(socket);
   };
 }
 
-function heard(spec: ProbeSpec, current: Attempt, socket: Socket): Dialled {
-  socket.on('error', (error: NodeJS.ErrnoException) => current.settle(sentence(spec, error, current.stage)));
+function attachSocket(spec: ProbeSpec, current: Attempt, socket: Socket): SocketAttempt {
+  socket.on('error', (error: NodeJS.ErrnoException) => current.settle(formatSocketError(spec, error, current.stage)));
   return Object.assign(current, { socket });
 }
 
-function hangUp(socket: Socket): void {
+function resetSocket(socket: Socket): void {
   // The listener for late errors stays: an unheard 'error' would end the process.
   socket.removeAllListeners('data');
   if (socket.connecting) socket.destroy();
   else socket.resetAndDestroy();
 }
 
-function connectOptions({ address, port, check }: ProbeSpec): TcpNetConnectOpts {
+function buildConnectOptions({ address, port, check }: ProbeSpec): TcpNetConnectOpts {
   const from = check.target.from;
   return {
     host: address,
@@ -108,7 +116,7 @@ function connectOptions({ address, port, check }: ProbeSpec): TcpNetConnectOpts 
   };
 }
 
-const CAUSES: Readonly<Record<string, string>> = {
+const ERROR_MESSAGES: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'refused the connection',
   ECONNRESET: 'reset the connection',
   EPIPE: 'closed the connection',
@@ -123,11 +131,11 @@ const CAUSES: Readonly<Record<string, string>> = {
 };
 
 /** A failed system call in words that name the target and the moment. */
-export function sentence(
+export function formatSocketError(
   spec: ProbeSpec,
   error: Pick<NodeJS.ErrnoException, 'code'> & { message?: string },
   stage: string,
 ): string {
-  const cause = CAUSES[error.code ?? ''] ?? `failed: ${error.message ?? error.code}`;
-  return `${where(spec)} ${cause}${stage === 'while connecting' ? '' : ` (${stage})`}`;
+  const cause = ERROR_MESSAGES[error.code ?? ''] ?? `failed: ${error.message ?? error.code}`;
+  return `${describeTarget(spec)} ${cause}${stage === 'while connecting' ? '' : ` (${stage})`}`;
 }

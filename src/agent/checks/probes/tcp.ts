@@ -1,22 +1,22 @@
 /** Does somebody accept connections there? Nothing is sent. */
 
 import type { Address } from '../../../model/address.ts';
-import type { Streams } from '../../kernel/tcp-connector.ts';
+import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
-import { attempt } from './attempt.ts';
-import { sentence } from './tcp-connection.ts';
+import { runAttempt } from './attempt.ts';
+import { formatSocketError } from './tcp-connection.ts';
 
-export function tcpProbe(spec: ProbeSpec, streams: Streams, signal: AbortSignal): Promise<ProbeResult> {
+export function runTcpProbe(spec: ProbeSpec, connector: TcpConnector, signal: AbortSignal): Promise<ProbeResult> {
   const { address, port, check } = spec;
   const { from, mark } = check.target;
-  return attempt(spec, signal, (current) => {
+  return runAttempt(spec, signal, (current) => {
     current.stage = 'while connecting';
-    const pending = streams.reach(
+    const pending = connector.connectOnly(
       { address: address as Address, port, from, mark },
       {
-        onReached: () => current.settle(),
-        onError: (code, isUnsent) => current.settle(sentence(spec, { code }, current.stage), isUnsent),
+        onConnected: () => current.settle(),
+        onError: (code, isUnsent) => current.settle(formatSocketError(spec, { code }, current.stage), isUnsent),
       },
     );
     return () => pending.close();

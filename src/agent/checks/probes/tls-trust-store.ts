@@ -4,11 +4,11 @@
  */
 import { createSecureContext, getCACertificates, rootCertificates, type SecureContext } from 'node:tls';
 
-let known: SecureContext | undefined;
+let cached: SecureContext | undefined;
 
-export function systemTrust(): SecureContext {
-  if (known !== undefined) return known;
+export function getSystemTrustStore(): SecureContext {
+  if (cached !== undefined) return cached;
   const system = getCACertificates('system');
-  known = createSecureContext({ ca: system.length > 0 ? system : [...rootCertificates] });
-  return known;
+  cached = createSecureContext({ ca: system.length > 0 ? system : [...rootCertificates] });
+  return cached;
 }

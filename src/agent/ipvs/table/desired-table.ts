@@ -3,14 +3,14 @@
  * diff.ts.
  */
 
-import { familyOf } from '../../../model/address.ts';
+import { getFamily } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
-import { keepsClients } from '../../../model/config/drain-policy.ts';
+import { waitsForPersistentClients } from '../../../model/config/drain-policy.ts';
 import type { DestinationConfig, Listener, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { IpvsDestination, IpvsService, ServiceId, Tunnel } from '../../wire/ipvs.ts';
-import { type Override, overrideFor } from './override.ts';
-import { rampedWeight } from './slow-start.ts';
-import { keepsRealservers, sorryDestinations } from './sorry-server.ts';
+import { findOverride, type Override } from './override.ts';
+import { computeRampedWeight } from './slow-start.ts';
+import { buildSorryDestinations, quiescesRealservers } from './sorry-server.ts';
 
 export interface DesiredService {
   /** The topology's name for it. */
@@ -26,7 +26,7 @@ export interface DesiredService {
 }
 
 /** What the checks say of a realserver in a service. */
-export interface Judgement {
+export interface RealserverHealth {
   readonly verdict: 'up' | 'down' | 'unknown';
   /** How long the verdict has been so. */
   readonly forMs: number;
@@ -35,38 +35,38 @@ export interface Judgement {
 }
 
 /** What a service as a whole makes of the verdicts. */
-export interface Policy {
+export interface ServicePolicy {
   /** It serves though its checks fail (`fail_open`). */
-  readonly isHeld: (realserver: string) => boolean;
+  readonly isFailOpen: (realserver: string) => boolean;
   /** How long it has been given connections (`slow_start`). */
   readonly servedMs: (realserver: string) => number;
   /** The sorry server has the place of the realservers. */
-  readonly sorryServes: boolean;
+  readonly isSorryActive: boolean;
 }
 
-export interface Circumstances {
-  readonly judge: (service: string, realserver: string) => Judgement;
+export interface TableInputs {
+  readonly getHealth: (service: string, realserver: string) => RealserverHealth;
   /** Without one, each verdict counts as it is, at once. */
-  readonly policy?: (service: string) => Policy;
+  readonly policy?: (service: string) => ServicePolicy;
   readonly overrides: readonly Override[];
   /** Epoch ms, for what expires. */
   readonly wallMs: number;
 }
 
-export function desiredTable(config: Pick<Config, 'services'>, circumstances: Circumstances): DesiredService[] {
+export function buildDesiredTable(config: Pick<Config, 'services'>, inputs: TableInputs): DesiredService[] {
   return config.services.flatMap((service) =>
-    kernelServices(service).map(({ id, port }) => desiredService(service, id, port, circumstances)),
+    listKernelServices(service).map(({ id, port }) => buildDesiredService(service, id, port, inputs)),
   );
 }
 
 /** Whether what a service shall have changes by the mere passing of time: in a slow start, or before a removal that waits. */
-export function isMoving(service: ServiceConfig, { judge, policy }: Circumstances): boolean {
+export function isTimeDependent(service: ServiceConfig, { getHealth, policy }: TableInputs): boolean {
   const { slowStartMs, onFail, realservers } = service;
   const waitMs = onFail.action === 'remove' ? onFail.afterMs : 0;
-  const { servedMs } = policy?.(service.name) ?? PLAIN;
+  const { servedMs } = policy?.(service.name) ?? DEFAULT_POLICY;
   return realservers.some(
     ({ name }) =>
-      (slowStartMs > 0 && servedMs(name) < slowStartMs) || (waitMs > 0 && judge(service.name, name).forMs < waitMs),
+      (slowStartMs > 0 && servedMs(name) < slowStartMs) || (waitMs > 0 && getHealth(service.name, name).forMs < waitMs),
   );
 }
 
@@ -77,40 +77,41 @@ interface KernelService {
 }
 
 /** One a listener; with a mark one for them all, whose port is 0: the packet keeps its own. */
-function kernelServices(service: ServiceConfig): KernelService[] {
+function listKernelServices(service: ServiceConfig): KernelService[] {
   const [first] = service.listen;
   if (service.mark !== null && first !== undefined) {
-    return [{ id: { kind: 'mark', mark: service.mark, family: familyOf(first.address) }, port: 0 }];
+    return [{ id: { kind: 'mark', mark: service.mark, family: getFamily(first.address) }, port: 0 }];
   }
-  return service.listen.map((listener) => ({ id: idOf(listener), port: listener.port }));
+  return service.listen.map((listener) => ({ id: toServiceId(listener), port: listener.port }));
 }
 
-function idOf({ protocol, address, port }: Listener): ServiceId {
+function toServiceId({ protocol, address, port }: Listener): ServiceId {
   return { kind: 'address', protocol, address, port };
 }
 
-const PLAIN: Policy = { isHeld: () => false, servedMs: () => Number.POSITIVE_INFINITY, sorryServes: false };
+const DEFAULT_POLICY: ServicePolicy = {
+  isFailOpen: () => false,
+  servedMs: () => Number.POSITIVE_INFINITY,
+  isSorryActive: false,
+};
 
-function desiredService(
-  service: ServiceConfig,
-  id: ServiceId,
-  port: number,
-  circumstances: Circumstances,
-): DesiredService {
-  const policy = circumstances.policy?.(service.name) ?? PLAIN;
+function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number, inputs: TableInputs): DesiredService {
+  const policy = inputs.policy?.(service.name) ?? DEFAULT_POLICY;
   // First, so that it is there before the realservers go.
-  const destinations: IpvsDestination[] = policy.sorryServes ? sorryDestinations(service, port, tunnelOf(service)) : [];
+  const destinations: IpvsDestination[] = policy.isSorryActive
+    ? buildSorryDestinations(service, port, toIpvsTunnel(service))
+    : [];
   const removed: IpvsDestination[] = [];
-  const isSticky = holdsOn(service, id);
+  const isSticky = hasStickyClients(service, id);
   for (const destination of service.realservers) {
-    const weight = weightOf(service, destination, circumstances, policy, isSticky);
+    const weight = computeWeight(service, destination, inputs, policy, isSticky);
     if (weight === 'leaving') continue;
     const list = weight === 'removed' ? removed : destinations;
-    list.push(kernelDestination(service, destination, port, weight === 'removed' ? 0 : weight));
+    list.push(toIpvsDestination(service, destination, port, weight === 'removed' ? 0 : weight));
   }
   return {
     name: service.name,
-    service: kernelService(service, id),
+    service: toIpvsService(service, id),
     destinations,
     removed,
     ...(id.kind === 'mark' && service.listen.some(({ protocol }) => protocol === 'udp') ? { marksUdp: true } : {}),
@@ -118,16 +119,16 @@ function desiredService(
   };
 }
 
-function kernelService(service: ServiceConfig, id: ServiceId): IpvsService {
+function toIpvsService(service: ServiceConfig, id: ServiceId): IpvsService {
   const { scheduler, persistence } = service;
   // Flags 1 and 2 have a meaning only there; elsewhere they would be a difference that is none.
-  const hashes = scheduler === 'sh' || scheduler === 'mh';
+  const isHashScheduler = scheduler === 'sh' || scheduler === 'mh';
   return {
     id,
     scheduler,
     onePacket: service.onePacket,
-    schedulerFallback: hashes && service.schedulerFallback,
-    schedulerPort: hashes && service.schedulerPort,
+    schedulerFallback: isHashScheduler && service.schedulerFallback,
+    schedulerPort: isHashScheduler && service.schedulerPort,
     persistence:
       persistence === null
         ? null
@@ -139,37 +140,39 @@ function kernelService(service: ServiceConfig, id: ServiceId): IpvsService {
  * Whether clients stay with a realserver at weight 0, so that a dead one has to go from the table: persistent ones that are waited
  * for, and whoever goes on sending UDP from one port. That has no beginning at which the kernel would choose anew.
  */
-function holdsOn(service: ServiceConfig, id: ServiceId): boolean {
+function hasStickyClients(service: ServiceConfig, id: ServiceId): boolean {
   const protocols = id.kind === 'address' ? [id.protocol] : service.listen.map(({ protocol }) => protocol);
-  return keepsClients(service) || (!service.onePacket && protocols.every((protocol) => protocol === 'udp'));
+  return (
+    waitsForPersistentClients(service) || (!service.onePacket && protocols.every((protocol) => protocol === 'udp'))
+  );
 }
 
 /**
  * @param isSticky - see {@link holdsOn}
  * @returns `removed`: out at once; `leaving`: weight 0, and out when its connections are
  */
-function weightOf(
+function computeWeight(
   service: ServiceConfig,
   destination: DestinationConfig,
-  { judge, overrides, wallMs }: Circumstances,
-  { isHeld, servedMs, sorryServes }: Policy,
+  { getHealth, overrides, wallMs }: TableInputs,
+  { isFailOpen, servedMs, isSorryActive }: ServicePolicy,
   isSticky: boolean,
 ): number | 'removed' | 'leaving' {
   const { name, weight: configured } = destination;
-  const { verdict, forMs, weight } = judge(service.name, name);
-  const said = overrideFor(overrides, name, service.name, wallMs)?.weight;
-  const isAlive = verdict === 'up' || (verdict === 'unknown' && service.start === 'up') || isHeld(name);
+  const { verdict, forMs, weight } = getHealth(service.name, name);
+  const overrideWeight = findOverride(overrides, name, service.name, wallMs)?.weight;
+  const isAlive = verdict === 'up' || (verdict === 'unknown' && service.start === 'up') || isFailOpen(name);
   const { action, afterMs } = service.onFail;
-  const isToGo = verdict === 'down' && (action === 'remove' ? forMs >= afterMs : isSticky);
+  const shouldRemove = verdict === 'down' && (action === 'remove' ? forMs >= afterMs : isSticky);
   // Whoever is drained stays in the table while that does no harm: its connections go on, and their countdown is read there.
-  if (!isAlive && isToGo && (said !== 0 || isSticky)) return 'removed';
-  if (sorryServes) return keepsRealservers(service) || said === 0 ? 0 : 'leaving';
+  if (!isAlive && shouldRemove && (overrideWeight !== 0 || isSticky)) return 'removed';
+  if (isSorryActive) return quiescesRealservers(service) || overrideWeight === 0 ? 0 : 'leaving';
   if (!isAlive) return 0;
-  return said ?? rampedWeight(weight ?? configured, servedMs(name), service.slowStartMs);
+  return overrideWeight ?? computeRampedWeight(weight ?? configured, servedMs(name), service.slowStartMs);
 }
 
 /** The kernel takes any port for DR and TUN and never uses it; the listener's is what ipvsadm and keepalived write there. */
-function kernelDestination(
+function toIpvsDestination(
   service: ServiceConfig,
   destination: DestinationConfig,
   listenerPort: number,
@@ -182,12 +185,12 @@ function kernelDestination(
     weight,
     upperThreshold: destination.upperThreshold,
     lowerThreshold: destination.lowerThreshold,
-    tunnel: service.mode === 'tun' ? tunnelOf(service) : null,
+    tunnel: service.mode === 'tun' ? toIpvsTunnel(service) : null,
   };
 }
 
 /** As the kernel has it. */
-export function tunnelOf({ tunnel }: Pick<ServiceConfig, 'tunnel'>): Tunnel {
+export function toIpvsTunnel({ tunnel }: Pick<ServiceConfig, 'tunnel'>): Tunnel {
   return {
     type: tunnel.type,
     port: tunnel.type === 'gue' ? tunnel.port : 0,

@@ -2,22 +2,22 @@
 import { type DestinationEntry, destinationKey, type IpvsChange, type ServiceEntry } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';
 
-export interface LettingGo {
+export interface RemovalPlan {
   readonly edits: readonly IpvsChange[];
   readonly deletions: readonly IpvsChange[];
   /** By key, since when (epoch ms), what stays for now. */
   readonly leaving: Readonly<Record<string, number>>;
 }
 
-type Keeping = Pick<DesiredService, 'service' | 'destinations' | 'removed' | 'drain'>;
+type RemovalInput = Pick<DesiredService, 'service' | 'destinations' | 'removed' | 'drain'>;
 
 /** @param known - since when each was already leaving before */
-export function letGo(
-  { service: { id }, destinations, removed, drain }: Keeping,
+export function planDestinationRemoval(
+  { service: { id }, destinations, removed, drain }: RemovalInput,
   entry: ServiceEntry | undefined,
-  known: Readonly<Record<string, number>>,
+  leavingSince: Readonly<Record<string, number>>,
   wallMs: number,
-): LettingGo {
+): RemovalPlan {
   const kept = new Set(destinations.map(destinationKey));
   const dropped = new Set(removed.map(destinationKey));
   const edits: IpvsChange[] = [];
@@ -27,7 +27,7 @@ export function letGo(
     const { destination } = found;
     const key = destinationKey(destination);
     if (kept.has(key)) continue;
-    const since = known[key] ?? wallMs;
+    const since = leavingSince[key] ?? wallMs;
     const isQuiet = destination.weight === 0 && isIdle(found, drain.waitForPersistent);
     if (dropped.has(key) || isQuiet || wallMs - since >= drain.timeoutMs) {
       const { address, port } = destination;

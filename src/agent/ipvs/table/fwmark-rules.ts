@@ -4,7 +4,7 @@ import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { Protocol } from '../../../model/config/virtual-service.ts';
 
-export interface Marking {
+export interface FwmarkRule {
   readonly address: Address;
   readonly protocol: Protocol;
   /** 0: every port. */
@@ -14,7 +14,7 @@ export interface Marking {
   readonly midstream?: boolean;
 }
 
-export function markings(config: Config): Marking[] {
+export function listFwmarkRules(config: Config): FwmarkRule[] {
   return config.services.flatMap(({ mark, listen }) =>
     mark === null ? [] : listen.map(({ address, protocol, port }) => ({ address, protocol, port, mark })),
   );

@@ -5,34 +5,34 @@
  */
 
 import type { Config } from '../../../model/config/config.ts';
-import { type ProbePath, probeMarkCount, reservedMarks } from '../../../model/config/in-path-probes.ts';
+import { countProbeMarks, getReservedMarks, type ProbePath } from '../../../model/config/in-path-probes.ts';
 import { type DestinationEntry, destinationKey, type IpvsDestination, type ServiceId } from '../../wire/ipvs.ts';
-import { type DesiredService, tunnelOf } from './desired-table.ts';
+import { type DesiredService, toIpvsTunnel } from './desired-table.ts';
 import { isSameDestination } from './table-diff.ts';
 
-export function inPathId({ family }: ProbePath, mark: number): ServiceId {
+export function getInPathServiceId({ family }: ProbePath, mark: number): ServiceId {
   return { kind: 'mark', mark, family };
 }
 
-export function inPathService(path: ProbePath, mark: number): DesiredService {
+export function buildInPathService(path: ProbePath, mark: number): DesiredService {
   return {
     name: `probes of ${path.address}`,
     service: {
-      id: inPathId(path, mark),
+      id: getInPathServiceId(path, mark),
       scheduler: 'rr',
       onePacket: false,
       schedulerFallback: false,
       schedulerPort: false,
       persistence: null,
     },
-    destinations: [inPathDestination(path)],
+    destinations: [buildInPathDestination(path)],
     removed: [],
     // What is left of probes is no connection of anybody's.
     drain: { timeoutMs: 0, waitForPersistent: false },
   };
 }
 
-function inPathDestination({ address, port, mode, tunnel }: ProbePath): IpvsDestination {
+function buildInPathDestination({ address, port, mode, tunnel }: ProbePath): IpvsDestination {
   return {
     address,
     port,
@@ -40,13 +40,13 @@ function inPathDestination({ address, port, mode, tunnel }: ProbePath): IpvsDest
     weight: 1,
     upperThreshold: 0,
     lowerThreshold: 0,
-    tunnel: tunnel === null ? null : tunnelOf({ tunnel }),
+    tunnel: tunnel === null ? null : toIpvsTunnel({ tunnel }),
   };
 }
 
 /** Whether the kernel sends probes of this path where they belong, and nowhere else. */
-export function isWhole(path: ProbePath, found: readonly DestinationEntry[]): boolean {
-  const wanted = inPathDestination(path);
+export function isPathIntact(path: ProbePath, found: readonly DestinationEntry[]): boolean {
+  const wanted = buildInPathDestination(path);
   const serving = found.map(({ destination }) => destination).filter(({ weight }) => weight > 0);
   const [only, ...others] = serving;
   if (only === undefined || others.length > 0) return false;
@@ -54,6 +54,6 @@ export function isWhole(path: ProbePath, found: readonly DestinationEntry[]): bo
 }
 
 /** The mark with this number among those of probes, or undefined: so many there are not. */
-export function probeMark(config: Pick<Config, 'ipvs' | 'instances'>, number: number): number | undefined {
-  return number < probeMarkCount(config) ? reservedMarks(config.ipvs).first + number : undefined;
+export function getProbeMark(config: Pick<Config, 'ipvs' | 'instances'>, number: number): number | undefined {
+  return number < countProbeMarks(config) ? getReservedMarks(config.ipvs).first + number : undefined;
 }

@@ -3,7 +3,7 @@ import type { Config } from '../../../model/config/config.ts';
 import type { ServiceEntry } from '../../wire/ipvs.ts';
 
 /** Active, half-closed and UDP ones: what a director must still know of. */
-export function instanceConnections(config: Config, instance: string, entries: readonly ServiceEntry[]): number {
+export function countInstanceConnections(config: Config, instance: string, entries: readonly ServiceEntry[]): number {
   const found = config.instances.find(({ name }) => name === instance);
   const vips = new Set([...(found?.vips ?? []), ...(found?.extraVips ?? [])].map(({ address }) => address));
   const marks = new Set(

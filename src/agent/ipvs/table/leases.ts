@@ -3,7 +3,7 @@
  * whoever has it, so a name keeps its number, and one that nobody wants any more is given to another only when none else is
  * left, the longest unwanted first. Where a name's number is free it is the same on every director. Pure.
  */
-import { nameHash } from '../../../model/config/name-hash.ts';
+import { hashName } from '../../../model/config/name-hash.ts';
 
 export interface Lease {
   /** 0 ≤ n < count. */
@@ -16,7 +16,7 @@ export interface Lease {
 export type Leases = Readonly<Record<string, Lease>>;
 
 /** @returns all leases; a wanted name without one found no number among `count` */
-export function leased(before: Leases, wanted: readonly string[], count: number, wallMs: number): Leases {
+export function assignLeases(before: Leases, wanted: readonly string[], count: number, wallMs: number): Leases {
   const names = new Set(wanted);
   const leases = new Map<string, Lease>();
   const holders = new Map<number, string>();
@@ -27,7 +27,7 @@ export function leased(before: Leases, wanted: readonly string[], count: number,
   }
   for (const name of names) {
     if (leases.has(name)) continue;
-    const number = freeNumber(nameHash(name), count, holders) ?? longestUnwanted(leases);
+    const number = findFreeNumber(hashName(name), count, holders) ?? findLongestUnused(leases);
     if (number === undefined) continue;
     leases.delete(holders.get(number) ?? '');
     leases.set(name, { number, unwantedSince: null });
@@ -36,18 +36,18 @@ export function leased(before: Leases, wanted: readonly string[], count: number,
   return Object.fromEntries(leases);
 }
 
-function freeNumber(start: number, count: number, holders: ReadonlyMap<number, string>): number | undefined {
+function findFreeNumber(start: number, count: number, holders: ReadonlyMap<number, string>): number | undefined {
   if (holders.size >= count) return undefined;
   let number = start % count;
   while (holders.has(number)) number = (number + 1) % count;
   return number;
 }
 
-function longestUnwanted(leases: ReadonlyMap<string, Lease>): number | undefined {
+function findLongestUnused(leases: ReadonlyMap<string, Lease>): number | undefined {
   let found: Lease | undefined;
-  for (const one of leases.values()) {
-    if (one.unwantedSince === null) continue;
-    if (found === undefined || one.unwantedSince < (found.unwantedSince ?? 0)) found = one;
+  for (const lease of leases.values()) {
+    if (lease.unwantedSince === null) continue;
+    if (found === undefined || lease.unwantedSince < (found.unwantedSince ?? 0)) found = lease;
   }
   return found?.number;
 }

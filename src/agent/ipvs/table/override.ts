@@ -1,13 +1,13 @@
 /** What an operator has said about a realserver beside its checks: a weight in place of the configured one, 0 for a drain. */
 
 /** Of whom something is said. */
-export interface Subject {
+export interface OverrideTarget {
   readonly realserver: string;
   /** null: in every service. */
   readonly service: string | null;
 }
 
-export interface Override extends Subject {
+export interface Override extends OverrideTarget {
   readonly weight: number;
   readonly owner: string;
   readonly reason: string | null;
@@ -18,15 +18,15 @@ export interface Override extends Subject {
 }
 
 /** The override that holds for a realserver in a service, or undefined: a drain, else one for this service, else one for all. */
-export function overrideFor(
+export function findOverride(
   overrides: readonly Override[],
   realserver: string,
   service: string,
   wallMs: number,
 ): Override | undefined {
-  const holding = overrides.filter((one) => one.realserver === realserver && !hasExpired(one, wallMs));
-  const forAll = holding.find((one) => one.service === null);
-  return forAll?.weight === 0 ? forAll : (holding.find((one) => one.service === service) ?? forAll);
+  const active = overrides.filter((override) => override.realserver === realserver && !hasExpired(override, wallMs));
+  const forAll = active.find((override) => override.service === null);
+  return forAll?.weight === 0 ? forAll : (active.find((override) => override.service === service) ?? forAll);
 }
 
 export function hasExpired({ until }: Override, wallMs: number): boolean {
@@ -35,7 +35,7 @@ export function hasExpired({ until }: Override, wallMs: number): boolean {
 
 /** With `added` in it: each takes the place of what was said of the same realserver and service. */
 export function withOverrides(overrides: readonly Override[], added: readonly Override[]): Override[] {
-  const kept = overrides.filter((old) => !added.some((one) => isSameSubject(old, one)));
+  const kept = overrides.filter((old) => !added.some((override) => isSameOverrideTarget(old, override)));
   return [...kept, ...added];
 }
 
@@ -45,12 +45,12 @@ export function withoutOverrides(
   realservers: readonly string[],
   services: readonly (string | null)[] | null,
 ): Override[] {
-  const isMeant = (one: Override): boolean =>
-    realservers.includes(one.realserver) && (services === null || services.includes(one.service));
-  return overrides.filter((one) => !isMeant(one));
+  const isSelected = (override: Override): boolean =>
+    realservers.includes(override.realserver) && (services === null || services.includes(override.service));
+  return overrides.filter((override) => !isSelected(override));
 }
 
 /** Whether both are said of the same realserver and service. */
-export function isSameSubject(left: Subject, right: Subject): boolean {
+export function isSameOverrideTarget(left: OverrideTarget, right: OverrideTarget): boolean {
   return left.realserver === right.realserver && left.service === right.service;
 }

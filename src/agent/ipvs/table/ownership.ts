@@ -10,4 +10,4 @@ export interface OwnedService {
 }
 
 /** By service key (`tcp 10.77.1.100:80`). */
-export type Ownership = Readonly<Record<string, OwnedService>>;
+export type TableOwnership = Readonly<Record<string, OwnedService>>;

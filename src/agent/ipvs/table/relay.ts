@@ -12,17 +12,17 @@
  * overwrite its own entries, which name the realservers.
  */
 
-import { type Address, commonPrefixLength, familyOf, hostPrefix } from '../../../model/address.ts';
+import { type Address, commonPrefixLength, getFamily, getHostPrefix } from '../../../model/address.ts';
 import type { Config, DirectorConfig, VipConfig } from '../../../model/config/config.ts';
-import { reservedMarks } from '../../../model/config/in-path-probes.ts';
+import { getReservedMarks } from '../../../model/config/in-path-probes.ts';
 import type { Listener } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { type ServiceEntry, type ServiceId, serviceKey } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';
-import type { Marking } from './fwmark-rules.ts';
+import type { FwmarkRule } from './fwmark-rules.ts';
 
 /** One instance that was taken over from a director that still serves. */
-export interface RelayOrder {
+export interface RelayRequest {
   readonly instance: string;
   /** The other one. */
   readonly director: string;
@@ -32,48 +32,48 @@ export interface RelayOrder {
   readonly since: number;
 }
 
-interface Relayed {
+interface RelayedListener {
   readonly listener: Listener;
   readonly vip: VipConfig;
 }
 
 /** Whose advertisements come from there; of link-local addresses it is only known that they are no foreign speaker's. */
-export function directorAt(config: Config, self: string, name: string, source: Address): string | undefined {
-  const { speakers = [], foreignPeers = [] } = config.instances.find((one) => one.name === name) ?? {};
+export function findDirectorBySource(config: Config, self: string, name: string, source: Address): string | undefined {
+  const { speakers = [], foreignPeers = [] } = config.instances.find((instance) => instance.name === name) ?? {};
   const others = speakers.filter(({ director }) => director !== self);
-  const unnamed = foreignPeers.includes(source) ? [] : others.filter((one) => one.source === null);
-  const [found, ...more] = [...others.filter((one) => one.source === source), ...unnamed];
+  const unnamed = foreignPeers.includes(source) ? [] : others.filter((candidate) => candidate.source === null);
+  const [found, ...more] = [...others.filter((candidate) => candidate.source === source), ...unnamed];
   return more.length > 0 && found?.source !== source ? undefined : found?.director;
 }
 
 /** Marks of packets that a relay would take, for instances by name. To be matched after all others, so that they win. */
-export function relayMarkings(config: Config, instances: ReadonlySet<string>): readonly Marking[] {
+export function listRelayMarkRules(config: Config, instances: ReadonlySet<string>): readonly FwmarkRule[] {
   return config.instances
     .filter(({ name, speakers }) => instances.has(name) && speakers.length > 1)
     .flatMap((instance) =>
-      relayedListeners(config, instance).map(({ listener: { address, port } }) => ({
+      listRelayedListeners(config, instance).map(({ listener: { address, port } }) => ({
         address,
         port,
         protocol: 'tcp' as const,
-        mark: markFor(config, instance),
+        mark: getRelayMark(config, instance),
         midstream: true,
       })),
     );
 }
 
 /** One service an instance and family: where its VIPs are on several networks, all packets go by the first. */
-export function relayServices(config: Config, orders: readonly RelayOrder[]): readonly DesiredService[] {
-  return orders.flatMap((order) => servicesOf(config, order));
+export function buildRelayServices(config: Config, orders: readonly RelayRequest[]): readonly DesiredService[] {
+  return orders.flatMap((order) => buildServicesForRelay(config, order));
 }
 
 /** Whether there is anything to relay for this order. */
-export function isRelayed(config: Config, order: RelayOrder): boolean {
-  return servicesOf(config, order).length > 0;
+export function isRelayed(config: Config, order: RelayRequest): boolean {
+  return buildServicesForRelay(config, order).length > 0;
 }
 
 /** Connections that are relayed now. */
-export function relayedConnections(config: Config, order: RelayOrder, entries: readonly ServiceEntry[]): number {
-  const keys = new Set(servicesOf(config, order).map(({ service }) => serviceKey(service.id)));
+export function countRelayedConnections(config: Config, order: RelayRequest, entries: readonly ServiceEntry[]): number {
+  const keys = new Set(buildServicesForRelay(config, order).map(({ service }) => serviceKey(service.id)));
   return entries
     .filter(({ service }) => keys.has(serviceKey(service.id)))
     .flatMap(({ destinations }) => destinations)
@@ -82,27 +82,27 @@ export function relayedConnections(config: Config, order: RelayOrder, entries: r
 
 /** Marks that are nobody's but the agent's. */
 export function isReservedMark({ ipvs }: Config, mark: number): boolean {
-  const { first, last } = reservedMarks(ipvs);
+  const { first, last } = getReservedMarks(ipvs);
   return mark >= first && mark <= last;
 }
 
 /** From the end of the reserved range: in-path probes have the others. */
-function markFor({ ipvs, instances }: Config, instance: InstanceConfig): number {
-  const { first, last } = reservedMarks(ipvs);
+function getRelayMark({ ipvs, instances }: Config, instance: InstanceConfig): number {
+  const { first, last } = getReservedMarks(ipvs);
   return Math.max(first, last - instances.indexOf(instance));
 }
 
-function servicesOf(config: Config, order: RelayOrder): DesiredService[] {
+function buildServicesForRelay(config: Config, order: RelayRequest): DesiredService[] {
   const instance = config.instances.find(({ name }) => name === order.instance);
   const director = config.directors.find(({ name }) => name === order.director);
   if (instance === undefined || director === undefined) return [];
-  const destinations = relayedListeners(config, instance).flatMap(({ vip }) => dipFor(director, vip) ?? []);
-  const firsts = new Map(destinations.toReversed().map((address) => [familyOf(address), address]));
-  const mark = markFor(config, instance);
-  return [...firsts].map(([family, address]) => serviceOf({ kind: 'mark', mark, family }, address));
+  const destinations = listRelayedListeners(config, instance).flatMap(({ vip }) => findDipForVip(director, vip) ?? []);
+  const firsts = new Map(destinations.toReversed().map((address) => [getFamily(address), address]));
+  const mark = getRelayMark(config, instance);
+  return [...firsts].map(([family, address]) => buildRelayService({ kind: 'mark', mark, family }, address));
 }
 
-function relayedListeners(config: Config, { vips, extraVips }: InstanceConfig): Relayed[] {
+function listRelayedListeners(config: Config, { vips, extraVips }: InstanceConfig): RelayedListener[] {
   return config.services
     .filter(({ mode }) => mode !== 'nat')
     .flatMap(({ listen }) => listen)
@@ -114,11 +114,12 @@ function relayedListeners(config: Config, { vips, extraVips }: InstanceConfig): 
 }
 
 /** The director's address on the VIP's network, as far as addresses tell; there its strict reverse-path filter expects clients. */
-function dipFor({ dips }: DirectorConfig, vip: VipConfig): Address | undefined {
-  const sameFamily = dips.filter(({ address }) => familyOf(address) === familyOf(vip.address));
+function findDipForVip({ dips }: DirectorConfig, vip: VipConfig): Address | undefined {
+  const sameFamily = dips.filter(({ address }) => getFamily(address) === getFamily(vip.address));
   const named = sameFamily.filter((dip) => dip.interface === vip.interface);
-  const near = (address: Address): number => commonPrefixLength(address, vip.address);
-  return (named.length > 0 ? named : sameFamily).toSorted((a, b) => near(b.address) - near(a.address))[0]?.address;
+  const closeness = (address: Address): number => commonPrefixLength(address, vip.address);
+  return (named.length > 0 ? named : sameFamily).toSorted((a, b) => closeness(b.address) - closeness(a.address))[0]
+    ?.address;
 }
 
 /** Longer than any pause within a request; a template that has gone costs nothing. */
@@ -129,7 +130,7 @@ const PERSISTENCE_MS = 60_000;
  */
 const DRAIN_MS = 0;
 
-function serviceOf(id: ServiceId, destination: Address): DesiredService {
+function buildRelayService(id: ServiceId, destination: Address): DesiredService {
   return {
     name: `relay to ${destination}`,
     service: {
@@ -138,7 +139,7 @@ function serviceOf(id: ServiceId, destination: Address): DesiredService {
       onePacket: false,
       schedulerFallback: false,
       schedulerPort: false,
-      persistence: { timeoutMs: PERSISTENCE_MS, prefixLength: hostPrefix(destination) },
+      persistence: { timeoutMs: PERSISTENCE_MS, prefixLength: getHostPrefix(destination) },
     },
     destinations: [
       { address: destination, port: 0, forward: 'dr', weight: 1, upperThreshold: 0, lowerThreshold: 0, tunnel: null },

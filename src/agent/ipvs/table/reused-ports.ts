@@ -12,13 +12,15 @@ import type { DesiredService } from './desired-table.ts';
  * does not count: its connections are to wait for its return. Nor does UDP, which has no beginning at which to choose anew.
  * @param isOurs - by {@link serviceKey}
  */
-export function keepsReusedPorts(
+export function hasEntriesAtZeroWeight(
   kernel: readonly ServiceEntry[],
   desired: readonly DesiredService[],
-  isOurs: (key: string) => boolean,
+  isOwned: (key: string) => boolean,
 ): boolean {
   const removed = new Set(
-    desired.flatMap((one) => one.removed.map((gone) => `${serviceKey(one.service.id)} ${destinationKey(gone)}`)),
+    desired.flatMap((service) =>
+      service.removed.map((destination) => `${serviceKey(service.service.id)} ${destinationKey(destination)}`),
+    ),
   );
   return kernel.some(({ service: { id }, destinations }) => {
     if (id.kind === 'address' && id.protocol === 'udp') return false;
@@ -26,7 +28,7 @@ export function keepsReusedPorts(
       ({ destination, active, inactive }) =>
         destination.weight === 0 &&
         active + inactive > 0 &&
-        isOurs(serviceKey(id)) &&
+        isOwned(serviceKey(id)) &&
         !removed.has(`${serviceKey(id)} ${destinationKey(destination)}`),
     );
   });

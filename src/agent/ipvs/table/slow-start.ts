@@ -5,7 +5,7 @@
  */
 
 /** @param servedMs - how long it has been given connections */
-export function rampedWeight(weight: number, servedMs: number, slowStartMs: number): number {
+export function computeRampedWeight(weight: number, servedMs: number, slowStartMs: number): number {
   if (servedMs >= slowStartMs || weight <= 1) return weight;
   return Math.max(1, Math.floor((weight * Math.max(0, servedMs)) / slowStartMs));
 }
@@ -14,7 +14,7 @@ export function rampedWeight(weight: number, servedMs: number, slowStartMs: numb
  * How far a weight in the kernel has come, at the least: an agent that starts goes on from there. What is at its full weight, or
  * above a weight that was lowered meanwhile, is through.
  */
-export function servedMsOf(found: number, weight: number, slowStartMs: number): number {
-  if (found >= weight) return Number.POSITIVE_INFINITY;
-  return found <= 1 ? 0 : Math.ceil((found * slowStartMs) / weight);
+export function estimateServedMs(kernelWeight: number, weight: number, slowStartMs: number): number {
+  if (kernelWeight >= weight) return Number.POSITIVE_INFINITY;
+  return kernelWeight <= 1 ? 0 : Math.ceil((kernelWeight * slowStartMs) / weight);
 }

@@ -1,6 +1,6 @@
 /** The destination that has the place of the realservers when not enough of them lives. Pure. */
 
-import { type Address, type Family, familyOf, parseAddress } from '../../../model/address.ts';
+import { type Address, type Family, getFamily, parseAddress } from '../../../model/address.ts';
 import type { Mode, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { IpvsDestination, Tunnel } from '../../wire/ipvs.ts';
 
@@ -10,8 +10,12 @@ import type { IpvsDestination, Tunnel } from '../../wire/ipvs.ts';
  * @param listenerPort - what DR and TUN must use
  * @returns none without a sorry server
  */
-export function sorryDestinations(service: ServiceConfig, listenerPort: number, tunnel: Tunnel): IpvsDestination[] {
-  const host = hostOf(service);
+export function buildSorryDestinations(
+  service: ServiceConfig,
+  listenerPort: number,
+  tunnel: Tunnel,
+): IpvsDestination[] {
+  const host = findSorryHost(service);
   if (host === undefined) return [];
   const { address, mode, port } = host;
   return [
@@ -27,22 +31,22 @@ export function sorryDestinations(service: ServiceConfig, listenerPort: number, 
   ];
 }
 
-interface Host {
+interface SorryHost {
   readonly address: Address;
   readonly mode: Mode;
   readonly port: number | null;
 }
 
-function hostOf({ sorry, listen }: ServiceConfig): Host | undefined {
+function findSorryHost({ sorry, listen }: ServiceConfig): SorryHost | undefined {
   if (sorry?.kind === 'host') return sorry;
   const [first] = listen;
-  const address = sorry === null || first === undefined ? undefined : parseAddress(LOOPBACK[familyOf(first.address)]);
+  const address = sorry === null || first === undefined ? undefined : parseAddress(LOOPBACK[getFamily(first.address)]);
   return address === undefined ? undefined : { address, mode: 'dr', port: null };
 }
 
 const LOOPBACK: Readonly<Record<Family, string>> = { 4: '127.0.0.1', 6: '::1' };
 
 /** Whether realservers stay beside it at weight 0, rather than leave. */
-export function keepsRealservers({ sorry }: ServiceConfig): boolean {
+export function quiescesRealservers({ sorry }: ServiceConfig): boolean {
   return sorry?.kind === 'host' && sorry.quiesce;
 }

@@ -3,14 +3,14 @@ import { destinationKey, type IpvsChange, type ServiceEntry, serviceKey } from '
 import type { DesiredService } from './desired-table.ts';
 
 /** Whether the changes delete a destination that has flows of UDP, or has a weight and so may get one meanwhile. */
-export function strandsUdp(
+export function leavesStaleUdpFlows(
   changes: readonly IpvsChange[],
   desired: readonly DesiredService[],
   kernel: readonly ServiceEntry[],
 ): boolean {
   const deleted = new Set(
-    changes.flatMap((one) =>
-      one.op === 'delete-destination' ? [`${serviceKey(one.id)} ${destinationKey(one.destination)}`] : [],
+    changes.flatMap((change) =>
+      change.op === 'delete-destination' ? [`${serviceKey(change.id)} ${destinationKey(change.destination)}`] : [],
     ),
   );
   if (deleted.size === 0) return false;

@@ -6,10 +6,10 @@ import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { type ServiceEntry, serviceKey } from '../../wire/ipvs.ts';
-import { desiredTable } from './desired-table.ts';
+import { buildDesiredTable } from './desired-table.ts';
 
 /** An instance as far as it matters here. */
-export interface Role {
+export interface InstanceRole {
   readonly name: string;
   readonly state: string;
   readonly lameDuckUntil?: number | undefined;
@@ -19,41 +19,47 @@ export interface Role {
  * @param roles - of this director's instances, or null while they are not known: then whatever the kernel has goes on
  * @returns names of services
  */
-export function standingBy(
+export function listStandbyServices(
   config: Config,
   self: string,
-  roles: readonly Role[] | null,
+  roles: readonly InstanceRole[] | null,
   kernel: readonly ServiceEntry[],
 ): ReadonlySet<string> {
-  const asked = config.services.filter(({ onlyWhenMaster }) => onlyWhenMaster);
-  if (asked.length === 0) return new Set();
-  const isServed = roles === null ? isPresent(kernel) : isHeld(config, self, roles);
-  return new Set(asked.filter((service) => !isServed(service)).map(({ name }) => name));
+  const masterOnly = config.services.filter(({ onlyWhenMaster }) => onlyWhenMaster);
+  if (masterOnly.length === 0) return new Set();
+  const isServed = roles === null ? createInKernelFilter(kernel) : createHasVipFilter(config, self, roles);
+  return new Set(masterOnly.filter((service) => !isServed(service)).map(({ name }) => name));
 }
 
 /** As the kernel knows them. */
-export function keysOf(services: readonly ServiceConfig[]): string[] {
+export function listServiceKeys(services: readonly ServiceConfig[]): string[] {
   const judge = () => ({ verdict: 'unknown', forMs: 0 }) as const;
-  return desiredTable({ services }, { judge, overrides: [], wallMs: 0 }).map(({ service }) => serviceKey(service.id));
+  return buildDesiredTable({ services }, { getHealth: judge, overrides: [], wallMs: 0 }).map(({ service }) =>
+    serviceKey(service.id),
+  );
 }
 
-function isPresent(kernel: readonly ServiceEntry[]): (service: ServiceConfig) => boolean {
+function createInKernelFilter(kernel: readonly ServiceEntry[]): (service: ServiceConfig) => boolean {
   const present = new Set(kernel.map(({ service }) => serviceKey(service.id)));
-  return (service) => keysOf([service]).some((key) => present.has(key));
+  return (service) => listServiceKeys([service]).some((key) => present.has(key));
 }
 
 /** A MASTER that has handed over serves until the last connection that is relayed to it has ended. */
-function isHeld(config: Config, self: string, roles: readonly Role[]): (service: ServiceConfig) => boolean {
+function createHasVipFilter(
+  config: Config,
+  self: string,
+  roles: readonly InstanceRole[],
+): (service: ServiceConfig) => boolean {
   const serving = roles.filter(({ state, lameDuckUntil }) => state === 'MASTER' || lameDuckUntil !== undefined);
   const names = new Set(serving.map(({ name }) => name));
   const own = config.directors.find(({ name }) => name === self)?.vips ?? [];
   const held = new Set<string>([
     ...own.map(({ address }) => address),
-    ...config.instances.filter(({ name }) => names.has(name)).flatMap(vipsOf),
+    ...config.instances.filter(({ name }) => names.has(name)).flatMap(listVips),
   ]);
   return ({ listen }) => listen.some(({ address }) => held.has(address));
 }
 
-function vipsOf({ vips, extraVips }: InstanceConfig): string[] {
+function listVips({ vips, extraVips }: InstanceConfig): string[] {
   return [...vips, ...extraVips].map(({ address }) => address);
 }

@@ -13,66 +13,71 @@ import {
   serviceKey,
 } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';
-import { type LettingGo, letGo } from './destination-removal.ts';
-import type { OwnedService, Ownership } from './ownership.ts';
+import { planDestinationRemoval, type RemovalPlan } from './destination-removal.ts';
+import type { OwnedService, TableOwnership } from './ownership.ts';
 
-export interface Plan {
+export interface TablePlan {
   readonly changes: readonly IpvsChange[];
   /** What is ours once the changes are made. */
-  readonly owned: Ownership;
+  readonly owned: TableOwnership;
   /** `10.77.1.23:80 of tcp 10.77.1.100:80`: out of the configuration, still with connections. */
   readonly leaving: readonly string[];
 }
 
 /** @param withdrawn - keys of services that go at once, connections or not: whoever is not MASTER is sent no packets of theirs */
-export function plan(
+export function planTableChanges(
   desired: readonly DesiredService[],
   kernel: readonly ServiceEntry[],
-  owned: Ownership,
+  owned: TableOwnership,
   wallMs: number,
   withdrawn: ReadonlySet<string> = new Set(),
-): Plan {
+): TablePlan {
   const entries = new Map(kernel.map((entry) => [serviceKey(entry.service.id), entry]));
-  const growth: IpvsChange[] = [];
-  const shrinkage: IpvsChange[] = [];
+  const additions: IpvsChange[] = [];
+  const deletions: IpvsChange[] = [];
   const nowOwned: Record<string, OwnedService> = {};
   const leaving: string[] = [];
-  const note = (key: string, gone: LettingGo, drain: OwnedService['drain']): void => {
-    growth.push(...gone.edits);
-    shrinkage.push(...gone.deletions);
-    leaving.push(...Object.keys(gone.leaving).map((destination) => `${destination} of ${key}`));
-    nowOwned[key] = { drain, leaving: gone.leaving };
+  const recordRemoval = (key: string, removal: RemovalPlan, drain: OwnedService['drain']): void => {
+    additions.push(...removal.edits);
+    deletions.push(...removal.deletions);
+    leaving.push(...Object.keys(removal.leaving).map((destination) => `${destination} of ${key}`));
+    nowOwned[key] = { drain, leaving: removal.leaving };
   };
   const wanted = new Set<string>();
-  for (const one of desired) {
-    const key = serviceKey(one.service.id);
+  for (const service of desired) {
+    const key = serviceKey(service.service.id);
     const entry = entries.get(key);
     wanted.add(key);
-    growth.push(...serviceChanges(one.service, entry));
-    if (entry !== undefined && hasAll(entry, one.destinations)) {
-      nowOwned[key] = { drain: one.drain, leaving: {} };
+    additions.push(...diffService(service.service, entry));
+    if (entry !== undefined && hasSameDestinations(entry, service.destinations)) {
+      nowOwned[key] = { drain: service.drain, leaving: {} };
       continue;
     }
-    growth.push(...destinationChanges(one, entry));
-    note(key, letGo(one, entry, owned[key]?.leaving ?? {}, wallMs), one.drain);
+    additions.push(...diffDestinations(service, entry));
+    recordRemoval(key, planDestinationRemoval(service, entry, owned[key]?.leaving ?? {}, wallMs), service.drain);
   }
-  for (const [key, { drain, leaving: known }] of Object.entries(owned)) {
+  for (const [key, { drain, leaving: leavingSince }] of Object.entries(owned)) {
     const entry = entries.get(key);
     if (wanted.has(key) || entry === undefined) continue;
     if (withdrawn.has(key)) {
-      shrinkage.push({ op: 'delete-service', id: entry.service.id });
+      deletions.push({ op: 'delete-service', id: entry.service.id });
       continue;
     }
-    const gone = letGo({ service: entry.service, destinations: [], removed: [], drain }, entry, known, wallMs);
-    note(key, gone, drain);
-    if (Object.keys(gone.leaving).length > 0) continue;
-    shrinkage.push({ op: 'delete-service', id: entry.service.id });
+    const removal = planDestinationRemoval(
+      { service: entry.service, destinations: [], removed: [], drain },
+      entry,
+      leavingSince,
+      wallMs,
+    );
+    recordRemoval(key, removal, drain);
+    if (Object.keys(removal.leaving).length > 0) continue;
+    deletions.push({ op: 'delete-service', id: entry.service.id });
     delete nowOwned[key];
   }
-  return { changes: [...growth, ...shrinkage], owned: nowOwned, leaving };
+  return { changes: [...additions, ...deletions], owned: nowOwned, leaving };
 }
 
-function serviceChanges(service: IpvsService, entry: ServiceEntry | undefined): IpvsChange[] {
+function diffService(service: IpvsService, entry: ServiceEntry | undefined): IpvsChange[] {
   if (entry === undefined) return [{ op: 'new-service', service }];
   return isSameService(service, entry.service) ? [] : [{ op: 'set-service', service }];
 }
@@ -81,20 +86,20 @@ function serviceChanges(service: IpvsService, entry: ServiceEntry | undefined): 
  * Whether there is nothing to do, seen without keys: of a big table nearly all of it, twice a second. The kernel tells the newest
  * first; in any other order it is for {@link destinationChanges} to find out.
  */
-function hasAll({ destinations: found }: ServiceEntry, wanted: readonly IpvsDestination[]): boolean {
+function hasSameDestinations({ destinations: found }: ServiceEntry, wanted: readonly IpvsDestination[]): boolean {
   const last = found.length - 1;
   return (
     found.length === wanted.length &&
-    (wanted.every((one, index) => isSame(one, found[last - index]?.destination)) ||
-      wanted.every((one, index) => isSame(one, found[index]?.destination)))
+    (wanted.every((destination, index) => matchesDestination(destination, found[last - index]?.destination)) ||
+      wanted.every((destination, index) => matchesDestination(destination, found[index]?.destination)))
   );
 }
 
-function isSame(wanted: IpvsDestination, found: IpvsDestination | undefined): boolean {
+function matchesDestination(wanted: IpvsDestination, found: IpvsDestination | undefined): boolean {
   return wanted.address === found?.address && wanted.port === found.port && isSameDestination(wanted, found);
 }
 
-function destinationChanges({ service: { id }, destinations }: DesiredService, entry?: ServiceEntry): IpvsChange[] {
+function diffDestinations({ service: { id }, destinations }: DesiredService, entry?: ServiceEntry): IpvsChange[] {
   const present = new Map(entry?.destinations.map(({ destination }) => [destinationKey(destination), destination]));
   return destinations.flatMap((destination): IpvsChange[] => {
     const found = present.get(destinationKey(destination));

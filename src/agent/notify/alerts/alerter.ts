@@ -4,28 +4,28 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { AlertsConfig } from '../../../model/config/config.ts';
-import type { ToldStore } from '../last-notified-store.ts';
-import type { Where } from '../scripts/notify-command.ts';
-import type { Move } from '../state-changes.ts';
-import { subjectKey, type Told } from '../vrrp-subject.ts';
-import { alertOf, type Happening, happeningOfMove, happeningOfVerdict } from './alert-builder.ts';
+import type { LastNotifiedStore } from '../last-notified-store.ts';
+import type { NotificationOrigin } from '../scripts/notify-command.ts';
+import type { StateChange } from '../state-changes.ts';
+import { type NotifiedState, toSubjectKey } from '../vrrp-subject.ts';
+import { type AlertEvent, buildAlert, healthChangeToEvent, stateChangeToEvent } from './alert-builder.ts';
 import { type Channel, Delivery, type DeliveryOptions } from './delivery.ts';
-import type { VerdictChange } from './health-changes.ts';
-import { mailChannel } from './mail-channel.ts';
-import { webhookChannel } from './webhook-channel.ts';
+import type { HealthChange } from './health-changes.ts';
+import { createMailChannel } from './mail-channel.ts';
+import { createWebhookChannel } from './webhook-channel.ts';
 
 export interface AlerterOptions extends DeliveryOptions {
-  readonly told: ToldStore;
+  readonly lastNotified: LastNotifiedStore;
 }
 
 export class Alerter {
   readonly #options: AlerterOptions;
   /** What was told last, also before it is on the disk. */
-  readonly #last = new Map<string, Told>();
-  #where: Where = { cluster: '', director: '' };
+  readonly #last = new Map<string, NotifiedState>();
+  #origin: NotificationOrigin = { cluster: '', director: '' };
   #configured = '';
   #deliveries: readonly Delivery[] = [];
-  #former: Promise<void> = Promise.resolve();
+  #previousStopped: Promise<void> = Promise.resolve();
   #isReady = false;
 
   constructor(options: AlerterOptions) {
@@ -33,24 +33,28 @@ export class Alerter {
   }
 
   /** A configuration that says the same of alerts changes nothing; another one tries at once what waits. */
-  configure(where: Where, alerts: AlertsConfig): void {
-    this.#where = where;
-    const configured = JSON.stringify([where, alerts]);
+  configure(origin: NotificationOrigin, alerts: AlertsConfig): void {
+    this.#origin = origin;
+    const configured = JSON.stringify([origin, alerts]);
     if (configured === this.#configured) return;
     this.#configured = configured;
     this.#isReady = false;
-    const former = this.#deliveries;
-    this.#deliveries = channelsOf(alerts, where.director).map((channel) => new Delivery(channel, this.#options));
-    for (const name of ['mail', 'webhook'] as const) if (!this.#names.includes(name)) this.#options.spool.abandon(name);
+    const previous = this.#deliveries;
+    this.#deliveries = createChannels(alerts, origin.director).map((channel) => new Delivery(channel, this.#options));
+    for (const name of ['mail', 'webhook'] as const)
+      if (!this.#channelNames.includes(name)) this.#options.spool.abandon(name);
     // What the former ones are about to deliver must not be delivered twice.
-    this.#former = Promise.all([this.#former, ...former.map((delivery) => delivery.stop(false))]).then(() => {
+    this.#previousStopped = Promise.all([
+      this.#previousStopped,
+      ...previous.map((delivery) => delivery.stop(false)),
+    ]).then(() => {
       if (this.#configured === configured) this.#isReady = true;
       this.#wake();
     });
   }
 
   /** Whether anybody is told anything. */
-  get isOn(): boolean {
+  get isEnabled(): boolean {
     return this.#deliveries.length > 0;
   }
 
@@ -59,40 +63,40 @@ export class Alerter {
     return this.#deliveries.flatMap(({ problem }) => problem ?? []);
   }
 
-  take(move: Move): void {
-    const { spool, told } = this.#options;
-    const key = subjectKey(move.subject);
-    const from = this.#last.get(key) ?? told.last(key)?.state ?? null;
-    if (from === move.to) return;
-    this.#last.set(key, move.to);
-    const remember = (): void => told.set(key, { state: move.to, left: [] });
+  onStateChange(change: StateChange): void {
+    const { spool, lastNotified } = this.#options;
+    const key = toSubjectKey(change.subject);
+    const from = this.#last.get(key) ?? lastNotified.get(key)?.state ?? null;
+    if (from === change.to) return;
+    this.#last.set(key, change.to);
+    const remember = (): void => lastNotified.set(key, { state: change.to, left: [] });
     // The first word of a director that has just been set up is no news, nor that it waits.
-    const isNews = move.subject.alert && (from !== null || move.to === 'MASTER' || move.to === 'FAULT');
-    const happening = happeningOfMove(move, from);
+    const shouldAlert = change.subject.alert && (from !== null || change.to === 'MASTER' || change.to === 'FAULT');
+    const event = stateChangeToEvent(change, from);
     // The former process may have ended between the two writes.
-    const isKnown = move.seen === 'found' && spool.newest(happening)?.to === move.to;
+    const isSpooled = change.seen === 'found' && spool.findNewest(event)?.to === change.to;
     // Told twice rather than never: it is on the disk before it counts as told.
-    if (isNews && !isKnown) void this.#spool(happening).then(remember);
+    if (shouldAlert && !isSpooled) void this.#enqueue(event).then(remember);
     else remember();
   }
 
-  takeVerdict(change: VerdictChange, at: number): void {
-    void this.#spool(happeningOfVerdict(change, at));
+  onHealthChange(change: HealthChange, at: number): void {
+    void this.#enqueue(healthChangeToEvent(change, at));
   }
 
-  async stop(isForGood: boolean): Promise<void> {
-    await Promise.all([this.#former, this.#options.spool.settled()]);
-    await Promise.all(this.#deliveries.map((delivery) => delivery.stop(isForGood)));
-    await this.#options.spool.settled();
+  async stop(isPermanent: boolean): Promise<void> {
+    await Promise.all([this.#previousStopped, this.#options.spool.flush()]);
+    await Promise.all(this.#deliveries.map((delivery) => delivery.stop(isPermanent)));
+    await this.#options.spool.flush();
   }
 
-  get #names() {
+  get #channelNames() {
     return this.#deliveries.map(({ channel }) => channel.name);
   }
 
-  async #spool(happening: Happening): Promise<void> {
-    if (!this.isOn) return;
-    const written = this.#options.spool.add(alertOf(happening, this.#where, randomUUID()), this.#names);
+  async #enqueue(event: AlertEvent): Promise<void> {
+    if (!this.isEnabled) return;
+    const written = this.#options.spool.add(buildAlert(event, this.#origin, randomUUID()), this.#channelNames);
     this.#wake();
     await written;
   }
@@ -102,9 +106,9 @@ export class Alerter {
   }
 }
 
-function channelsOf({ smtp, webhook }: AlertsConfig, director: string): Channel[] {
+function createChannels({ smtp, webhook }: AlertsConfig, director: string): Channel[] {
   return [
-    ...(smtp === null ? [] : [mailChannel(smtp, director)]),
-    ...(webhook === null ? [] : [webhookChannel(webhook)]),
+    ...(smtp === null ? [] : [createMailChannel(smtp, director)]),
+    ...(webhook === null ? [] : [createWebhookChannel(webhook)]),
   ];
 }

@@ -3,7 +3,7 @@
 import type { Alert } from '../../../model/status/alert.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import type { Journal } from '../../runtime/journal.ts';
-import { retryDelayMs } from './retry-backoff.ts';
+import { getRetryDelayMs } from './retry-backoff.ts';
 import type { ChannelName, Spool } from './spool.ts';
 
 /** A way out. */
@@ -12,11 +12,11 @@ export interface Channel {
   /** Where to, as people may read it. */
   readonly target: string;
   /** So long after the first alert others are waited for, to go with it. */
-  readonly gatherMs: number;
+  readonly batchDelayMs: number;
   /** From one delivery to the next, at least. */
   readonly pauseMs: number;
   /** Alerts in one delivery. */
-  readonly most: number;
+  readonly maxBatchSize: number;
   /**
    * @returns what went wrong although it was taken, or undefined
    * @throws Error whose message holds no secret
@@ -32,7 +32,7 @@ export interface DeliveryOptions {
 }
 
 /** How long a delivery may take when the agent ends. */
-const LAST_MS = 4_000;
+const SHUTDOWN_TIMEOUT_MS = 4_000;
 
 export class Delivery {
   readonly channel: Channel;
@@ -42,7 +42,7 @@ export class Delivery {
   #problem = '';
   #notBeforeMs = Number.NEGATIVE_INFINITY;
   #sending: Promise<void> | null = null;
-  #isArmed = false;
+  #isScheduled = false;
   #isStopped = false;
   #cancelTimer: () => void = () => {};
 
@@ -53,7 +53,7 @@ export class Delivery {
 
   /** Why alerts wait, or null. */
   get problem(): string | null {
-    const waiting = this.#waiting.length;
+    const waiting = this.#pending.length;
     if (this.#failures === 0 || waiting === 0) return null;
     return `${waiting} alerts wait to be sent by ${this.channel.name} to ${this.channel.target}: ${this.#problem}`;
   }
@@ -61,11 +61,11 @@ export class Delivery {
   /** There may be something to deliver. */
   wake(): void {
     const { clock } = this.#options;
-    if (this.#sending !== null || this.#isArmed || this.#isStopped || this.#waiting.length === 0) return;
-    const dueMs = Math.max(clock.now() + this.channel.gatherMs, this.#notBeforeMs);
-    this.#isArmed = true;
+    if (this.#sending !== null || this.#isScheduled || this.#isStopped || this.#pending.length === 0) return;
+    const dueMs = Math.max(clock.now() + this.channel.batchDelayMs, this.#notBeforeMs);
+    this.#isScheduled = true;
     this.#cancelTimer = clock.setTimer(dueMs, () => {
-      this.#isArmed = false;
+      this.#isScheduled = false;
       this.#sending = this.#deliver().then(() => {
         this.#sending = null;
         this.wake();
@@ -74,26 +74,26 @@ export class Delivery {
   }
 
   /** @param isForGood - what waits is tried once more, since no other process will do so soon */
-  async stop(isForGood: boolean): Promise<void> {
+  async stop(isPermanent: boolean): Promise<void> {
     const { clock } = this.#options;
     this.#isStopped = true;
     this.#cancelTimer();
-    const cancel = clock.setTimer(clock.now() + LAST_MS, () => this.#aborter.abort());
+    const cancel = clock.setTimer(clock.now() + SHUTDOWN_TIMEOUT_MS, () => this.#aborter.abort());
     await this.#sending;
     const before = this.#failures;
-    const isWorthIt = (): boolean => !this.#aborter.signal.aborted && this.#failures <= before;
-    while (isForGood && isWorthIt() && this.#waiting.length > 0) await this.#deliver();
+    const canContinue = (): boolean => !this.#aborter.signal.aborted && this.#failures <= before;
+    while (isPermanent && canContinue() && this.#pending.length > 0) await this.#deliver();
     cancel();
     this.#aborter.abort();
   }
 
-  get #waiting(): readonly Alert[] {
+  get #pending(): readonly Alert[] {
     return this.#options.spool.pending(this.channel.name);
   }
 
   async #deliver(): Promise<void> {
     this.#options.spool.expire();
-    const alerts = this.#waiting.slice(0, this.channel.most);
+    const alerts = this.#pending.slice(0, this.channel.maxBatchSize);
     if (alerts.length > 0) await this.#send(alerts);
   }
 
@@ -103,24 +103,24 @@ export class Delivery {
     const fields = { channel: name, target, alerts: alerts.length };
     try {
       const warning = await this.channel.send(alerts, this.#aborter.signal);
-      spool.delivered(new Set(alerts.map(({ id }) => id)), name);
+      spool.markDelivered(new Set(alerts.map(({ id }) => id)), name);
       const tries = this.#failures === 0 ? '' : ` at try ${this.#failures + 1}`;
-      journal.note('info', 'alert', `${counted(alerts)} sent by ${name} to ${target}${tries}`, fields);
-      if (warning !== undefined) journal.note('warning', 'alert', `${name} to ${target}: ${warning}`, fields);
+      journal.log('info', 'alert', `${formatAlertCount(alerts)} sent by ${name} to ${target}${tries}`, fields);
+      if (warning !== undefined) journal.log('warning', 'alert', `${name} to ${target}: ${warning}`, fields);
       this.#failures = 0;
       this.#notBeforeMs = clock.now() + pauseMs;
     } catch (error) {
       this.#failures++;
       this.#problem = (error as Error).message;
-      const delayMs = retryDelayMs(this.#failures, this.#options.random());
+      const delayMs = getRetryDelayMs(this.#failures, this.#options.random());
       this.#notBeforeMs = clock.now() + delayMs;
       const next = `next try in ${Math.round(delayMs / 1000)} s`;
-      const message = `${counted(alerts)} not sent by ${name} to ${target}: ${this.#problem}; ${next}`;
-      journal.note('warning', 'alert', message, { ...fields, failures: this.#failures });
+      const message = `${formatAlertCount(alerts)} not sent by ${name} to ${target}: ${this.#problem}; ${next}`;
+      journal.log('warning', 'alert', message, { ...fields, failures: this.#failures });
     }
   }
 }
 
-function counted({ length }: readonly Alert[]): string {
+function formatAlertCount({ length }: readonly Alert[]): string {
   return length === 1 ? '1 alert' : `${length} alerts`;
 }

@@ -2,22 +2,26 @@
 import type { SecureContext } from 'node:tls';
 import type { AlertsConfig } from '../../../model/config/config.ts';
 import type { Alert } from '../../../model/status/alert.ts';
-import { systemTrust } from '../../checks/probes/tls-trust-store.ts';
+import { getSystemTrustStore } from '../../checks/probes/tls-trust-store.ts';
 import type { Channel } from './delivery.ts';
-import { mailText } from './mail-text.ts';
-import { masked } from './redact-secrets.ts';
+import { formatMail } from './mail-text.ts';
+import { redactSecrets } from './redact-secrets.ts';
 
 type Smtp = NonNullable<AlertsConfig['smtp']>;
 
 /** A failover comes as several alerts within a second or two, and is one mail. */
-const GATHER_MS = 2_000;
+const BATCH_DELAY_MS = 2_000;
 /** What flaps is told of once a minute. */
-const PAUSE_MS = 60_000;
+const MIN_MAIL_INTERVAL_MS = 60_000;
 /** What somebody would still read. */
-const MOST_ALERTS = 200;
+const MAX_ALERTS_PER_MAIL = 200;
 
 /** @param director - the name given in HELO unless `helo` says otherwise */
-export function mailChannel(smtp: Smtp, director: string, trust: () => SecureContext = systemTrust): Channel {
+export function createMailChannel(
+  smtp: Smtp,
+  director: string,
+  trust: () => SecureContext = getSystemTrustStore,
+): Channel {
   const { server, port, user, password } = smtp;
   const pass = password?.value ?? '';
   // As AUTH PLAIN sends them (RFC 4616).
@@ -25,16 +29,16 @@ export function mailChannel(smtp: Smtp, director: string, trust: () => SecureCon
   return {
     name: 'mail',
     target: `${server.includes(':') ? `[${server}]` : server}:${port}`,
-    gatherMs: GATHER_MS,
-    pauseMs: PAUSE_MS,
-    most: MOST_ALERTS,
+    batchDelayMs: BATCH_DELAY_MS,
+    pauseMs: MIN_MAIL_INTERVAL_MS,
+    maxBatchSize: MAX_ALERTS_PER_MAIL,
     async send(alerts, signal) {
       const limit = AbortSignal.timeout(smtp.timeoutMs);
       try {
         return await deliver(smtp, director, alerts, AbortSignal.any([signal, limit]), trust);
       } catch (error) {
         if (limit.aborted) throw new Error(`it was not taken within ${smtp.timeoutMs / 1000} s`);
-        throw new Error(masked((error as Error).message, secrets));
+        throw new Error(redactSecrets((error as Error).message, secrets));
       }
     },
   };
@@ -67,7 +71,7 @@ async function deliver(
   const { rejected } = await transport.sendMail({
     from,
     to: [...to],
-    ...mailText(alerts),
+    ...formatMail(alerts),
     // The same mail sent twice is known as the same.
     messageId: `<${alerts[0]?.id}.${alerts.length}@${from.slice(from.lastIndexOf('@') + 1)}>`,
     date: new Date(),
@@ -76,9 +80,9 @@ async function deliver(
     disableUrlAccess: true,
     signal,
   });
-  return rejected.length === 0 ? undefined : `refused for ${rejected.map(addressOf).join(', ')}`;
+  return rejected.length === 0 ? undefined : `refused for ${rejected.map(getMailAddress).join(', ')}`;
 }
 
-function addressOf(one: string | { readonly address: string }): string {
-  return typeof one === 'string' ? one : one.address;
+function getMailAddress(recipient: string | { readonly address: string }): string {
+  return typeof recipient === 'string' ? recipient : recipient.address;
 }

@@ -7,21 +7,21 @@ export interface MailText {
 }
 
 /** Subjects are shown in one line. */
-const LONGEST_SUBJECT = 160;
+const MAX_SUBJECT_LENGTH = 160;
 
 /** @param alerts - one at least, the oldest first */
-export function mailText(alerts: readonly Alert[]): MailText {
+export function formatMail(alerts: readonly Alert[]): MailText {
   const [first, last] = [alerts[0], alerts.at(-1)];
   const { cluster = '', director = '' } = first ?? {};
-  const what =
+  const summary =
     alerts.length === 1 ? (first?.message ?? '') : `${alerts.length} alerts of ${director}, the last: ${last?.message}`;
-  const subject = `[${cluster}] ${what}`;
+  const subject = `[${cluster}] ${summary}`;
   return {
-    subject: subject.length > LONGEST_SUBJECT ? `${subject.slice(0, LONGEST_SUBJECT - 1)}…` : subject,
-    text: `${alerts.map(line).join('\n')}\n\nCluster ${cluster}, director ${director}. What it looks like now: lvsctl status\n`,
+    subject: subject.length > MAX_SUBJECT_LENGTH ? `${subject.slice(0, MAX_SUBJECT_LENGTH - 1)}…` : subject,
+    text: `${alerts.map(formatAlertLine).join('\n')}\n\nCluster ${cluster}, director ${director}. What it looks like now: lvsctl status\n`,
   };
 }
 
-function line({ at, message }: Alert): string {
+function formatAlertLine({ at, message }: Alert): string {
   return `${new Date(at).toISOString().slice(0, 19).replace('T', ' ')} UTC  ${message}`;
 }

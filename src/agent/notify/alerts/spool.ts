@@ -7,18 +7,18 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Alert } from '../../../model/status/alert.ts';
 import type { Journal } from '../../runtime/journal.ts';
-import { readJson, writeJsonAside } from '../../runtime/json-file.ts';
-import { Turns } from '../../runtime/mutex.ts';
-import { accept, decimal, flag, list, nullable, object, oneOf, text } from '../../runtime/validator.ts';
+import { readJson, writeJsonAsync } from '../../runtime/json-file.ts';
+import { Mutex } from '../../runtime/mutex.ts';
+import { decimal, flag, list, nullable, object, oneOf, text, validate } from '../../runtime/validator.ts';
 
 export type ChannelName = 'mail' | 'webhook';
 
 /** Half a megabyte. */
-const MOST_ALERTS = 1_000;
+const MAX_ALERTS = 1_000;
 /** A weekend, on which nobody mends the mail server. */
-const LONGEST_MS = 3 * 24 * 3_600_000;
+const MAX_AGE_MS = 3 * 24 * 3_600_000;
 
-interface Spooled {
+interface SpoolEntry {
   readonly file: string;
   readonly alert: Alert;
   readonly pending: readonly ChannelName[];
@@ -26,7 +26,7 @@ interface Spooled {
   readonly since: number;
 }
 
-const spooledShape = object({
+const spoolEntrySchema = object({
   alert: object({
     schema: oneOf(1),
     id: text,
@@ -55,102 +55,104 @@ export interface SpoolOptions {
 
 export class Spool {
   readonly #options: SpoolOptions;
-  readonly #turns = new Turns();
-  #spooled: readonly Spooled[];
-  #number: number;
+  readonly #mutex = new Mutex();
+  #entries: readonly SpoolEntry[];
+  #sequence: number;
   #problem: string | undefined;
 
   constructor(options: SpoolOptions) {
     this.#options = options;
-    this.#spooled = this.#load();
-    this.#number = Math.max(0, ...this.#spooled.map(({ file }) => Number.parseInt(file, 10)));
+    this.#entries = this.#load();
+    this.#sequence = Math.max(0, ...this.#entries.map(({ file }) => Number.parseInt(file, 10)));
   }
 
   /** For one channel, the oldest first. */
   pending(channel: ChannelName): readonly Alert[] {
-    return this.#spooled.filter(({ pending }) => pending.includes(channel)).map(({ alert }) => alert);
+    return this.#entries.filter(({ pending }) => pending.includes(channel)).map(({ alert }) => alert);
   }
 
   /** The newest that speaks of the same. */
-  newest({ kind, name, service }: Pick<Alert, 'kind' | 'name' | 'service'>): Alert | undefined {
-    const isSame = ({ alert }: Spooled): boolean =>
+  findNewest({ kind, name, service }: Pick<Alert, 'kind' | 'name' | 'service'>): Alert | undefined {
+    const isSame = ({ alert }: SpoolEntry): boolean =>
       alert.kind === kind && alert.name === name && alert.service === service;
-    return this.#spooled.findLast(isSame)?.alert;
+    return this.#entries.findLast(isSame)?.alert;
   }
 
   /** @returns once it is on the disk, or cannot be */
   add(alert: Alert, pending: readonly ChannelName[]): Promise<void> {
-    this.#number++;
-    const file = `${String(this.#number).padStart(12, '0')}-${alert.id}.json`;
-    const spooled = { file, alert, pending, since: this.#options.wall() };
-    this.#spooled = [...this.#spooled, spooled];
-    const surplus = this.#spooled.slice(0, Math.max(0, this.#spooled.length - MOST_ALERTS));
-    if (surplus.length > 0) this.#drop(surplus, `more than ${MOST_ALERTS} alerts wait`);
-    return this.#write(spooled);
+    this.#sequence++;
+    const file = `${String(this.#sequence).padStart(12, '0')}-${alert.id}.json`;
+    const entry = { file, alert, pending, since: this.#options.wall() };
+    this.#entries = [...this.#entries, entry];
+    const surplus = this.#entries.slice(0, Math.max(0, this.#entries.length - MAX_ALERTS));
+    if (surplus.length > 0) this.#drop(surplus, `more than ${MAX_ALERTS} alerts wait`);
+    return this.#write(entry);
   }
 
   /** They have been delivered by this channel. */
-  delivered(ids: ReadonlySet<string>, channel: ChannelName): void {
-    this.#forget(channel, ({ alert }) => ids.has(alert.id));
+  markDelivered(ids: ReadonlySet<string>, channel: ChannelName): void {
+    this.#removeChannel(channel, ({ alert }) => ids.has(alert.id));
   }
 
   /** What waits for a channel that is no longer configured. */
   abandon(channel: ChannelName): void {
     const waiting = this.pending(channel).length;
     if (waiting === 0) return;
-    this.#forget(channel, () => true);
-    this.#options.journal.note('warning', 'alert', `${waiting} alerts by ${channel} are dropped: it is not configured`);
+    this.#removeChannel(channel, () => true);
+    this.#options.journal.log('warning', 'alert', `${waiting} alerts by ${channel} are dropped: it is not configured`);
   }
 
   expire(): void {
-    const oldest = this.#options.wall() - LONGEST_MS;
-    const old = this.#spooled.filter(({ since }) => since < oldest);
+    const oldest = this.#options.wall() - MAX_AGE_MS;
+    const old = this.#entries.filter(({ since }) => since < oldest);
     if (old.length > 0) this.#drop(old, 'they have waited for three days');
   }
 
   /** Waits for what is being written. */
-  settled(): Promise<void> {
-    return this.#turns.take(async () => {});
+  flush(): Promise<void> {
+    return this.#mutex.runExclusive(async () => {});
   }
 
-  #forget(channel: ChannelName, isMeant: (one: Spooled) => boolean): void {
-    const after = this.#spooled.map((one) =>
-      one.pending.includes(channel) && isMeant(one)
-        ? { ...one, pending: one.pending.filter((other) => other !== channel) }
-        : one,
+  #removeChannel(channel: ChannelName, matches: (spooled: SpoolEntry) => boolean): void {
+    const after = this.#entries.map((spooled) =>
+      spooled.pending.includes(channel) && matches(spooled)
+        ? { ...spooled, pending: spooled.pending.filter((other) => other !== channel) }
+        : spooled,
     );
-    const changed = after.filter((one, index) => one !== this.#spooled[index]);
-    this.#spooled = after.filter(({ pending }) => pending.length > 0);
-    for (const one of changed) void (one.pending.length > 0 ? this.#write(one) : this.#remove(one));
+    const changed = after.filter((spooled, index) => spooled !== this.#entries[index]);
+    this.#entries = after.filter(({ pending }) => pending.length > 0);
+    for (const spooled of changed) void (spooled.pending.length > 0 ? this.#write(spooled) : this.#remove(spooled));
   }
 
-  #drop(gone: readonly Spooled[], why: string): void {
-    this.#spooled = this.#spooled.filter((one) => !gone.includes(one));
-    for (const one of gone) void this.#remove(one);
-    this.#options.journal.note('error', 'alert', `${gone.length} alerts are lost: ${why}`, { alerts: gone.length });
+  #drop(dropped: readonly SpoolEntry[], reason: string): void {
+    this.#entries = this.#entries.filter((spooled) => !dropped.includes(spooled));
+    for (const spooled of dropped) void this.#remove(spooled);
+    this.#options.journal.log('error', 'alert', `${dropped.length} alerts are lost: ${reason}`, {
+      alerts: dropped.length,
+    });
   }
 
-  #write({ file, ...kept }: Spooled): Promise<void> {
-    return this.#perform(() => writeJsonAside(join(this.#options.folder, file), kept));
+  #write({ file, ...stored }: SpoolEntry): Promise<void> {
+    return this.#runFileOperation(() => writeJsonAsync(join(this.#options.folder, file), stored));
   }
 
-  #remove({ file }: Spooled): Promise<void> {
-    return this.#perform(() => rm(join(this.#options.folder, file), { force: true }));
+  #remove({ file }: SpoolEntry): Promise<void> {
+    return this.#runFileOperation(() => rm(join(this.#options.folder, file), { force: true }));
   }
 
   /** What cannot be written is sent all the same while this process lives. */
-  #perform(work: () => Promise<void>): Promise<void> {
-    return this.#turns.take(async () => {
+  #runFileOperation(work: () => Promise<void>): Promise<void> {
+    return this.#mutex.runExclusive(async () => {
       const problem = await work().then(
         () => undefined,
         (error: Error) => `alerts cannot be kept: ${error.message}`,
       );
-      if (problem !== undefined && problem !== this.#problem) this.#options.journal.note('error', 'alert', problem);
+      if (problem !== undefined && problem !== this.#problem) this.#options.journal.log('error', 'alert', problem);
       this.#problem = problem;
     });
   }
 
-  #load(): Spooled[] {
+  #load(): SpoolEntry[] {
     const { folder, journal } = this.#options;
     try {
       mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -158,20 +160,20 @@ export class Spool {
         .sort()
         .flatMap((file) => this.#read(file));
     } catch (error) {
-      journal.note('error', 'alert', `${folder} is not readable: ${(error as Error).message}`);
+      journal.log('error', 'alert', `${folder} is not readable: ${(error as Error).message}`);
       return [];
     }
   }
 
   /** A file that is none of ours, or half of one, is taken away. */
-  #read(file: string): Spooled[] {
+  #read(file: string): SpoolEntry[] {
     const path = join(this.#options.folder, file);
     try {
       if (!/^\d+-[\w-]+\.json$/.test(file)) throw new Error('not the name of an alert');
-      return [{ file, ...accept(spooledShape, readJson(path), 'alert') }];
+      return [{ file, ...validate(spoolEntrySchema, readJson(path), 'alert') }];
     } catch (error) {
-      const why = (error as Error).message;
-      this.#options.journal.note('error', 'alert', `${path} is no alert and was passed over: ${why}`);
+      const reason = (error as Error).message;
+      this.#options.journal.log('error', 'alert', `${path} is no alert and was passed over: ${reason}`);
       rmSync(path, { force: true, recursive: true });
       return [];
     }

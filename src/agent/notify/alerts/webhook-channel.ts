@@ -4,49 +4,49 @@ import { request as requestHttps } from 'node:https';
 import type { SecureContext } from 'node:tls';
 import type { AlertsConfig } from '../../../model/config/config.ts';
 import type { Alert } from '../../../model/status/alert.ts';
-import { systemTrust } from '../../checks/probes/tls-trust-store.ts';
+import { getSystemTrustStore } from '../../checks/probes/tls-trust-store.ts';
 import type { Channel } from './delivery.ts';
-import { masked } from './redact-secrets.ts';
+import { redactSecrets } from './redact-secrets.ts';
 
 /** For the whole exchange. */
 const TIMEOUT_MS = 10_000;
 
-export function webhookChannel(
+export function createWebhookChannel(
   { url, headers }: NonNullable<AlertsConfig['webhook']>,
-  trust: () => SecureContext = systemTrust,
+  trust: () => SecureContext = getSystemTrustStore,
 ): Channel {
   const target = new URL(url);
   // Many hooks carry their token in the URL.
   const secrets = [
     ...Object.values(headers).map(({ value }) => value),
-    ...[url, target.pathname + target.search, target.password].filter((one) => one.length > 1),
+    ...[url, target.pathname + target.search, target.password].filter((candidate) => candidate.length > 1),
   ];
-  const given = Object.fromEntries(Object.entries(headers).map(([name, { value }]) => [name, value]));
+  const customHeaders = Object.fromEntries(Object.entries(headers).map(([name, { value }]) => [name, value]));
   return {
     name: 'webhook',
     target: target.host,
-    gatherMs: 0,
+    batchDelayMs: 0,
     pauseMs: 0,
-    most: 1,
+    maxBatchSize: 1,
     async send(alerts, signal) {
-      const refusals: string[] = [];
+      const rejections: string[] = [];
       try {
-        for (const alert of alerts) refusals.push(...(await post(target, given, alert, signal, trust)));
+        for (const alert of alerts) rejections.push(...(await post(target, customHeaders, alert, signal, trust)));
       } catch (error) {
-        throw new Error(masked((error as Error).message, secrets));
+        throw new Error(redactSecrets((error as Error).message, secrets));
       }
-      return refusals.length === 0 ? undefined : refusals.join('; ');
+      return rejections.length === 0 ? undefined : rejections.join('; ');
     },
   };
 }
 
 /** Of this alert and not of who sends it: it would be refused for ever, and all that come after it would wait. */
-const REFUSALS = [400, 413, 415, 422];
+const PERMANENT_FAILURE_STATUSES = [400, 413, 415, 422];
 
 /** @returns why it was refused for good, or nothing */
 async function post(
   url: URL,
-  given: Readonly<Record<string, string>>,
+  customHeaders: Readonly<Record<string, string>>,
   alert: Alert,
   stop: AbortSignal,
   trust: () => SecureContext,
@@ -54,9 +54,10 @@ async function post(
   const limit = AbortSignal.timeout(TIMEOUT_MS);
   const signal = AbortSignal.any([stop, limit]);
   try {
-    const status = await statusOf(url, given, alert, signal, trust);
+    const status = await sendRequest(url, customHeaders, alert, signal, trust);
     if (status >= 300 && status < 400) throw new Error(`it answers ${status}, and redirects are not followed`);
-    if (REFUSALS.includes(status)) return [`it refuses the alert (${status}), which is given up: ${alert.message}`];
+    if (PERMANENT_FAILURE_STATUSES.includes(status))
+      return [`it refuses the alert (${status}), which is given up: ${alert.message}`];
     if (status < 200 || status >= 300) throw new Error(`it answers ${status}`);
     return [];
   } catch (error) {
@@ -64,9 +65,9 @@ async function post(
   }
 }
 
-function statusOf(
+function sendRequest(
   url: URL,
-  given: Readonly<Record<string, string>>,
+  customHeaders: Readonly<Record<string, string>>,
   alert: Alert,
   signal: AbortSignal,
   trust: () => SecureContext,
@@ -75,7 +76,7 @@ function statusOf(
   const headers = {
     'User-Agent': 'lvs-agent',
     'Content-Type': 'application/json',
-    ...given,
+    ...customHeaders,
     'Content-Length': body.length,
   };
   const plain = { method: 'POST', headers, signal, agent: false } as const;

@@ -1,29 +1,36 @@
 /** Moves that wait while commands run: bounded, so that an instance that flaps does not put them off for ever. Pure. */
-import type { Move } from '../state-changes.ts';
-import type { Subject, Told } from '../vrrp-subject.ts';
+import type { StateChange } from '../state-changes.ts';
+import type { NotifiedState, VrrpSubject } from '../vrrp-subject.ts';
 import type { ServiceSubject } from './service-subject.ts';
 
 /** Of a virtual router, or of a service. */
-export type AnyMove = Move<Subject | ServiceSubject>;
+export type AnyStateChange = StateChange<VrrpSubject | ServiceSubject>;
 
 /** A failover there and back is four at most. */
-export const MOST_WAITING = 8;
+export const MAX_QUEUED_CHANGES = 8;
 
-export interface Queued<M> {
+export interface QueueResult<M> {
   readonly waiting: readonly M[];
   /** States that will not be told. */
-  readonly passedOver: readonly Told[];
+  readonly skipped: readonly NotifiedState[];
 }
 
 /** @param last - what is being told, or was told last, before all that waits */
-export function queued<M extends AnyMove>(waiting: readonly M[], move: M, last: Told | undefined): Queued<M> {
-  if (waiting.length < MOST_WAITING) return { waiting: [...waiting, move], passedOver: [] };
-  return collapsed([...waiting, move], last);
+export function enqueueChange<M extends AnyStateChange>(
+  waiting: readonly M[],
+  change: M,
+  last: NotifiedState | undefined,
+): QueueResult<M> {
+  if (waiting.length < MAX_QUEUED_CHANGES) return { waiting: [...waiting, change], skipped: [] };
+  return collapseQueue([...waiting, change], last);
 }
 
 /** Only where it all ends counts, and not even that when it is where it began. */
-export function collapsed<M extends AnyMove>(waiting: readonly M[], last: Told | undefined): Queued<M> {
-  const move = waiting.at(-1);
-  const kept = move === undefined || move.to === last ? [] : [move];
-  return { waiting: kept, passedOver: waiting.slice(0, waiting.length - kept.length).map(({ to }) => to) };
+export function collapseQueue<M extends AnyStateChange>(
+  waiting: readonly M[],
+  last: NotifiedState | undefined,
+): QueueResult<M> {
+  const change = waiting.at(-1);
+  const kept = change === undefined || change.to === last ? [] : [change];
+  return { waiting: kept, skipped: waiting.slice(0, waiting.length - kept.length).map(({ to }) => to) };
 }

@@ -2,11 +2,11 @@
 import type { RunProgram } from '../../runtime/script-runner.ts';
 
 /** @returns as `run`; what waits and is aborted meanwhile is not started */
-export function fewAtOnce(run: RunProgram, most: number): RunProgram {
+export function limitConcurrency(run: RunProgram, limit: number): RunProgram {
   const waiting: (() => void)[] = [];
   let running = 0;
   return async (program, signal) => {
-    if (running >= most) await new Promise<void>((resolve) => waiting.push(resolve));
+    if (running >= limit) await new Promise<void>((resolve) => waiting.push(resolve));
     else running++;
     try {
       return await run(program, signal);

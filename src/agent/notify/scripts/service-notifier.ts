@@ -7,24 +7,24 @@ import { join } from 'node:path';
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { Quorum } from '../../checks/health/quorum.ts';
-import { quorumCause } from '../../checks/health/service-events.ts';
-import { isHeld, type Member, type ServiceStanding } from '../../checks/health/service-health.ts';
+import { describeQuorum } from '../../checks/health/service-events.ts';
+import { isKeptByFailOpen, type ServiceHealth, type ServiceMember } from '../../checks/health/service-health.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import type { Journal } from '../../runtime/journal.ts';
 import type { RunProgram } from '../../runtime/script-runner.ts';
-import { ToldStore } from '../last-notified-store.ts';
-import { subjectKey, type Told } from '../vrrp-subject.ts';
-import { fewAtOnce } from './concurrency-limit.ts';
+import { LastNotifiedStore } from '../last-notified-store.ts';
+import { type NotifiedState, toSubjectKey } from '../vrrp-subject.ts';
+import { limitConcurrency } from './concurrency-limit.ts';
 import { Notifier } from './notifier.ts';
-import type { Where } from './notify-command.ts';
-import { realserverName, type ServiceSubject, serviceSubjectsOf } from './service-subject.ts';
+import type { NotificationOrigin } from './notify-command.ts';
+import { formatRealserverName, listServiceSubjects, type ServiceSubject } from './service-subject.ts';
 
 /** Commands of all services together. */
-const AT_ONCE = 8;
+const MAX_CONCURRENT_COMMANDS = 8;
 /** What changes within this is one write. */
-const WRITE_MS = 100;
+const WRITE_DELAY_MS = 100;
 
-export interface ServiceNoticesOptions {
+export interface ServiceNotifierOptions {
   readonly clock: Clock;
   readonly journal: Journal;
   readonly runProgram: RunProgram;
@@ -32,56 +32,61 @@ export interface ServiceNoticesOptions {
   readonly runtimeFolder: string;
 }
 
-export class ServiceNotices {
+export class ServiceNotifier {
   readonly #clock: Clock;
-  readonly #told: ToldStore;
+  readonly #lastNotified: LastNotifiedStore;
   readonly #notifier: Notifier;
   #subjects: ReadonlyMap<string, ServiceSubject> = new Map();
 
-  constructor({ clock, journal, runProgram, runtimeFolder }: ServiceNoticesOptions) {
+  constructor({ clock, journal, runProgram, runtimeFolder }: ServiceNotifierOptions) {
     this.#clock = clock;
-    this.#told = new ToldStore(
+    this.#lastNotified = new LastNotifiedStore(
       join(runtimeFolder, 'services-notified.json'),
       journal,
-      (write) => void clock.setTimer(clock.now() + WRITE_MS, write),
+      (write) => void clock.setTimer(clock.now() + WRITE_DELAY_MS, write),
     );
-    this.#notifier = new Notifier({ clock, journal, run: fewAtOnce(runProgram, AT_ONCE), told: this.#told });
+    this.#notifier = new Notifier({
+      clock,
+      journal,
+      run: limitConcurrency(runProgram, MAX_CONCURRENT_COMMANDS),
+      lastNotified: this.#lastNotified,
+    });
   }
 
-  configure(where: Where, config: Config): void {
-    const subjects = serviceSubjectsOf(config);
-    this.#subjects = new Map(subjects.map((subject) => [subjectKey(subject), subject]));
-    this.#told.keep((key) => this.#subjects.has(key));
-    this.#notifier.configure(where, subjects);
+  configure(origin: NotificationOrigin, config: Config): void {
+    const subjects = listServiceSubjects(config);
+    this.#subjects = new Map(subjects.map((subject) => [toSubjectKey(subject), subject]));
+    this.#lastNotified.retain((key) => this.#subjects.has(key));
+    this.#notifier.configure(origin, subjects);
   }
 
   /** Of its commands; unknown where it has none. */
-  toldQuorum(service: string): Quorum {
-    const state = this.#told.last(subjectKey({ type: 'QUORUM', name: service }))?.state;
+  getNotifiedQuorum(service: string): Quorum {
+    const state = this.#lastNotified.get(toSubjectKey({ type: 'QUORUM', name: service }))?.state;
     return state === 'UP' ? 'up' : state === 'DOWN' ? 'down' : 'unknown';
   }
 
   /** After a look at a service. Only what a check has said is told; whoever is served though its checks fail is not down. */
-  look(service: ServiceConfig, members: readonly Member[], standing: ServiceStanding): void {
-    if (standing.quorum !== 'unknown') {
-      this.#tell({ type: 'QUORUM', name: service.name }, standing.quorum, quorumCause(service, standing));
+  onEvaluated(service: ServiceConfig, members: readonly ServiceMember[], health: ServiceHealth): void {
+    if (health.quorum !== 'unknown') {
+      this.#notify({ type: 'QUORUM', name: service.name }, health.quorum, describeQuorum(service, health));
     }
     for (const { name: realserver, verdict, isPresumed, error } of members) {
-      if (verdict === 'unknown' || isPresumed || isHeld(standing, realserver)) continue;
+      if (verdict === 'unknown' || isPresumed || isKeptByFailOpen(health, realserver)) continue;
       const cause = error ?? 'its checks pass';
-      this.#tell({ type: 'REALSERVER', name: realserverName(service.name, realserver) }, verdict, cause);
+      this.#notify({ type: 'REALSERVER', name: formatRealserverName(service.name, realserver) }, verdict, cause);
     }
   }
 
-  async stop(isForGood: boolean): Promise<void> {
-    await this.#notifier.stop(isForGood, this.#clock.wall());
-    this.#told.flush();
+  async stop(isPermanent: boolean): Promise<void> {
+    await this.#notifier.stop(isPermanent, this.#clock.wall());
+    this.#lastNotified.flush();
   }
 
-  #tell(one: Pick<ServiceSubject, 'type' | 'name'>, state: 'up' | 'down', cause: string): void {
-    const subject = this.#subjects.get(subjectKey(one));
+  #notify(identity: Pick<ServiceSubject, 'type' | 'name'>, state: 'up' | 'down', cause: string): void {
+    const subject = this.#subjects.get(toSubjectKey(identity));
     if (subject === undefined) return;
-    const to: Told = state === 'up' ? 'UP' : 'DOWN';
-    this.#notifier.take({ subject, to, cause, priority: 0, at: this.#clock.wall(), seen: 'transition' });
+    const to: NotifiedState = state === 'up' ? 'UP' : 'DOWN';
+    this.#notifier.onStateChange({ subject, to, cause, priority: 0, at: this.#clock.wall(), seen: 'transition' });
   }
 }

@@ -20,41 +20,41 @@ export interface ServiceSubject {
 }
 
 /** Those that have commands. The commands of a quorum are run by the user of `notify`. */
-export function serviceSubjectsOf({ services }: Pick<Config, 'services'>): ServiceSubject[] {
+export function listServiceSubjects({ services }: Pick<Config, 'services'>): ServiceSubject[] {
   return services.flatMap((service) => {
-    const realservers = service.realservers.map(({ name }) => realserverSubject(service, name));
-    return [quorumSubject(service), ...realservers].filter(
+    const realservers = service.realservers.map(({ name }) => buildRealserverSubject(service, name));
+    return [buildQuorumSubject(service), ...realservers].filter(
       ({ commands }) => commands.up !== null || commands.down !== null,
     );
   });
 }
 
-export function realserverName(service: string, realserver: string): string {
+export function formatRealserverName(service: string, realserver: string): string {
   return `${realserver} of ${service}`;
 }
 
-function quorumSubject(service: ServiceConfig): ServiceSubject {
+function buildQuorumSubject(service: ServiceConfig): ServiceSubject {
   const { up, down, onStop } = service.quorum;
   return {
     type: 'QUORUM',
     name: service.name,
     realserver: null,
-    ...shared(service),
+    ...getCommonFields(service),
     commands: { up, down, stop: onStop === 'down' ? down : null },
   };
 }
 
-function realserverSubject(service: ServiceConfig, realserver: string): ServiceSubject {
+function buildRealserverSubject(service: ServiceConfig, realserver: string): ServiceSubject {
   const { up, down } = service.notify;
   return {
     type: 'REALSERVER',
-    name: realserverName(service.name, realserver),
+    name: formatRealserverName(service.name, realserver),
     realserver,
-    ...shared(service),
+    ...getCommonFields(service),
     commands: { up, down, stop: null },
   };
 }
 
-function shared({ name, listen, notify: { user } }: ServiceConfig) {
+function getCommonFields({ name, listen, notify: { user } }: ServiceConfig) {
   return { service: name, vips: [...new Set(listen.map(({ address }) => address))], user };
 }

@@ -7,85 +7,94 @@ import type { Address } from '../../../model/address.ts';
 import type { VirtualAddress } from '../protocol/instance-setup.ts';
 
 /** At a time, so that adverts and timers get their turn in between: about half a millisecond of sending. */
-const MOST_AT_A_TIME = 64;
+const MAX_BATCH_SIZE = 64;
 
-interface Waiting {
-  readonly one: VirtualAddress;
+interface PendingAnnouncement {
+  readonly vip: VirtualAddress;
   readonly rounds: number;
   readonly intervalMs: number;
 }
 
-interface Line {
+interface InterfaceQueue {
   /** In the order of their turns. */
-  readonly waiting: Map<Address, Waiting>;
+  readonly pending: Map<Address, PendingAnnouncement>;
   lastAtMs: number;
   lastIntervalMs: number;
 }
 
 export class AnnouncementQueue {
   /** By interface. */
-  readonly #lines = new Map<string, Line>();
+  readonly #queues = new Map<string, InterfaceQueue>();
 
   /** Rounds that wait already count: causes that meet are not added up, so that the queue cannot grow beyond its longest. */
   add(addresses: readonly VirtualAddress[], rounds: number, intervalMs: number): void {
     if (rounds === 0) return;
-    for (const one of addresses) {
-      const { waiting } = this.#line(one.interface);
-      const before = waiting.get(one.address);
-      waiting.set(one.address, { one, rounds: Math.max(rounds, before?.rounds ?? 0), intervalMs });
+    for (const address of addresses) {
+      const { pending } = this.#getQueue(address.interface);
+      const before = pending.get(address.address);
+      pending.set(address.address, { vip: address, rounds: Math.max(rounds, before?.rounds ?? 0), intervalMs });
     }
   }
 
   /** Those that are no longer ours are never announced again. */
-  forget(addresses: readonly VirtualAddress[]): void {
-    for (const { address, interface: on } of addresses) this.#lines.get(on)?.waiting.delete(address);
+  remove(addresses: readonly VirtualAddress[]): void {
+    for (const { address, interface: interfaceName } of addresses)
+      this.#queues.get(interfaceName)?.pending.delete(address);
   }
 
   /** Takes out those whose turn it is now. */
-  take(nowMs: number): VirtualAddress[] {
+  takeDue(nowMs: number): VirtualAddress[] {
     const taken: VirtualAddress[] = [];
-    for (const line of this.#lines.values())
-      for (let next = first(line); isDue(line, next, nowMs) && taken.length < MOST_AT_A_TIME; next = first(line))
-        taken.push(turn(line, next, nowMs));
+    for (const queue of this.#queues.values())
+      for (let next = peek(queue); isDue(queue, next, nowMs) && taken.length < MAX_BATCH_SIZE; next = peek(queue))
+        taken.push(dequeue(queue, next, nowMs));
     return taken;
   }
 
   /** When the next one is due, perhaps already; null: none waits. */
   nextAtMs(): number | null {
-    const times = [...this.#lines.values()].flatMap((line) => {
-      const next = first(line);
-      return next === undefined ? [] : [freeAtMs(line, next)];
+    const times = [...this.#queues.values()].flatMap((queue) => {
+      const next = peek(queue);
+      return next === undefined ? [] : [earliestSendMs(queue, next)];
     });
     return times.length === 0 ? null : Math.min(...times);
   }
 
-  #line(on: string): Line {
-    const known = this.#lines.get(on);
-    if (known !== undefined) return known;
-    const line: Line = { waiting: new Map(), lastAtMs: Number.NEGATIVE_INFINITY, lastIntervalMs: 0 };
-    this.#lines.set(on, line);
-    return line;
+  #getQueue(interfaceName: string): InterfaceQueue {
+    const existing = this.#queues.get(interfaceName);
+    if (existing !== undefined) return existing;
+    const queue: InterfaceQueue = { pending: new Map(), lastAtMs: Number.NEGATIVE_INFINITY, lastIntervalMs: 0 };
+    this.#queues.set(interfaceName, queue);
+    return queue;
   }
 }
 
-function first({ waiting }: Line): Waiting | undefined {
-  return waiting.values().next().value;
+function peek({ pending }: InterfaceQueue): PendingAnnouncement | undefined {
+  return pending.values().next().value;
 }
 
 /** The longer of the pauses that the two ask for. */
-function freeAtMs({ lastAtMs, lastIntervalMs }: Line, { intervalMs }: Waiting): number {
+function earliestSendMs({ lastAtMs, lastIntervalMs }: InterfaceQueue, { intervalMs }: PendingAnnouncement): number {
   return lastAtMs + Math.max(lastIntervalMs, intervalMs);
 }
 
-function isDue(line: Line, next: Waiting | undefined, nowMs: number): next is Waiting {
-  return next !== undefined && nowMs >= freeAtMs(line, next);
+function isDue(
+  queue: InterfaceQueue,
+  next: PendingAnnouncement | undefined,
+  nowMs: number,
+): next is PendingAnnouncement {
+  return next !== undefined && nowMs >= earliestSendMs(queue, next);
 }
 
 /** What has rounds left goes to the end of its line. */
-function turn(line: Line, { one, rounds, intervalMs }: Waiting, nowMs: number): VirtualAddress {
-  line.waiting.delete(one.address);
-  if (rounds > 1) line.waiting.set(one.address, { one, rounds: rounds - 1, intervalMs });
-  line.lastAtMs = nowMs;
-  line.lastIntervalMs = intervalMs;
-  return one;
+function dequeue(
+  queue: InterfaceQueue,
+  { vip, rounds, intervalMs }: PendingAnnouncement,
+  nowMs: number,
+): VirtualAddress {
+  queue.pending.delete(vip.address);
+  if (rounds > 1) queue.pending.set(vip.address, { vip, rounds: rounds - 1, intervalMs });
+  queue.lastAtMs = nowMs;
+  queue.lastIntervalMs = intervalMs;
+  return vip;
 }

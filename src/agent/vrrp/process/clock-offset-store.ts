@@ -5,9 +5,9 @@
  */
 import { renameSync, writeFileSync } from 'node:fs';
 import { readJson } from '../../runtime/json-file.ts';
-import { accept, decimal, object, record, type Shape } from '../../runtime/validator.ts';
+import { decimal, object, record, type Schema, validate } from '../../runtime/validator.ts';
 
-export interface Clocks {
+export interface ClockOffsets {
   /** CLOCK_MONOTONIC ms. */
   readonly atMs: number;
   /** By instance: our time in its advertisements less the monotonic one, ms. */
@@ -16,25 +16,25 @@ export interface Clocks {
   readonly senders: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
 
-export interface KeptClocks {
+export interface ClockOffsetStore {
   /** undefined: there are none that can be used. */
-  read(nowMs: number): Clocks | undefined;
-  write(clocks: Clocks): void;
+  read(nowMs: number): ClockOffsets | undefined;
+  write(clocks: ClockOffsets): void;
 }
 
 /** Moments before 2286, and monotonic ones of a machine that has run for as long. */
 const offset = decimal(-1e13, 1e13);
-const shape: Shape<Clocks> = object({
+const clockOffsetsSchema: Schema<ClockOffsets> = object({
   atMs: decimal(0, 1e13),
   signing: record(offset),
   senders: record(record(offset)),
 });
 
-export function keptClocks(path: string): KeptClocks {
+export function openClockOffsetStore(path: string): ClockOffsetStore {
   return {
     read(nowMs) {
       try {
-        const clocks = accept(shape, readJson(path) ?? {}, path);
+        const clocks = validate(clockOffsetsSchema, readJson(path) ?? {}, path);
         return clocks.atMs <= nowMs ? clocks : undefined; // else of another boot
       } catch {
         return undefined;

@@ -3,37 +3,37 @@ import type { Clock } from '../../kernel/clock.ts';
 import type { Effect } from '../protocol/instance-state.ts';
 import type { Router, RouterEvent } from '../protocol/router.ts';
 import type { FromVrrp } from '../protocol/supervisor-messages.ts';
-import type { Neighbours } from './address-prober.ts';
+import type { AddressProber } from './address-prober.ts';
 import type { Log } from './journal-log.ts';
-import type { SilentAddresses } from './lame-duck-addresses.ts';
-import type { Sockets } from './raw-sockets.ts';
+import type { LameDuckAddresses } from './lame-duck-addresses.ts';
+import type { VrrpSockets } from './raw-sockets.ts';
 import type { VirtualAddresses } from './virtual-addresses.ts';
 
 /** What happens on its own and the supervisor is told. */
-export type News = Extract<FromVrrp, { type: 'transition' | 'hand-over' | 'relay' }>;
+export type SupervisorNotification = Extract<FromVrrp, { type: 'transition' | 'hand-over' | 'relay' }>;
 
-export interface PerformerOptions {
+export interface EffectExecutorOptions {
   readonly clock: Clock;
   readonly log: Log;
-  readonly sockets: Sockets;
+  readonly sockets: VrrpSockets;
   readonly virtual: VirtualAddresses;
-  readonly neighbours: Neighbours;
-  readonly silent: SilentAddresses;
+  readonly neighbours: AddressProber;
+  readonly silent: LameDuckAddresses;
   /** Says whether anybody heard it. */
-  readonly tell: (news: News) => boolean;
+  readonly notifySupervisor: (notification: SupervisorNotification) => boolean;
   /** Something that comes of an effect; taken when all effects are performed. */
   readonly dispatch: (event: RouterEvent) => void;
 }
 
-export class Performer {
-  readonly #options: PerformerOptions;
+export class EffectExecutor {
+  readonly #options: EffectExecutorOptions;
 
-  constructor(options: PerformerOptions) {
+  constructor(options: EffectExecutorOptions) {
     this.#options = options;
   }
 
   /** @param before - the step that brought it about, @param after - what it made */
-  perform(effect: Effect, before: Router, after: Router): void {
+  execute(effect: Effect, before: Router, after: Router): void {
     const { virtual, neighbours, silent, log } = this.#options;
     switch (effect.type) {
       case 'send':
@@ -41,16 +41,16 @@ export class Performer {
         break;
       case 'add-addresses':
       case 'refresh-addresses':
-        virtual.hold(effect.addresses, effect.lifetimeSeconds);
+        virtual.addOrRenew(effect.addresses, effect.lifetimeSeconds);
         break;
       case 'delete-addresses':
         virtual.release(effect.addresses);
         break;
       case 'silence-addresses':
-        silent.silence(effect.addresses, effect.lifetimeSeconds);
+        silent.moveToLoopback(effect.addresses, effect.lifetimeSeconds);
         break;
       case 'unsilence-addresses':
-        silent.unsilence(effect.addresses);
+        silent.removeFromLoopback(effect.addresses);
         break;
       case 'prepare-relay':
         this.#prepareRelay(effect);
@@ -62,7 +62,7 @@ export class Performer {
         virtual.announce(effect.addresses, effect.rounds, effect.intervalMs);
         break;
       case 'probe':
-        neighbours.ask(effect.interface, effect.addresses);
+        neighbours.probe(effect.interface, effect.addresses);
         break;
       case 'transition':
         this.#transition(effect, after);
@@ -74,33 +74,34 @@ export class Performer {
 
   /** The instance as it was when it spoke: a configuration may have put another in its place. */
   #send(effect: Extract<Effect, { type: 'send' }>, before: Router, after: Router): void {
-    const { instance, interface: on, advertisement } = effect;
+    const { instance, interface: interfaceName, advertisement } = effect;
     const { vrid, version } = advertisement;
-    const speaker = [after, before]
+    const senderSetup = [after, before]
       .flatMap(({ instances }) => instances[instance]?.setup ?? [])
-      .find((setup) => setup.interface === on && setup.vrid === vrid && setup.version === version);
+      .find((setup) => setup.interface === interfaceName && setup.vrid === vrid && setup.version === version);
     // one that holds nothing any more says so from its own MAC: switches are not to look for the virtual one here
     const isVirtual = advertisement.priority === 0 || after.instances[instance]?.holdsAddresses === true;
-    if (speaker !== undefined) this.#options.sockets.send(speaker, advertisement, isVirtual);
+    if (senderSetup !== undefined) this.#options.sockets.send(senderSetup, advertisement, isVirtual);
   }
 
   #prepareRelay({ instance, to }: Extract<Effect, { type: 'prepare-relay' }>): void {
     // nobody there who could relay: then nothing is waited for
-    if (!this.#options.tell({ type: 'relay', instance, to })) this.#options.dispatch({ type: 'relay-ready', instance });
+    if (!this.#options.notifySupervisor({ type: 'relay', instance, to }))
+      this.#options.dispatch({ type: 'relay-ready', instance });
   }
 
   #handOver({ instance, outcome, cause }: Extract<Effect, { type: 'hand-over' }>): void {
-    const { log, tell } = this.#options;
+    const { log, notifySupervisor } = this.#options;
     const what = outcome === 'begun' ? 'hands over' : 'is still MASTER';
     log(outcome === 'begun' ? 'notice' : 'warning', `${instance} ${what}`, { instance, cause });
-    tell({ type: 'hand-over', instance, outcome, cause });
+    notifySupervisor({ type: 'hand-over', instance, outcome, cause });
   }
 
   #transition({ instance, from, to, cause }: Extract<Effect, { type: 'transition' }>, after: Router): void {
-    const { clock, log, tell } = this.#options;
+    const { clock, log, notifySupervisor } = this.#options;
     const level = to === 'FAULT' ? 'warning' : 'notice';
     log(level, `${instance} is ${to}`, { instance, from, to, cause });
     const priority = after.instances[instance]?.priority ?? 0;
-    tell({ type: 'transition', instance, from, to, cause, at: clock.wall(), priority });
+    notifySupervisor({ type: 'transition', instance, from, to, cause, at: clock.wall(), priority });
   }
 }

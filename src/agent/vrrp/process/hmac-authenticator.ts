@@ -7,61 +7,66 @@ import { createHmac } from 'node:crypto';
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { HmacKey } from '../../../model/config/hmac-key.ts';
-import { hmacWindowMs } from '../../../model/config/hmac-time-window.ts';
+import { getHmacWindowMs } from '../../../model/config/hmac-time-window.ts';
 import type { Clock } from '../../kernel/clock.ts';
-import { type HmacSha256, trailerOf } from '../../wire/vrrp-hmac.ts';
+import { buildTrailer, type HmacSha256 } from '../../wire/vrrp-hmac.ts';
 import { nextSequence, type SigningClock } from '../protocol/hmac-signing-clock.ts';
-import { authenticityOf } from '../protocol/hmac-verification.ts';
+import { verifyHmac } from '../protocol/hmac-verification.ts';
 import {
-  believed,
-  isAgreed,
-  isFormer,
-  keyOf,
-  protectionOf,
-  type Ring,
-  type Rings,
-  ringFor,
-  signingKey,
+  getHmacKey,
+  getHmacSettings,
+  getSigningKey,
+  isFormerKey,
+  isSendingWantedKey,
+  type KeyRotation,
+  type KeyRotations,
+  listAcceptedSettings,
+  startRotation,
 } from '../protocol/key-rotation.ts';
 import type { Acceptance, Authenticate } from '../protocol/packet-validation.ts';
-import { type Sender, senderFrom, setBackMs, type Tolerance } from '../protocol/replay-protection.ts';
+import {
+  type ClockTolerance,
+  getSetBackThresholdMs,
+  restoreSenderState,
+  type SenderState,
+} from '../protocol/replay-protection.ts';
 import type { HmacReport } from '../protocol/supervisor-messages.ts';
-import type { KeptClocks } from './clock-offset-store.ts';
+import type { ClockOffsetStore } from './clock-offset-store.ts';
 import type { Log } from './journal-log.ts';
 import type { Sign } from './raw-sockets.ts';
 
 /** How often clocks are kept; at once when one moves by more than the second. */
-const [KEEP_MS, MOVED_MS] = [10_000, 500] as const;
+const [SAVE_INTERVAL_MS, SAVE_ON_DRIFT_MS] = [10_000, 500] as const;
 
 const hmac: HmacSha256 = (key, bytes) => createHmac('sha256', key).update(bytes).digest();
 
-interface Guarded {
-  ring: Ring;
+interface InstanceHmacState {
+  rotation: KeyRotation;
   keys: readonly HmacKey[];
   signing: HmacKey | null;
-  tolerance: Tolerance;
+  tolerance: ClockTolerance;
   /** All that listen are of ours. */
-  followed: boolean;
+  allPeersManaged: boolean;
   clock: SigningClock | undefined;
-  readonly senders: Map<Address, Sender>;
+  readonly senders: Map<Address, SenderState>;
   /** CLOCK_MONOTONIC ms. */
-  formerMs: number | null;
+  formerKeySeenMs: number | null;
 }
 
-export class Signatures {
+export class HmacAuthenticator {
   readonly #clock: Clock;
   readonly #log: Log;
-  readonly #kept: KeptClocks | undefined;
-  readonly #guarded = new Map<string, Guarded>();
-  #stored: Rings = {};
-  #keptMs = Number.NEGATIVE_INFINITY;
+  readonly #offsetStore: ClockOffsetStore | undefined;
+  readonly #instances = new Map<string, InstanceHmacState>();
+  #stored: KeyRotations = {};
+  #savedAtMs = Number.NEGATIVE_INFINITY;
   /** What was kept last, by instance and source. */
-  readonly #offsets = new Map<string, number>();
+  readonly #savedOffsets = new Map<string, number>();
 
-  constructor(clock: Clock, log: Log, kept: KeptClocks | undefined) {
+  constructor(clock: Clock, log: Log, offsetStore: ClockOffsetStore | undefined) {
     this.#clock = clock;
     this.#log = log;
-    this.#kept = kept;
+    this.#offsetStore = offsetStore;
   }
 
   /** Another configuration: what it does not name is kept until {@link keep}, for its last words. */
@@ -69,134 +74,136 @@ export class Signatures {
     for (const instance of config.instances) {
       if (!instance.speakers.some(({ director }) => director === self)) continue;
       const { name, advertIntervalMs: intervalMs, foreignPeers } = instance;
-      const before = this.#stored[name] ?? this.#guarded.get(name)?.ring;
-      const guarded = this.#guarded.get(name) ?? this.#begun(name);
-      const windowMs = hmacWindowMs(intervalMs);
-      guarded.followed = foreignPeers.length === 0;
-      guarded.tolerance = { windowMs, intervalMs, setBackMs: setBackMs(guarded.followed, windowMs) };
-      this.#guarded.set(name, guarded);
-      this.#put(name, guarded, ringFor(before, protectionOf(instance)));
+      const before = this.#stored[name] ?? this.#instances.get(name)?.rotation;
+      const state = this.#instances.get(name) ?? this.#createState(name);
+      const windowMs = getHmacWindowMs(intervalMs);
+      state.allPeersManaged = foreignPeers.length === 0;
+      state.tolerance = { windowMs, intervalMs, setBackMs: getSetBackThresholdMs(state.allPeersManaged, windowMs) };
+      this.#instances.set(name, state);
+      this.#applyRotation(name, state, startRotation(before, getHmacSettings(instance)));
     }
   }
 
   /** What the supervisor has stored; it holds for what is configured now and later. */
-  protect(rings: Rings): void {
-    this.#stored = rings;
-    for (const [name, guarded] of this.#guarded) {
-      const stored = rings[name];
-      if (stored !== undefined) this.#put(name, guarded, ringFor(stored, guarded.ring.wanted));
+  setKeyRotations(rotations: KeyRotations): void {
+    this.#stored = rotations;
+    for (const [name, state] of this.#instances) {
+      const stored = rotations[name];
+      if (stored !== undefined) this.#applyRotation(name, state, startRotation(stored, state.rotation.wanted));
     }
   }
 
   /** Forgets instances that are no longer there. */
-  keep(instances: ReadonlySet<string>): void {
-    for (const name of this.#guarded.keys()) if (!instances.has(name)) this.#guarded.delete(name);
+  retainOnly(instances: ReadonlySet<string>): void {
+    for (const name of this.#instances.keys()) if (!instances.has(name)) this.#instances.delete(name);
   }
 
   readonly authenticate: Authenticate = (instance, signed) => {
-    const guarded = this.#guarded.get(instance);
-    if (guarded === undefined || guarded.keys.length === 0) return undefined;
-    const { keys, ring, tolerance, senders } = guarded;
-    const isBelieved = believed(ring).some((one) => one === null || one.mode !== 'enforce');
-    const guard = { keys, unsigned: isBelieved ? 'believed' : 'refused', tolerance, senders } as const;
-    return authenticityOf(signed, guard, this.#moment(), hmac);
+    const state = this.#instances.get(instance);
+    if (state === undefined || state.keys.length === 0) return undefined;
+    const { keys, rotation, tolerance, senders } = state;
+    const acceptsUnsigned = listAcceptedSettings(rotation).some(
+      (candidate) => candidate === null || candidate.mode !== 'enforce',
+    );
+    const guard = { keys, unsigned: acceptsUnsigned ? 'believed' : 'refused', tolerance, senders } as const;
+    return verifyHmac(signed, guard, this.#readClocks(), hmac);
   };
 
   /** Remembers what came of a packet. */
-  heard(source: Address, accepted: Exclude<Acceptance, { verdict: 'foreign' }>): void {
-    const guarded = this.#guarded.get(accepted.instance);
-    if (guarded === undefined || guarded.keys.length === 0) return;
+  recordPacket(source: Address, accepted: Exclude<Acceptance, { verdict: 'foreign' }>): void {
+    const state = this.#instances.get(accepted.instance);
+    if (state === undefined || state.keys.length === 0) return;
     const sender = accepted.verdict === 'accepted' ? accepted.signed?.sender : accepted.sender;
-    if (sender !== undefined) guarded.senders.set(source, sender);
+    if (sender !== undefined) state.senders.set(source, sender);
     if (accepted.verdict === 'dropped' || accepted.signed === undefined) return;
-    if (isFormer(guarded.ring, accepted.signed.key)) guarded.formerMs = this.#clock.now();
-    if (sender !== undefined) this.#noteOffset(`${accepted.instance} ${source}`, sender.offsetMs);
+    if (isFormerKey(state.rotation, accepted.signed.key)) state.formerKeySeenMs = this.#clock.now();
+    if (sender !== undefined) this.#saveOffsetIfDue(`${accepted.instance} ${source}`, sender.offsetMs);
   }
 
   readonly sign: Sign = (instance, source) => {
-    const guarded = this.#guarded.get(instance);
-    const key = guarded?.signing;
-    if (guarded === undefined || key === undefined || key === null) return undefined;
+    const state = this.#instances.get(instance);
+    const key = state?.signing;
+    if (state === undefined || key === undefined || key === null) return undefined;
     return (message) => {
-      const next = nextSequence(guarded.clock, this.#moment(), guarded.tolerance.windowMs, guarded.followed);
-      guarded.clock = next.clock;
-      this.#noteOffset(instance, next.clock.offsetMs);
-      return trailerOf(message, { source, keyId: key.id, key: key.bytes, sequence: next.sequence }, hmac);
+      const next = nextSequence(state.clock, this.#readClocks(), state.tolerance.windowMs, state.allPeersManaged);
+      state.clock = next.clock;
+      this.#saveOffsetIfDue(instance, next.clock.offsetMs);
+      return buildTrailer(message, { source, keyId: key.id, key: key.bytes, sequence: next.sequence }, hmac);
     };
   };
 
   /** null: nothing is signed. @param offsetMs of the wall clock from the monotonic one */
   report(instance: string, offsetMs: number): HmacReport | null {
-    const guarded = this.#guarded.get(instance);
-    if (guarded === undefined || guarded.keys.length === 0) return null;
-    const { ring, signing, formerMs } = guarded;
+    const state = this.#instances.get(instance);
+    if (state === undefined || state.keys.length === 0) return null;
+    const { rotation, signing, formerKeySeenMs } = state;
     return {
-      mode: ring.wanted?.mode ?? 'off',
-      keyId: keyOf(ring.wanted)?.id ?? null,
+      mode: rotation.wanted?.mode ?? 'off',
+      keyId: getHmacKey(rotation.wanted)?.id ?? null,
       signsWith: signing?.id ?? null,
-      agreed: isAgreed(ring),
-      settled: ring.former.length === 0,
-      formerAt: formerMs === null ? null : Math.round(formerMs + offsetMs),
+      agreed: isSendingWantedKey(rotation),
+      settled: rotation.former.length === 0,
+      formerAt: formerKeySeenMs === null ? null : Math.round(formerKeySeenMs + offsetMs),
     };
   }
 
   /** The next process goes on from here. */
   stop(): void {
-    if (this.#keptMs !== Number.NEGATIVE_INFINITY) this.#write();
+    if (this.#savedAtMs !== Number.NEGATIVE_INFINITY) this.#saveOffsets();
   }
 
-  #put(name: string, guarded: Guarded, ring: Ring): void {
-    const signing = signingKey(ring);
-    if (guarded.signing?.id !== signing?.id && (guarded.signing !== null || signing !== null))
+  #applyRotation(name: string, state: InstanceHmacState, rotation: KeyRotation): void {
+    const signing = getSigningKey(rotation);
+    if (state.signing?.id !== signing?.id && (state.signing !== null || signing !== null))
       this.#log('notice', `${name} ${signing === null ? 'does not sign' : `signs with key ${signing.id}`}`, {
         instance: name,
       });
-    guarded.ring = ring;
-    guarded.signing = signing;
-    guarded.keys = believed(ring).flatMap((one) => keyOf(one) ?? []);
+    state.rotation = rotation;
+    state.signing = signing;
+    state.keys = listAcceptedSettings(rotation).flatMap((item) => getHmacKey(item) ?? []);
   }
 
   /** One that goes on where an earlier process stopped, if there was one. */
-  #begun(name: string): Guarded {
-    const kept = this.#kept?.read(this.#clock.now());
-    const own = kept?.signing[name];
-    const senders = Object.entries(kept?.senders[name] ?? {}).map(
-      ([source, offsetMs]) => [source as Address, senderFrom(offsetMs, kept?.atMs ?? 0)] as const,
+  #createState(name: string): InstanceHmacState {
+    const saved = this.#offsetStore?.read(this.#clock.now());
+    const own = saved?.signing[name];
+    const senders = Object.entries(saved?.senders[name] ?? {}).map(
+      ([source, offsetMs]) => [source as Address, restoreSenderState(offsetMs, saved?.atMs ?? 0)] as const,
     );
     return {
-      ring: { wanted: null, sends: null, former: [] },
+      rotation: { wanted: null, sends: null, former: [] },
       keys: [],
       signing: null,
       tolerance: { windowMs: 0, intervalMs: 0, setBackMs: 0 },
-      followed: true,
-      clock: own === undefined || kept === undefined ? undefined : { offsetMs: own, atMs: kept.atMs, last: null },
+      allPeersManaged: true,
+      clock: own === undefined || saved === undefined ? undefined : { offsetMs: own, atMs: saved.atMs, last: null },
       senders: new Map(senders),
-      formerMs: null,
+      formerKeySeenMs: null,
     };
   }
 
-  #moment(): { readonly nowMs: number; readonly wallMs: number } {
+  #readClocks(): { readonly nowMs: number; readonly wallMs: number } {
     return { nowMs: this.#clock.now(), wallMs: this.#clock.wall() };
   }
 
-  #noteOffset(key: string, offsetMs: number): void {
-    if (this.#kept === undefined) return;
+  #saveOffsetIfDue(key: string, offsetMs: number): void {
+    if (this.#offsetStore === undefined) return;
     const nowMs = this.#clock.now();
-    const moved = Math.abs(offsetMs - (this.#offsets.get(key) ?? Number.POSITIVE_INFINITY));
-    if (nowMs - this.#keptMs < KEEP_MS && moved < MOVED_MS) return;
-    this.#offsets.set(key, offsetMs);
-    this.#write();
+    const driftMs = Math.abs(offsetMs - (this.#savedOffsets.get(key) ?? Number.POSITIVE_INFINITY));
+    if (nowMs - this.#savedAtMs < SAVE_INTERVAL_MS && driftMs < SAVE_ON_DRIFT_MS) return;
+    this.#savedOffsets.set(key, offsetMs);
+    this.#saveOffsets();
   }
 
-  #write(): void {
-    this.#keptMs = this.#clock.now();
+  #saveOffsets(): void {
+    this.#savedAtMs = this.#clock.now();
     const signing: Record<string, number> = {};
     const senders: Record<string, Record<string, number>> = {};
-    for (const [name, guarded] of this.#guarded) {
-      if (guarded.clock !== undefined) signing[name] = guarded.clock.offsetMs;
-      const known = [...guarded.senders].filter(([, { mark }]) => mark !== null);
+    for (const [name, state] of this.#instances) {
+      if (state.clock !== undefined) signing[name] = state.clock.offsetMs;
+      const known = [...state.senders].filter(([, { lastSequence }]) => lastSequence !== null);
       senders[name] = Object.fromEntries(known.map(([source, { offsetMs }]) => [source, offsetMs]));
     }
-    this.#kept?.write({ atMs: this.#keptMs, signing, senders });
+    this.#offsetStore?.write({ atMs: this.#savedAtMs, signing, senders });
   }
 }

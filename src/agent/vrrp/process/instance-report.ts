@@ -2,43 +2,46 @@
 import type { Clock } from '../../kernel/clock.ts';
 import type { Instance } from '../protocol/instance-state.ts';
 import type { Router } from '../protocol/router.ts';
-import type { InstanceReport, StrangerReport, TrackerReport } from '../protocol/supervisor-messages.ts';
-import { watchedBy } from '../protocol/tracking.ts';
-import type { Signatures } from './hmac-authenticator.ts';
-import type { HeardOf } from './last-packets.ts';
-import type { Hearing } from './packet-receiver.ts';
-import type { HeardStranger } from './unknown-router-table.ts';
+import type { InstanceReport, TrackerReport, UnknownRouterReport } from '../protocol/supervisor-messages.ts';
+import { listTrackerStatuses } from '../protocol/tracking.ts';
+import type { HmacAuthenticator } from './hmac-authenticator.ts';
+import type { InstanceLastPackets } from './last-packets.ts';
+import type { PacketReceiver } from './packet-receiver.ts';
+import type { UnknownRouterEntry } from './unknown-router-table.ts';
 
 /** @param clock turns the machine's monotonic times into epoch ones. */
-export function reportOf(
+export function buildInstanceReports(
   router: Router,
-  { heard, strangers }: Pick<Hearing, 'heard' | 'strangers'>,
-  signatures: Pick<Signatures, 'report'>,
+  { lastPackets, unknownRouters }: Pick<PacketReceiver, 'lastPackets' | 'unknownRouters'>,
+  signatures: Pick<HmacAuthenticator, 'report'>,
   clock: Pick<Clock, 'now' | 'wall'>,
 ): InstanceReport[] {
   const offsetMs = clock.wall() - clock.now();
   return Object.values(router.instances).map((instance) => {
-    const trackers = watchedBy(instance.setup, router.around).map(
+    const trackers = listTrackerStatuses(instance.setup, router.around).map(
       ({ kind, name, weight, state, isDown }): TrackerReport => ({ kind, name, weight, state, isDown }),
     );
     const { name } = instance.setup;
     return {
-      ...instanceReport(instance, offsetMs),
-      ...heardReport(heard.of(name), offsetMs),
+      ...buildInstanceReport(instance, offsetMs),
+      ...buildLastPacketsReport(lastPackets.get(name), offsetMs),
       trackers,
       hmac: signatures.report(name, offsetMs),
       owners: router.probing?.[name]?.owners ?? [],
-      strangers: strangers.of(name, clock.now()).map((one) => strangerReport(one, offsetMs)),
+      strangers: unknownRouters.list(name, clock.now()).map((stranger) => buildUnknownRouterReport(stranger, offsetMs)),
     };
   });
 }
 
-function strangerReport({ sinceMs, atMs, ...stranger }: HeardStranger, offsetMs: number): StrangerReport {
-  return { ...stranger, since: Math.round(sinceMs + offsetMs), at: Math.round(atMs + offsetMs) };
+function buildUnknownRouterReport(
+  { sinceMs, atMs, ...unknownRouter }: UnknownRouterEntry,
+  offsetMs: number,
+): UnknownRouterReport {
+  return { ...unknownRouter, since: Math.round(sinceMs + offsetMs), at: Math.round(atMs + offsetMs) };
 }
 
-function heardReport(
-  { accepted, dropped }: HeardOf,
+function buildLastPacketsReport(
+  { accepted, dropped }: InstanceLastPackets,
   offsetMs: number,
 ): Pick<InstanceReport, 'lastAdvert' | 'lastDropped'> {
   const at = ({ atMs }: { readonly atMs: number }): number => Math.round(atMs + offsetMs);
@@ -50,18 +53,18 @@ function heardReport(
   };
 }
 
-function instanceReport(instance: Instance, offsetMs: number): InstanceReport {
+function buildInstanceReport(instance: Instance, offsetMs: number): InstanceReport {
   const { virtualMac } = instance.setup;
   const { setup, state, cause, priority, master, advertsSent, advertsReceived, dropped, waitingFor } = instance;
   const { handingOver, lameDuck } = instance;
-  const wall = (ms: number): number => Math.round(ms + offsetMs);
+  const toEpochMs = (ms: number): number => Math.round(ms + offsetMs);
   return {
     name: setup.name,
     vrid: setup.vrid,
     version: setup.version,
     interface: setup.interface,
     state,
-    since: wall(instance.sinceMs),
+    since: toEpochMs(instance.sinceMs),
     cause,
     priority,
     basePriority: setup.basePriority,
@@ -78,12 +81,12 @@ function instanceReport(instance: Instance, offsetMs: number): InstanceReport {
       ? {}
       : {
           handingOver: {
-            since: wall(handingOver.sinceMs),
-            deadline: wall(handingOver.deadlineMs),
+            since: toEpochMs(handingOver.sinceMs),
+            deadline: toEpochMs(handingOver.deadlineMs),
             cause: handingOver.cause,
           },
         }),
-    ...(lameDuck === null ? {} : { lameDuckUntil: wall(lameDuck.untilMs) }),
+    ...(lameDuck === null ? {} : { lameDuckUntil: toEpochMs(lameDuck.untilMs) }),
     ...(virtualMac === undefined ? {} : { virtualMac: { interface: virtualMac.interface, mac: virtualMac.mac } }),
   };
 }

@@ -1,38 +1,38 @@
 /** Reads interfaces and addresses whenever the kernel says that they changed: many events, one reading. */
 import type { Addresses } from '../../kernel/addresses.ts';
-import { type Log, onChange } from './journal-log.ts';
-import type { Host } from './network-snapshot.ts';
+import { createChangeLogger, type Log } from './journal-log.ts';
+import type { NetworkSnapshot } from './network-snapshot.ts';
 
-export interface HostWatchOptions {
+export interface InterfaceWatcherOptions {
   readonly addresses: Addresses;
   readonly log: Log;
   readonly afterInput: (fn: () => void) => void;
   /** An address that comes and is one of these needs no reading: we put it there, or renewed it. */
   readonly isVip: (address: string) => boolean;
-  readonly onChange: (host: Host) => void;
+  readonly onChange: (host: NetworkSnapshot) => void;
 }
 
-export class HostWatch {
-  readonly #options: HostWatchOptions;
-  readonly #say: ReturnType<typeof onChange>;
+export class InterfaceWatcher {
+  readonly #options: InterfaceWatcherOptions;
+  readonly #logChange: ReturnType<typeof createChangeLogger>;
   readonly #unwatch: () => void;
-  #isPlanned = false;
+  #isScheduled = false;
   #isStopped = false;
 
-  constructor(options: HostWatchOptions) {
+  constructor(options: InterfaceWatcherOptions) {
     this.#options = options;
-    this.#say = onChange(options.log);
+    this.#logChange = createChangeLogger(options.log);
     this.#unwatch = options.addresses.watch({
-      onLink: () => this.#plan(),
+      onLink: () => this.#scheduleRead(),
       onAddress: ({ address }, change) => {
-        if (change === 'deleted' || !options.isVip(address)) this.#plan();
+        if (change === 'deleted' || !options.isVip(address)) this.#scheduleRead();
       },
-      onLost: () => this.#plan(),
+      onLost: () => this.#scheduleRead(),
     });
   }
 
   /** @throws KernelError */
-  read(): Host {
+  read(): NetworkSnapshot {
     const { addresses } = this.#options;
     return { links: addresses.links(), addresses: addresses.addresses() };
   }
@@ -42,22 +42,22 @@ export class HostWatch {
     this.#unwatch();
   }
 
-  #plan(): void {
-    if (this.#isPlanned) return;
-    this.#isPlanned = true;
+  #scheduleRead(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     this.#options.afterInput(() => {
-      this.#isPlanned = false;
-      if (!this.#isStopped) this.#tell();
+      this.#isScheduled = false;
+      if (!this.#isStopped) this.#readAndNotify();
     });
   }
 
   /** A reading that fails is told, and made up for at the next event; what is held stays held. */
-  #tell(): void {
+  #readAndNotify(): void {
     try {
       this.#options.onChange(this.read());
-      this.#say('reading of interfaces', 'error', undefined);
+      this.#logChange('reading of interfaces', 'error', undefined);
     } catch (error) {
-      this.#say('reading of interfaces', 'error', (error as Error).message);
+      this.#logChange('reading of interfaces', 'error', (error as Error).message);
     }
   }
 }

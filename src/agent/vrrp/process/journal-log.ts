@@ -11,12 +11,12 @@ export type Log = (level: Level, message: string, fields?: Fields) => void;
 /** syslog(3). */
 const PRIORITIES: Readonly<Record<Level, number>> = { error: 3, warning: 4, notice: 5, info: 6, debug: 7 };
 
-export function logLine(level: Level, message: string, fields: Fields = {}): string {
-  const pairs = Object.entries(fields).map(([key, value]) => ` ${key}=${quoted(String(value))}`);
+export function formatLogLine(level: Level, message: string, fields: Fields = {}): string {
+  const pairs = Object.entries(fields).map(([key, value]) => ` ${key}=${quoteIfNeeded(String(value))}`);
   return `<${PRIORITIES[level]}>${oneLine(message)}${pairs.join('')}\n`;
 }
 
-function quoted(value: string): string {
+function quoteIfNeeded(value: string): string {
   return /^[\w.:/[\]+,-]+$/.test(value) ? value : JSON.stringify(value);
 }
 
@@ -25,17 +25,19 @@ function oneLine(text: string): string {
 }
 
 /** Things remembered by {@link onChange}: keys can hold addresses of packets, and those are for anybody to choose. */
-const REMEMBERED = 256;
+const MAX_LOG_KEYS = 256;
 
 /** Says a thing when it changes, not every time: one warning for a failure that repeats with each advertisement. */
-export function onChange(log: Log): (key: string, level: Level, message: string | undefined, fields?: Fields) => void {
+export function createChangeLogger(
+  log: Log,
+): (key: string, level: Level, message: string | undefined, fields?: Fields) => void {
   const last = new Map<string, string>();
   return (key, level, message, fields) => {
     if (message === undefined) {
       if (last.delete(key)) log('info', 'works again', { what: key });
       return;
     }
-    if (last.get(key) === message || (last.size >= REMEMBERED && !last.has(key))) return;
+    if (last.get(key) === message || (last.size >= MAX_LOG_KEYS && !last.has(key))) return;
     last.set(key, message);
     log(level, message, fields);
   };

@@ -6,39 +6,39 @@
 import type { Address } from '../../../model/address.ts';
 import type { DropReason } from '../protocol/packet-validation.ts';
 
-interface Packet {
+interface PacketInfo {
   readonly source: Address;
   /** Monotonic. */
   readonly atMs: number;
 }
 
-export interface HeardOf {
+export interface InstanceLastPackets {
   /** The last advertisement that counted. */
-  readonly accepted: (Packet & { readonly priority: number }) | null;
+  readonly accepted: (PacketInfo & { readonly priority: number }) | null;
   /** The last one dropped, by reason. */
-  readonly dropped: Readonly<Partial<Record<DropReason, Packet>>>;
+  readonly dropped: Readonly<Partial<Record<DropReason, PacketInfo>>>;
 }
 
-const NOTHING: HeardOf = { accepted: null, dropped: {} };
+const NO_PACKETS: InstanceLastPackets = { accepted: null, dropped: {} };
 
-export class Heard {
-  readonly #heard = new Map<string, HeardOf>();
+export class LastPackets {
+  readonly #byInstance = new Map<string, InstanceLastPackets>();
 
-  of(instance: string): HeardOf {
-    return this.#heard.get(instance) ?? NOTHING;
+  get(instance: string): InstanceLastPackets {
+    return this.#byInstance.get(instance) ?? NO_PACKETS;
   }
 
   accepted(instance: string, source: Address, priority: number, atMs: number): void {
-    this.#heard.set(instance, { ...this.of(instance), accepted: { source, priority, atMs } });
+    this.#byInstance.set(instance, { ...this.get(instance), accepted: { source, priority, atMs } });
   }
 
   dropped(instance: string, reason: DropReason, source: Address, atMs: number): void {
-    const before = this.of(instance);
-    this.#heard.set(instance, { ...before, dropped: { ...before.dropped, [reason]: { source, atMs } } });
+    const before = this.get(instance);
+    this.#byInstance.set(instance, { ...before, dropped: { ...before.dropped, [reason]: { source, atMs } } });
   }
 
   /** Forgets instances that are no longer there. */
-  keep(instances: ReadonlySet<string>): void {
-    for (const name of this.#heard.keys()) if (!instances.has(name)) this.#heard.delete(name);
+  retainOnly(instances: ReadonlySet<string>): void {
+    for (const name of this.#byInstance.keys()) if (!instances.has(name)) this.#byInstance.delete(name);
   }
 }

@@ -3,15 +3,15 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Config } from '../../../model/config/config.ts';
 import { WAIT_FOR_PEERS_MS } from '../../../model/config/peer-sync.ts';
-import { readRings } from '../../config/hmac-state-file.ts';
+import { readHmacState } from '../../config/hmac-state-file.ts';
 import type { ServiceManager } from '../../kernel/systemd-notify.ts';
 import { readJson } from '../../runtime/json-file.ts';
 import type { FromVrrp, ToVrrp } from '../protocol/supervisor-messages.ts';
-import { type Machinery, VrrpLoop } from './event-loop.ts';
-import { RecordingSwitch } from './recording-control.ts';
+import { type LoopDependencies, VrrpLoop } from './event-loop.ts';
+import { RecordingControl } from './recording-control.ts';
 import { LinkServer } from './supervisor-socket.ts';
 
-export interface Paths {
+export interface VrrpProcessPaths {
   /** `{generation, hash, self, config}`, written by the supervisor. */
   readonly config: string;
   readonly socket: string;
@@ -28,48 +28,52 @@ interface AgentConfigFile {
   readonly config: Config;
 }
 
-const REPORT_MS = 1_000;
+const REPORT_INTERVAL_MS = 1_000;
 
 /** @returns stops: called with whether the roles are given away; resolves when they are, and all is closed. */
-export function serve(
-  paths: Paths,
-  machinery: Machinery,
+export function startVrrpProcess(
+  paths: VrrpProcessPaths,
+  dependencies: LoopDependencies,
   manager: ServiceManager,
 ): (release: boolean) => Promise<void> {
-  const { clock, log } = machinery;
-  const loop = new VrrpLoop(machinery, (news) => {
-    const isHeard = link.tell(news);
-    if (news.type !== 'relay') link.tell(loop.report());
-    return isHeard;
+  const { clock, log } = dependencies;
+  const loop = new VrrpLoop(dependencies, (notification) => {
+    const isDelivered = link.broadcast(notification);
+    if (notification.type !== 'relay') link.broadcast(loop.report());
+    return isDelivered;
   });
   const link = new LinkServer(
     paths.socket,
     {
-      onMessage: (message, answer) => answerTo(message, answer, () => configure(loop, paths, machinery)),
+      onMessage: (message, reply) => handleMessage(message, reply, () => loadConfig(loop, paths, dependencies)),
       greeting: () => loop.report(),
     },
     log,
   );
-  const answerTo = (message: ToVrrp, answer: (message: FromVrrp) => void, again: () => string | null): void => {
-    if (message.type === 'config') answer({ type: 'configured', error: again() });
-    else if (message.type === 'protections') protect(loop, paths, machinery);
-    else if (message.type !== 'record') loop.take(message);
-    else if (message.on) answer(recording.start());
-    else void recording.end('asked').then(answer);
+  const handleMessage = (
+    message: ToVrrp,
+    reply: (message: FromVrrp) => void,
+    reloadConfig: () => string | null,
+  ): void => {
+    if (message.type === 'config') reply({ type: 'configured', error: reloadConfig() });
+    else if (message.type === 'protections') loadKeyRotations(loop, paths, dependencies);
+    else if (message.type !== 'record') loop.handleMessage(message);
+    else if (message.on) reply(recording.start());
+    else void recording.end('asked').then(reply);
   };
-  const recording = new RecordingSwitch(loop, () => {
+  const recording = new RecordingControl(loop, () => {
     return { folder: join(dirname(paths.config), 'recordings'), log, wallMs: clock.wall() };
   });
   if (paths.record) recording.start();
-  awaitSupervisor(loop, paths, machinery);
-  configure(loop, paths, machinery);
+  holdUntilSupervisorReports(loop, paths, dependencies);
+  loadConfig(loop, paths, dependencies);
   let cancel = (): void => undefined;
-  const beat = (): void => {
-    link.tell(loop.report());
+  const heartbeat = (): void => {
+    link.broadcast(loop.report());
     manager.watchdog();
-    cancel = clock.setTimer(clock.now() + REPORT_MS, beat);
+    cancel = clock.setTimer(clock.now() + REPORT_INTERVAL_MS, heartbeat);
   };
-  beat();
+  heartbeat();
   manager.ready();
   return async (release) => {
     manager.stopping();
@@ -81,7 +85,7 @@ export function serve(
 }
 
 /** Whether this stop is for good: the unit's ExecStop leaves a mark. */
-export function isHandover({ handover }: Paths): boolean {
+export function isHandoverRequested({ handover }: VrrpProcessPaths): boolean {
   return existsSync(handover);
 }
 
@@ -89,15 +93,15 @@ export function isHandover({ handover }: Paths): boolean {
  * A director of several may have been away while the others were given another configuration: it adopts what it holds already,
  * and takes nothing more before its supervisor has told who is held, two seconds at most.
  */
-function awaitSupervisor(loop: VrrpLoop, { config }: Paths, { clock }: Machinery): void {
+function holdUntilSupervisorReports(loop: VrrpLoop, { config }: VrrpProcessPaths, { clock }: LoopDependencies): void {
   if (!existsSync(join(dirname(config), 'exchange.key'))) return;
   const untilMs = clock.now() + WAIT_FOR_PEERS_MS;
   const reason = 'word from the supervisor about the other directors';
-  loop.take({ type: 'holds', holds: [{ instance: null, reason, untilMs, endsAlone: false }] });
+  loop.handleMessage({ type: 'holds', holds: [{ instance: null, reason, untilMs, endsAlone: false }] });
 }
 
 /** @returns why the old configuration stays in force, or null. A file that is not there yet is no error: one will be sent. */
-function configure(loop: VrrpLoop, paths: Paths, { log }: Machinery): string | null {
+function loadConfig(loop: VrrpLoop, paths: VrrpProcessPaths, { log }: LoopDependencies): string | null {
   try {
     const file = readJson(paths.config);
     if (file === undefined) {
@@ -105,7 +109,7 @@ function configure(loop: VrrpLoop, paths: Paths, { log }: Machinery): string | n
       return null;
     }
     const { self, config } = file as AgentConfigFile;
-    protect(loop, paths, { log });
+    loadKeyRotations(loop, paths, { log });
     loop.configure(config, self);
     return null;
   } catch (error) {
@@ -116,10 +120,14 @@ function configure(loop: VrrpLoop, paths: Paths, { log }: Machinery): string | n
 }
 
 /** One that cannot be read changes nothing: what was known of it goes on. */
-function protect(loop: VrrpLoop, { config, protections }: Paths, { log }: Pick<Machinery, 'log'>): void {
+function loadKeyRotations(
+  loop: VrrpLoop,
+  { config, protections }: VrrpProcessPaths,
+  { log }: Pick<LoopDependencies, 'log'>,
+): void {
   try {
-    const rings = readRings({ rings: protections, lastGood: join(dirname(config), 'last-good.json') });
-    if (rings !== undefined) loop.protect(rings);
+    const rotations = readHmacState({ hmacState: protections, lastGood: join(dirname(config), 'last-good.json') });
+    if (rotations !== undefined) loop.setKeyRotations(rotations);
   } catch (error) {
     log('error', 'it is not known how advertisements were signed', { error: (error as Error).message });
   }

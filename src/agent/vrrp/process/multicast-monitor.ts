@@ -4,56 +4,57 @@
  */
 import type { VrrpNetwork, VrrpSocket } from '../../kernel/vrrp-socket.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
-import { type Log, onChange } from './journal-log.ts';
+import { createChangeLogger, type Log } from './journal-log.ts';
 import type { OnPacket } from './raw-sockets.ts';
 
-interface Open {
+interface OpenSocket {
   readonly socket: VrrpSocket;
   setups: readonly InstanceSetup[];
 }
 
-export class Overhearing {
+export class MulticastMonitor {
   readonly #network: VrrpNetwork;
   readonly #onPacket: OnPacket;
-  readonly #say: ReturnType<typeof onChange>;
-  readonly #open = new Map<string, Open>();
+  readonly #logChange: ReturnType<typeof createChangeLogger>;
+  readonly #open = new Map<string, OpenSocket>();
 
   constructor(network: VrrpNetwork, onPacket: OnPacket, log: Log) {
     this.#network = network;
     this.#onPacket = onPacket;
-    this.#say = onChange(log);
+    this.#logChange = createChangeLogger(log);
   }
 
   /** Opens what is missing, closes what nobody needs. */
-  follow(setups: readonly InstanceSetup[]): void {
-    const wanted = Map.groupBy(setups.filter(isUnicast), keyOf);
+  update(setups: readonly InstanceSetup[]): void {
+    const wanted = Map.groupBy(setups.filter(isUnicast), toSocketKey);
     for (const [key, { socket }] of this.#open) {
       if (wanted.has(key)) continue;
       socket.close();
       this.#open.delete(key);
     }
-    for (const [key, some] of wanted) {
-      const known = this.#open.get(key);
-      if (known === undefined) this.#listen(key, some);
-      else known.setups = some;
+    for (const [key, socketSetups] of wanted) {
+      const existing = this.#open.get(key);
+      if (existing === undefined) this.#listen(key, socketSetups);
+      else existing.setups = socketSetups;
     }
   }
 
   close(): void {
-    this.follow([]);
+    this.update([]);
   }
 
   #listen(key: string, setups: readonly InstanceSetup[]): void {
-    const { interface: on, family, source = null, group } = setups[0] ?? {};
-    if (on === undefined || family === undefined || source === null || group === undefined) return;
+    const { interface: interfaceName, family, source = null, group } = setups[0] ?? {};
+    if (interfaceName === undefined || family === undefined || source === null || group === undefined) return;
     const socket = this.#network.open(
-      { interface: on, family, source, transport: 'multicast', group },
+      { interface: interfaceName, family, source, transport: 'multicast', group },
       {
         onPacket: (packet) => {
           // what is sent to us comes to the socket that speaks, too
           if (packet.destination === group) this.#onPacket(packet, this.#open.get(key)?.setups ?? []);
         },
-        onError: ({ message }) => this.#say(`multicast on ${on}`, 'info', message, { interface: on }),
+        onError: ({ message }) =>
+          this.#logChange(`multicast on ${interfaceName}`, 'info', message, { interface: interfaceName }),
       },
     );
     this.#open.set(key, { socket, setups });
@@ -64,6 +65,6 @@ function isUnicast({ transport, source }: InstanceSetup): boolean {
   return transport === 'unicast' && source !== null;
 }
 
-function keyOf({ interface: on, family, source, group }: InstanceSetup): string {
-  return [on, family, source, group].join(' ');
+function toSocketKey({ interface: interfaceName, family, source, group }: InstanceSetup): string {
+  return [interfaceName, family, source, group].join(' ');
 }

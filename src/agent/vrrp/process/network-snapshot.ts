@@ -2,36 +2,38 @@
 import type { KernelAddress, Link } from '../../kernel/addresses.ts';
 import type { FoundAddress } from '../protocol/address-adoption.ts';
 import type { HostAddress } from '../protocol/resolve-setups.ts';
-import type { InterfaceNow } from '../protocol/tracking.ts';
+import type { InterfaceState } from '../protocol/tracking.ts';
 
-export interface Host {
+export interface NetworkSnapshot {
   readonly links: readonly Link[];
   readonly addresses: readonly KernelAddress[];
 }
 
 /** What an interface begins with that we made for a virtual MAC (IFLA_IFALIAS); the virtual router's VRID follows. */
-export const VIRTUAL_MARK = 'lvs-agent: virtual router ';
+export const VIRTUAL_MAC_ALIAS_PREFIX = 'lvs-agent: virtual router ';
 
 /** Whether we made it. */
-export function isVirtual({ alias }: Link): boolean {
-  return alias.startsWith(VIRTUAL_MARK);
+export function isVirtualMacLink({ alias }: Link): boolean {
+  return alias.startsWith(VIRTUAL_MAC_ALIAS_PREFIX);
 }
 
 /**
  * Up means: set up, and with a carrier.
  * @param problems by interface, why it cannot be used although it may be up
  */
-export function interfacesOf(
-  { links, addresses }: Host,
+export function toInterfaceStates(
+  { links, addresses }: NetworkSnapshot,
   problems: Readonly<Record<string, string>>,
-): Record<string, InterfaceNow> {
+): Record<string, InterfaceState> {
   return Object.fromEntries([
     ...Object.entries(problems).map(([name, problem]) => [name, { up: false, addresses: [], problem }]),
     ...links.map(({ name, index, up, running }) => [
       name,
       {
         up: up && running,
-        addresses: addresses.filter((one) => one.ifindex === index && isUsable(one)).map(({ address }) => address),
+        addresses: addresses
+          .filter((address) => address.ifindex === index && isUsable(address))
+          .map(({ address }) => address),
         ...(problems[name] === undefined ? {} : { problem: problems[name] }),
       },
     ]),
@@ -39,16 +41,16 @@ export function interfacesOf(
 }
 
 /** The host's own interfaces and addresses, without those for virtual MACs: whatever is on these is no address of the host. */
-export function withoutVirtual({ links, addresses }: Host): Host {
-  const virtual = new Set(links.filter(isVirtual).map(({ index }) => index));
+export function excludeVirtualMacLinks({ links, addresses }: NetworkSnapshot): NetworkSnapshot {
+  const virtual = new Set(links.filter(isVirtualMacLink).map(({ index }) => index));
   return {
-    links: links.filter((link) => !isVirtual(link)),
+    links: links.filter((link) => !isVirtualMacLink(link)),
     addresses: addresses.filter(({ ifindex }) => !virtual.has(ifindex)),
   };
 }
 
 /** Usable addresses whose interface is known, with its name. */
-export function namedAddresses({ links, addresses }: Host): (HostAddress & FoundAddress)[] {
+export function listUsableAddresses({ links, addresses }: NetworkSnapshot): (HostAddress & FoundAddress)[] {
   const names = new Map(links.map(({ index, name }) => [index, name]));
   return addresses.filter(isUsable).flatMap(({ ifindex, address, prefixLength, validSeconds, refreshedAtMs }) => {
     const name = names.get(ifindex);

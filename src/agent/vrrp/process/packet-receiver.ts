@@ -6,63 +6,68 @@ import type { VrrpPacket } from '../../kernel/vrrp-socket.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
 import { type Acceptance, acceptPacket } from '../protocol/packet-validation.ts';
 import type { RouterEvent } from '../protocol/router.ts';
-import { strangerIn } from '../protocol/unknown-router.ts';
-import type { Signatures } from './hmac-authenticator.ts';
-import { type Log, onChange } from './journal-log.ts';
-import { Heard } from './last-packets.ts';
-import { Strangers } from './unknown-router-table.ts';
+import { detectUnknownRouter } from '../protocol/unknown-router.ts';
+import type { HmacAuthenticator } from './hmac-authenticator.ts';
+import { createChangeLogger, type Log } from './journal-log.ts';
+import { LastPackets } from './last-packets.ts';
+import { UnknownRouterTable } from './unknown-router-table.ts';
 
-type Told = Exclude<Acceptance, { verdict: 'foreign' }>;
+type InstanceAcceptance = Exclude<Acceptance, { verdict: 'foreign' }>;
 
-export class Hearing {
+export class PacketReceiver {
   /** The last of each source, for the report. */
-  readonly heard = new Heard();
-  readonly strangers = new Strangers();
+  readonly lastPackets = new LastPackets();
+  readonly unknownRouters = new UnknownRouterTable();
   readonly #clock: Clock;
-  readonly #signatures: Signatures;
-  readonly #say: ReturnType<typeof onChange>;
+  readonly #signatures: HmacAuthenticator;
+  readonly #logChange: ReturnType<typeof createChangeLogger>;
 
-  constructor(clock: Clock, signatures: Signatures, log: Log) {
+  constructor(clock: Clock, signatures: HmacAuthenticator, log: Log) {
     this.#clock = clock;
     this.#signatures = signatures;
-    this.#say = onChange(log);
+    this.#logChange = createChangeLogger(log);
   }
 
   /** Forgets instances that are no longer there. */
-  keep(instances: ReadonlySet<string>): void {
-    this.heard.keep(instances);
-    this.strangers.keep(instances);
+  retainOnly(instances: ReadonlySet<string>): void {
+    this.lastPackets.retainOnly(instances);
+    this.unknownRouters.retainOnly(instances);
   }
 
   /** @returns what the router is to know of it; undefined of a packet that is not for any instance here */
-  take(packet: VrrpPacket, setups: readonly InstanceSetup[]): RouterEvent | undefined {
+  receive(packet: VrrpPacket, setups: readonly InstanceSetup[]): RouterEvent | undefined {
     const accepted = acceptPacket(packet, setups, this.#signatures.authenticate);
     if (accepted.verdict === 'foreign') return undefined;
-    this.#signatures.heard(packet.source, accepted);
+    this.#signatures.recordPacket(packet.source, accepted);
     const { instance } = accepted;
     const { source } = packet;
     const nowMs = this.#clock.now();
-    this.#noteStranger(accepted, source, setups, nowMs);
+    this.#recordUnknownRouter(accepted, source, setups, nowMs);
     if (accepted.verdict === 'dropped') {
       const { reason } = accepted;
-      this.heard.dropped(instance, reason, source, nowMs);
+      this.lastPackets.dropped(instance, reason, source, nowMs);
       const text = `packets are dropped: ${reason}`;
-      this.#say(`${reason} packets to ${instance}`, 'warning', text, { instance, source });
+      this.#logChange(`${reason} packets to ${instance}`, 'warning', text, { instance, source });
       return { type: 'dropped', instance, reason, ...(accepted.isAlive ? { isAlive: true, source } : {}) };
     }
     const notes = accepted.notes.length > 0 ? accepted.notes.join('; ') : undefined;
-    this.#say(`agreement of ${instance} with ${source}`, 'warning', notes, { instance, source });
+    this.#logChange(`agreement of ${instance} with ${source}`, 'warning', notes, { instance, source });
     const { advertisement } = accepted;
-    this.heard.accepted(instance, source, advertisement.priority, nowMs);
+    this.lastPackets.accepted(instance, source, advertisement.priority, nowMs);
     return { type: 'advertisement', instance, advertisement, source };
   }
 
-  #noteStranger(told: Told, source: Address, setups: readonly InstanceSetup[], nowMs: number): void {
-    const { instance, advertisement } = told;
+  #recordUnknownRouter(
+    acceptance: InstanceAcceptance,
+    source: Address,
+    setups: readonly InstanceSetup[],
+    nowMs: number,
+  ): void {
+    const { instance, advertisement } = acceptance;
     const setup = setups.find(({ name }) => name === instance);
     if (advertisement === undefined || setup === undefined) return;
-    const reason = told.verdict === 'dropped' ? told.reason : null;
-    const stranger = strangerIn(source, advertisement, reason, setup);
-    if (stranger !== undefined) this.strangers.take(instance, stranger, nowMs);
+    const reason = acceptance.verdict === 'dropped' ? acceptance.reason : null;
+    const unknownRouter = detectUnknownRouter(source, advertisement, reason, setup);
+    if (unknownRouter !== undefined) this.unknownRouters.record(instance, unknownRouter, nowMs);
   }
 }

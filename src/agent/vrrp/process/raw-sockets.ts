@@ -7,9 +7,9 @@ import type { Address } from '../../../model/address.ts';
 import type { VrrpNetwork, VrrpPacket, VrrpSocket, VrrpSocketOptions } from '../../kernel/vrrp-socket.ts';
 import { type Advertisement, encodeAdvertisement } from '../../wire/vrrp.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
-import { type Log, onChange } from './journal-log.ts';
+import { createChangeLogger, type Log } from './journal-log.ts';
 
-interface Open {
+interface OpenSocket {
   readonly socket: VrrpSocket;
   setups: readonly InstanceSetup[];
 }
@@ -19,34 +19,36 @@ export type OnPacket = (packet: VrrpPacket, setups: readonly InstanceSetup[]) =>
 /** Makes the trailer of one advertisement; undefined: it goes without. */
 export type Sign = (instance: string, source: Address) => ((message: Uint8Array) => Uint8Array) | undefined;
 
-export class Sockets {
+export class VrrpSockets {
   readonly #network: VrrpNetwork;
   readonly #onPacket: OnPacket;
   readonly #sign: Sign;
-  readonly #say: ReturnType<typeof onChange>;
-  readonly #open = new Map<string, Open>();
+  readonly #logChange: ReturnType<typeof createChangeLogger>;
+  readonly #open = new Map<string, OpenSocket>();
 
   constructor(network: VrrpNetwork, onPacket: OnPacket, sign: Sign, log: Log) {
     this.#network = network;
     this.#onPacket = onPacket;
     this.#sign = sign;
-    this.#say = onChange(log);
+    this.#logChange = createChangeLogger(log);
   }
 
   /** Opens what is missing, closes what nobody needs. */
-  follow(setups: readonly InstanceSetup[]): void {
-    const speaking = setups.filter(hasSource);
-    const wanted = Map.groupBy(speaking, (setup) => keyOf(optionsOf(setup)));
+  update(setups: readonly InstanceSetup[]): void {
+    const withSource = setups.filter(hasSource);
+    const wanted = Map.groupBy(withSource, (setup) => toSocketKey(toSocketOptions(setup)));
     const virtual = new Map(
-      speaking.flatMap(virtualOptionsOf).map((options): [string, VrrpSocketOptions] => [keyOf(options), options]),
+      withSource
+        .flatMap(toVirtualMacSocketOptions)
+        .map((options): [string, VrrpSocketOptions] => [toSocketKey(options), options]),
     );
     for (const [key, { socket }] of this.#open) {
       if (wanted.has(key) || virtual.has(key)) continue;
       socket.close();
       this.#open.delete(key);
     }
-    for (const [key, group] of wanted) this.#followOne(key, group);
-    for (const [key, options] of virtual) if (!this.#open.has(key)) this.#openOne(key, options, []);
+    for (const [key, group] of wanted) this.#updateSocket(key, group);
+    for (const [key, options] of virtual) if (!this.#open.has(key)) this.#openSocket(key, options, []);
   }
 
   /**
@@ -55,48 +57,51 @@ export class Sockets {
    */
   send(setup: InstanceSetup, advertisement: Advertisement, isVirtual: boolean): void {
     if (!hasSource(setup)) return;
-    const base = this.#open.get(keyOf(optionsOf(setup)));
-    const [virtual] = isVirtual ? virtualOptionsOf(setup).map((options) => this.#open.get(keyOf(options))) : [];
+    const base = this.#open.get(toSocketKey(toSocketOptions(setup)));
+    const [virtual] = isVirtual
+      ? toVirtualMacSocketOptions(setup).map((options) => this.#open.get(toSocketKey(options)))
+      : [];
     if (base === undefined) return;
-    const sign = once(this.#sign(setup.name, setup.source));
+    const sign = memoizeTrailer(this.#sign(setup.name, setup.source));
     for (const destination of setup.transport === 'multicast' ? [setup.group] : setup.peers) {
       const endpoints = { source: setup.source, destination };
       const bytes = encodeAdvertisement(advertisement, setup.checksum, endpoints, sign);
       const failed = virtual?.socket.send(bytes, destination);
       const isSent = virtual !== undefined && failed === undefined;
       const error = isSent ? undefined : (base.socket.send(bytes, destination) ?? failed);
-      this.#say(`advertisements of ${setup.name} to ${destination}`, 'warning', error?.message, {
+      this.#logChange(`advertisements of ${setup.name} to ${destination}`, 'warning', error?.message, {
         instance: setup.name,
       });
     }
   }
 
   close(): void {
-    this.follow([]);
+    this.update([]);
   }
 
-  #followOne(key: string, setups: readonly Speaking[]): void {
-    const known = this.#open.get(key);
+  #updateSocket(key: string, setups: readonly SetupWithSource[]): void {
+    const existing = this.#open.get(key);
     const first = setups[0];
-    if (known !== undefined) known.setups = setups;
-    if (known !== undefined || first === undefined) return;
-    this.#openOne(key, optionsOf(first), setups);
+    if (existing !== undefined) existing.setups = setups;
+    if (existing !== undefined || first === undefined) return;
+    this.#openSocket(key, toSocketOptions(first), setups);
   }
 
-  #openOne(key: string, options: VrrpSocketOptions, setups: readonly InstanceSetup[]): void {
-    const { interface: on, sendsOnly } = options;
+  #openSocket(key: string, options: VrrpSocketOptions, setups: readonly InstanceSetup[]): void {
+    const { interface: interfaceName, sendsOnly } = options;
     const socket = this.#network.open(options, {
       onPacket: (packet) => {
         if (!sendsOnly) this.#onPacket(packet, this.#open.get(key)?.setups ?? []);
       },
-      onError: ({ message }) => this.#say(`socket on ${on}`, 'warning', message, { interface: on }),
+      onError: ({ message }) =>
+        this.#logChange(`socket on ${interfaceName}`, 'warning', message, { interface: interfaceName }),
     });
     this.#open.set(key, { socket, setups });
   }
 }
 
 /** One advertisement is signed once, to however many it goes: without its checksum it is the same for all. */
-function once(sign: ReturnType<Sign>): ReturnType<Sign> {
+function memoizeTrailer(sign: ReturnType<Sign>): ReturnType<Sign> {
   let trailer: Uint8Array | undefined;
   if (sign === undefined) return undefined;
   return (message) => {
@@ -105,24 +110,30 @@ function once(sign: ReturnType<Sign>): ReturnType<Sign> {
   };
 }
 
-type Speaking = InstanceSetup & { readonly source: Address };
+type SetupWithSource = InstanceSetup & { readonly source: Address };
 
 /** Without an address there is nothing to speak from; the machine has a fault then (src/agent/vrrp/protocol/tracking.ts). */
-function hasSource(setup: InstanceSetup): setup is Speaking {
+function hasSource(setup: InstanceSetup): setup is SetupWithSource {
   return setup.source !== null;
 }
 
-function optionsOf({ interface: on, family, source, transport, group }: Speaking): VrrpSocketOptions {
-  return { interface: on, family, source, transport, group };
+function toSocketOptions({
+  interface: interfaceName,
+  family,
+  source,
+  transport,
+  group,
+}: SetupWithSource): VrrpSocketOptions {
+  return { interface: interfaceName, family, source, transport, group };
 }
 
 /** None where it has no virtual MAC, or sends from the base interface. */
-function virtualOptionsOf(setup: Speaking): VrrpSocketOptions[] {
+function toVirtualMacSocketOptions(setup: SetupWithSource): VrrpSocketOptions[] {
   const { virtualMac } = setup;
   if (virtualMac?.transmitFrom !== 'virtual') return [];
-  return [{ ...optionsOf(setup), interface: virtualMac.interface, sendsOnly: true }];
+  return [{ ...toSocketOptions(setup), interface: virtualMac.interface, sendsOnly: true }];
 }
 
-function keyOf({ interface: on, family, source, transport, group }: VrrpSocketOptions): string {
-  return [on, family, source, transport, transport === 'multicast' ? group : ''].join(' ');
+function toSocketKey({ interface: interfaceName, family, source, transport, group }: VrrpSocketOptions): string {
+  return [interfaceName, family, source, transport, transport === 'multicast' ? group : ''].join(' ');
 }

@@ -6,20 +6,20 @@
 import { createWriteStream, mkdirSync, openSync, readdirSync, rmSync, type WriteStream } from 'node:fs';
 import { join } from 'node:path';
 import type { Effect } from '../protocol/instance-state.ts';
-import { type RecordingEnd, type RecordingLine, recordingWriter } from '../protocol/recording-format.ts';
+import { createRecordingSerializer, type RecordingEnd, type RecordingLine } from '../protocol/recording-format.ts';
 import type { Router, RouterEvent } from '../protocol/router.ts';
 import type { Log } from './journal-log.ts';
 
 /** Some 50,000 advertisements. */
-const LONGEST_BYTES = 16 * 1024 * 1024;
+const MAX_RECORDING_BYTES = 16 * 1024 * 1024;
 /** What may wait for the disk. */
-const LONGEST_BACKLOG = 1024 * 1024;
+const MAX_BACKLOG_BYTES = 1024 * 1024;
 /** Recordings kept, the one that runs included. */
-const KEPT = 8;
+const MAX_RECORDINGS = 8;
 /** The process that ends waits no longer for the disk: its successor has to be there within the patience of its peers. */
-const LAST_WORDS_MS = 200;
+const FLUSH_TIMEOUT_MS = 200;
 
-const NAME = /^\d{4}-[\dTZ-]+\.jsonl$/;
+const RECORDING_FILE_NAME = /^\d{4}-[\dTZ-]+\.jsonl$/;
 
 export interface RecorderOptions {
   readonly folder: string;
@@ -32,21 +32,25 @@ export interface RecorderOptions {
 export class Recorder {
   readonly path: string;
   readonly #log: Log;
-  readonly #longest: number;
+  readonly #maxBytes: number;
   readonly #stream: WriteStream;
   readonly #closed: Promise<void>;
-  readonly #write: ReturnType<typeof recordingWriter>;
+  readonly #serialize: ReturnType<typeof createRecordingSerializer>;
   #bytes = 0;
   #isEnded = false;
 
   /** @throws the error of a folder or file that cannot be made */
-  constructor({ folder, log, wallMs, longestBytes = LONGEST_BYTES }: RecorderOptions, router: Router, nowMs: number) {
+  constructor(
+    { folder, log, wallMs, longestBytes = MAX_RECORDING_BYTES }: RecorderOptions,
+    router: Router,
+    nowMs: number,
+  ) {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     prune(folder);
     this.path = join(folder, `${new Date(wallMs).toISOString().replace(/[:.]/g, '-')}.jsonl`);
     this.#log = log;
-    this.#longest = longestBytes;
-    this.#write = recordingWriter();
+    this.#maxBytes = longestBytes;
+    this.#serialize = createRecordingSerializer();
     this.#stream = createWriteStream(this.path, { fd: openSync(this.path, 'wx', 0o600) });
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#closed = promise;
@@ -55,7 +59,7 @@ export class Recorder {
       this.#isEnded = true;
       this.#log('warning', 'recording ended', { path: this.path, reason: message });
     });
-    this.#put({ type: 'start', format: 1, atMs: nowMs, router });
+    this.#writeLine({ type: 'start', format: 1, atMs: nowMs, router });
   }
 
   get bytes(): number {
@@ -69,29 +73,29 @@ export class Recorder {
   /** @param router as the step left it */
   step(event: RouterEvent, effects: readonly Effect[], atMs: number, router: Router): void {
     if (this.#isEnded) return;
-    this.#put({ type: 'step', atMs, event, effects });
-    if (this.#bytes > this.#longest) this.#end('full', atMs, router);
-    else if (this.#stream.writableLength > LONGEST_BACKLOG) this.#end('behind', atMs, router);
+    this.#writeLine({ type: 'step', atMs, event, effects });
+    if (this.#bytes > this.#maxBytes) this.#end('full', atMs, router);
+    else if (this.#stream.writableLength > MAX_BACKLOG_BYTES) this.#end('behind', atMs, router);
   }
 
   /** @returns when all is written, or a fifth of a second is over */
   async end(reason: RecordingEnd['reason'], atMs: number, router: Router): Promise<void> {
     if (!this.#isEnded) this.#end(reason, atMs, router);
     const { promise, resolve } = Promise.withResolvers<void>();
-    const patience = setTimeout(resolve, LAST_WORDS_MS);
+    const timeout = setTimeout(resolve, FLUSH_TIMEOUT_MS);
     await Promise.race([this.#closed, promise]);
-    clearTimeout(patience);
+    clearTimeout(timeout);
   }
 
   #end(reason: RecordingEnd['reason'], atMs: number, router: Router): void {
-    this.#put({ type: 'end', reason, atMs, router });
+    this.#writeLine({ type: 'end', reason, atMs, router });
     this.#isEnded = true;
     this.#stream.end();
     this.#log('notice', 'recording ended', { path: this.path, reason });
   }
 
-  #put(line: RecordingLine): void {
-    const text = this.#write(line);
+  #writeLine(line: RecordingLine): void {
+    const text = this.#serialize(line);
     this.#bytes += Buffer.byteLength(text);
     this.#stream.write(text);
   }
@@ -100,8 +104,8 @@ export class Recorder {
 /** Makes room for one more; a file that is none of ours stays. */
 function prune(folder: string): void {
   const old = readdirSync(folder)
-    .filter((name) => NAME.test(name))
+    .filter((name) => RECORDING_FILE_NAME.test(name))
     .sort()
-    .slice(0, 1 - KEPT);
+    .slice(0, 1 - MAX_RECORDINGS);
   for (const name of old) rmSync(join(folder, name), { force: true });
 }

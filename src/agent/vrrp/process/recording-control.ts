@@ -3,9 +3,9 @@ import type { FromVrrp } from '../protocol/supervisor-messages.ts';
 import type { VrrpLoop } from './event-loop.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
 
-type Answer = Extract<FromVrrp, { type: 'recording' }>;
+type RecordingReply = Extract<FromVrrp, { type: 'recording' }>;
 
-export class RecordingSwitch {
+export class RecordingControl {
   readonly #options: () => RecorderOptions;
   readonly #loop: VrrpLoop;
   #recorder: Recorder | undefined;
@@ -15,32 +15,32 @@ export class RecordingSwitch {
     this.#options = options;
   }
 
-  start(): Answer {
+  start(): RecordingReply {
     const running = this.#recorder;
-    if (running?.isEnded === false) return answer(running, 'a recording runs already');
+    if (running?.isEnded === false) return buildReply(running, 'a recording runs already');
     try {
-      const begin = (...now: Parameters<Parameters<VrrpLoop['witness']>[0]>): Recorder =>
+      const begin = (...now: Parameters<Parameters<VrrpLoop['attachObserver']>[0]>): Recorder =>
         new Recorder(this.#options(), ...now);
-      this.#recorder = this.#loop.witness(begin);
+      this.#recorder = this.#loop.attachObserver(begin);
       this.#options().log('notice', 'recording', { path: this.#recorder.path });
-      return answer(this.#recorder, null);
+      return buildReply(this.#recorder, null);
     } catch (error) {
       const { message } = error as Error;
       this.#options().log('warning', 'no recording', { error: message });
-      return answer(undefined, message);
+      return buildReply(undefined, message);
     }
   }
 
   /** @param reason `stopped` when the process ends */
-  async end(reason: 'asked' | 'stopped'): Promise<Answer> {
+  async end(reason: 'asked' | 'stopped'): Promise<RecordingReply> {
     const recorder = this.#recorder;
-    if (recorder === undefined) return answer(undefined, 'nothing is recorded');
+    if (recorder === undefined) return buildReply(undefined, 'nothing is recorded');
     this.#recorder = undefined;
-    await this.#loop.dismiss((router, nowMs) => recorder.end(reason, nowMs, router));
-    return answer(recorder, null);
+    await this.#loop.detachObserver((router, nowMs) => recorder.end(reason, nowMs, router));
+    return buildReply(recorder, null);
   }
 }
 
-function answer(recorder: Recorder | undefined, error: string | null): Answer {
+function buildReply(recorder: Recorder | undefined, error: string | null): RecordingReply {
   return { type: 'recording', path: recorder?.path ?? null, bytes: recorder?.bytes ?? 0, error };
 }

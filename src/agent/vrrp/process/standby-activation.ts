@@ -5,7 +5,7 @@
 import type { Duplex } from 'node:stream';
 
 /** Says that we are loaded and resolves when it is our turn. Never resolves when whoever gives turns is gone: `onEnd` is called. */
-export function ourTurn(twin: Duplex, onEnd: () => void): Promise<void> {
+export function waitForActivation(twin: Duplex, onEnd: () => void): Promise<void> {
   return new Promise((resolve) => {
     twin.on('error', onEnd);
     twin.once('end', onEnd);

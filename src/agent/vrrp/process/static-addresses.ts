@@ -4,10 +4,10 @@ import type { VirtualAddress } from '../protocol/instance-setup.ts';
 import type { VirtualAddresses } from './virtual-addresses.ts';
 
 const LIFETIME_SECONDS = 60;
-const RENEW_MS = 20_000;
-const ANNOUNCEMENTS = 5;
+const RENEW_INTERVAL_MS = 20_000;
+const ANNOUNCEMENT_ROUNDS = 5;
 
-export class HeldAddresses {
+export class StaticAddresses {
   readonly #addresses: VirtualAddresses;
   readonly #clock: Clock;
   #held: readonly VirtualAddress[] = [];
@@ -18,19 +18,19 @@ export class HeldAddresses {
     this.#clock = clock;
   }
 
-  follow(wanted: readonly VirtualAddress[]): void {
-    this.#addresses.release(this.#held.filter((one) => !wanted.some((other) => isSame(one, other))));
-    const fresh = wanted.filter((one) => !this.#held.some((other) => isSame(one, other)));
+  update(wanted: readonly VirtualAddress[]): void {
+    this.#addresses.release(this.#held.filter((address) => !wanted.some((other) => isSameAddress(address, other))));
+    const added = wanted.filter((address) => !this.#held.some((other) => isSameAddress(address, other)));
     this.#held = wanted;
-    this.#addresses.hold(wanted, LIFETIME_SECONDS);
-    this.#addresses.announce(fresh, ANNOUNCEMENTS, 0);
-    this.#arm();
+    this.#addresses.addOrRenew(wanted, LIFETIME_SECONDS);
+    this.#addresses.announce(added, ANNOUNCEMENT_ROUNDS, 0);
+    this.#scheduleRenewal();
   }
 
   /** Puts back what someone deleted. @param present whether the kernel has it. */
-  mend(present: (one: VirtualAddress) => boolean): void {
-    const missing = this.#held.filter((one) => !present(one));
-    this.#addresses.hold(missing, LIFETIME_SECONDS);
+  restoreMissing(isPresent: (address: VirtualAddress) => boolean): void {
+    const missing = this.#held.filter((address) => !isPresent(address));
+    this.#addresses.addOrRenew(missing, LIFETIME_SECONDS);
     this.#addresses.announce(missing, 1, 0);
   }
 
@@ -42,16 +42,20 @@ export class HeldAddresses {
     if (release) this.#addresses.release(held);
   }
 
-  #arm(): void {
+  #scheduleRenewal(): void {
     this.#cancel();
     if (this.#held.length === 0) return;
-    this.#cancel = this.#clock.setTimer(this.#clock.now() + RENEW_MS, () => {
-      this.#addresses.hold(this.#held, LIFETIME_SECONDS);
-      this.#arm();
+    this.#cancel = this.#clock.setTimer(this.#clock.now() + RENEW_INTERVAL_MS, () => {
+      this.#addresses.addOrRenew(this.#held, LIFETIME_SECONDS);
+      this.#scheduleRenewal();
     });
   }
 }
 
-function isSame(one: VirtualAddress, other: VirtualAddress): boolean {
-  return one.address === other.address && one.interface === other.interface && one.prefixLength === other.prefixLength;
+function isSameAddress(address: VirtualAddress, other: VirtualAddress): boolean {
+  return (
+    address.address === other.address &&
+    address.interface === other.interface &&
+    address.prefixLength === other.prefixLength
+  );
 }

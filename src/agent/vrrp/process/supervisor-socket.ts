@@ -2,18 +2,18 @@
 import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
-import { decimal, flag, list, nullable, object, type Shape, text } from '../../runtime/validator.ts';
+import { decimal, flag, list, nullable, object, type Schema, text } from '../../runtime/validator.ts';
 import type { FromVrrp, ToVrrp, TrackerState } from '../protocol/supervisor-messages.ts';
 import type { Hold } from '../protocol/takeover-hold.ts';
 import type { Log } from './journal-log.ts';
 
 /** A configuration is one line: a thousand services take about a megabyte. */
-const LONGEST_LINE = 16 * 1024 * 1024;
+const MAX_LINE_LENGTH = 16 * 1024 * 1024;
 /** A supervisor that does not read is cut off rather than remembered. */
-const LONGEST_BACKLOG = 1024 * 1024;
+const MAX_BACKLOG_BYTES = 1024 * 1024;
 
 export interface LinkHandlers {
-  onMessage(message: ToVrrp, answer: (message: FromVrrp) => void): void;
+  onMessage(message: ToVrrp, reply: (message: FromVrrp) => void): void;
   /** What a new connection is told first. */
   greeting(): FromVrrp;
 }
@@ -38,7 +38,7 @@ export class LinkServer {
   }
 
   /** @returns whether anybody is connected. */
-  tell(message: FromVrrp): boolean {
+  broadcast(message: FromVrrp): boolean {
     for (const client of this.#clients) this.#write(client, message);
     return this.#clients.size > 0;
   }
@@ -51,7 +51,7 @@ export class LinkServer {
   #serve(socket: Socket): void {
     this.#clients.add(socket);
     socket.setEncoding('utf8');
-    const lines = lineReader(
+    const lines = createLineReader(
       (line) => this.#receive(socket, line),
       () => socket.destroy(),
     );
@@ -64,17 +64,17 @@ export class LinkServer {
   #receive(socket: Socket, line: string): void {
     const message = parseMessage(line);
     if (message === undefined) this.#log('warning', 'message not understood', { length: line.length });
-    else this.#handlers.onMessage(message, (answer) => this.#write(socket, answer));
+    else this.#handlers.onMessage(message, (reply) => this.#write(socket, reply));
   }
 
   #write(socket: Socket, message: FromVrrp): void {
-    if (socket.writableLength > LONGEST_BACKLOG) socket.destroy();
+    if (socket.writableLength > MAX_BACKLOG_BYTES) socket.destroy();
     else socket.write(`${JSON.stringify(message)}\n`);
   }
 }
 
 /** Puts lines together from pieces, in time that grows with their length and no faster. */
-function lineReader(onLine: (line: string) => void, onTooLong: () => void): (text: string) => void {
+function createLineReader(onLine: (line: string) => void, onTooLong: () => void): (text: string) => void {
   let pieces: string[] = [];
   let length = 0;
   return (text) => {
@@ -86,11 +86,11 @@ function lineReader(onLine: (line: string) => void, onTooLong: () => void): (tex
       pieces = [start];
       length = start.length;
     }
-    if (length > LONGEST_LINE) onTooLong();
+    if (length > MAX_LINE_LENGTH) onTooLong();
   };
 }
 
-const holdsShape: Shape<readonly Hold[]> = list(
+const holdsSchema: Schema<readonly Hold[]> = list(
   object({
     instance: nullable(text),
     reason: text,
@@ -114,7 +114,7 @@ export function parseMessage(line: string): ToVrrp | undefined {
     case 'protections':
       return { type: 'protections' };
     case 'holds':
-      return holdsShape(value['holds'], 'holds') === undefined ? (value as unknown as ToVrrp) : undefined;
+      return holdsSchema(value['holds'], 'holds') === undefined ? (value as unknown as ToVrrp) : undefined;
     case 'yield':
     case 'relay-ready':
     case 'end-lame-duck':
@@ -123,7 +123,7 @@ export function parseMessage(line: string): ToVrrp | undefined {
       return typeof value['on'] === 'boolean' ? { type: 'record', on: value['on'] } : undefined;
     case 'tracking': {
       const { scripts, services, files = {} } = value;
-      return [scripts, services, files].every(isStates) ? (value as unknown as ToVrrp) : undefined;
+      return [scripts, services, files].every(isTrackerStateMap) ? (value as unknown as ToVrrp) : undefined;
     }
     case 'config':
       return isRecord(value['config']) ? (value as unknown as ToVrrp) : undefined;
@@ -132,10 +132,10 @@ export function parseMessage(line: string): ToVrrp | undefined {
   }
 }
 
-const STATES: readonly unknown[] = ['up', 'down', 'unknown'] satisfies TrackerState[];
+const TRACKER_STATES: readonly unknown[] = ['up', 'down', 'unknown'] satisfies TrackerState[];
 
-function isStates(value: unknown): boolean {
-  return isRecord(value) && Object.values(value).every((state) => STATES.includes(state));
+function isTrackerStateMap(value: unknown): boolean {
+  return isRecord(value) && Object.values(value).every((state) => TRACKER_STATES.includes(state));
 }
 
 function isRecord(value: unknown): value is Record<string, unknown> {

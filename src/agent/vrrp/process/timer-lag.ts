@@ -5,14 +5,14 @@
 import type { Log } from './journal-log.ts';
 
 /** Between two lines, unless it was worse than ever. */
-const QUIET_MS = 10_000;
+const MIN_LOG_INTERVAL_MS = 10_000;
 
-export class Lateness {
+export class TimerLag {
   readonly #log: Log;
   #last = 0;
   #worst = 0;
-  #saidAtMs = Number.NEGATIVE_INFINITY;
-  #saidForMs: number | null = null;
+  #loggedAtMs = Number.NEGATIVE_INFINITY;
+  #loggedDueMs: number | null = null;
 
   constructor(log: Log) {
     this.#log = log;
@@ -22,15 +22,20 @@ export class Lateness {
    * @param dueMs when the loop should have run; what comes before is not late, what comes again is told once
    * @param intervalMs the shortest interval of advertisements; nothing is said of what is shorter
    */
-  note(dueMs: number, nowMs: number, intervalMs: number): void {
-    const lateMs = Math.max(0, nowMs - dueMs);
-    const isWorst = lateMs > this.#worst;
-    this.#last = lateMs;
-    this.#worst = Math.max(lateMs, this.#worst);
-    if (lateMs < intervalMs || dueMs === this.#saidForMs || (!isWorst && nowMs < this.#saidAtMs + QUIET_MS)) return;
-    this.#saidAtMs = nowMs;
-    this.#saidForMs = dueMs;
-    const [silentMs, worstMs] = [lateMs, this.#worst].map(Math.round) as [number, number];
+  record(dueMs: number, nowMs: number, intervalMs: number): void {
+    const lagMs = Math.max(0, nowMs - dueMs);
+    const isWorst = lagMs > this.#worst;
+    this.#last = lagMs;
+    this.#worst = Math.max(lagMs, this.#worst);
+    if (
+      lagMs < intervalMs ||
+      dueMs === this.#loggedDueMs ||
+      (!isWorst && nowMs < this.#loggedAtMs + MIN_LOG_INTERVAL_MS)
+    )
+      return;
+    this.#loggedAtMs = nowMs;
+    this.#loggedDueMs = dueMs;
+    const [silentMs, worstMs] = [lagMs, this.#worst].map(Math.round) as [number, number];
     this.#log('warning', `the VRRP process did not run for ${silentMs} ms`, { silentMs, worstMs });
   }
 

@@ -1,7 +1,7 @@
 /** What a process that starts finds of its addresses in the kernel: did its predecessor hold them a moment ago? */
 import type { Address } from '../../../model/address.ts';
 import type { InstanceSetup } from './instance-setup.ts';
-import type { Found } from './instance-state.ts';
+import type { FoundAddressState } from './instance-state.ts';
 import { addressLifetimeSeconds, masterDownMs } from './timer-intervals.ts';
 
 export interface FoundAddress {
@@ -13,22 +13,22 @@ export interface FoundAddress {
 }
 
 /** What the kernel has of a process before this one, by instance; `silentMs` where it was a lame duck only. */
-export interface LeftBehind {
-  readonly found: Readonly<Record<string, Found>>;
+export interface InheritedAddresses {
+  readonly found: Readonly<Record<string, FoundAddressState>>;
   readonly silentMs: Readonly<Record<string, number>>;
 }
 
-export function leftBehind(
+export function findInheritedAddresses(
   setups: readonly InstanceSetup[],
   kernel: readonly FoundAddress[],
   nowMs: number,
-): LeftBehind {
+): InheritedAddresses {
   const silent = setups.flatMap((setup) => {
-    const silentMs = silentMsOf(setup, kernel);
+    const silentMs = getLameDuckRemainingMs(setup, kernel);
     return silentMs === undefined ? [] : [[setup.name, silentMs] as const];
   });
   return {
-    found: Object.fromEntries(setups.map((setup) => [setup.name, foundOf(setup, kernel, nowMs)])),
+    found: Object.fromEntries(setups.map((setup) => [setup.name, classifyFoundAddresses(setup, kernel, nowMs)])),
     silentMs: Object.fromEntries(silent),
   };
 }
@@ -37,29 +37,35 @@ export function leftBehind(
  * `fresh`: all that are advertised are there with a lifetime like ours, renewed less than three advertisement intervals ago
  * (nobody can have taken over meanwhile: a successor waits longer). `stale`: some are there. `absent`: none.
  */
-export function foundOf(setup: InstanceSetup, kernel: readonly FoundAddress[], nowMs: number): Found {
-  const present = setup.addresses.flatMap(({ address, interface: on }) =>
-    kernel.filter((one) => one.address === address && one.interface === on),
+export function classifyFoundAddresses(
+  setup: InstanceSetup,
+  kernel: readonly FoundAddress[],
+  nowMs: number,
+): FoundAddressState {
+  const present = setup.addresses.flatMap(({ address, interface: interfaceName }) =>
+    kernel.filter((foundAddress) => foundAddress.address === address && foundAddress.interface === interfaceName),
   );
   if (present.length === 0) return 'absent';
-  const longestSeconds = addressLifetimeSeconds(masterDownMs(setup.version, 1, setup.advertIntervalMs));
+  const maxLifetimeSeconds = addressLifetimeSeconds(masterDownMs(setup.version, 1, setup.advertIntervalMs));
   const fresh = setup.advertised.every((address) =>
     present.some(
-      (one) =>
-        one.address === address &&
-        one.validSeconds !== null &&
-        one.validSeconds <= longestSeconds &&
-        nowMs - one.refreshedAtMs < 3 * setup.advertIntervalMs,
+      (foundAddress) =>
+        foundAddress.address === address &&
+        foundAddress.validSeconds !== null &&
+        foundAddress.validSeconds <= maxLifetimeSeconds &&
+        nowMs - foundAddress.refreshedAtMs < 3 * setup.advertIntervalMs,
     ),
   );
   return fresh ? 'fresh' : 'stale';
 }
 
 /** For how long yet a predecessor left its addresses on the loopback as a lame duck (hand-over.ts); undefined: it did not. */
-function silentMsOf(setup: InstanceSetup, kernel: readonly FoundAddress[]): number | undefined {
-  const moved = setup.addresses.filter(({ interface: on }) => on !== 'lo').map(({ address }) => address);
+function getLameDuckRemainingMs(setup: InstanceSetup, kernel: readonly FoundAddress[]): number | undefined {
+  const moved = setup.addresses
+    .filter(({ interface: interfaceName }) => interfaceName !== 'lo')
+    .map(({ address }) => address);
   const left = kernel
-    .filter(({ interface: on, address }) => on === 'lo' && moved.includes(address))
+    .filter(({ interface: interfaceName, address }) => interfaceName === 'lo' && moved.includes(address))
     .flatMap(({ validSeconds }) => validSeconds ?? []);
   return left.length === 0 ? undefined : Math.max(...left) * 1000;
 }

@@ -2,30 +2,36 @@
 
 import { canServe } from './can-serve.ts';
 import type { Instance } from './instance-state.ts';
-import type { Cursor } from './router-draft.ts';
-import type { Standing } from './tracking.ts';
+import type { RouterDraft } from './router-draft.ts';
+import type { Eligibility } from './tracking.ts';
 
-export function watch(cursor: Cursor): void {
-  const standings = new Map(cursor.instances.map((instance) => [instance.setup.name, cursor.standing(instance)]));
-  for (const [name, { priority, waitingFor }] of standings) {
-    const instance = cursor.get(name);
+export function applyTracking(draft: RouterDraft): void {
+  const eligibilities = new Map(
+    draft.instances.map((instance) => [instance.setup.name, draft.getEligibility(instance)]),
+  );
+  for (const [name, { priority, waitingFor }] of eligibilities) {
+    const instance = draft.get(name);
     if (instance === undefined) continue;
-    const faults = faultsOf(cursor, instance, standings);
-    if (instance.priority !== priority) cursor.one(name, { type: 'priority', priority });
-    if (instance.waitingFor !== waitingFor) cursor.one(name, { type: 'gate', waitingFor });
+    const faults = listFaults(draft, instance, eligibilities);
+    if (instance.priority !== priority) draft.dispatch(name, { type: 'priority', priority });
+    if (instance.waitingFor !== waitingFor) draft.dispatch(name, { type: 'gate', waitingFor });
     if (instance.faults.join() !== faults.join())
-      cursor.one(name, { type: 'faults', faults, canServe: canServe(instance.setup, cursor.around) });
+      draft.dispatch(name, { type: 'faults', faults, canServe: canServe(instance.setup, draft.around) });
   }
 }
 
 /** Its own faults, or those of the rest of its sync group. */
-function faultsOf(cursor: Cursor, { setup }: Instance, standings: ReadonlyMap<string, Standing>): readonly string[] {
-  const own = standings.get(setup.name)?.faults ?? [];
+function listFaults(
+  draft: RouterDraft,
+  { setup }: Instance,
+  eligibilities: ReadonlyMap<string, Eligibility>,
+): readonly string[] {
+  const own = eligibilities.get(setup.name)?.faults ?? [];
   if (own.length > 0 || setup.syncGroup === null) return own;
-  return cursor.instances
+  return draft.instances
     .filter((other) => other.setup.syncGroup === setup.syncGroup)
     .flatMap((other) =>
-      (standings.get(other.setup.name)?.faults ?? []).map(
+      (eligibilities.get(other.setup.name)?.faults ?? []).map(
         (fault) => `${other.setup.name} of sync group ${setup.syncGroup} is in fault: ${fault}`,
       ),
     );

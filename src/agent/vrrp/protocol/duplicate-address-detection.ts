@@ -22,14 +22,20 @@
  * A probe that cannot be sent or is lost finds nobody, so what is not known keeps nobody from serving.
  */
 import type { Address, Family } from '../../../model/address.ts';
-import { type Asked, askedFor, type Claim, foreignOwners, ownerFaults } from './address-conflicts.ts';
+import {
+  type Claim,
+  findConflictingHosts,
+  formatConflictFaults,
+  listProbeTargets,
+  type ProbeTargets,
+} from './address-conflicts.ts';
 import type { Effect, Instance } from './instance-state.ts';
 import type { Router } from './router.ts';
-import type { Cursor } from './router-draft.ts';
-import { downMs } from './state-transitions.ts';
-import { PROBE_EVERY_MS, PROBED_MS, PROBES } from './timer-intervals.ts';
-import type { Standing, Surroundings } from './tracking.ts';
-import { askedOn } from './virtual-mac.ts';
+import type { RouterDraft } from './router-draft.ts';
+import { getMasterDownMs } from './state-transitions.ts';
+import { PROBE_COUNT, PROBE_INTERVAL_MS, PROBE_ROUND_MS } from './timer-intervals.ts';
+import type { Eligibility, TrackedState } from './tracking.ts';
+import { getProbeInterface } from './virtual-mac.ts';
 
 /** Of an instance that may not serve before its addresses are found free. */
 export interface Probing {
@@ -48,123 +54,141 @@ export interface Probing {
   readonly owners: readonly Claim[];
 }
 
-const LEAST_AGAIN_MS = 3_000;
+const MIN_RETRY_INTERVAL_MS = 3_000;
 /** Whatever is sent to us. */
-const MOST_CLAIMS = 256;
+const MAX_CLAIMS = 256;
 
 export function newProbing(addresses: readonly Address[], nowMs: number): Probing {
   return { addresses, sinceMs: null, sent: 0, nextAtMs: null, againAtMs: nowMs, claims: [], owners: [] };
 }
 
 /** One step of every instance that probes, where one is due. */
-export function probe(cursor: Cursor): void {
-  for (const [name, probing] of Object.entries(cursor.probing)) {
-    const instance = cursor.get(name);
+export function advanceProbes(draft: RouterDraft): void {
+  for (const [name, probing] of Object.entries(draft.probing)) {
+    const instance = draft.get(name);
     const isWaiting = instance?.state === 'BACKUP' || instance?.state === 'FAULT';
-    put(cursor, name, isWaiting ? advance(cursor, probing, instance) : undefined);
+    setProbing(draft, name, isWaiting ? advance(draft, probing, instance) : undefined);
   }
 }
 
 /** Somebody advertises: whoever answers for the addresses is that MASTER. @returns whether it had been asked who that is */
-export function heardMaster(cursor: Cursor, name: string): boolean {
-  const isProbing = Object.hasOwn(cursor.probing, name);
-  put(cursor, name, undefined);
+export function stopProbing(draft: RouterDraft, name: string): boolean {
+  const isProbing = Object.hasOwn(draft.probing, name);
+  setProbing(draft, name, undefined);
   return isProbing;
 }
 
 /** Somebody says that it has an address: of those that were asked for it is remembered. */
-export function heardClaim(cursor: Cursor, claim: Claim): void {
-  for (const [name, probing] of Object.entries(cursor.probing)) {
-    const isKnown = probing.claims.some((one) => sameClaim(one, claim));
-    if (probing.nextAtMs === null || isKnown || probing.claims.length >= MOST_CLAIMS) continue;
-    const isAsked = askedBy(cursor, name, probing).some(
-      ({ interface: on, wanted, telling }) => on === claim.interface && [...wanted, ...telling].includes(claim.address),
+export function recordClaim(draft: RouterDraft, claim: Claim): void {
+  for (const [name, probing] of Object.entries(draft.probing)) {
+    const isKnown = probing.claims.some((candidate) => isSameClaim(candidate, claim));
+    if (probing.nextAtMs === null || isKnown || probing.claims.length >= MAX_CLAIMS) continue;
+    const isProbed = getProbeTargets(draft, name, probing).some(
+      ({ interface: interfaceName, wanted, identifying }) =>
+        interfaceName === claim.interface && [...wanted, ...identifying].includes(claim.address),
     );
-    if (isAsked) put(cursor, name, { ...probing, claims: [...probing.claims, claim] });
+    if (isProbed) setProbing(draft, name, { ...probing, claims: [...probing.claims, claim] });
   }
 }
 
-function askedBy(cursor: Cursor, name: string, { addresses }: Probing): Asked[] {
-  const instance = cursor.get(name);
+function getProbeTargets(draft: RouterDraft, name: string, { addresses }: Probing): ProbeTargets[] {
+  const instance = draft.get(name);
   if (instance === undefined) return [];
-  const vips = new Set(cursor.instances.flatMap(({ setup }) => setup.addresses.map(({ address }) => address)));
-  return askedFor(addresses, instance.setup, cursor.around, vips);
+  const vips = new Set(draft.instances.flatMap(({ setup }) => setup.addresses.map(({ address }) => address)));
+  return listProbeTargets(addresses, instance.setup, draft.around, vips);
 }
 
 /** @param probing - undefined: it has nothing more to ask */
-function put(cursor: Cursor, name: string, probing: Probing | undefined): void {
-  if (probing === cursor.probing[name]) return;
-  const { [name]: _before, ...others } = cursor.probing;
-  cursor.probing = probing === undefined ? others : { ...others, [name]: probing };
+function setProbing(draft: RouterDraft, name: string, probing: Probing | undefined): void {
+  if (probing === draft.probing[name]) return;
+  const { [name]: _before, ...others } = draft.probing;
+  draft.probing = probing === undefined ? others : { ...others, [name]: probing };
 }
 
 /** What it makes of an instance's standing: a foreign owner is a fault, what is not known yet a gate. */
-export function probedStanding(standing: Standing, probing: Probing | undefined, instance: Instance): Standing {
-  if (probing === undefined || instance.state === 'MASTER') return standing;
-  const faults = [...standing.faults, ...ownerFaults(probing.owners)];
-  if (probing.owners.length > 0) return { ...standing, faults };
-  return { ...standing, waitingFor: standing.waitingFor ?? 'what neighbours answer to probes for its addresses' };
+export function applyProbeResults(
+  eligibility: Eligibility,
+  probing: Probing | undefined,
+  instance: Instance,
+): Eligibility {
+  if (probing === undefined || instance.state === 'MASTER') return eligibility;
+  const faults = [...eligibility.faults, ...formatConflictFaults(probing.owners)];
+  if (probing.owners.length > 0) return { ...eligibility, faults };
+  return { ...eligibility, waitingFor: eligibility.waitingFor ?? 'what neighbours answer to probes for its addresses' };
 }
 
 /** When its next step is due, or null: the interface is waited for. */
-export function probingDeadlineMs(probing: Probing, instance: Instance, around: Surroundings): number | null {
-  return probing.nextAtMs ?? beginAtMs(probing, instance, around);
+export function getProbingDeadlineMs(probing: Probing, instance: Instance, around: TrackedState): number | null {
+  return probing.nextAtMs ?? getRoundStartMs(probing, instance, around);
 }
 
 /** Where somebody may answer now. */
-export function probedLinks({
+export function listProbedLinks({
   probing = {},
   instances,
 }: Pick<Router, 'probing' | 'instances'>): { readonly interface: string; readonly family: Family }[] {
   const links = Object.entries(probing).flatMap(([name, { nextAtMs }]) => {
     const setup = instances[name]?.setup;
     if (nextAtMs === null || setup === undefined) return [];
-    return setup.addresses.map((one) => ({ interface: askedOn(setup, one), family: setup.family }));
+    return setup.addresses.map((address) => ({ interface: getProbeInterface(setup, address), family: setup.family }));
   });
-  const byKey = new Map(links.map((one) => [`${one.interface} ${one.family}`, one]));
+  const byKey = new Map(links.map((link) => [`${link.interface} ${link.family}`, link]));
   return [...byKey.values()];
 }
 
 /** @returns undefined when its addresses are free, or no longer ours */
-function advance(cursor: Cursor, probing: Probing, instance: Instance): Probing | undefined {
-  const { nowMs, around } = cursor;
-  const asked = askedBy(cursor, instance.setup.name, probing);
-  if (asked.length === 0) return undefined;
-  const beginMs = beginAtMs(probing, instance, around);
+function advance(draft: RouterDraft, probing: Probing, instance: Instance): Probing | undefined {
+  const { nowMs, around } = draft;
+  const targets = getProbeTargets(draft, instance.setup.name, probing);
+  if (targets.length === 0) return undefined;
+  const beginMs = getRoundStartMs(probing, instance, around);
   if (beginMs === null) return probing.nextAtMs === null ? probing : { ...probing, sinceMs: null, nextAtMs: null };
   if (probing.nextAtMs === null) {
     if (nowMs < beginMs) return probing;
-    cursor.effects.push(...asked.map((one) => probeOf(instance, one)));
+    draft.effects.push(...targets.map((asked) => createProbeEffect(instance, asked)));
     const sinceMs = probing.sinceMs ?? nowMs;
-    return { ...probing, sinceMs, sent: 1, nextAtMs: nowMs + PROBE_EVERY_MS, claims: [] };
+    return { ...probing, sinceMs, sent: 1, nextAtMs: nowMs + PROBE_INTERVAL_MS, claims: [] };
   }
   if (nowMs < probing.nextAtMs) return probing;
-  if (probing.sent < PROBES) {
-    cursor.effects.push(...asked.map((one) => probeOf(instance, one)));
-    return { ...probing, sent: probing.sent + 1, nextAtMs: nowMs + PROBE_EVERY_MS };
+  if (probing.sent < PROBE_COUNT) {
+    draft.effects.push(...targets.map((asked) => createProbeEffect(instance, asked)));
+    return { ...probing, sent: probing.sent + 1, nextAtMs: nowMs + PROBE_INTERVAL_MS };
   }
-  return concluded(nowMs, probing, instance, foreignOwners(probing.claims, asked, instance.setup));
+  return finishRound(nowMs, probing, instance, findConflictingHosts(probing.claims, targets, instance.setup));
 }
 
-function concluded(nowMs: number, probing: Probing, instance: Instance, owners: readonly Claim[]): Probing | undefined {
+function finishRound(
+  nowMs: number,
+  probing: Probing,
+  instance: Instance,
+  owners: readonly Claim[],
+): Probing | undefined {
   if (owners.length === 0) return undefined;
-  const silentAtMs = (probing.sinceMs ?? nowMs) + downMs(instance); // whoever is MASTER has advertised by then
+  const silentAtMs = (probing.sinceMs ?? nowMs) + getMasterDownMs(instance); // whoever is MASTER has advertised by then
   if (nowMs < silentAtMs) return { ...probing, nextAtMs: silentAtMs };
-  const againAtMs = nowMs + Math.max(downMs(instance), LEAST_AGAIN_MS);
+  const againAtMs = nowMs + Math.max(getMasterDownMs(instance), MIN_RETRY_INTERVAL_MS);
   return { ...probing, sent: 0, nextAtMs: null, againAtMs, claims: [], owners };
 }
 
 /** So that the round is over when the link counts as up: what is switched on with it has had the most time to forward frames. */
-function beginAtMs({ againAtMs }: Probing, { setup }: Instance, { interfaces }: Surroundings): number | null {
+function getRoundStartMs({ againAtMs }: Probing, { setup }: Instance, { interfaces }: TrackedState): number | null {
   const { upSinceMs = null } = interfaces[setup.interface] ?? {};
   if (upSinceMs === null) return null;
-  return Math.max(upSinceMs + Math.max(0, setup.startAfter.linkUpMs - PROBED_MS), againAtMs);
+  return Math.max(upSinceMs + Math.max(0, setup.startAfter.linkUpMs - PROBE_ROUND_MS), againAtMs);
 }
 
-function probeOf({ setup }: Instance, { interface: on, wanted, telling }: Asked): Effect {
-  return { type: 'probe', instance: setup.name, interface: on, addresses: [...new Set([...wanted, ...telling])] };
+function createProbeEffect(
+  { setup }: Instance,
+  { interface: interfaceName, wanted, identifying }: ProbeTargets,
+): Effect {
+  return {
+    type: 'probe',
+    instance: setup.name,
+    interface: interfaceName,
+    addresses: [...new Set([...wanted, ...identifying])],
+  };
 }
 
-function sameClaim(one: Claim, other: Claim): boolean {
-  return one.interface === other.interface && one.address === other.address && one.mac === other.mac;
+function isSameClaim(claim: Claim, other: Claim): boolean {
+  return claim.interface === other.interface && claim.address === other.address && claim.mac === other.mac;
 }

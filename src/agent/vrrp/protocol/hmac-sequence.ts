@@ -10,12 +10,12 @@ export function sequenceAt(epochMs: number): bigint {
   return BigInt.asUintN(64, BigInt(Math.floor(epochMs * TICKS_PER_MS)) << 16n);
 }
 
-export function following(sequence: bigint): bigint {
+export function incrementSequence(sequence: bigint): bigint {
   return BigInt.asUintN(64, sequence + 1n);
 }
 
-export function isAfter(one: bigint, other: bigint): boolean {
-  return BigInt.asIntN(64, one - other) > 0n;
+export function isAfter(item: bigint, other: bigint): boolean {
+  return BigInt.asIntN(64, item - other) > 0n;
 }
 
 /** How far its time is ahead of a moment; negative: behind. */

@@ -4,12 +4,12 @@
  * the monotonic clock, which the next process of the same boot shares, and approaches the wall clock in steps that a receiver
  * follows (freshness.ts): forward by a quarter of its window with each advertisement, back by running at half speed. Pure.
  */
-import { aheadMs, following, isAfter, sequenceAt } from './hmac-sequence.ts';
+import { aheadMs, incrementSequence, isAfter, sequenceAt } from './hmac-sequence.ts';
 
 /** Nobody follows a sender that has said nothing for so long: the wall clock counts again. */
-const IDLE_MS = 60_000;
+const IDLE_RESET_MS = 60_000;
 /** Not made up for by running slowly: such a clock was wrong from the start. */
-export const TOO_FAR_MS = 86_400_000;
+export const MAX_SLEW_MS = 86_400_000;
 
 export interface SigningClock {
   /** Epoch ms less CLOCK_MONOTONIC ms. */
@@ -20,7 +20,7 @@ export interface SigningClock {
   readonly last: bigint | null;
 }
 
-export interface Moment {
+export interface ClockReading {
   /** CLOCK_MONOTONIC. */
   readonly nowMs: number;
   /** Epoch ms. */
@@ -30,30 +30,30 @@ export interface Moment {
 /** @param followed whether all receivers follow; else (keepalived) a time too far ahead of the wall clock is given up at once */
 export function nextSequence(
   clock: SigningClock | undefined,
-  { nowMs, wallMs }: Moment,
+  { nowMs, wallMs }: ClockReading,
   windowMs: number,
-  followed: boolean,
+  allPeersManaged: boolean,
 ): { readonly clock: SigningClock; readonly sequence: bigint } {
-  const offsetMs = offsetFor(clock, { nowMs, wallMs }, windowMs, followed);
+  const offsetMs = adjustOffset(clock, { nowMs, wallMs }, windowMs, allPeersManaged);
   const timeMs = nowMs + offsetMs;
   const stamp = sequenceAt(timeMs);
   const last = clock?.last ?? null;
   // one that went so far back is out of everybody's window: to go on counting from there would not bring it in again
   const grows = last === null || isAfter(stamp, last) || aheadMs(last, timeMs) > windowMs;
-  const sequence = grows ? stamp : following(last);
+  const sequence = grows ? stamp : incrementSequence(last);
   return { clock: { offsetMs, atMs: nowMs, last: sequence }, sequence };
 }
 
-function offsetFor(
+function adjustOffset(
   clock: SigningClock | undefined,
-  { nowMs, wallMs }: Moment,
+  { nowMs, wallMs }: ClockReading,
   windowMs: number,
-  followed: boolean,
+  allPeersManaged: boolean,
 ): number {
-  const ofWallMs = wallMs - nowMs;
-  if (clock === undefined || nowMs < clock.atMs || nowMs - clock.atMs > IDLE_MS) return ofWallMs;
-  const behindMs = ofWallMs - clock.offsetMs;
+  const wallOffsetMs = wallMs - nowMs;
+  if (clock === undefined || nowMs < clock.atMs || nowMs - clock.atMs > IDLE_RESET_MS) return wallOffsetMs;
+  const behindMs = wallOffsetMs - clock.offsetMs;
   if (behindMs >= 0) return clock.offsetMs + Math.min(behindMs, windowMs / 4);
-  if (-behindMs > (followed ? TOO_FAR_MS : windowMs)) return ofWallMs;
+  if (-behindMs > (allPeersManaged ? MAX_SLEW_MS : windowMs)) return wallOffsetMs;
   return clock.offsetMs - Math.min(-behindMs, (nowMs - clock.atMs) / 2);
 }

@@ -6,10 +6,10 @@
 import type { Address } from '../../../model/address.ts';
 import type { HmacKey } from '../../../model/config/hmac-key.ts';
 import { type HmacSha256, isSignedBy, parseTrailer } from '../../wire/vrrp-hmac.ts';
-import type { Moment } from './hmac-signing-clock.ts';
-import { type Freshness, freshnessOf, type Sender, type Tolerance } from './replay-protection.ts';
+import type { ClockReading } from './hmac-signing-clock.ts';
+import { type ClockTolerance, checkFreshness, type Freshness, type SenderState } from './replay-protection.ts';
 
-export type ForgeryReason =
+export type HmacDropReason =
   | 'hmac-missing'
   | 'hmac-malformed'
   | 'hmac-unknown-key'
@@ -18,15 +18,15 @@ export type ForgeryReason =
   | 'hmac-replayed';
 
 /** What an instance believes, and whom it has heard so far. */
-export interface Guard {
+export interface HmacPolicy {
   /** The wanted one first; more than one of a number are tried in turn. */
   readonly keys: readonly HmacKey[];
   readonly unsigned: 'believed' | 'refused';
-  readonly tolerance: Tolerance;
-  readonly senders: ReadonlyMap<Address, Sender>;
+  readonly tolerance: ClockTolerance;
+  readonly senders: ReadonlyMap<Address, SenderState>;
 }
 
-export interface Signed {
+export interface SignedMessage {
   readonly message: Uint8Array;
   readonly trailer: Uint8Array | null;
   readonly source: Address;
@@ -37,43 +37,51 @@ export type Authenticity =
       readonly authentic: true;
       /** null: not signed. */
       readonly key: HmacKey | null;
-      readonly sender: Sender | undefined;
+      readonly sender: SenderState | undefined;
       readonly notes: readonly string[];
     }
   | {
       readonly authentic: false;
-      readonly reason: ForgeryReason;
+      readonly reason: HmacDropReason;
       /** Somebody who has the key is there all the same: no reason to take over. */
       readonly isAlive: boolean;
-      readonly sender: Sender | undefined;
+      readonly sender: SenderState | undefined;
     };
 
-export function authenticityOf(signed: Signed, guard: Guard, moment: Moment, hmac: HmacSha256): Authenticity {
+export function verifyHmac(
+  signed: SignedMessage,
+  policy: HmacPolicy,
+  moment: ClockReading,
+  hmac: HmacSha256,
+): Authenticity {
   const { trailer, message, source } = signed;
   if (trailer === null) {
-    if (guard.unsigned === 'refused') return refused('hmac-missing');
+    if (policy.unsigned === 'refused') return reject('hmac-missing');
     return { authentic: true, key: null, sender: undefined, notes: [] };
   }
   const parsed = parseTrailer(trailer);
-  if (parsed === undefined) return refused('hmac-malformed');
-  const candidates = guard.keys.filter(({ id }) => id === parsed.keyId);
-  if (candidates.length === 0) return refused('hmac-unknown-key');
+  if (parsed === undefined) return reject('hmac-malformed');
+  const candidates = policy.keys.filter(({ id }) => id === parsed.keyId);
+  if (candidates.length === 0) return reject('hmac-unknown-key');
   const key = candidates.find(({ bytes }) => isSignedBy(bytes, { message, trailer, source }, hmac));
-  if (key === undefined) return refused('hmac-wrong');
-  const freshness = freshnessOf(guard.senders.get(source), parsed.sequence, moment, guard.tolerance);
+  if (key === undefined) return reject('hmac-wrong');
+  const freshness = checkFreshness(policy.senders.get(source), parsed.sequence, moment, policy.tolerance);
   if (!freshness.fresh) {
     const { reason, isAlive, sender } = freshness;
     return { authentic: false, reason, isAlive, sender };
   }
-  return { authentic: true, key, sender: freshness.sender, notes: notesOn(freshness, guard.tolerance) };
+  return { authentic: true, key, sender: freshness.sender, notes: listClockSkewWarnings(freshness, policy.tolerance) };
 }
 
-function refused(reason: ForgeryReason): Authenticity {
+function reject(reason: HmacDropReason): Authenticity {
   return { authentic: false, reason, isAlive: false, sender: undefined };
 }
 
 /** Before it fails: at half of what is tolerated. */
-function notesOn({ aheadMs }: Extract<Freshness, { fresh: true }>, { windowMs }: Tolerance): string[] {
+function listClockSkewWarnings(
+  { aheadMs }: Extract<Freshness, { fresh: true }>,
+  { windowMs }: ClockTolerance,
+): string[] {
   if (Math.abs(aheadMs) <= windowMs / 2) return [];
   const how = aheadMs > 0 ? 'ahead of' : 'behind';
   return [`its clock is more than ${windowMs / 2000} s ${how} ours: set the clocks (NTP)`];

@@ -91,14 +91,19 @@ export interface Instance {
 }
 
 /** What the kernel had of our addresses when the process started: renewed lately, left over, or nothing. */
-export type Found = 'fresh' | 'stale' | 'absent';
+export type FoundAddressState = 'fresh' | 'stale' | 'absent';
 
 export type InstanceEvent =
   /**
    * `isMoved`: what is found is known to the neighbours at another MAC; `silentMs`: for how long yet a predecessor left the
    * addresses on the loopback.
    */
-  | { readonly type: 'startup'; readonly found: Found; readonly isMoved?: boolean; readonly silentMs?: number }
+  | {
+      readonly type: 'startup';
+      readonly found: FoundAddressState;
+      readonly isMoved?: boolean;
+      readonly silentMs?: number;
+    }
   /**
    * With `release` the role is given away; without, everything stays as it is for the next process to adopt.
    * `awaitSuccessor`: it serves on until another has taken it.

@@ -3,17 +3,17 @@
  * A packet that is not is counted by its reason and has no other effect.
  */
 
-import { type Address, familyOf } from '../../../model/address.ts';
+import { type Address, getFamily } from '../../../model/address.ts';
 import type { HmacKey } from '../../../model/config/hmac-key.ts';
 import { type Advertisement, type ParseProblem, parseAdvertisement } from '../../wire/vrrp.ts';
 import { splitTrailer } from '../../wire/vrrp-hmac.ts';
-import type { Authenticity, ForgeryReason, Signed } from './hmac-verification.ts';
+import type { Authenticity, HmacDropReason, SignedMessage } from './hmac-verification.ts';
 import type { InstanceSetup } from './instance-setup.ts';
-import type { Sender } from './replay-protection.ts';
+import type { SenderState } from './replay-protection.ts';
 
 export type DropReason =
   | ParseProblem
-  | ForgeryReason
+  | HmacDropReason
   | 'ttl'
   | 'transport'
   | 'own-source'
@@ -23,7 +23,7 @@ export type DropReason =
   | 'version-mismatch'
   | 'interval-mismatch';
 
-export interface Received {
+export interface ReceivedPacket {
   readonly payload: Uint8Array;
   readonly source: Address;
   readonly destination: Address;
@@ -37,7 +37,7 @@ export type Acceptance =
       readonly advertisement: Advertisement;
       readonly notes: readonly string[];
       /** Where advertisements are signed: what is known now of who sent this one, and the key it used. */
-      readonly signed?: { readonly sender: Sender | undefined; readonly key: HmacKey | null };
+      readonly signed?: { readonly sender: SenderState | undefined; readonly key: HmacKey | null };
     }
   | {
       readonly verdict: 'dropped';
@@ -45,7 +45,7 @@ export type Acceptance =
       readonly reason: DropReason;
       /** Not believed, but of somebody who has the key and is there: see authenticity.ts. */
       readonly isAlive?: true;
-      readonly sender?: Sender;
+      readonly sender?: SenderState;
       /** Where it has a readable one: for whoever wants to know what strangers say. */
       readonly advertisement?: Advertisement;
     }
@@ -53,35 +53,35 @@ export type Acceptance =
   | { readonly verdict: 'foreign'; readonly reason: DropReason | 'vrid' };
 
 /** Of an instance's packet; undefined: its advertisements are not signed. */
-export type Authenticate = (instance: string, signed: Signed) => Authenticity | undefined;
+export type Authenticate = (instance: string, signed: SignedMessage) => Authenticity | undefined;
 
 /** @param setups the instances that listen where the packet came in. Never throws. */
 export function acceptPacket(
-  packet: Received,
+  packet: ReceivedPacket,
   setups: readonly InstanceSetup[],
   authenticate: Authenticate = () => undefined,
 ): Acceptance {
-  const { message, trailer } = splitTrailer(packet.payload, familyOf(packet.source));
+  const { message, trailer } = splitTrailer(packet.payload, getFamily(packet.source));
   const parsed = parseAdvertisement(message, packet, trailer ?? undefined);
   const vrid = parsed.ok ? parsed.advertisement.vrid : parsed.vrid;
-  const setup = setups.find((one) => one.vrid === vrid);
+  const setup = setups.find((candidate) => candidate.vrid === vrid);
   if (setup === undefined)
     return { verdict: 'foreign', reason: parsed.ok || vrid !== undefined ? 'vrid' : parsed.problem };
-  const envelope = envelopeProblem(packet, setup);
+  const envelope = checkIpHeader(packet, setup);
   if (!parsed.ok) return { verdict: 'dropped', instance: setup.name, reason: envelope ?? parsed.problem };
   const { advertisement } = parsed;
   const signed = { message, trailer, source: packet.source };
-  const judged =
+  const result =
     envelope === undefined
-      ? acceptance(advertisement, signed, setup, authenticate)
+      ? validateAdvertisement(advertisement, signed, setup, authenticate)
       : ({ verdict: 'dropped', instance: setup.name, reason: envelope } as const);
-  return judged.verdict === 'dropped' ? { ...judged, advertisement } : judged;
+  return result.verdict === 'dropped' ? { ...result, advertisement } : result;
 }
 
 /** Of one that has come as it should. */
-function acceptance(
+function validateAdvertisement(
   advertisement: Advertisement,
-  signed: Signed,
+  signed: SignedMessage,
   setup: InstanceSetup,
   authenticate: Authenticate,
 ): Acceptance {
@@ -89,10 +89,10 @@ function acceptance(
   const authenticity = authenticate(instance, signed);
   // one that does not know of signatures sees a packet that is too long
   if (authenticity === undefined && signed.trailer !== null) return { verdict: 'dropped', instance, reason: 'length' };
-  if (authenticity?.authentic === false) return forged(instance, authenticity);
-  const problem = contentProblem(advertisement, setup);
+  if (authenticity?.authentic === false) return dropUnauthenticated(instance, authenticity);
+  const problem = checkContent(advertisement, setup);
   if (problem !== undefined) return { verdict: 'dropped', instance, reason: problem };
-  const notes = notesOn(advertisement, setup);
+  const notes = listMismatchWarnings(advertisement, setup);
   if (authenticity === undefined) return { verdict: 'accepted', instance, advertisement, notes };
   const { sender, key } = authenticity;
   return {
@@ -104,7 +104,7 @@ function acceptance(
   };
 }
 
-function forged(
+function dropUnauthenticated(
   instance: string,
   { reason, isAlive, sender }: Extract<Authenticity, { authentic: false }>,
 ): Acceptance {
@@ -118,7 +118,7 @@ function forged(
 }
 
 /** TTL 255 proves that no router was passed (RFC 9568 section 5.1.1.3); unicast peers may be further away, but must be known. */
-function envelopeProblem(packet: Received, setup: InstanceSetup): DropReason | undefined {
+function checkIpHeader(packet: ReceivedPacket, setup: InstanceSetup): DropReason | undefined {
   const multicast = packet.destination === setup.group;
   if (multicast !== (setup.transport === 'multicast')) return 'transport';
   if (multicast && packet.ttl !== 255) return 'ttl';
@@ -128,7 +128,7 @@ function envelopeProblem(packet: Received, setup: InstanceSetup): DropReason | u
 }
 
 /** Version 2 refuses another interval (RFC 3768 section 7.1), version 3 learns it (RFC 9568 section 6.1). */
-function contentProblem(advertisement: Advertisement, setup: InstanceSetup): DropReason | undefined {
+function checkContent(advertisement: Advertisement, setup: InstanceSetup): DropReason | undefined {
   if (advertisement.version !== setup.version) return 'version-mismatch';
   if (setup.version === 3) return undefined;
   const type = setup.password === null ? 0 : 1;
@@ -141,7 +141,7 @@ function contentProblem(advertisement: Advertisement, setup: InstanceSetup): Dro
  * What an operator should know although the packet counts: RFC 9568 section 7.1 leaves addresses and interval to the
  * configuration, and its erratum 8298 a second owner, who would else be ignored for ever.
  */
-function notesOn(advertisement: Advertisement, setup: InstanceSetup): string[] {
+function listMismatchWarnings(advertisement: Advertisement, setup: InstanceSetup): string[] {
   const theirs = [...advertisement.addresses].sort().join(' ');
   const ours = [...setup.advertised].sort().join(' ');
   return [

@@ -3,11 +3,11 @@ import type { Address } from '../../../model/address.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 
 /** One whose link-local address only it knows is taken for a director, unless it is known to be foreign. */
-export function isManaged({ managed, peers, unnamed }: InstanceSetup, source: Address): boolean {
+export function isManagedPeer({ managed, peers, unnamed }: InstanceSetup, source: Address): boolean {
   return managed.includes(source) || (unnamed > 0 && !peers.includes(source));
 }
 
 /** Nobody is known of who could take over. */
-export function speaksAlone({ peers, unnamed }: InstanceSetup): boolean {
+export function hasNoPeers({ peers, unnamed }: InstanceSetup): boolean {
   return peers.length + unnamed === 0;
 }

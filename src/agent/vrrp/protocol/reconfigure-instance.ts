@@ -2,7 +2,7 @@
 
 import type { InstanceSetup, VirtualAddress } from './instance-setup.ts';
 import type { Effect, EventOf, Instance, Step } from './instance-state.ts';
-import { announce, lifetimeSeconds } from './state-transitions.ts';
+import { announce, getVipLifetimeSeconds } from './state-transitions.ts';
 import { addressRefreshMs } from './timer-intervals.ts';
 
 /** Whether `after` is the same virtual router as `before`, seen from the network: else the old one ends and a new one starts. */
@@ -19,9 +19,9 @@ export function isSameRouter(before: InstanceSetup, after: InstanceSetup): boole
  * Whether a MASTER that becomes another virtual router goes on as its MASTER: its addresses stay where they are, so that clients
  * notice nothing. The others must have changed before it and be held (hold.ts), because they hear nobody until it follows.
  */
-export function carriesOver(before: InstanceSetup, after: InstanceSetup): boolean {
-  const isSame = (one: VirtualAddress): boolean => contains(after.addresses, one);
-  return before.addresses.length === after.addresses.length && moved(before, after).every(isSame);
+export function canKeepAddresses(before: InstanceSetup, after: InstanceSetup): boolean {
+  const isSame = (address: VirtualAddress): boolean => contains(after.addresses, address);
+  return before.addresses.length === after.addresses.length && mapToNewVirtualMac(before, after).every(isSame);
 }
 
 /** Whether its addresses come to another MAC with that: with a virtual MAC the VRID is in it. */
@@ -30,31 +30,32 @@ export function changesMac(before: InstanceSetup, after: InstanceSetup): boolean
 }
 
 /** The addresses, as if they were on the other's virtual MAC already. */
-function moved({ addresses, virtualMac }: InstanceSetup, after: InstanceSetup): readonly VirtualAddress[] {
+function mapToNewVirtualMac({ addresses, virtualMac }: InstanceSetup, after: InstanceSetup): readonly VirtualAddress[] {
   const [from, to] = [virtualMac?.interface, after.virtualMac?.interface];
   if (from === undefined || to === undefined) return addresses;
-  return addresses.map((one) => (one.interface === from ? { ...one, interface: to } : one));
+  return addresses.map((address) => (address.interface === from ? { ...address, interface: to } : address));
 }
 
 /** Timers already running keep their moment; a MASTER advertises on the new grid from its next turn. */
-export function setUpAgain(instance: Instance, { setup }: EventOf<'setup'>, nowMs: number): Step {
+export function reconfigureInstance(instance: Instance, { setup }: EventOf<'setup'>, nowMs: number): Step {
   const next: Instance = {
     ...instance,
     setup,
-    master: stillHeard(instance, setup),
-    preemptFromMs: waitsAnew(instance, setup) ? null : instance.preemptFromMs,
+    master: getMasterIfStillAccepted(instance, setup),
+    preemptFromMs: hasPreemptChanged(instance, setup) ? null : instance.preemptFromMs,
   };
-  if (instance.state !== 'MASTER') return { instance: listening(next, nowMs), effects: leftOver(instance, setup) };
-  const fresh = setup.addresses.filter((one) => !contains(instance.setup.addresses, one));
-  const effects: Effect[] = [...leftOver(instance, setup)];
-  if (fresh.length > 0) {
-    const lifetime = lifetimeSeconds(next);
-    effects.push({ type: 'add-addresses', instance: setup.name, addresses: fresh, lifetimeSeconds: lifetime });
+  if (instance.state !== 'MASTER')
+    return { instance: reconfigureNonMaster(next, nowMs), effects: removeObsoleteAddresses(instance, setup) };
+  const added = setup.addresses.filter((address) => !contains(instance.setup.addresses, address));
+  const effects: Effect[] = [...removeObsoleteAddresses(instance, setup)];
+  if (added.length > 0) {
+    const lifetime = getVipLifetimeSeconds(next);
+    effects.push({ type: 'add-addresses', instance: setup.name, addresses: added, lifetimeSeconds: lifetime });
     effects.push(
       announce(
         next,
         setup.garp.count,
-        fresh.map(({ address }) => address),
+        added.map(({ address }) => address),
       ),
     );
   }
@@ -72,7 +73,7 @@ export function setUpAgain(instance: Instance, { setup }: EventOf<'setup'>, nowM
 }
 
 /** preempt_delay counts from the configuration that asks for it. */
-function waitsAnew({ setup: before }: Instance, { preempt, preemptDelayMs }: InstanceSetup): boolean {
+function hasPreemptChanged({ setup: before }: Instance, { preempt, preemptDelayMs }: InstanceSetup): boolean {
   return before.preempt !== preempt || before.preemptDelayMs !== preemptDelayMs;
 }
 
@@ -80,7 +81,7 @@ function waitsAnew({ setup: before }: Instance, { preempt, preemptDelayMs }: Ins
  * The interval of a MASTER that was heard stays in version 3; else it is our own (RFC 9568 section 6.4.1, RFC 3768 section 6.1).
  * A member that waited for its sync group, and now has none, has waited long enough.
  */
-function listening(instance: Instance, nowMs: number): Instance {
+function reconfigureNonMaster(instance: Instance, nowMs: number): Instance {
   const { setup, master, masterAdvertMs, wantsMaster } = instance;
   const isLearned = setup.version === 3 && master !== null;
   const next = { ...instance, masterAdvertMs: isLearned ? masterAdvertMs : setup.advertIntervalMs };
@@ -88,20 +89,26 @@ function listening(instance: Instance, nowMs: number): Instance {
 }
 
 /** The MASTER that was heard, as long as its advertisements are still believed: else it is heard when it speaks anew. */
-function stillHeard({ setup: before, master }: Instance, after: InstanceSetup): InstanceSetup['source'] | null {
-  const isBelieved =
+function getMasterIfStillAccepted(
+  { setup: before, master }: Instance,
+  after: InstanceSetup,
+): InstanceSetup['source'] | null {
+  const isAccepted =
     before.transport === after.transport &&
     (after.transport === 'unicast' ? master !== null && after.peers.includes(master) : before.group === after.group) &&
     before.password === after.password &&
     (after.version === 3 || before.advertIntervalMs === after.advertIntervalMs);
-  return isBelieved ? master : null;
+  return isAccepted ? master : null;
 }
 
 /** Addresses that we hold, or have on the loopback as a lame duck, and that are no longer ours. */
-function leftOver({ holdsAddresses, lameDuck, setup: before }: Instance, setup: InstanceSetup): Effect[] {
-  const gone = before.addresses.filter((one) => !contains(setup.addresses, one));
-  if (gone.length === 0) return [];
-  const [instance, addresses] = [setup.name, gone];
+function removeObsoleteAddresses(
+  { holdsAddresses, lameDuck, setup: before }: Instance,
+  setup: InstanceSetup,
+): Effect[] {
+  const obsolete = before.addresses.filter((address) => !contains(setup.addresses, address));
+  if (obsolete.length === 0) return [];
+  const [instance, addresses] = [setup.name, obsolete];
   return [
     ...(holdsAddresses ? [{ type: 'delete-addresses', instance, addresses } as const] : []),
     ...(lameDuck === null ? [] : [{ type: 'unsilence-addresses', instance, addresses } as const]),
@@ -109,9 +116,11 @@ function leftOver({ holdsAddresses, lameDuck, setup: before }: Instance, setup: 
 }
 
 /** Label, scope and broadcast can change without the address going away. */
-function contains(list: readonly VirtualAddress[], one: VirtualAddress): boolean {
+function contains(list: readonly VirtualAddress[], address: VirtualAddress): boolean {
   return list.some(
     (other) =>
-      other.address === one.address && other.prefixLength === one.prefixLength && other.interface === one.interface,
+      other.address === address.address &&
+      other.prefixLength === address.prefixLength &&
+      other.interface === address.interface,
   );
 }

@@ -38,7 +38,7 @@ const SECRET_KEYS: ReadonlySet<string> = new Set(['password', 'pass', 'key', 'se
  * Writes lines without secrets: each stands as `masked-1`, `masked-2` …, the same one always by the same number. The router
  * tells secrets apart and asks no more of them, so what is masked replays to what is masked.
  */
-export function recordingWriter(): (line: RecordingLine) => string {
+export function createRecordingSerializer(): (line: RecordingLine) => string {
   const masks = new Map<string, string>();
   const mask = (secret: string): string => {
     const known = masks.get(secret) ?? `masked-${masks.size + 1}`;

@@ -5,21 +5,21 @@
  * that is alive. Pure.
  */
 import { aheadMs, isAfter, sequenceAt } from './hmac-sequence.ts';
-import { type Moment, TOO_FAR_MS } from './hmac-signing-clock.ts';
+import { type ClockReading, MAX_SLEW_MS } from './hmac-signing-clock.ts';
 
 /** What is known of one sender. */
-export interface Sender {
+export interface SenderState {
   /** Of the last advertisement that counted; null: none has. */
-  readonly mark: bigint | null;
+  readonly lastSequence: bigint | null;
   /** Its time less our monotonic one, ms, by then. */
   readonly offsetMs: number;
   /** When that was, CLOCK_MONOTONIC ms. */
-  readonly heardMs: number;
+  readonly receivedMs: number;
   /** Of the last one that was too old or too new, if any. */
-  readonly stale: bigint | null;
+  readonly lastStaleSequence: bigint | null;
 }
 
-export interface Tolerance {
+export interface ClockTolerance {
   /** How far a time may be from ours. */
   readonly windowMs: number;
   /** Between two advertisements of a sender that is alive. */
@@ -34,61 +34,78 @@ export interface Tolerance {
  * receivers of its kind believe it then.
  * @param followed whether all senders are directors of ours
  */
-export function setBackMs(followed: boolean, windowMs: number): number {
-  return followed ? TOO_FAR_MS / 2 : windowMs;
+export function getSetBackThresholdMs(allPeersManaged: boolean, windowMs: number): number {
+  return allPeersManaged ? MAX_SLEW_MS / 2 : windowMs;
 }
 
 export type Freshness =
-  | { readonly fresh: true; readonly sender: Sender /** Of its time from our wall clock. */; readonly aheadMs: number }
+  | {
+      readonly fresh: true;
+      readonly sender: SenderState /** Of its time from our wall clock. */;
+      readonly aheadMs: number;
+    }
   | {
       readonly fresh: false;
       readonly reason: 'hmac-stale' | 'hmac-replayed';
       /** Nobody can have heard it before: it is of somebody who has the key now, whatever its clock says. */
       readonly isAlive: boolean;
-      readonly sender: Sender | undefined;
+      readonly sender: SenderState | undefined;
     };
 
 /** @param sequence of an advertisement whose signature is right */
-export function freshnessOf(
-  sender: Sender | undefined,
+export function checkFreshness(
+  sender: SenderState | undefined,
   sequence: bigint,
-  moment: Moment,
-  tolerance: Tolerance,
+  moment: ClockReading,
+  tolerance: ClockTolerance,
 ): Freshness {
   const { nowMs, wallMs } = moment;
-  const isWithin = (one: bigint, epochMs: number): boolean => Math.abs(aheadMs(one, epochMs)) <= tolerance.windowMs;
-  const mark = sender?.mark ?? null;
+  const isWithin = (item: bigint, epochMs: number): boolean => Math.abs(aheadMs(item, epochMs)) <= tolerance.windowMs;
+  const mark = sender?.lastSequence ?? null;
   const isNew = mark === null || isAfter(sequence, mark);
   const isExpected = sender !== undefined && mark !== null && isWithin(sequence, nowMs + sender.offsetMs);
   const isNow = isWithin(sequence, wallMs);
-  const counts = isNew ? isNow || isExpected : isNow && wasSetBack(sender, moment, tolerance);
-  if (counts) return { fresh: true, sender: senderAt(sequence, moment), aheadMs: aheadMs(sequence, wallMs) };
+  const isAccepted = isNew ? isNow || isExpected : isNow && wasSetBack(sender, moment, tolerance);
+  if (isAccepted)
+    return { fresh: true, sender: createSenderState(sequence, moment), aheadMs: aheadMs(sequence, wallMs) };
   if (!isNew) return { fresh: false, reason: 'hmac-replayed', isAlive: false, sender };
-  const isAlive = sender?.stale === undefined || sender.stale === null || isAfter(sequence, sender.stale);
-  const known = sender ?? { mark: null, offsetMs: 0, heardMs: nowMs, stale: null };
+  const isAlive =
+    sender?.lastStaleSequence === undefined ||
+    sender.lastStaleSequence === null ||
+    isAfter(sequence, sender.lastStaleSequence);
+  const known = sender ?? { lastSequence: null, offsetMs: 0, receivedMs: nowMs, lastStaleSequence: null };
   return {
     fresh: false,
     reason: 'hmac-stale',
     isAlive,
-    sender: isAlive ? { ...known, stale: sequence } : known,
+    sender: isAlive ? { ...known, lastStaleSequence: sequence } : known,
   };
 }
 
 /** As an earlier process of this boot left it: nothing counts that was sent before. @param atMs CLOCK_MONOTONIC ms by then */
-export function senderFrom(offsetMs: number, atMs: number): Sender {
-  return { mark: sequenceAt(atMs + offsetMs), offsetMs, heardMs: atMs, stale: null };
+export function restoreSenderState(offsetMs: number, atMs: number): SenderState {
+  return { lastSequence: sequenceAt(atMs + offsetMs), offsetMs, receivedMs: atMs, lastStaleSequence: null };
 }
 
 /**
  * A sender's clock was far ahead, and was set (signing-clock.ts, and keepalived since 2.4.3): what it says now is of today, what it
  * said last is not, and it has stopped saying that.
  */
-function wasSetBack(sender: Sender | undefined, { nowMs, wallMs }: Moment, tolerance: Tolerance): boolean {
-  if (sender === undefined || sender.mark === null) return false;
-  const isFar = aheadMs(sender.mark, wallMs) > tolerance.setBackMs;
-  return isFar && nowMs - sender.heardMs >= 1.5 * tolerance.intervalMs;
+function wasSetBack(
+  sender: SenderState | undefined,
+  { nowMs, wallMs }: ClockReading,
+  tolerance: ClockTolerance,
+): boolean {
+  if (sender === undefined || sender.lastSequence === null) return false;
+  const isFar = aheadMs(sender.lastSequence, wallMs) > tolerance.setBackMs;
+  return isFar && nowMs - sender.receivedMs >= 1.5 * tolerance.intervalMs;
 }
 
-function senderAt(sequence: bigint, { nowMs, wallMs }: Moment): Sender {
-  return { mark: sequence, offsetMs: wallMs + aheadMs(sequence, wallMs) - nowMs, heardMs: nowMs, stale: null };
+function createSenderState(sequence: bigint, { nowMs, wallMs }: ClockReading): SenderState {
+  return {
+    lastSequence: sequence,
+    offsetMs: wallMs + aheadMs(sequence, wallMs) - nowMs,
+    receivedMs: nowMs,
+    lastStaleSequence: null,
+  };
 }

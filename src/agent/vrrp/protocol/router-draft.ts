@@ -3,16 +3,16 @@
  * functions of it: router-config.ts, watch.ts, sync-group.ts.
  */
 
-import { type Probing, probedStanding } from './duplicate-address-detection.ts';
+import { applyProbeResults, type Probing } from './duplicate-address-detection.ts';
 import type { Effect, Instance, InstanceEvent } from './instance-state.ts';
 import type { Router, RouterStep } from './router.ts';
 import { step } from './state-machine.ts';
-import { type Hold, heldStanding } from './takeover-hold.ts';
-import { type Standing, type Surroundings, standingOf } from './tracking.ts';
+import { applyHolds, type Hold } from './takeover-hold.ts';
+import { type Eligibility, evaluateTrackers, type TrackedState } from './tracking.ts';
 
-export class Cursor {
+export class RouterDraft {
   readonly nowMs: number;
-  around: Surroundings;
+  around: TrackedState;
   holds: readonly Hold[];
   /** By instance: those that ask who has their addresses. */
   probing: Readonly<Record<string, Probing>>;
@@ -45,7 +45,7 @@ export class Cursor {
   }
 
   /** Steps one instance; one that is not there is passed over. */
-  one(name: string, event: InstanceEvent): void {
+  dispatch(name: string, event: InstanceEvent): void {
     const instance = this.#instances.get(name);
     if (instance === undefined) return;
     const stepped = step(instance, event, this.nowMs);
@@ -53,13 +53,13 @@ export class Cursor {
     this.effects.push(...stepped.effects);
   }
 
-  all(event: InstanceEvent): void {
-    for (const name of this.#instances.keys()) this.one(name, event);
+  dispatchToAll(event: InstanceEvent): void {
+    for (const name of this.#instances.keys()) this.dispatch(name, event);
   }
 
   /** As its surroundings, the holds and its neighbours have it. */
-  standing(instance: Instance): Standing {
-    return standingIn(this, instance, this.nowMs);
+  getEligibility(instance: Instance): Eligibility {
+    return computeEligibility(this, instance, this.nowMs);
   }
 
   result(): RouterStep {
@@ -70,8 +70,12 @@ export class Cursor {
 }
 
 /** As its surroundings, the holds and its neighbours have an instance. */
-export function standingIn(router: Omit<Router, 'instances'>, instance: Instance, nowMs: number): Standing {
+export function computeEligibility(router: Omit<Router, 'instances'>, instance: Instance, nowMs: number): Eligibility {
   const { around, holds, probing = {} } = router;
-  const standing = probedStanding(standingOf(instance.setup, around, nowMs), probing[instance.setup.name], instance);
-  return heldStanding(standing, holds, instance, nowMs);
+  const eligibility = applyProbeResults(
+    evaluateTrackers(instance.setup, around, nowMs),
+    probing[instance.setup.name],
+    instance,
+  );
+  return applyHolds(eligibility, holds, instance, nowMs);
 }

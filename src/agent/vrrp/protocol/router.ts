@@ -5,21 +5,33 @@
 import type { Address } from '../../../model/address.ts';
 import type { Advertisement } from '../../wire/vrrp.ts';
 import type { Claim } from './address-conflicts.ts';
-import { watch } from './apply-tracking.ts';
-import { heardClaim, heardMaster, type Probing, probe, probingDeadlineMs } from './duplicate-address-detection.ts';
+import { applyTracking } from './apply-tracking.ts';
+import {
+  advanceProbes,
+  getProbingDeadlineMs,
+  type Probing,
+  recordClaim,
+  stopProbing,
+} from './duplicate-address-detection.ts';
 import type { InstanceSetup } from './instance-setup.ts';
-import type { Effect, Found, Instance } from './instance-state.ts';
-import { configure } from './reconfigure-router.ts';
-import { Cursor, standingIn } from './router-draft.ts';
+import type { Effect, FoundAddressState, Instance } from './instance-state.ts';
+import { reconfigureRouter } from './reconfigure-router.ts';
+import { computeEligibility, RouterDraft } from './router-draft.ts';
 import { nextDeadlineMs as instanceDeadlineMs } from './state-machine.ts';
 import type { TrackerState } from './supervisor-messages.ts';
-import { keepGroupsWhole, yieldTogether } from './sync-group.ts';
+import { alignSyncGroups, handOverGroup } from './sync-group.ts';
 import type { Hold } from './takeover-hold.ts';
-import { type InterfaceNow, known, lossCountsMs, type Surroundings, upSince } from './tracking.ts';
+import {
+  getAddressLossDeadlineMs,
+  type InterfaceState,
+  mergeTrackerStates,
+  type TrackedState,
+  updateInterfaceFacts,
+} from './tracking.ts';
 
 export interface Router {
   readonly instances: Readonly<Record<string, Instance>>;
-  readonly around: Surroundings;
+  readonly around: TrackedState;
   readonly holds: readonly Hold[];
   /** By instance: those that ask who has their addresses; a recording of an earlier release has none. */
   readonly probing?: Readonly<Record<string, Probing>>;
@@ -33,11 +45,11 @@ export type RouterEvent =
   | {
       readonly type: 'config';
       readonly setups: readonly InstanceSetup[];
-      readonly found: Readonly<Record<string, Found>>;
+      readonly found: Readonly<Record<string, FoundAddressState>>;
       readonly probes?: boolean;
       readonly silentMs?: Readonly<Record<string, number>>;
     }
-  | { readonly type: 'interfaces'; readonly interfaces: Readonly<Record<string, InterfaceNow>> }
+  | { readonly type: 'interfaces'; readonly interfaces: Readonly<Record<string, InterfaceState>> }
   | {
       readonly type: 'tracking';
       readonly scripts: Readonly<Record<string, TrackerState>>;
@@ -81,27 +93,27 @@ export function newRouter(startedAtMs: number): Router {
 
 /** The one way in. Never throws; an event for an instance that is not there changes nothing. */
 export function stepRouter(router: Router, event: RouterEvent, nowMs: number): RouterStep {
-  const cursor = new Cursor(router, nowMs);
-  take(cursor, event);
-  if (event.type !== 'stop') settle(cursor);
-  return cursor.result();
+  const draft = new RouterDraft(router, nowMs);
+  handleEvent(draft, event);
+  if (event.type !== 'stop') reconcile(draft);
+  return draft.result();
 }
 
 /** The next moment at which a `time` event is due, or null. */
 export function nextDeadlineMs(router: Router, nowMs: number): number | null {
   const deadlines = Object.values(router.instances).flatMap((instance) => [
     instanceDeadlineMs(instance),
-    probeDeadlineMs(router, instance),
-    instance.waitingFor === null ? null : standingIn(router, instance, nowMs).opensAtMs,
-    lossCountsMs(instance.setup, router.around, nowMs),
+    getProbeDeadlineMs(router, instance),
+    instance.waitingFor === null ? null : computeEligibility(router, instance, nowMs).opensAtMs,
+    getAddressLossDeadlineMs(instance.setup, router.around, nowMs),
   ]);
   const known = deadlines.filter((atMs) => atMs !== null);
   return known.length === 0 ? null : Math.min(...known);
 }
 
-function probeDeadlineMs({ probing = {}, around }: Router, instance: Instance): number | null {
+function getProbeDeadlineMs({ probing = {}, around }: Router, instance: Instance): number | null {
   const own = probing[instance.setup.name];
-  return own === undefined ? null : probingDeadlineMs(own, instance, around);
+  return own === undefined ? null : getProbingDeadlineMs(own, instance, around);
 }
 
 /** Whether every instance has ended: after a `stop` that waits for successors. */
@@ -109,82 +121,82 @@ export function hasStopped(router: Router): boolean {
   return Object.values(router.instances).every(({ state }) => state === 'INIT');
 }
 
-function take(cursor: Cursor, event: RouterEvent): void {
+function handleEvent(draft: RouterDraft, event: RouterEvent): void {
   switch (event.type) {
     case 'config':
-      configure(cursor, event);
+      reconfigureRouter(draft, event);
       break;
     case 'interfaces':
-      cursor.around = {
-        ...cursor.around,
-        interfaces: upSince(cursor.around.interfaces, event.interfaces, cursor.nowMs),
+      draft.around = {
+        ...draft.around,
+        interfaces: updateInterfaceFacts(draft.around.interfaces, event.interfaces, draft.nowMs),
       };
       break;
     case 'tracking':
-      cursor.around = {
-        ...cursor.around,
-        scripts: known(cursor.around.scripts, event.scripts),
-        services: known(cursor.around.services, event.services),
-        files: known(cursor.around.files, event.files ?? {}),
+      draft.around = {
+        ...draft.around,
+        scripts: mergeTrackerStates(draft.around.scripts, event.scripts),
+        services: mergeTrackerStates(draft.around.services, event.services),
+        files: mergeTrackerStates(draft.around.files, event.files ?? {}),
       };
       break;
     case 'ready':
-      cursor.around = { ...cursor.around, ready: true };
+      draft.around = { ...draft.around, ready: true };
       break;
     case 'holds':
-      cursor.holds = event.holds;
+      draft.holds = event.holds;
       break;
     case 'time':
-      cursor.all({ type: 'time' });
+      draft.dispatchToAll({ type: 'time' });
       break;
     case 'advertisement':
-      if (heardMaster(cursor, event.instance)) watch(cursor); // it waits for no answers any more when it hears this
-      cursor.one(event.instance, event);
+      if (stopProbing(draft, event.instance)) applyTracking(draft); // it waits for no answers any more when it hears this
+      draft.dispatch(event.instance, event);
       break;
     case 'claim':
-      heardClaim(cursor, { interface: event.interface, address: event.address, mac: event.mac });
+      recordClaim(draft, { interface: event.interface, address: event.address, mac: event.mac });
       break;
     case 'dropped':
-      if (event.isAlive) heardMaster(cursor, event.instance);
-      cursor.one(event.instance, event);
+      if (event.isAlive) stopProbing(draft, event.instance);
+      draft.dispatch(event.instance, event);
       break;
     case 'yield':
-      yieldTogether(cursor, event.instance);
+      handOverGroup(draft, event.instance);
       break;
     case 'relay-ready':
     case 'end-lame-duck':
-      cursor.one(event.instance, { type: event.type });
+      draft.dispatch(event.instance, { type: event.type });
       break;
     case 'addresses-removed':
-      removed(cursor, event.interface, event.addresses);
+      onAddressesRemoved(draft, event.interface, event.addresses);
       break;
     case 'stop':
-      stop(cursor, event.release);
+      stop(draft, event.release);
       break;
   }
 }
 
 /** Neighbours and watched things, then sync groups, until nothing changes any more. */
-function settle(cursor: Cursor): void {
-  probe(cursor);
-  watch(cursor);
-  keepGroupsWhole(cursor);
-  watch(cursor); // one that was MASTER and no longer is may be held
+function reconcile(draft: RouterDraft): void {
+  advanceProbes(draft);
+  applyTracking(draft);
+  alignSyncGroups(draft);
+  applyTracking(draft); // one that was MASTER and no longer is may be held
 }
 
-function removed(cursor: Cursor, interfaceName: string, addresses: readonly Address[]): void {
-  for (const { setup, state } of cursor.instances) {
+function onAddressesRemoved(draft: RouterDraft, interfaceName: string, addresses: readonly Address[]): void {
+  for (const { setup, state } of draft.instances) {
     if (state !== 'MASTER') continue;
     const ours = setup.addresses.filter(
-      ({ interface: on, address }) => on === interfaceName && addresses.includes(address),
+      ({ interface: addressInterface, address }) => addressInterface === interfaceName && addresses.includes(address),
     );
     if (ours.length > 0)
-      cursor.one(setup.name, { type: 'addresses-removed', addresses: ours.map(({ address }) => address) });
+      draft.dispatch(setup.name, { type: 'addresses-removed', addresses: ours.map(({ address }) => address) });
   }
 }
 
-function stop(cursor: Cursor, release: boolean): void {
+function stop(draft: RouterDraft, release: boolean): void {
   const cause = release ? 'stopped' : 'restarting';
-  for (const { setup, state } of cursor.instances)
-    if (state !== 'INIT') cursor.one(setup.name, { type: 'shutdown', release, cause, awaitSuccessor: release });
+  for (const { setup, state } of draft.instances)
+    if (state !== 'INIT') draft.dispatch(setup.name, { type: 'shutdown', release, cause, awaitSuccessor: release });
 }

@@ -18,9 +18,9 @@ const MASTER_TIMERS_OFF = {
 } as const;
 
 /** The director that was MASTER until now answers for the addresses until it hears us, a moment later: this round is after it. */
-const AFTER_SILENCE_MS = 250;
+const POST_HAND_OVER_ANNOUNCE_MS = 250;
 
-export function advertisementOf(instance: Instance, priority = instance.priority): Advertisement {
+export function buildAdvertisement(instance: Instance, priority = instance.priority): Advertisement {
   const { setup } = instance;
   const { version, vrid, advertised: addresses, advertIntervalMs, password } = setup;
   const simple = password === null ? { type: 0, data: '' } : { type: 1, data: password };
@@ -29,19 +29,21 @@ export function advertisementOf(instance: Instance, priority = instance.priority
 
 /** Sends an advertisement; priority 0 gives the role away. */
 export function send(instance: Instance, nowMs: number, priority = instance.priority): Step {
-  const { name, interface: on, advertIntervalMs: toldIntervalMs } = instance.setup;
+  const { name, interface: interfaceName, advertIntervalMs: toldIntervalMs } = instance.setup;
   return {
     instance: { ...instance, lastAdvertMs: nowMs, toldIntervalMs, advertsSent: instance.advertsSent + 1 },
-    effects: [{ type: 'send', instance: name, interface: on, advertisement: advertisementOf(instance, priority) }],
+    effects: [
+      { type: 'send', instance: name, interface: interfaceName, advertisement: buildAdvertisement(instance, priority) },
+    ],
   };
 }
 
 /** RFC 9568 section 6.4.2: advertise, take the addresses, announce them, set the Adver_Timer. */
 export function becomeMaster(instance: Instance, nowMs: number, cause: string): Step {
-  const taken = chain(send(instance, nowMs), (next) => take(next, nowMs));
+  const taken = chain(send(instance, nowMs), (next) => takeAddresses(next, nowMs));
   return {
-    instance: enter(taken.instance, 'MASTER', nowMs, cause),
-    effects: [...taken.effects, transition(instance, 'MASTER', cause)],
+    instance: enterState(taken.instance, 'MASTER', nowMs, cause),
+    effects: [...taken.effects, createTransitionEffect(instance, 'MASTER', cause)],
   };
 }
 
@@ -50,26 +52,26 @@ export function becomeMaster(instance: Instance, nowMs: number, cause: string): 
  * @param isMoved unless its addresses come to another MAC: the neighbours are told.
  */
 export function adoptMaster(instance: Instance, nowMs: number, isMoved: boolean): Step {
-  const kept = (next: Instance): Step => ({ instance: holding(next, nowMs), effects: takeBack(next) });
-  const held = chain(send(instance, nowMs), isMoved ? (next) => take(next, nowMs) : kept);
+  const kept = (next: Instance): Step => ({ instance: startMasterTimers(next, nowMs), effects: addAddresses(next) });
+  const held = chain(send(instance, nowMs), isMoved ? (next) => takeAddresses(next, nowMs) : kept);
   const cause = 'adopted: its addresses were renewed just before';
-  return { instance: enter(held.instance, 'MASTER', nowMs, cause), effects: held.effects };
+  return { instance: enterState(held.instance, 'MASTER', nowMs, cause), effects: held.effects };
 }
 
 /** Holds the addresses and tells the neighbours. */
-function take(instance: Instance, nowMs: number): Step {
+function takeAddresses(instance: Instance, nowMs: number): Step {
   const { garp } = instance.setup;
   const again = Array.from({ length: garp.again }, () => nowMs + garp.againAfterMs);
-  const afterSilence = instance.relay === null || garp.count === 0 ? [] : [nowMs + AFTER_SILENCE_MS];
+  const afterSilence = instance.relay === null || garp.count === 0 ? [] : [nowMs + POST_HAND_OVER_ANNOUNCE_MS];
   const announceAtMs = [...afterSilence, ...again].sort((a, b) => a - b);
   return {
-    instance: { ...holding(instance, nowMs), announceAtMs },
-    effects: [...takeBack(instance), announce(instance, garp.count)],
+    instance: { ...startMasterTimers(instance, nowMs), announceAtMs },
+    effects: [...addAddresses(instance), announce(instance, garp.count)],
   };
 }
 
 /** Timers of a MASTER from `nowMs` on. */
-function holding(instance: Instance, nowMs: number): Instance {
+function startMasterTimers(instance: Instance, nowMs: number): Instance {
   const { advertIntervalMs, garp } = instance.setup;
   return {
     ...instance,
@@ -98,18 +100,21 @@ export function becomeBackup(instance: Instance, nowMs: number, cause: string, w
     ...instance,
     ...MASTER_TIMERS_OFF,
     wantsMaster: false,
-    masterDownAtMs: nowMs + (waitMs ?? downMs(instance)),
+    masterDownAtMs: nowMs + (waitMs ?? getMasterDownMs(instance)),
   };
-  return { instance: enter(next, 'BACKUP', nowMs, cause), effects: [transition(instance, 'BACKUP', cause)] };
+  return {
+    instance: enterState(next, 'BACKUP', nowMs, cause),
+    effects: [createTransitionEffect(instance, 'BACKUP', cause)],
+  };
 }
 
 /** MASTER gives the role away itself: priority 0 first, so that the others need only wait their skew. */
 export function resign(instance: Instance, nowMs: number): Step {
-  return chain(send(instance, nowMs, 0), letGo);
+  return chain(send(instance, nowMs, 0), releaseAddresses);
 }
 
 /** Deletes the addresses if they may be there. */
-export function letGo(instance: Instance): Step {
+export function releaseAddresses(instance: Instance): Step {
   if (!instance.holdsAddresses) return { instance, effects: [] };
   const { name, addresses } = instance.setup;
   return {
@@ -119,7 +124,7 @@ export function letGo(instance: Instance): Step {
 }
 
 /** FAULT and INIT: no timer runs. */
-export function rest(instance: Instance, state: 'FAULT' | 'INIT', nowMs: number, cause: string): Step {
+export function becomeInactive(instance: Instance, state: 'FAULT' | 'INIT', nowMs: number, cause: string): Step {
   const next: Instance = {
     ...instance,
     ...MASTER_TIMERS_OFF,
@@ -129,24 +134,24 @@ export function rest(instance: Instance, state: 'FAULT' | 'INIT', nowMs: number,
     master: null,
     masterAdvertMs: instance.setup.advertIntervalMs,
   };
-  return { instance: enter(next, state, nowMs, cause), effects: [transition(instance, state, cause)] };
+  return { instance: enterState(next, state, nowMs, cause), effects: [createTransitionEffect(instance, state, cause)] };
 }
 
 /** The addresses on their interfaces, and then no longer on the loopback. */
-function takeBack(instance: Instance): Effect[] {
+function addAddresses(instance: Instance): Effect[] {
   const { name, addresses } = instance.setup;
   const added: Effect = {
     type: 'add-addresses',
     instance: name,
     addresses,
-    lifetimeSeconds: lifetimeSeconds(instance),
+    lifetimeSeconds: getVipLifetimeSeconds(instance),
   };
   return [added, ...endLameDuck(instance).effects];
 }
 
 /** The addresses go from the loopback, if they are there. */
 export function endLameDuck(instance: Instance): Step {
-  if (instance.lameDuck === null) return same(instance);
+  if (instance.lameDuck === null) return noEffects(instance);
   const { name, addresses } = instance.setup;
   return {
     instance: { ...instance, lameDuck: null },
@@ -160,17 +165,17 @@ export function announce(instance: Instance, rounds: number, only?: readonly Add
   return { type: 'announce', instance: name, addresses: chosen, rounds, intervalMs: garp.intervalMs };
 }
 
-export function lifetimeSeconds({ setup, priority }: Instance): number {
+export function getVipLifetimeSeconds({ setup, priority }: Instance): number {
   return addressLifetimeSeconds(masterDownMs(setup.version, priority, setup.advertIntervalMs));
 }
 
 /** master_down with the interval of the MASTER heard last. */
-export function downMs({ setup, priority, masterAdvertMs }: Instance): number {
+export function getMasterDownMs({ setup, priority, masterAdvertMs }: Instance): number {
   return masterDownMs(setup.version, priority, masterAdvertMs);
 }
 
 /** Nothing to be done. */
-export function same(instance: Instance): Step {
+export function noEffects(instance: Instance): Step {
   return { instance, effects: [] };
 }
 
@@ -180,10 +185,10 @@ export function chain(first: Step, next: (instance: Instance) => Step): Step {
   return { instance: second.instance, effects: [...first.effects, ...second.effects] };
 }
 
-function enter(instance: Instance, state: InstanceStateName, nowMs: number, cause: string): Instance {
+function enterState(instance: Instance, state: InstanceStateName, nowMs: number, cause: string): Instance {
   return { ...instance, state, sinceMs: nowMs, cause, transitions: instance.transitions + 1 };
 }
 
-function transition(from: Instance, to: InstanceStateName, cause: string): Effect {
+function createTransitionEffect(from: Instance, to: InstanceStateName, cause: string): Effect {
   return { type: 'transition', instance: from.setup.name, from: from.state, to, cause };
 }

@@ -67,7 +67,7 @@ export interface HmacReport {
 }
 
 /** Somebody who speaks for the VRID and is none of us, or is and says something else; times are epoch ms. */
-export interface StrangerReport {
+export interface UnknownRouterReport {
   readonly source: string;
   /** A director of the topology, or a peer. */
   readonly isKnown: boolean;
@@ -115,7 +115,7 @@ export interface InstanceReport {
   readonly lameDuckUntil?: number | undefined;
   /** Foreign owners of its addresses, found before it served; releases of lvsctl 0.1.0 and earlier tell neither these nor strangers. */
   readonly owners?: readonly { readonly address: string; readonly interface: string; readonly mac: string | null }[];
-  readonly strangers?: readonly StrangerReport[];
+  readonly strangers?: readonly UnknownRouterReport[];
 }
 
 /** VRRP process → supervisor. */

@@ -5,7 +5,7 @@
  */
 import type { Instance } from './instance-state.ts';
 import { masterDownMs } from './timer-intervals.ts';
-import type { Standing } from './tracking.ts';
+import type { Eligibility } from './tracking.ts';
 
 export interface Hold {
   /** null: every instance of this director. */
@@ -22,27 +22,33 @@ export interface Hold {
 }
 
 /** Silence, in master_downs, after which a held instance counts as the only one left. */
-const ALONE = 3;
+const ALONE_AFTER_MASTER_DOWNS = 3;
 
 /** What the holds make of an instance's standing: what else it waits for is told once they have ended. A MASTER waits for nothing. */
-export function heldStanding(standing: Standing, holds: readonly Hold[], instance: Instance, nowMs: number): Standing {
-  if (instance.state === 'MASTER') return standing;
-  const ends = holds
+export function applyHolds(
+  eligibility: Eligibility,
+  holds: readonly Hold[],
+  instance: Instance,
+  nowMs: number,
+): Eligibility {
+  if (instance.state === 'MASTER') return eligibility;
+  const active = holds
     .filter((hold) => hold.instance === null || hold.instance === instance.setup.name)
-    .map((hold) => ({ reason: hold.reason, endsAtMs: endOf(hold, instance) }))
+    .map((hold) => ({ reason: hold.reason, endsAtMs: getHoldEndMs(hold, instance) }))
     .filter(({ endsAtMs }) => endsAtMs === null || nowMs < endsAtMs);
-  if (ends.length === 0) return standing;
-  const times = ends.flatMap(({ endsAtMs }) => endsAtMs ?? []);
+  if (active.length === 0) return eligibility;
+  const times = active.flatMap(({ endsAtMs }) => endsAtMs ?? []);
   return {
-    ...standing,
-    waitingFor: [...new Set(ends.map(({ reason }) => reason))].join('; '),
+    ...eligibility,
+    waitingFor: [...new Set(active.map(({ reason }) => reason))].join('; '),
     opensAtMs: times.length === 0 ? null : Math.min(...times),
   };
 }
 
-function endOf({ untilMs, endsAlone }: Hold, { setup, priority, masterAdvertMs, heardAtMs, sinceMs }: Instance) {
+function getHoldEndMs({ untilMs, endsAlone }: Hold, { setup, priority, masterAdvertMs, heardAtMs, sinceMs }: Instance) {
   if (!endsAlone) return untilMs;
   const aloneAtMs =
-    Math.max(heardAtMs ?? sinceMs, sinceMs) + ALONE * masterDownMs(setup.version, priority, masterAdvertMs);
+    Math.max(heardAtMs ?? sinceMs, sinceMs) +
+    ALONE_AFTER_MASTER_DOWNS * masterDownMs(setup.version, priority, masterAdvertMs);
   return untilMs === null ? aloneAtMs : Math.min(untilMs, aloneAtMs);
 }

@@ -7,7 +7,7 @@ import type { Advertisement } from '../../wire/vrrp.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 import type { DropReason } from './packet-validation.ts';
 
-export interface Stranger {
+export interface UnknownRouter {
   readonly source: Address;
   /** A director of the topology or one of its peers: it only runs with something else. */
   readonly isKnown: boolean;
@@ -17,27 +17,27 @@ export interface Stranger {
 }
 
 /** Packets from beyond a router do not speak on this link, and those from our own address are our own, brought back by a loop. */
-const NOT_HERE: readonly DropReason[] = ['ttl', 'own-source'];
+const IGNORED_DROP_REASONS: readonly DropReason[] = ['ttl', 'own-source'];
 
 /** @param reason why the packet was not believed, or null: it was */
-export function strangerIn(
+export function detectUnknownRouter(
   source: Address,
   advertisement: Advertisement,
   reason: DropReason | null,
   setup: InstanceSetup,
-): Stranger | undefined {
-  if (reason !== null && NOT_HERE.includes(reason)) return undefined;
+): UnknownRouter | undefined {
+  if (reason !== null && IGNORED_DROP_REASONS.includes(reason)) return undefined;
   const { version, priority, addresses } = advertisement;
-  const isKnown = knows(setup, source);
-  const isAlike = version === setup.version && sorted(addresses) === sorted(setup.advertised);
-  return isKnown && isAlike ? undefined : { source, isKnown, version, priority, addresses };
+  const isKnown = isKnownSource(setup, source);
+  const isMatching = version === setup.version && toSortedKey(addresses) === toSortedKey(setup.advertised);
+  return isKnown && isMatching ? undefined : { source, isKnown, version, priority, addresses };
 }
 
 /** A director's link-local address is known to that director only. */
-function knows({ neighbours, unnamed }: InstanceSetup, source: Address): boolean {
+function isKnownSource({ neighbours, unnamed }: InstanceSetup, source: Address): boolean {
   return neighbours.includes(source) || (unnamed > 0 && isLinkLocal(source));
 }
 
-function sorted(addresses: readonly Address[]): string {
+function toSortedKey(addresses: readonly Address[]): string {
   return [...addresses].sort().join(' ');
 }

@@ -5,24 +5,28 @@
  * next run.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Placed } from '../../host/desired/desired-host.ts';
-import { forwarding, growing, returning } from '../../host/operations/rollout-phases.ts';
-import { losesTunnel } from '../../host/operations/tunnels.ts';
-import { moveHostRoute } from './default-route.ts';
-import { applyDirector, directorOrder, refreshAgent } from './directors.ts';
+import type { RealserverNetwork } from '../../host/desired/desired-host.ts';
+import {
+  buildAddOnlyState,
+  buildReturnRouteState,
+  keepForwardingEnabled,
+} from '../../host/operations/rollout-phases.ts';
+import { removesTunnel } from '../../host/operations/tunnels.ts';
+import { switchDefaultRoute } from './default-route.ts';
+import { applyDirector, refreshAgent, sortDirectorsForApply } from './directors.ts';
 import { withExchangeKey } from './distribute-exchange-key.ts';
-import { giveToPreferred, newInstances } from './initial-master.ts';
-import { pin, unpin } from './pinning.ts';
-import { bring, doing, type HostRun, type Run } from './run.ts';
+import { findNewInstances, moveToPreferredDirectors } from './initial-master.ts';
+import { pinBackups, unpinBackups } from './pinning.ts';
+import { convergeHost, type HostRun, type Run, reportActivity } from './run.ts';
 import { stageReleases } from './stage-releases.ts';
 
 /** How long realservers that were removed may drain before the clean-up is left to the next run. */
-const LEAVING_MS = 630_000;
+const REMOVAL_DRAIN_TIMEOUT_MS = 630_000;
 const POLL_MS = 1_000;
 
-export type Ended = 'done' | 'failed' | 'stopped';
+export type RunOutcome = 'done' | 'failed' | 'stopped';
 
-export type Stage =
+export type ApplyStage =
   | 'realservers'
   | 'holds'
   | 'directors'
@@ -33,36 +37,41 @@ export type Stage =
   | 'clean-up';
 
 /** A part of an apply: some stages, for some hosts; the others are looked at all the same. */
-export interface Extent {
-  readonly stages: readonly Stage[];
+export interface ApplyScope {
+  readonly stages: readonly ApplyStage[];
   readonly hosts: readonly string[];
 }
 
 /** @param extent absent: everything */
-export async function applyHosts(begun: Run, extent?: Extent): Promise<Ended> {
-  const directors = begun.hosts.filter(({ target }) => target.wanted.director !== null);
-  const meant = begun.hosts.filter(({ target }) => extent?.hosts.includes(target.wanted.host) ?? true);
-  const changing = meant.filter((host) => directors.includes(host));
-  const others = meant.filter((host) => !directors.includes(host));
-  const run = await withExchangeKey(begun, directors);
+export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<RunOutcome> {
+  const directors = initialRun.hosts.filter(({ target }) => target.wanted.director !== null);
+  const selected = initialRun.hosts.filter(({ target }) => scope?.hosts.includes(target.wanted.host) ?? true);
+  const changing = selected.filter((host) => directors.includes(host));
+  const others = selected.filter((host) => !directors.includes(host));
+  const run = await withExchangeKey(initialRun, directors);
   if (run === null) return 'failed';
   // One that is pinned keeps its MASTER, whatever it becomes.
-  const fresh = newInstances(directors).filter((name) => !run.shared.pins.some(({ instance }) => instance === name));
-  const stages: (readonly [name: Stage, work: () => Promise<boolean>])[] = [
-    ['realservers', () => prepare(run, changing, others)],
-    ['holds', () => pin(run, directors)],
-    ['directors', () => inTurn(run, directorOrder(changing), (host) => applyDirector(run, host))],
-    ['release of holds', () => unpin(run, directors)],
+  const createdInstances = findNewInstances(directors).filter(
+    (name) => !run.shared.pins.some(({ instance }) => instance === name),
+  );
+  const stages: (readonly [name: ApplyStage, work: () => Promise<boolean>])[] = [
+    ['realservers', () => prepareHosts(run, changing, others)],
+    ['holds', () => pinBackups(run, directors)],
+    ['directors', () => runInSequence(run, sortDirectorsForApply(changing), (host) => applyDirector(run, host))],
+    ['release of holds', () => unpinBackups(run, directors)],
     [
       'return routes',
-      () => together(others, (host) => bring(run, host, returning(host.target.wanted, host.facts), 'return route')),
+      () =>
+        runInParallel(others, (host) =>
+          convergeHost(run, host, buildReturnRouteState(host.target.wanted, host.facts), 'return route'),
+        ),
     ],
-    ['default routes', () => together(others, (host) => moveHostRoute(run, host))],
-    ['hand-over', () => giveToPreferred(run, directors, fresh)],
+    ['default routes', () => runInParallel(others, (host) => switchDefaultRoute(run, host))],
+    ['hand-over', () => moveToPreferredDirectors(run, directors, createdInstances)],
     ['clean-up', () => cleanUp(run, directors, others)],
   ];
   for (const [name, work] of stages) {
-    if (extent !== undefined && !extent.stages.includes(name)) continue;
+    if (scope !== undefined && !scope.stages.includes(name)) continue;
     if (run.stopping()) return 'stopped';
     run.emit({ type: 'stage', name });
     if (!(await work())) return run.stopping() ? 'stopped' : 'failed';
@@ -71,21 +80,23 @@ export async function applyHosts(begun: Run, extent?: Extent): Promise<Ended> {
 }
 
 /** Realservers grow; meanwhile the directors get the release that they will run: nothing of theirs changes by it. */
-async function prepare(run: Run, directors: readonly HostRun[], others: readonly HostRun[]): Promise<boolean> {
-  const [staged, grown] = await Promise.all([
+async function prepareHosts(run: Run, directors: readonly HostRun[], others: readonly HostRun[]): Promise<boolean> {
+  const [staged, prepared] = await Promise.all([
     stageReleases(run, directors),
-    together(others, (host) => bring(run, host, growing(host.target.wanted, host.facts), 'realserver')),
+    runInParallel(others, (host) =>
+      convergeHost(run, host, buildAddOnlyState(host.target.wanted, host.facts), 'realserver'),
+    ),
   ]);
-  return staged && grown;
+  return staged && prepared;
 }
 
 /** All at once; each is let finish even if another fails. */
-async function together(hosts: readonly HostRun[], work: (host: HostRun) => Promise<boolean>): Promise<boolean> {
+async function runInParallel(hosts: readonly HostRun[], work: (host: HostRun) => Promise<boolean>): Promise<boolean> {
   const results = await Promise.all(hosts.map(work));
   return results.every((done) => done);
 }
 
-async function inTurn(
+async function runInSequence(
   run: Run,
   hosts: readonly HostRun[],
   work: (host: HostRun) => Promise<boolean>,
@@ -99,26 +110,28 @@ async function inTurn(
 /** Not while a director is absent: it may serve all the same, and send to realservers what the others no longer do. */
 async function cleanUp(run: Run, directors: readonly HostRun[], others: readonly HostRun[]): Promise<boolean> {
   if (run.absent.length > 0) return true;
-  const losing = others.filter(({ target, facts }) => losesSomething(target.wanted.placed, facts.placed));
-  const forwarded = directors.filter(({ target: { wanted }, facts }) => forwarding(wanted, facts) !== wanted);
-  if (losing.length + forwarded.length > 0 && !(await untilLeft(run, directors))) return false;
-  return together([...others, ...forwarded], (host) => bring(run, host, host.target.wanted, 'clean-up'));
+  const losing = others.filter(({ target, facts }) => removesActiveResource(target.wanted.placed, facts.placed));
+  const forwarded = directors.filter(
+    ({ target: { wanted }, facts }) => keepForwardingEnabled(wanted, facts) !== wanted,
+  );
+  if (losing.length + forwarded.length > 0 && !(await waitForRemovedRealservers(run, directors))) return false;
+  return runInParallel([...others, ...forwarded], (host) => convergeHost(run, host, host.target.wanted, 'clean-up'));
 }
 
 /** Something that connections through a director may still need. */
-function losesSomething(wanted: Placed, placed: Placed): boolean {
+function removesActiveResource(wanted: RealserverNetwork, placed: RealserverNetwork): boolean {
   const losesVip = placed.vips.some(({ address }) => !wanted.vips.some((vip) => vip.address === address));
-  return losesVip || losesTunnel(wanted, placed) || (placed.returnRoute !== null && wanted.returnRoute === null);
+  return losesVip || removesTunnel(wanted, placed) || (placed.returnRoute !== null && wanted.returnRoute === null);
 }
 
 /** Directors still send packets of old connections to realservers that are leaving. */
-async function untilLeft(run: Run, directors: readonly HostRun[]): Promise<boolean> {
-  const until = Date.now() + LEAVING_MS;
+async function waitForRemovedRealservers(run: Run, directors: readonly HostRun[]): Promise<boolean> {
+  const deadline = Date.now() + REMOVAL_DRAIN_TIMEOUT_MS;
   for (;;) {
     for (const host of directors) if (run.stopping() || !(await refreshAgent(run, host))) return false;
     const leaving = directors.filter(({ facts }) => (facts.agent?.state?.ipvs.leaving.length ?? 0) > 0);
-    if (leaving.length === 0 || Date.now() > until) return true;
-    for (const host of leaving) doing(run, host, `drains ${host.facts.agent?.state?.ipvs.leaving.join(', ')}`);
+    if (leaving.length === 0 || Date.now() > deadline) return true;
+    for (const host of leaving) reportActivity(run, host, `drains ${host.facts.agent?.state?.ipvs.leaving.join(', ')}`);
     await pause(POLL_MS, undefined, run.signal ? { signal: run.signal } : {}).catch(() => undefined);
   }
 }

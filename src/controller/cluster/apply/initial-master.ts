@@ -1,19 +1,19 @@
 /** After the first apply of an instance: whoever was configured first is MASTER, and gives it to the preferred director. */
 
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
-import type { InstanceWanted } from '../../host/desired/desired-host.ts';
-import { directorAgent } from '../director-agent.ts';
+import type { DesiredInstance } from '../../host/desired/desired-host.ts';
+import { createDirectorAgent } from '../director-agent.ts';
 import { handOver } from '../failover/failover.ts';
-import { failureOf, hostFailure } from '../failure.ts';
+import { createHostFailure, toHostFailure } from '../failure.ts';
 import { refreshAgent } from './directors.ts';
-import { doing, fail, type HostRun, type Run } from './run.ts';
+import { failHost, type HostRun, type Run, reportActivity } from './run.ts';
 
 /** Instances that no director ran before: one that only has the name of an earlier one is a virtual router of its own. */
-export function newInstances(directors: readonly HostRun[]): string[] {
+export function findNewInstances(directors: readonly HostRun[]): string[] {
   const wanted = directors.flatMap((host) =>
     (host.target.wanted.director?.instances ?? []).map((instance) => ({
       name: instance.name,
-      known: instancesOf(host).some((running) => isSameRouter(running, instance)),
+      known: getRunningInstances(host).some((running) => isSameRouter(running, instance)),
     })),
   );
   const known = new Set(wanted.flatMap(({ name, known }) => (known ? [name] : [])));
@@ -23,7 +23,7 @@ export function newInstances(directors: readonly HostRun[]): string[] {
 /** As the VRRP process sees it when it is given another configuration (src/agent/vrrp/protocol/reconfigure-instance.ts): else it starts anew. */
 function isSameRouter(
   running: InstanceState,
-  { name, vrid, version, family, interface: device }: InstanceWanted,
+  { name, vrid, version, family, interface: device }: DesiredInstance,
 ): boolean {
   // Advertised ones come first, and all of those are of the instance's family.
   const [vip] = running.vips;
@@ -37,7 +37,7 @@ function isSameRouter(
   );
 }
 
-export async function giveToPreferred(
+export async function moveToPreferredDirectors(
   run: Run,
   directors: readonly HostRun[],
   instances: readonly string[],
@@ -46,17 +46,17 @@ export async function giveToPreferred(
     if (!(await refreshAgent(run, host))) return false;
   }
   for (const instance of instances) {
-    if (!(await giveOne(run, directors, instance))) return false;
+    if (!(await moveToPreferredDirector(run, directors, instance))) return false;
   }
   return true;
 }
 
-async function giveOne(run: Run, directors: readonly HostRun[], instance: string): Promise<boolean> {
-  const preferred = [...directors].sort((a, b) => priorityOf(b, instance) - priorityOf(a, instance))[0];
-  const master = directors.find((host) => stateOf(host, instance) === 'MASTER');
-  if (!preferred || !master || master === preferred || stateOf(preferred, instance) !== 'BACKUP') return true;
+async function moveToPreferredDirector(run: Run, directors: readonly HostRun[], instance: string): Promise<boolean> {
+  const preferred = [...directors].sort((a, b) => getPriority(b, instance) - getPriority(a, instance))[0];
+  const master = directors.find((host) => getRole(host, instance) === 'MASTER');
+  if (!preferred || !master || master === preferred || getRole(preferred, instance) !== 'BACKUP') return true;
   const [name, from] = [preferred.target.wanted.host, master.target.wanted.host];
-  const agents = directors.map((host) => directorAgent(host.target.wanted.host, host.connection, run.signal));
+  const agents = directors.map((host) => createDirectorAgent(host.target.wanted.host, host.connection, run.signal));
   const others = agents.map((agent) => agent.name).filter((other) => other !== name && other !== from);
   const byName = new Map(directors.map((host) => [host.target.wanted.host, host]));
   try {
@@ -66,25 +66,25 @@ async function giveOne(run: Run, directors: readonly HostRun[], instance: string
       oldAddresses: [],
       waitMs: 0,
       mayLose: async () => true,
-      doing: (host, what) => doing(run, byName.get(host) ?? master, what),
+      doing: (host, what) => reportActivity(run, byName.get(host) ?? master, what),
       stopping: run.stopping,
     });
-    if (result.outcome === 'failed') return fail(run, preferred, hostFailure(name, result.message));
+    if (result.outcome === 'failed') return failHost(run, preferred, createHostFailure(name, result.message));
   } catch (error) {
-    return fail(run, master, failureOf(from, error));
+    return failHost(run, master, toHostFailure(from, error));
   }
   run.emit({ type: 'changed', host: name, what: `MASTER of ${instance}`, changes: [] });
   return (await refreshAgent(run, master)) && (await refreshAgent(run, preferred));
 }
 
-function instancesOf({ facts }: HostRun): AgentState['vrrp']['instances'] {
+function getRunningInstances({ facts }: HostRun): AgentState['vrrp']['instances'] {
   return facts.agent?.state?.vrrp.instances ?? [];
 }
 
-function stateOf(host: HostRun, instance: string): string | undefined {
-  return instancesOf(host).find(({ name }) => name === instance)?.state;
+function getRole(host: HostRun, instance: string): string | undefined {
+  return getRunningInstances(host).find(({ name }) => name === instance)?.state;
 }
 
-function priorityOf({ target }: HostRun, instance: string): number {
+function getPriority({ target }: HostRun, instance: string): number {
   return target.wanted.director?.instances.find(({ name }) => name === instance)?.priority ?? 0;
 }

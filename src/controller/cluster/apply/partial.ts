@@ -5,23 +5,24 @@
  */
 import type { HostPlan } from '../plan/plan.ts';
 
-export function absentDirectors(plans: readonly HostPlan[]): HostPlan[] {
+export function findAbsentDirectors(plans: readonly HostPlan[]): HostPlan[] {
   return plans.filter(
     ({ role, failure, unmanaged }) => role === 'director' && (failure?.kind === 'unreachable' || unmanaged),
   );
 }
 
 /** A problem anywhere, a director that cannot be read, or none that is there: half a cluster is none. */
-export function isStuck(plans: readonly HostPlan[], partial: boolean): boolean {
+export function isApplyBlocked(plans: readonly HostPlan[], partial: boolean): boolean {
   const directors = plans.filter(({ role }) => role === 'director');
-  const allowed = partial ? absentDirectors(plans) : [];
+  const allowed = partial ? findAbsentDirectors(plans) : [];
   const missing = directors.filter((plan) => plan.failure !== null && !allowed.includes(plan));
-  const nobody = directors.length > 0 && directors.every(({ failure, unmanaged }) => failure !== null || unmanaged);
-  const stuck = plans.filter((plan) => plan.problems.length > 0 && !allowed.includes(plan));
-  return missing.length > 0 || nobody || stuck.length > 0;
+  const hasNoDirector =
+    directors.length > 0 && directors.every(({ failure, unmanaged }) => failure !== null || unmanaged);
+  const blocked = plans.filter((plan) => plan.problems.length > 0 && !allowed.includes(plan));
+  return missing.length > 0 || hasNoDirector || blocked.length > 0;
 }
 
 /** Whether --partial is all that is missing. */
-export function wantsPartial(plans: readonly HostPlan[]): boolean {
-  return isStuck(plans, false) && !isStuck(plans, true);
+export function needsPartialFlag(plans: readonly HostPlan[]): boolean {
+  return isApplyBlocked(plans, false) && !isApplyBlocked(plans, true);
 }

@@ -1,39 +1,43 @@
 /** Who is still needed of the hosts that are to be undone while the others go on serving. Pure. */
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { countsOf } from '../../../model/status/drain.ts';
-import { isDrainedAt, leftText } from '../drain/progress.ts';
+import { countConnections } from '../../../model/status/drain.ts';
+import { formatRemaining, isDrainedAt } from '../drain/progress.ts';
 
-export interface Need {
+export interface InUseReason {
   /** One sentence. */
   readonly why: string;
   readonly hint: string;
 }
 
 /** @param states of all directors that could be read */
-export function needsOf(config: Config, states: readonly AgentState[], hosts: readonly string[]): Need[] {
+export function findInUseReasons(
+  config: Config,
+  states: readonly AgentState[],
+  hosts: readonly string[],
+): InUseReason[] {
   const isLast = config.directors.every(({ name }) => hosts.includes(name));
   if (isLast)
     return [{ why: 'no director would be left', hint: 'without --limit the whole service ends, in its order' }];
   return hosts.flatMap((host) => [
-    ...states.flatMap((state) => needOfRealserver(config, state, host)),
-    ...states.filter(({ director }) => director === host).flatMap(needOfDirector),
+    ...states.flatMap((state) => checkRealserverInUse(config, state, host)),
+    ...states.filter(({ director }) => director === host).flatMap(checkDirectorInUse),
   ]);
 }
 
-function needOfRealserver({ services: all }: Config, state: AgentState, realserver: string): Need[] {
+function checkRealserverInUse({ services: all }: Config, state: AgentState, realserver: string): InUseReason[] {
   const services = all.filter(({ realservers }) => realservers.some(({ name }) => name === realserver));
   const names = services.map(({ name }) => name);
   const { director } = state;
   if (!isDrainedAt(state, { realserver, services: names, isWhole: true }))
     return [{ why: `${realserver} is not drained at ${director}`, hint: `lvsctl drain ${realserver} --wait` }];
-  const { active, inactive, persistent } = countsOf(state, realserver, names);
+  const { active, inactive, persistent } = countConnections(state, realserver, names);
   if (active + inactive + persistent === 0) return [];
-  const left = leftText([{ director, active, inactive, persistent }]);
+  const left = formatRemaining([{ director, active, inactive, persistent }]);
   return [{ why: `${realserver} is not empty: ${left}`, hint: `lvsctl drain ${realserver} --wait` }];
 }
 
-function needOfDirector({ director, vrrp }: AgentState): Need[] {
+function checkDirectorInUse({ director, vrrp }: AgentState): InUseReason[] {
   return vrrp.instances.flatMap(({ name, state, lameDuckUntil }) => {
     if (state === 'MASTER') return { why: `${director} is MASTER of ${name}`, hint: `lvsctl failover ${name}` };
     if (lameDuckUntil === undefined) return [];

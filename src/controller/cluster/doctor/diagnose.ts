@@ -1,24 +1,29 @@
 /** All findings, in the order of the way that a request takes. Pure. */
-import { arpFindings, nameFindings, ownerFindings, tableFindings } from './director-rules.ts';
-import type { Seen } from './evidence.ts';
-import { type Finding, inOrder } from './finding.ts';
-import { hostFindings } from './host-rules.ts';
-import { answerFindings, checkFindings, listeningFindings, reversePathFindings } from './realserver-rules.ts';
+import { diagnoseArp, diagnoseDns, diagnoseIpvsTable, diagnoseVipOwnership } from './director-rules.ts';
+import type { ClusterEvidence } from './evidence.ts';
+import { type Finding, sortFindings } from './finding.ts';
+import { diagnoseHosts } from './host-rules.ts';
+import {
+  diagnoseChecks,
+  diagnoseListenerProbes,
+  diagnoseListeningSockets,
+  diagnoseReversePathFilter,
+} from './realserver-rules.ts';
 
 const RULES = [
-  nameFindings,
-  ownerFindings,
-  arpFindings,
-  tableFindings,
-  checkFindings,
-  listeningFindings,
-  reversePathFindings,
-  hostFindings,
-  answerFindings,
+  diagnoseDns,
+  diagnoseVipOwnership,
+  diagnoseArp,
+  diagnoseIpvsTable,
+  diagnoseChecks,
+  diagnoseListeningSockets,
+  diagnoseReversePathFilter,
+  diagnoseHosts,
+  diagnoseListenerProbes,
 ];
 
 /** @param service - null: all; what concerns no service by itself is told anyway */
-export function diagnose(seen: Seen, service: string | null): Finding[] {
-  const found = inOrder(RULES.flatMap((rule) => rule(seen)));
-  return found.filter((one) => service === null || one.service === null || one.service === service);
+export function diagnose(evidence: ClusterEvidence, service: string | null): Finding[] {
+  const found = sortFindings(RULES.flatMap((rule) => rule(evidence)));
+  return found.filter((finding) => service === null || finding.service === null || finding.service === service);
 }

@@ -2,13 +2,13 @@
 
 import type { Address } from '../../../model/address.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
-import type { HostSeen, Seen } from './evidence.ts';
+import type { ClusterEvidence, HostEvidence } from './evidence.ts';
 import type { Finding } from './finding.ts';
 
-export function nameFindings({ config, names }: Seen): Finding[] {
+export function diagnoseDns({ config, names }: ClusterEvidence): Finding[] {
   return Object.entries(config.dns).flatMap(([name, wanted]) => {
     const found = names[name] ?? 'it was not asked';
-    const missing = typeof found === 'string' ? wanted : wanted.filter((one) => !found.includes(one));
+    const missing = typeof found === 'string' ? wanted : wanted.filter((address) => !found.includes(address));
     if (missing.length === 0) return [];
     const seen = typeof found === 'string' ? found : `a resolver gives ${found.join(', ')} here`;
     return [
@@ -21,30 +21,30 @@ export function nameFindings({ config, names }: Seen): Finding[] {
   });
 }
 
-type Read = HostSeen & { readonly read: NonNullable<HostSeen['read']> };
+type ReachableHost = HostEvidence & { readonly read: NonNullable<HostEvidence['read']> };
 
-function directorsOf({ hosts }: Seen): Read[] {
-  return hosts.filter((one): one is Read => one.wanted.director !== null && one.read !== null);
+function listReachableDirectors({ hosts }: ClusterEvidence): ReachableHost[] {
+  return hosts.filter((host): host is ReachableHost => host.wanted.director !== null && host.read !== null);
 }
 
 /** Each address of an instance is on one director: the one that is MASTER. */
-export function ownerFindings(seen: Seen): Finding[] {
-  const directors = directorsOf(seen);
+export function diagnoseVipOwnership(evidence: ClusterEvidence): Finding[] {
+  const directors = listReachableDirectors(evidence);
   if (directors.length === 0) return [];
-  return seen.config.instances.flatMap((instance) => {
+  return evidence.config.instances.flatMap((instance) => {
     const states = directors.flatMap(({ host, read }) => {
       const own = read.facts.agent?.state?.vrrp.instances.find(({ name }) => name === instance.name);
       return own === undefined ? [] : [{ host, ...own }];
     });
     const masters = states.filter(({ state }) => state === 'MASTER').map(({ host }) => host);
-    const told = states.map(({ host, state, cause }) => `${host} is ${state} (${cause})`).join('; ');
+    const summary = states.map(({ host, state, cause }) => `${host} is ${state} (${cause})`).join('; ');
     const base = { step: 'owner', severity: 'problem', host: null, service: null } as const;
     if (masters.length === 0)
       return [
         {
           ...base,
           what: `nobody has the addresses of ${instance.name}`,
-          seen: told || 'no agent tells of it',
+          seen: summary || 'no agent tells of it',
           mend: [`lvsctl events --instance ${instance.name}`, 'lvsctl apply'],
         },
       ];
@@ -53,20 +53,20 @@ export function ownerFindings(seen: Seen): Finding[] {
         {
           ...base,
           what: `${masters.join(' and ')} both have the addresses of ${instance.name}`,
-          seen: told,
+          seen: summary,
           mend: ['let VRRP (IP protocol 112) pass between the directors: network and firewalls'],
         },
       ];
-    return missingAddresses(instance.name, masters[0] ?? '', directors);
+    return diagnoseMissingVips(instance.name, masters[0] ?? '', directors);
   });
 }
 
-function missingAddresses(instance: string, master: string, directors: readonly Read[]): Finding[] {
+function diagnoseMissingVips(instance: string, master: string, directors: readonly ReachableHost[]): Finding[] {
   const { read, wanted } = directors.find(({ host }) => host === master) ?? {};
   const vips = wanted?.director?.instances.find(({ name }) => name === instance)?.vips ?? [];
-  const there = read?.facts.network.addresses.map(({ address }) => address) ?? [];
+  const assigned = read?.facts.network.addresses.map(({ address }) => address) ?? [];
   return vips
-    .filter((vip) => !there.includes(vip))
+    .filter((vip) => !assigned.includes(vip))
     .map((vip) => ({
       ...({ step: 'owner', severity: 'problem', host: master, service: null } as const),
       what: `${vip} is not on ${master}, although it is MASTER of ${instance}`,
@@ -76,27 +76,30 @@ function missingAddresses(instance: string, master: string, directors: readonly 
 }
 
 /** Whoever answers for a VIP on the network is the director that has it. */
-export function arpFindings(seen: Seen): Finding[] {
-  const directors = directorsOf(seen);
+export function diagnoseArp(evidence: ClusterEvidence): Finding[] {
+  const directors = listReachableDirectors(evidence);
   const macs = new Map(
-    seen.hosts.flatMap(({ host, read }) =>
+    evidence.hosts.flatMap(({ host, read }) =>
       Object.values(read?.vitals.interfaces ?? {}).map(({ mac }) => [mac, host] as const),
     ),
   );
   return directors.flatMap(({ host, read }) =>
     Object.entries(read.vitals.neighbours).flatMap(([vip, mac]) => {
-      const owners = directors.filter((one) => hasAddress(one, vip as Address)).map((one) => one.host);
-      const whose = macs.get(mac);
-      if (owners.length === 0 || (whose !== undefined && owners.includes(whose)) || isVirtual(mac)) return [];
+      const owners = directors
+        .filter((director) => hasAddress(director, vip as Address))
+        .map((director) => director.host);
+      const responder = macs.get(mac);
+      if (owners.length === 0 || (responder !== undefined && owners.includes(responder)) || isVirtualMac(mac))
+        return [];
       return [
         {
-          ...({ step: 'arp', severity: 'problem', host: whose ?? null, service: null } as const),
-          what: `${whose ?? 'a host that the topology does not know'} answers ARP for ${vip}, which is ${owners.join(', ')}'s`,
+          ...({ step: 'arp', severity: 'problem', host: responder ?? null, service: null } as const),
+          what: `${responder ?? 'a host that the topology does not know'} answers ARP for ${vip}, which is ${owners.join(', ')}'s`,
           seen: `${host} got ${mac} for it`,
           mend:
-            whose === undefined
+            responder === undefined
               ? [`find the host with ${mac} and take ${vip} off it`]
-              : [`ssh ${whose} sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2`],
+              : [`ssh ${responder} sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2`],
         },
       ];
     }),
@@ -104,12 +107,16 @@ export function arpFindings(seen: Seen): Finding[] {
 }
 
 /** RFC 9568 section 7.3. */
-function isVirtual(mac: string): boolean {
+function isVirtualMac(mac: string): boolean {
   return mac.startsWith('00:00:5e:00:0');
 }
 
-export function hasAddress({ read }: HostSeen, address: Address): boolean {
-  return read?.facts.network.addresses.some((one) => one.address === address && one.device !== 'lo') ?? false;
+export function hasAddress({ read }: HostEvidence, address: Address): boolean {
+  return (
+    read?.facts.network.addresses.some(
+      (hostAddress) => hostAddress.address === address && hostAddress.device !== 'lo',
+    ) ?? false
+  );
 }
 
 /** Events of release 0.1.0 have no code, so only this text identifies them. */
@@ -121,9 +128,9 @@ function isExternalChange({ kind, code, message }: AgentEvent): boolean {
 }
 
 /** What the agents say of the kernel's table, and who else has touched it. */
-export function tableFindings(seen: Seen): Finding[] {
-  if (seen.config.services.length === 0) return [];
-  return directorsOf(seen).flatMap(({ host, read }): Finding[] => {
+export function diagnoseIpvsTable(evidence: ClusterEvidence): Finding[] {
+  if (evidence.config.services.length === 0) return [];
+  return listReachableDirectors(evidence).flatMap(({ host, read }): Finding[] => {
     const base = { step: 'ipvs', severity: 'problem', host, service: null } as const;
     const { agent } = read.facts;
     if (!agent?.state) {
@@ -134,7 +141,7 @@ export function tableFindings(seen: Seen): Finding[] {
       ];
     }
     const { ipvs } = agent.state;
-    const meddled = read.events.findLast(isExternalChange);
+    const externalChange = read.events.findLast(isExternalChange);
     return [
       ...(ipvs.inSync && ipvs.error === null
         ? []
@@ -146,13 +153,13 @@ export function tableFindings(seen: Seen): Finding[] {
               mend: [`ssh ${host} journalctl -u lvs-agent -n 20`],
             },
           ]),
-      ...(meddled === undefined
+      ...(externalChange === undefined
         ? []
         : [
             {
               ...base,
               what: `another program changes the IPVS table of ${host}; lvs-agent has put it right`,
-              seen: `${new Date(meddled.at).toISOString().slice(11, 19)} UTC: ${meddled.message}`,
+              seen: `${new Date(externalChange.at).toISOString().slice(11, 19)} UTC: ${externalChange.message}`,
               mend: ['stop what runs ipvsadm there: a script, a cron job, ldirectord'],
             },
           ]),

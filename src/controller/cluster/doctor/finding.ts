@@ -1,10 +1,10 @@
 /** What a diagnosis finds: what is wrong, how it was seen, and what mends it. */
 
 /** In the order in which a request takes them; `host` is what no request shows. */
-export const STEPS = ['dns', 'owner', 'arp', 'ipvs', 'checks', 'realserver', 'answer', 'host'] as const;
+export const DIAGNOSIS_STEPS = ['dns', 'owner', 'arp', 'ipvs', 'checks', 'realserver', 'answer', 'host'] as const;
 
 export interface Finding {
-  readonly step: (typeof STEPS)[number];
+  readonly step: (typeof DIAGNOSIS_STEPS)[number];
   /** A remark does not change the exit code. */
   readonly severity: 'problem' | 'remark';
   /** Where it was seen; null: from here. */
@@ -19,7 +19,7 @@ export interface Finding {
 }
 
 /** By the way of a request, each once; what is the same for several services is told for the first. */
-export function inOrder(findings: readonly Finding[]): Finding[] {
-  const unique = new Map(findings.map((one) => [`${one.host} ${one.what}`, one] as const).toReversed());
-  return [...unique.values()].toSorted((a, b) => STEPS.indexOf(a.step) - STEPS.indexOf(b.step));
+export function sortFindings(findings: readonly Finding[]): Finding[] {
+  const unique = new Map(findings.map((finding) => [`${finding.host} ${finding.what}`, finding] as const).toReversed());
+  return [...unique.values()].toSorted((a, b) => DIAGNOSIS_STEPS.indexOf(a.step) - DIAGNOSIS_STEPS.indexOf(b.step));
 }

@@ -1,19 +1,19 @@
 /** What is wrong with hosts by themselves: unreachable, not as the topology has them, full, or cut off by a firewall. Pure. */
 
-import type { Difference } from '../../host/operations/host-changes.ts';
-import { renderForPeople } from '../../transport/shell/render-command.ts';
-import type { HostSeen, Seen } from './evidence.ts';
+import type { OperationDiff } from '../../host/operations/host-changes.ts';
+import { renderForDisplay } from '../../transport/shell/render-command.ts';
+import type { ClusterEvidence, HostEvidence } from './evidence.ts';
 import type { Finding } from './finding.ts';
 
-export function hostFindings({ hosts }: Seen): Finding[] {
+export function diagnoseHosts({ hosts }: ClusterEvidence): Finding[] {
   return [
-    ...hosts.flatMap((one) => [...planFindings(one), ...differenceFindings(one), ...fullFindings(one)]),
-    ...mtuFindings(hosts),
+    ...hosts.flatMap((host) => [...diagnosePlanProblems(host), ...diagnoseDrift(host), ...diagnoseCapacity(host)]),
+    ...diagnoseMtu(hosts),
   ];
 }
 
 /** What stands in the way of an apply; its sentences end with what to do, and may have commands behind them. */
-function planFindings({ host, wanted, plan }: HostSeen): Finding[] {
+function diagnosePlanProblems({ host, wanted, plan }: HostEvidence): Finding[] {
   const step = wanted.director === null ? 'realserver' : 'host';
   if (plan.failure !== null) {
     const { message, hints } = plan.failure;
@@ -22,55 +22,59 @@ function planFindings({ host, wanted, plan }: HostSeen): Finding[] {
       { step, severity: 'problem', host, service: null, what: `${host} cannot be looked at`, seen: message, mend },
     ];
   }
-  const finding =
+  const toFinding =
     (severity: Finding['severity']) =>
     (text: string): Finding => {
       const [sentence = '', ...commands] = text.split('\n').map((line) => line.trim());
       const [what = '', ...rest] = sentence.split('; ');
       const mend =
-        commands.length > 0 ? commands.map((one) => `ssh ${host} ${one}`) : [rest.join('; ')].filter(Boolean);
+        commands.length > 0 ? commands.map((command) => `ssh ${host} ${command}`) : [rest.join('; ')].filter(Boolean);
       return { step, severity, host, service: null, what: `${host}: ${what}`, seen: 'as for lvsctl plan', mend };
     };
-  return [...plan.problems.map(finding('problem')), ...plan.warnings.map(finding('remark'))];
+  return [...plan.problems.map(toFinding('problem')), ...plan.warnings.map(toFinding('remark'))];
 }
 
 /** Operations whose absence a client notices, and those that are only a matter of the next apply. */
-const NOTICED = new Set(['VIPs', 'sysctls', 'tunnels', 'return route', 'segment size']);
+const CLIENT_VISIBLE_OPERATIONS = new Set(['VIPs', 'sysctls', 'tunnels', 'return route', 'segment size']);
 
 /** The host is not as the topology has it: the commands are those that an apply would run. */
-function differenceFindings({ host, wanted, read }: HostSeen): Finding[] {
-  const isServing = wanted.director === null;
-  return (read?.differences ?? []).map((one) => {
-    const isNoticed = isServing && NOTICED.has(one.name);
-    const first = one.changes.slice(0, 3).map(({ sign, what, why }) => `${WORDS[sign]} ${what} (${why})`);
-    const more = one.changes.length > 3 ? ` and ${one.changes.length - 3} more` : '';
+function diagnoseDrift({ host, wanted, read }: HostEvidence): Finding[] {
+  const isRealserver = wanted.director === null;
+  return (read?.differences ?? []).map((difference) => {
+    const isClientVisible = isRealserver && CLIENT_VISIBLE_OPERATIONS.has(difference.name);
+    const first = difference.changes
+      .slice(0, 3)
+      .map(({ sign, what, why }) => `${CHANGE_LABELS[sign]} ${what} (${why})`);
+    const more = difference.changes.length > 3 ? ` and ${difference.changes.length - 3} more` : '';
     return {
-      ...({ step: isServing ? 'realserver' : 'host', severity: 'problem', host, service: null } as const),
+      ...({ step: isRealserver ? 'realserver' : 'host', severity: 'problem', host, service: null } as const),
       what: `${host} is not as the topology has it: ${first.join(', ')}${more}`,
-      seen: `${one.name}, as for lvsctl plan`,
-      mend: isNoticed
-        ? [...commandsOf(host, one), `lvsctl apply --limit ${host}   # also for the next boot`]
+      seen: `${difference.name}, as for lvsctl plan`,
+      mend: isClientVisible
+        ? [...listFixCommands(host, difference), `lvsctl apply --limit ${host}   # also for the next boot`]
         : ['lvsctl apply'],
     };
   });
 }
 
-const WORDS = { '+': 'lacks', '~': 'has another', '-': 'still has', '!': 'changes' } as const;
+const CHANGE_LABELS = { '+': 'lacks', '~': 'has another', '-': 'still has', '!': 'changes' } as const;
 
-function commandsOf(host: string, { commands }: Difference): string[] {
-  const plain = commands.filter(({ kind }) => kind === 'run').map((one) => `ssh ${host} ${renderForPeople(one)}`);
+function listFixCommands(host: string, { commands }: OperationDiff): string[] {
+  const plain = commands
+    .filter(({ kind }) => kind === 'run')
+    .map((command) => `ssh ${host} ${renderForDisplay(command)}`);
   return plain.length <= 3 && plain.length === commands.length ? plain : [];
 }
 
-const NEARLY_FULL = 0.8;
+const CONNTRACK_WARNING_FRACTION = 0.8;
 
-function fullFindings({ host, wanted, read }: HostSeen): Finding[] {
+function diagnoseCapacity({ host, wanted, read }: HostEvidence): Finding[] {
   if (wanted.director === null || read === null) return [];
   const { tracked, interfaces } = read.vitals;
   const base = { step: 'host', severity: 'problem', host, service: null } as const;
-  const joined = Object.entries(interfaces).filter(([, { largeReceive }]) => largeReceive === true);
+  const lroInterfaces = Object.entries(interfaces).filter(([, { largeReceive }]) => largeReceive === true);
   return [
-    ...(tracked !== null && tracked.count > tracked.most * NEARLY_FULL
+    ...(tracked !== null && tracked.count > tracked.most * CONNTRACK_WARNING_FRACTION
       ? [
           {
             ...base,
@@ -80,21 +84,21 @@ function fullFindings({ host, wanted, read }: HostSeen): Finding[] {
           },
         ]
       : []),
-    ...joined.map(([name]) => ({
+    ...lroInterfaces.map(([name]) => ({
       ...base,
       what: `${name} of ${host} joins packets that are too large to be forwarded then`,
       seen: 'ethtool -k: large-receive-offload is on',
       mend: [`ssh ${host} ethtool -K ${name} lro off`],
     })),
-    ...bucketFinding(host, read),
+    ...diagnoseHashTableSize(host, read),
   ];
 }
 
 /** Entries that share a bucket are searched one by one. */
-function bucketFinding(host: string, { facts }: NonNullable<HostSeen['read']>): Finding[] {
+function diagnoseHashTableSize(host: string, { facts }: NonNullable<HostEvidence['read']>): Finding[] {
   const { bits } = facts.connectionTable;
-  const destinations = facts.agent?.state?.ipvs.services.flatMap((one) => one.destinations) ?? [];
-  const entries = destinations.reduce((sum, one) => sum + one.active + one.inactive + one.persistent, 0);
+  const destinations = facts.agent?.state?.ipvs.services.flatMap((service) => service.destinations) ?? [];
+  const entries = destinations.reduce((sum, item) => sum + item.active + item.inactive + item.persistent, 0);
   if (bits === null || entries < 8 * 2 ** bits) return [];
   return [
     {
@@ -107,7 +111,7 @@ function bucketFinding(host: string, { facts }: NonNullable<HostSeen['read']>): 
 }
 
 /** On one network all must take packets of one size. */
-function mtuFindings(hosts: readonly HostSeen[]): Finding[] {
+function diagnoseMtu(hosts: readonly HostEvidence[]): Finding[] {
   const found = hosts.flatMap(({ host, read }) =>
     (read?.facts.network.addresses ?? [])
       .filter(({ prefixLength, device }) => prefixLength < 32 && device !== 'lo')
@@ -120,15 +124,15 @@ function mtuFindings(hosts: readonly HostSeen[]): Finding[] {
       }),
   );
   return [...Map.groupBy(found, ({ network }) => network).values()].flatMap((all): Finding[] => {
-    const most = Math.max(...all.map(({ mtu }) => mtu));
-    const small = all.find(({ mtu }) => mtu > 0 && mtu < most);
+    const largestMtu = Math.max(...all.map(({ mtu }) => mtu));
+    const small = all.find(({ mtu }) => mtu > 0 && mtu < largestMtu);
     if (small === undefined) return [];
     return [
       {
         ...({ step: 'host', severity: 'problem', host: small.host, service: null } as const),
         what: `${small.host} takes smaller packets than others on ${small.network}`,
-        seen: `the MTU of ${small.device} is ${small.mtu}, elsewhere it is ${most}`,
-        mend: [`ssh ${small.host} ip link set ${small.device} mtu ${most}`],
+        seen: `the MTU of ${small.device} is ${small.mtu}, elsewhere it is ${largestMtu}`,
+        mend: [`ssh ${small.host} ip link set ${small.device} mtu ${largestMtu}`],
       },
     ];
   });

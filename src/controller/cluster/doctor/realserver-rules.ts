@@ -1,30 +1,30 @@
 /** The second half of the way: checks, what a realserver needs to take a request, and the answer. Pure. */
 
-import { familyOf } from '../../../model/address.ts';
+import { getFamily } from '../../../model/address.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState, CheckState } from '../../../model/status/agent-state.ts';
-import type { Served } from '../../host/desired/desired-host.ts';
-import type { HostSeen, Seen } from './evidence.ts';
+import type { ServedListener } from '../../host/desired/desired-host.ts';
+import type { ClusterEvidence, HostEvidence } from './evidence.ts';
 import type { Finding } from './finding.ts';
 
 /** Checks that fail, and who gets no connection although all is well with it. */
-export function checkFindings({ config, hosts }: Seen): Finding[] {
-  const told = hosts.flatMap(({ host, read }) => {
+export function diagnoseChecks({ config, hosts }: ClusterEvidence): Finding[] {
+  const directors = hosts.flatMap(({ host, read }) => {
     const state = read?.facts.agent?.state;
     return state ? [{ host, state }] : [];
   });
   return config.services.flatMap((service) =>
     service.realservers.flatMap(({ name }) => {
-      const failing = told.flatMap(({ host, state }) =>
+      const failing = directors.flatMap(({ host, state }) =>
         state.checks
-          .filter((one) => one.service === service.name && one.realserver === name && one.verdict === 'down')
+          .filter((check) => check.service === service.name && check.realserver === name && check.verdict === 'down')
           .map((check) => ({ host, check })),
       );
       const [first] = failing;
       return first === undefined
-        ? drainedFinding(service, name, told)
+        ? diagnoseDrain(service, name, directors)
         : [
-            failedFinding(
+            describeFailedCheck(
               first.check,
               failing.map(({ host }) => host),
             ),
@@ -33,7 +33,10 @@ export function checkFindings({ config, hosts }: Seen): Finding[] {
   );
 }
 
-function failedFinding({ service, realserver, check, lastError }: CheckState, seenBy: readonly string[]): Finding {
+function describeFailedCheck(
+  { service, realserver, check, lastError }: CheckState,
+  seenBy: readonly string[],
+): Finding {
   return {
     ...({ step: 'checks', severity: 'problem', host: realserver, service } as const),
     what: `${realserver} fails its check for ${service}: ${lastError ?? 'it does not pass'}`,
@@ -42,14 +45,17 @@ function failedFinding({ service, realserver, check, lastError }: CheckState, se
   };
 }
 
-function drainedFinding(
+function diagnoseDrain(
   { name: service }: ServiceConfig,
   realserver: string,
-  told: readonly { readonly state: AgentState }[],
+  directors: readonly { readonly state: AgentState }[],
 ): Finding[] {
-  const override = told
+  const override = directors
     .flatMap(({ state }) => state.overrides)
-    .find((one) => one.realserver === realserver && one.weight === 0 && (one.service ?? service) === service);
+    .find(
+      (candidate) =>
+        candidate.realserver === realserver && candidate.weight === 0 && (candidate.service ?? service) === service,
+    );
   if (override === undefined) return [];
   return [
     {
@@ -62,11 +68,17 @@ function drainedFinding(
 }
 
 /** Nothing listens where requests arrive: on the VIP with DR and tunnels, on the RIP with NAT. */
-export function listeningFindings({ config, hosts }: Seen): Finding[] {
-  return hosts.flatMap((one) => one.wanted.serves.flatMap((served) => listeningFinding(one, served, config.services)));
+export function diagnoseListeningSockets({ config, hosts }: ClusterEvidence): Finding[] {
+  return hosts.flatMap((host) =>
+    host.wanted.serves.flatMap((served) => diagnoseListeningSocket(host, served, config.services)),
+  );
 }
 
-function listeningFinding({ host, read }: HostSeen, served: Served, services: readonly ServiceConfig[]): Finding[] {
+function diagnoseListeningSocket(
+  { host, read }: HostEvidence,
+  served: ServedListener,
+  services: readonly ServiceConfig[],
+): Finding[] {
   const service = services.find(({ name }) => name === served.service);
   const own = service?.realservers.find(({ name }) => name === host);
   if (read === null || service === undefined) return [];
@@ -75,14 +87,18 @@ function listeningFinding({ host, read }: HostSeen, served: Served, services: re
     .filter(({ address, protocol }) => address === served.address && protocol !== 'sctp')
     .flatMap(({ port: listened, protocol }): Finding[] => {
       const port = served.forward === 'nat' ? own?.port || listened : listened;
-      const isHeard = read.vitals.listening.some(
-        (one) =>
-          one.port === port &&
-          one.protocol === protocol &&
-          (one.address === at || one.address === '::' || (one.address === '0.0.0.0' && familyOf(at) === 4)),
+      const isListening = read.vitals.listening.some(
+        (listening) =>
+          listening.port === port &&
+          listening.protocol === protocol &&
+          (listening.address === at ||
+            listening.address === '::' ||
+            (listening.address === '0.0.0.0' && getFamily(at) === 4)),
       );
-      if (port === 0 || isHeard) return [];
-      const elsewhere = read.vitals.listening.filter((one) => one.port === port && one.protocol === protocol);
+      if (port === 0 || isListening) return [];
+      const elsewhere = read.vitals.listening.filter(
+        (listening) => listening.port === port && listening.protocol === protocol,
+      );
       const where = elsewhere.map(({ address }) => address).join(', ');
       return [
         {
@@ -97,7 +113,7 @@ function listeningFinding({ host, read }: HostSeen, served: Served, services: re
 }
 
 /** Requests come in by one interface and the way back to clients leads out of another: a strict filter drops them unseen. */
-export function reversePathFindings({ hosts }: Seen): Finding[] {
+export function diagnoseReversePathFilter({ hosts }: ClusterEvidence): Finding[] {
   return hosts.flatMap(({ host, wanted, read }): Finding[] => {
     const rip = wanted.serves.find(({ forward }) => forward === 'dr')?.rip;
     const on = read?.facts.network.addresses.find(({ address }) => address === rip)?.device;
@@ -120,7 +136,7 @@ export function reversePathFindings({ hosts }: Seen): Finding[] {
 }
 
 /** A machine that is no client may have no way to the VIP: that alone is a remark. */
-export function answerFindings({ answers }: Seen): Finding[] {
+export function diagnoseListenerProbes({ answers }: ClusterEvidence): Finding[] {
   return answers.flatMap(({ service, listener, error }): Finding[] =>
     error === null
       ? []

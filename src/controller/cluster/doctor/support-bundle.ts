@@ -1,45 +1,50 @@
 /** What somebody else needs to understand a cluster, as one text: no secret is in it. Pure. */
 import type { Config, SecretSource } from '../../../model/config/config.ts';
-import type { Seen } from './evidence.ts';
+import type { ClusterEvidence } from './evidence.ts';
 import type { Finding } from './finding.ts';
 
 /** Shorter ones would be found in ordinary words, and are too short to be secrets. */
-const SHORTEST = 3;
+const MIN_SECRET_LENGTH = 3;
 const MASK = '***';
 
 /** @param topology - the file as it is written */
-export function bundleText(seen: Seen, findings: readonly Finding[], topology: string, version: string): string {
+export function formatSupportBundle(
+  evidence: ClusterEvidence,
+  findings: readonly Finding[],
+  topology: string,
+  version: string,
+): string {
   const document = {
     schema: 1,
     version,
     made: new Date().toISOString(),
     topology,
     findings,
-    names: seen.names,
-    answers: seen.answers,
-    hosts: seen.hosts.map(({ host, plan, read }) => ({
+    names: evidence.names,
+    answers: evidence.answers,
+    hosts: evidence.hosts.map(({ host, plan, read }) => ({
       host,
       plan,
       // the texts of managed files hold keys, and say nothing that the plan does not
       read: read === null ? null : { ...read, differences: undefined, facts: { ...read.facts, files: undefined } },
     })),
   };
-  return masked(`${JSON.stringify(document, null, 1)}\n`, secretsIn(seen.config));
+  return redactSecrets(`${JSON.stringify(document, null, 1)}\n`, findLiteralSecrets(evidence.config));
 }
 
 /** The values themselves, wherever in the configuration they stand. */
-export function secretsIn(value: Config | unknown): string[] {
-  if (Array.isArray(value)) return value.flatMap(secretsIn);
+export function findLiteralSecrets(value: Config | unknown): string[] {
+  if (Array.isArray(value)) return value.flatMap(findLiteralSecrets);
   if (typeof value !== 'object' || value === null) return [];
   const { source, value: text } = value as Partial<SecretSource>;
   if (source === 'literal' && typeof text === 'string') return [text];
-  return Object.values(value).flatMap(secretsIn);
+  return Object.values(value).flatMap(findLiteralSecrets);
 }
 
 /** As they are, and as JSON writes them. */
-export function masked(text: string, secrets: readonly string[]): string {
+export function redactSecrets(text: string, secrets: readonly string[]): string {
   return secrets
-    .filter(({ length }) => length >= SHORTEST)
+    .filter(({ length }) => length >= MIN_SECRET_LENGTH)
     .toSorted((a, b) => b.length - a.length)
     .flatMap((secret) => [JSON.stringify(secret).slice(1, -1), secret])
     .reduce((before, secret) => before.replaceAll(secret, MASK), text);

@@ -1,10 +1,10 @@
 /** Which realservers a drain means, in which services, what speaks against it, and what the agents are told. Pure. */
 import type { Config } from '../../../model/config/config.ts';
-import { keepsClients, objectionsTo } from '../../../model/config/drain-policy.ts';
-import { closest } from '../../../model/config/suggest-name.ts';
+import { findDrainObjections as objectionsTo, waitsForPersistentClients } from '../../../model/config/drain-policy.ts';
+import { suggestName } from '../../../model/config/suggest-name.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { drainOf, servingIn } from '../../../model/status/drain.ts';
+import { findActiveDrain, findServingRealservers } from '../../../model/status/drain.ts';
 
 export interface DrainRequest {
   /** Realservers, groups, or patterns with * and ?. */
@@ -14,7 +14,7 @@ export interface DrainRequest {
 }
 
 /** A realserver, and the services in which it gets weight 0 or its weight back. */
-export interface Subject {
+export interface DrainTarget {
   readonly realserver: string;
   readonly services: readonly string[];
   /** Every service, also one that it will serve later. */
@@ -22,7 +22,7 @@ export interface Subject {
 }
 
 /** What was asked for does not exist: one sentence each. */
-export class UnknownNames extends Error {
+export class UnknownNamesError extends Error {
   override name = 'UnknownNames';
   readonly hints: readonly string[];
 
@@ -36,33 +36,35 @@ export class UnknownNames extends Error {
  * What can be said without asking anybody.
  * @throws UnknownNames with all of them
  */
-export function subjectsOf(config: Config, { names, services }: DrainRequest): Subject[] {
+export function resolveDrainTargets(config: Config, { names, services }: DrainRequest): DrainTarget[] {
   const known = config.services.map(({ name }) => name);
-  const strangers = (services ?? []).filter((one) => !known.includes(one));
-  const meant = names.map((name) => ({ name, realservers: realserversOf(config, name) }));
+  const unknownServices = (services ?? []).filter((service) => !known.includes(service));
+  const matches = names.map((name) => ({ name, realservers: matchRealservers(config, name) }));
   const problems = [
-    ...strangers.map((one) => `there is no service ${one}${guess(one, known)}`),
-    ...meant.flatMap(({ name, realservers }) => (realservers.length === 0 ? unknownName(config, name) : [])),
+    ...unknownServices.map((stranger) => `there is no service ${stranger}${formatSuggestion(stranger, known)}`),
+    ...matches.flatMap(({ name, realservers }) => (realservers.length === 0 ? describeUnknownName(config, name) : [])),
   ];
-  if (problems.length > 0) throw new UnknownNames(problems, [topologyHas(config, strangers.length > 0)]);
+  if (problems.length > 0)
+    throw new UnknownNamesError(problems, [formatKnownNames(config, unknownServices.length > 0)]);
   const isWhole = services === null;
-  const subjects = new Map<string, Subject>();
-  for (const { name, realservers } of meant) {
+  const targets = new Map<string, DrainTarget>();
+  for (const { name, realservers } of matches) {
     const found = realservers
-      .map((realserver) => ({ realserver, services: servicesOf(config, realserver, services), isWhole }))
-      .filter((one) => one.services.length > 0);
-    if (found.length === 0) problems.push(`${services?.join(' and ') ?? 'no service'} has ${one(services)} ${name}`);
-    for (const subject of found) subjects.set(subject.realserver, subject);
+      .map((realserver) => ({ realserver, services: findServices(config, realserver, services), isWhole }))
+      .filter((candidate) => candidate.services.length > 0);
+    if (found.length === 0)
+      problems.push(`${services?.join(' and ') ?? 'no service'} has ${describeMissingRealserver(services)} ${name}`);
+    for (const target of found) targets.set(target.realserver, target);
   }
-  if (problems.length > 0) throw new UnknownNames(problems, [topologyHas(config, true)]);
-  return [...subjects.values()];
+  if (problems.length > 0) throw new UnknownNamesError(problems, [formatKnownNames(config, true)]);
+  return [...targets.values()];
 }
 
-function one(services: DrainRequest['services']): string {
+function describeMissingRealserver(services: DrainRequest['services']): string {
   return services === null ? 'a realserver' : 'no realserver';
 }
 
-function realserversOf({ realservers }: Config, name: string): string[] {
+function matchRealservers({ realservers }: Config, name: string): string[] {
   if (/[*?]/.test(name)) {
     const pattern = name
       .replaceAll(/[.+^${}()|[\]\\]/g, '\\$&')
@@ -73,49 +75,53 @@ function realserversOf({ realservers }: Config, name: string): string[] {
   return realservers.filter((each) => each.name === name || each.groups.includes(name)).map((each) => each.name);
 }
 
-function servicesOf(config: Config, realserver: string, services: DrainRequest['services']): string[] {
+function findServices(config: Config, realserver: string, services: DrainRequest['services']): string[] {
   return config.services
     .filter(({ name }) => services === null || services.includes(name))
     .filter(({ realservers }) => realservers.some(({ name }) => name === realserver))
     .map(({ name }) => name);
 }
 
-function unknownName(config: Config, name: string): string[] {
+function describeUnknownName(config: Config, name: string): string[] {
   if (/[*?]/.test(name)) return [`no realserver is called ${name}`];
-  return [`there is no realserver or group ${name}${guess(name, namesIn(config))}`];
+  return [`there is no realserver or group ${name}${formatSuggestion(name, listRealserverAndGroupNames(config))}`];
 }
 
-function namesIn({ realservers }: Config): string[] {
+function listRealserverAndGroupNames({ realservers }: Config): string[] {
   return [...new Set(realservers.flatMap(({ name, groups }) => [name, ...groups]))];
 }
 
-function guess(written: string, known: readonly string[]): string {
-  const found = closest(written, known);
+function formatSuggestion(written: string, known: readonly string[]): string {
+  const found = suggestName(written, known);
   return found === null ? '' : `; did you mean ${found}?`;
 }
 
-const LISTED = 20;
+const MAX_LISTED_NAMES = 20;
 
-function topologyHas(config: Config, alsoServices: boolean): string {
-  const names = namesIn(config);
-  const more = names.length > LISTED ? `, and ${names.length - LISTED} more` : '';
+function formatKnownNames(config: Config, alsoServices: boolean): string {
+  const names = listRealserverAndGroupNames(config);
+  const more = names.length > MAX_LISTED_NAMES ? `, and ${names.length - MAX_LISTED_NAMES} more` : '';
   const services = alsoServices ? `; services ${config.services.map(({ name }) => name).join(', ')}` : '';
-  return `the topology has ${names.slice(0, LISTED).join(', ')}${more}${services}`;
+  return `the topology has ${names.slice(0, MAX_LISTED_NAMES).join(', ')}${more}${services}`;
 }
 
 /** What speaks against it at the directors that answer, each once; at which, when not at all of them. */
-export function objectionsAt(config: Config, states: readonly AgentState[], subjects: readonly Subject[]): string[] {
+export function findDrainObjections(
+  config: Config,
+  states: readonly AgentState[],
+  targets: readonly DrainTarget[],
+): string[] {
   const at = new Map<string, string[]>();
   for (const state of states) {
     for (const service of config.services) {
       // Who is drained there already is refused no more clients than before.
       const leaving = new Set(
-        subjects
-          .filter(leaves(service))
+        targets
+          .filter(isDrainedFrom(service))
           .map(({ realserver }) => realserver)
-          .filter((realserver) => drainOf(state, realserver, service.name) === undefined),
+          .filter((realserver) => findActiveDrain(state, realserver, service.name) === undefined),
       );
-      for (const found of objectionsTo(service, leaving, servingIn(state, service.name)))
+      for (const found of objectionsTo(service, leaving, findServingRealservers(state, service.name)))
         at.set(found, [...(at.get(found) ?? []), state.director]);
     }
   }
@@ -124,7 +130,7 @@ export function objectionsAt(config: Config, states: readonly AgentState[], subj
   );
 }
 
-function leaves({ name }: ServiceConfig): (subject: Subject) => boolean {
+function isDrainedFrom({ name }: ServiceConfig): (target: DrainTarget) => boolean {
   return ({ services }) => services.includes(name);
 }
 
@@ -132,8 +138,8 @@ function leaves({ name }: ServiceConfig): (subject: Subject) => boolean {
  * What the topology's own settings do to the promise that nothing new arrives, one sentence each. The agent turns reused ports away
  * by expire_nodest_conn (src/agent/ipvs/table/reused-ports.ts), which older kernels pass over where conn_reuse_mode is 0.
  */
-export function cautionsOf({ services, ipvs }: Config, subjects: readonly Subject[]): string[] {
-  const reusing = services.filter((one) => subjects.some(leaves(one)));
+export function findDrainWarnings({ services, ipvs }: Config, targets: readonly DrainTarget[]): string[] {
+  const reusing = services.filter((service) => targets.some(isDrainedFrom(service)));
   if (reusing.length === 0 || ipvs.sysctl['conn_reuse_mode'] !== '0') return [];
   const names = reusing.map(({ name }) => name).join(' and ');
   return [
@@ -142,17 +148,19 @@ export function cautionsOf({ services, ipvs }: Config, subjects: readonly Subjec
 }
 
 /** The longest of the services' `drain.timeout`. */
-export function timeoutOf({ services }: Config, subjects: readonly Subject[]): number {
-  return Math.max(...services.filter((one) => subjects.some(leaves(one))).map(({ drain }) => drain.timeoutMs));
+export function getDrainTimeout({ services }: Config, targets: readonly DrainTarget[]): number {
+  return Math.max(
+    ...services.filter((service) => targets.some(isDrainedFrom(service))).map(({ drain }) => drain.timeoutMs),
+  );
 }
 
 /** Names of the services whose persistent clients are waited for (`drain.persistent: wait`). */
-export function persistentIn({ services }: Config): Set<string> {
-  return new Set(services.filter(keepsClients).map(({ name }) => name));
+export function findPersistentServices({ services }: Config): Set<string> {
+  return new Set(services.filter(waitsForPersistentClients).map(({ name }) => name));
 }
 
 /** The body of POST /v1/drain, but for the owner. */
-export interface DrainOrder {
+export interface DrainBody {
   readonly realservers: readonly string[];
   readonly services: readonly string[] | null;
   readonly reason: string | null;
@@ -160,7 +168,7 @@ export interface DrainOrder {
   readonly until: number | null;
 }
 
-export interface Wish {
+export interface DrainSettings {
   /** null: none was given. */
   readonly reason: string | null;
   /** null: none was given. */
@@ -171,22 +179,26 @@ export interface Wish {
  * What has to be told; nothing where it is drained at every director already and nothing new is said of it, so that who has
  * done it and until when stays as it is.
  */
-export function ordersFor(states: readonly AgentState[], subjects: readonly Subject[], wish: Wish): DrainOrder[] {
+export function buildDrainBodies(
+  states: readonly AgentState[],
+  targets: readonly DrainTarget[],
+  settings: DrainSettings,
+): DrainBody[] {
   const nowMs = Math.max(0, ...states.map(({ at }) => at));
-  const orders = subjects.flatMap((subject) => {
-    const known = states.flatMap((state) => sameDrain(state, subject) ?? []);
-    const isNew = wish.reason !== null || wish.forMs !== null || known.length < states.length;
+  const requests = targets.flatMap((target) => {
+    const known = states.flatMap((state) => findMatchingDrain(state, target) ?? []);
+    const isNew = settings.reason !== null || settings.forMs !== null || known.length < states.length;
     if (!isNew) return [];
     const newest = known.toSorted((a, b) => b.since - a.since)[0];
     return {
-      realserver: subject.realserver,
-      services: subject.isWhole ? null : subject.services,
-      reason: wish.reason ?? newest?.reason ?? null,
-      until: wish.forMs === null ? (newest?.until ?? null) : nowMs + wish.forMs,
+      realserver: target.realserver,
+      services: target.isWhole ? null : target.services,
+      reason: settings.reason ?? newest?.reason ?? null,
+      until: settings.forMs === null ? (newest?.until ?? null) : nowMs + settings.forMs,
     };
   });
-  const alike = Map.groupBy(orders, ({ services, reason, until }) => JSON.stringify([services, reason, until]));
-  return [...alike.values()].flatMap((group) => {
+  const groups = Map.groupBy(requests, ({ services, reason, until }) => JSON.stringify([services, reason, until]));
+  return [...groups.values()].flatMap((group) => {
     const [first] = group;
     if (first === undefined) return [];
     const { services, reason, until } = first;
@@ -195,23 +207,25 @@ export function ordersFor(states: readonly AgentState[], subjects: readonly Subj
 }
 
 /** Said of just these services, or of all. */
-function sameDrain(state: AgentState, { realserver, services, isWhole }: Subject) {
-  const found = services.map((service) => drainOf(state, realserver, service));
-  const fits = found.every((one) => one !== undefined && (one.service === null) === isWhole);
+function findMatchingDrain(state: AgentState, { realserver, services, isWhole }: DrainTarget) {
+  const found = services.map((service) => findActiveDrain(state, realserver, service));
+  const fits = found.every((item) => item !== undefined && (item.service === null) === isWhole);
   return fits ? found[0] : undefined;
 }
 
 /** What an undrain has to say, of which realservers, and why it cannot give some of them their weight back. */
-export function undrainable(
+export function classifyUndrainTargets(
   states: readonly AgentState[],
-  subjects: readonly Subject[],
-): { readonly drained: Subject[]; readonly idle: Subject[]; readonly whole: Subject[] } {
-  const overridesOf = ({ realserver, services, isWhole }: Subject) =>
+  targets: readonly DrainTarget[],
+): { readonly drained: DrainTarget[]; readonly idle: DrainTarget[]; readonly whole: DrainTarget[] } {
+  const findOverrides = ({ realserver, services, isWhole }: DrainTarget) =>
     states
       .flatMap(({ overrides }) => overrides)
-      .filter((one) => one.realserver === realserver)
-      .filter((one) => isWhole || one.service === null || services.includes(one.service));
-  const whole = subjects.filter((one) => !one.isWhole && overridesOf(one).some(({ service }) => service === null));
-  const idle = subjects.filter((one) => overridesOf(one).length === 0);
-  return { drained: subjects.filter((one) => !whole.includes(one) && !idle.includes(one)), idle, whole };
+      .filter((candidate) => candidate.realserver === realserver)
+      .filter((candidate) => isWhole || candidate.service === null || services.includes(candidate.service));
+  const whole = targets.filter(
+    (subject) => !subject.isWhole && findOverrides(subject).some(({ service }) => service === null),
+  );
+  const idle = targets.filter((subject) => findOverrides(subject).length === 0);
+  return { drained: targets.filter((subject) => !whole.includes(subject) && !idle.includes(subject)), idle, whole };
 }

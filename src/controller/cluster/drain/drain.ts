@@ -1,21 +1,27 @@
 /** Takes realservers out at every director at once and waits until their last connection has ended. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { countsOf } from '../../../model/status/drain.ts';
-import { type DirectorFailure, DirectorsTold } from '../broadcast.ts';
+import { countConnections } from '../../../model/status/drain.ts';
+import { DirectorBroadcast, type DirectorFailure } from '../broadcast.ts';
 import type { DirectorAgent } from '../director-agent.ts';
-import { REAL_TIME, type Time } from '../failover/failover.ts';
+import { type PollClock, SYSTEM_POLL_CLOCK } from '../failover/failover.ts';
 import { HostError } from '../failure.ts';
-import type { DrainOrder, Subject } from './drain-plan.ts';
-import { isDrainedAt, type Left, type Look, leftText, lookAt } from './progress.ts';
+import type { DrainBody, DrainTarget } from './drain-plan.ts';
+import {
+  type DrainProgress,
+  formatRemaining,
+  getDrainProgress,
+  isDrainedAt,
+  type RemainingConnections,
+} from './progress.ts';
 
 /** The agent programs the kernel before it answers; a table that it cannot program is told by then. */
-const PROGRAMMED_WITHIN_MS = 5_000;
+const ZERO_WEIGHT_TIMEOUT_MS = 5_000;
 const POLL_MS = 1_000;
 
 export interface DrainOptions {
-  readonly subjects: readonly Subject[];
-  readonly orders: readonly DrainOrder[];
+  readonly subjects: readonly DrainTarget[];
+  readonly orders: readonly DrainBody[];
   readonly directors: ReadonlyMap<string, DirectorAgent>;
   /** Who drains, as the agents keep it. */
   readonly owner: string;
@@ -26,10 +32,10 @@ export interface DrainOptions {
   readonly doing: (realserver: string, what: string) => void;
   readonly stopping: () => boolean;
   /** @default the machine's own */
-  readonly time?: Time;
+  readonly time?: PollClock;
 }
 
-export interface Drained {
+export interface RealserverDrainResult {
   readonly realserver: string;
   readonly services: readonly string[];
   /**
@@ -39,85 +45,91 @@ export interface Drained {
   readonly outcome: 'drained' | 'empty' | 'timeout' | 'interrupted' | 'ended' | 'unknown';
   readonly seconds: number;
   /** What was left at the last look, at each director that answered. */
-  readonly left: readonly Left[];
+  readonly left: readonly RemainingConnections[];
 }
 
 export interface DrainResult {
-  readonly realservers: readonly Drained[];
+  readonly realservers: readonly RealserverDrainResult[];
   readonly failures: readonly DirectorFailure[];
 }
 
 /** Never throws for a director that fails: the others drain all the same. */
 export async function drain(options: DrainOptions): Promise<DrainResult> {
-  const { subjects, orders, owner, persistent, doing, time = REAL_TIME } = options;
-  const told = new DirectorsTold(options.directors, time);
-  const begunMs = time.now();
-  await told.tell(
+  const { subjects, orders, owner, persistent, doing, time = SYSTEM_POLL_CLOCK } = options;
+  const broadcast = new DirectorBroadcast(options.directors, time);
+  const startMs = time.now();
+  await broadcast.send(
     '/v1/drain',
     orders.map((order) => ({ ...order, owner })),
   );
-  await untilProgrammed(told, subjects, time);
-  const done: Drained[] = [];
-  for (let open = subjects; ; await told.look()) {
-    const sinceMs = time.now() - begunMs;
-    const rest: Subject[] = [];
-    for (const subject of open) {
-      const now = lookAt(subject, told.states(), persistent);
-      const outcome = told.isOver ? unasked(options) : outcomeOf(now, sinceMs, told.isComplete, options);
-      const { realserver, services } = subject;
+  await waitForZeroWeight(broadcast, subjects, time);
+  const done: RealserverDrainResult[] = [];
+  for (let pending = subjects; ; await broadcast.poll()) {
+    const elapsedMs = time.now() - startMs;
+    const stillPending: DrainTarget[] = [];
+    for (const target of pending) {
+      const now = getDrainProgress(target, broadcast.states(), persistent);
+      const outcome = broadcast.isEmpty
+        ? getOutcomeWithoutDirectors(options)
+        : getDrainOutcome(now, elapsedMs, broadcast.isComplete, options);
+      const { realserver, services } = target;
       if (outcome !== null)
-        done.push({ realserver, services, outcome, seconds: Math.round(sinceMs / 100) / 10, left: now.left });
+        done.push({ realserver, services, outcome, seconds: Math.round(elapsedMs / 100) / 10, left: now.left });
       else {
-        rest.push(subject);
-        doing(realserver, leftText(now.left, told.silent));
+        stillPending.push(target);
+        doing(realserver, formatRemaining(now.left, broadcast.unresponsive));
       }
     }
-    if (rest.length === 0) break;
-    open = rest;
+    if (stillPending.length === 0) break;
+    pending = stillPending;
     await time.pause(POLL_MS);
   }
-  return { realservers: done, failures: told.failures };
+  return { realservers: done, failures: broadcast.failures };
 }
 
 /** Nobody can be asked any more: no wonder after a second ^C, which breaks all connections off. */
-function unasked({ stopping }: DrainOptions): Drained['outcome'] {
+function getOutcomeWithoutDirectors({ stopping }: DrainOptions): RealserverDrainResult['outcome'] {
   return stopping() ? 'interrupted' : 'unknown';
 }
 
 /** null: it goes on. */
-function outcomeOf(
-  { isTakenBack, isEmpty }: Look,
-  sinceMs: number,
+function getDrainOutcome(
+  { isUndrained, isEmpty }: DrainProgress,
+  elapsedMs: number,
   isComplete: boolean,
   { waitMs, stopping }: DrainOptions,
-): Drained['outcome'] | null {
-  if (isTakenBack) return 'ended';
+): RealserverDrainResult['outcome'] | null {
+  if (isUndrained) return 'ended';
   if (waitMs === null) return 'drained';
   if (isComplete && isEmpty) return 'empty';
   if (stopping()) return 'interrupted';
-  return sinceMs >= waitMs ? 'timeout' : null;
+  return elapsedMs >= waitMs ? 'timeout' : null;
 }
 
 /** A director whose kernel does not have weight 0 in time is told of, and still watched. */
-async function untilProgrammed(told: DirectorsTold, subjects: readonly Subject[], time: Time): Promise<void> {
-  const until = time.now() + PROGRAMMED_WITHIN_MS;
-  const weighing = (state: AgentState): string[] =>
+async function waitForZeroWeight(
+  broadcast: DirectorBroadcast,
+  subjects: readonly DrainTarget[],
+  time: PollClock,
+): Promise<void> {
+  const deadline = time.now() + ZERO_WEIGHT_TIMEOUT_MS;
+  const describeNonZeroWeights = (state: AgentState): string[] =>
     subjects
-      .filter((subject) => isDrainedAt(state, subject))
+      .filter((target) => isDrainedAt(state, target))
       .flatMap(({ realserver, services }) => {
-        const { weight } = countsOf(state, realserver, services);
+        const { weight } = countConnections(state, realserver, services);
         return weight > 0 ? [`${realserver} still has weight ${weight}`] : [];
       });
-  while (told.states().some((state) => weighing(state).length > 0)) {
-    if (time.now() < until) {
+  while (broadcast.states().some((state) => describeNonZeroWeights(state).length > 0)) {
+    if (time.now() < deadline) {
       await time.pause(POLL_MS);
-      await told.look();
+      await broadcast.poll();
       continue;
     }
-    for (const state of told.states()) {
-      const found = weighing(state);
+    for (const state of broadcast.states()) {
+      const found = describeNonZeroWeights(state);
       const why = state.ipvs.error === null ? '' : `: ${state.ipvs.error}`;
-      if (found.length > 0) told.fail(state.director, new HostError(state.director, `${found.join(', ')}${why}`));
+      if (found.length > 0) broadcast.fail(state.director, new HostError(state.director, `${found.join(', ')}${why}`));
     }
     return;
   }

@@ -4,21 +4,21 @@
  */
 import type { AgentState, OverrideState } from '../../../model/status/agent-state.ts';
 
-const MARK = 'lvsctl maintain: ';
+const MAINTENANCE_REASON_PREFIX = 'lvsctl maintain: ';
 /** The agents take 200. */
-const LONGEST = 200;
+const MAX_REASON_LENGTH = 200;
 
-export function markedReason(what: string): string {
+export function formatMaintenanceReason(what: string): string {
   const [line = ''] = what.trim().split('\n');
-  const whole = `${MARK}${line}`;
-  return whole.length > LONGEST ? `${whole.slice(0, LONGEST - 1)}…` : whole;
+  const reason = `${MAINTENANCE_REASON_PREFIX}${line}`;
+  return reason.length > MAX_REASON_LENGTH ? `${reason.slice(0, MAX_REASON_LENGTH - 1)}…` : reason;
 }
 
-function isMarked({ reason, weight }: OverrideState): boolean {
-  return weight === 0 && (reason?.startsWith(MARK) ?? false);
+function isMaintenanceDrain({ reason, weight }: OverrideState): boolean {
+  return weight === 0 && (reason?.startsWith(MAINTENANCE_REASON_PREFIX) ?? false);
 }
 
-export interface Drains {
+export interface DrainOwnership {
   /** null: all services; else their names. Empty: none. */
   readonly ours: readonly string[] | null;
   /** What somebody else has drained it for. */
@@ -26,15 +26,15 @@ export interface Drains {
 }
 
 /** What holds for one realserver, of all that any director knows. */
-export function drainsOf(states: readonly AgentState[], realserver: string): Drains {
-  const told = states.flatMap(({ overrides }) => overrides.filter((one) => one.realserver === realserver));
-  const services = told.filter(isMarked).map(({ service }) => service);
-  const ours = services.includes(null) ? null : [...new Set(services.filter((one) => one !== null))];
-  return { ours, others: told.filter((one) => !isMarked(one)) };
+export function getDrainOwnership(states: readonly AgentState[], realserver: string): DrainOwnership {
+  const known = states.flatMap(({ overrides }) => overrides.filter((override) => override.realserver === realserver));
+  const services = known.filter(isMaintenanceDrain).map(({ service }) => service);
+  const ours = services.includes(null) ? null : [...new Set(services.filter((service) => service !== null))];
+  return { ours, others: known.filter((candidate) => !isMaintenanceDrain(candidate)) };
 }
 
 /** Realservers that a maintenance has drained, and what it says; each once. */
-export function markedDrains(states: readonly AgentState[]): OverrideState[] {
-  const marked = states.flatMap(({ overrides }) => overrides.filter(isMarked));
-  return [...new Map(marked.map((one) => [one.realserver, one])).values()];
+export function findMaintenanceDrains(states: readonly AgentState[]): OverrideState[] {
+  const marked = states.flatMap(({ overrides }) => overrides.filter(isMaintenanceDrain));
+  return [...new Map(marked.map((item) => [item.realserver, item])).values()];
 }

@@ -1,29 +1,29 @@
 /** Gives realservers their weight back at every director at once. */
-import { countsOf } from '../../../model/status/drain.ts';
-import { type DirectorFailure, DirectorsTold } from '../broadcast.ts';
+import { countConnections } from '../../../model/status/drain.ts';
+import { DirectorBroadcast, type DirectorFailure } from '../broadcast.ts';
 import type { DirectorAgent } from '../director-agent.ts';
-import { REAL_TIME, type Time } from '../failover/failover.ts';
-import type { Subject } from './drain-plan.ts';
+import { type PollClock, SYSTEM_POLL_CLOCK } from '../failover/failover.ts';
+import type { DrainTarget } from './drain-plan.ts';
 
 export interface UndrainOptions {
-  readonly subjects: readonly Subject[];
+  readonly subjects: readonly DrainTarget[];
   /** Not drained as far as is known: told for a director that is away and may know otherwise. */
-  readonly also?: readonly Subject[];
+  readonly also?: readonly DrainTarget[];
   /** null: whatever was said of them; null among them: what was said of all services at once. */
   readonly services: readonly (string | null)[] | null;
   readonly directors: ReadonlyMap<string, DirectorAgent>;
   /** @default the machine's own */
-  readonly time?: Time;
+  readonly time?: PollClock;
 }
 
-export interface Undrained {
+export interface RealserverUndrainResult {
   readonly realserver: string;
   /** Its weight now, by service; 0: its checks keep it out, or its slow start begins. */
   readonly weights: Readonly<Record<string, number>>;
 }
 
 export interface UndrainResult {
-  readonly realservers: readonly Undrained[];
+  readonly realservers: readonly RealserverUndrainResult[];
   readonly failures: readonly DirectorFailure[];
 }
 
@@ -33,18 +33,18 @@ export async function undrain({
   also = [],
   services,
   directors,
-  time = REAL_TIME,
+  time = SYSTEM_POLL_CLOCK,
 }: UndrainOptions): Promise<UndrainResult> {
-  const told = new DirectorsTold(directors, time);
+  const broadcast = new DirectorBroadcast(directors, time);
   const realservers = [...subjects, ...also].map(({ realserver }) => realserver);
-  if (realservers.length > 0) await told.tell('/v1/undrain', [{ realservers, services }]);
-  const weightOf = (realserver: string, service: string): number =>
-    Math.max(0, ...told.states().map((state) => countsOf(state, realserver, [service]).weight));
+  if (realservers.length > 0) await broadcast.send('/v1/undrain', [{ realservers, services }]);
+  const getWeight = (realserver: string, service: string): number =>
+    Math.max(0, ...broadcast.states().map((state) => countConnections(state, realserver, [service]).weight));
   return {
-    realservers: subjects.map((subject) => ({
-      realserver: subject.realserver,
-      weights: Object.fromEntries(subject.services.map((name) => [name, weightOf(subject.realserver, name)])),
+    realservers: subjects.map((target) => ({
+      realserver: target.realserver,
+      weights: Object.fromEntries(target.services.map((name) => [name, getWeight(target.realserver, name)])),
     })),
-    failures: told.failures,
+    failures: broadcast.failures,
   };
 }

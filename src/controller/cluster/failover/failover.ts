@@ -6,47 +6,51 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Address } from '../../../model/address.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
-import { NEW_HAND_OVER, watchHandOver } from '../../../model/status/hand-over-progress.ts';
-import { type Endpoint, type Established, unknownTo } from '../../host/facts/established-connections.ts';
+import { NEW_HAND_OVER, updateHandOverProgress } from '../../../model/status/hand-over-progress.ts';
+import {
+  type Endpoint,
+  type EstablishedConnections,
+  findUnsyncedConnections,
+} from '../../host/facts/established-connections.ts';
 import type { DirectorAgent } from '../director-agent.ts';
 import { HostError } from '../failure.ts';
-import type { Move } from './failover-plan.ts';
+import type { FailoverMove } from './failover-plan.ts';
 
 /** While it hands over, the old MASTER keeps a deadline of its own; without, what was not managed in this time will not be. */
-const TAKEN_WITHIN_MS = 20_000;
+const TAKEOVER_TIMEOUT_MS = 20_000;
 const HOLD_MS = 30_000;
 /** Of the holds: what others hold is not released. */
-const OWNER = 'lvsctl failover';
+const HOLD_OWNER = 'lvsctl failover';
 const POLL_MS = 200;
 /** Connection sync may be so far behind (the kernel's buffer waits 2 s). */
-const SYNC_MS = 5_000;
+const SYNC_TIMEOUT_MS = 5_000;
 const SYNC_POLL_MS = 500;
 /** A successor that has just taken over gets the last of what the old one's kernel had not sent yet. */
-const SETTLE_MS = 2_500;
+const SYNC_FLUSH_MS = 2_500;
 const CONNECTIONS_POLL_MS = 1_000;
 
 export interface HandOverOptions {
-  readonly move: Move;
+  readonly move: FailoverMove;
   readonly directors: ReadonlyMap<string, DirectorAgent>;
   /** All addresses of the old MASTER that packets may be relayed to. */
   readonly oldAddresses: readonly Address[];
   /** How long the successor's knowledge of connections is waited for; 0: not at all, which leaves it to the agents. */
   readonly waitMs: number;
   /** Asked before a hand-over in NAT that would cut so many connections. */
-  readonly mayLose: (connections: number) => Promise<boolean>;
+  readonly mayLose: (formatConnectionCount: number) => Promise<boolean>;
   readonly doing: (director: string, what: string) => void;
   readonly stopping: () => boolean;
   /** @default the machine's own */
-  readonly time?: Time;
+  readonly time?: PollClock;
 }
 
-export interface Time {
+export interface PollClock {
   /** Monotonic, ms. */
   now(): number;
   pause(ms: number): Promise<void>;
 }
 
-export const REAL_TIME: Time = { now: () => performance.now(), pause: (ms) => pause(ms) };
+export const SYSTEM_POLL_CLOCK: PollClock = { now: () => performance.now(), pause: (ms) => pause(ms) };
 
 export type HandOverResult =
   /** `left`: connections that only the old MASTER knows; null: not looked at, or too many to look at. */
@@ -58,96 +62,113 @@ export type HandOverResult =
 /** @throws HostError, ConnectionFailure */
 export async function handOver(options: HandOverOptions): Promise<HandOverResult> {
   const { move, mayLose } = options;
-  const lost = move.translated.length === 0 ? 0 : await untilSynced(options);
+  const lost = move.translated.length === 0 ? 0 : await waitForConnectionSync(options);
   if (lost > 0 && !(await mayLose(lost))) return { outcome: 'refused', lost };
-  const releases = await holdOthers(options);
+  const releaseHolds = await holdOtherBackups(options);
   try {
-    const taken = await give(options);
-    if (taken.outcome === 'failed') return taken;
-    const left = options.waitMs > 0 ? await untilKnown(options) : null;
-    return { outcome: 'done', seconds: taken.seconds, left, lost };
+    const transfer = await transferRole(options);
+    if (transfer.outcome === 'failed') return transfer;
+    const left = options.waitMs > 0 ? await waitForRelayedConnections(options) : null;
+    return { outcome: 'done', seconds: transfer.seconds, left, lost };
   } finally {
-    await releases();
+    await releaseHolds();
   }
 }
 
 /** In NAT the answers pass the gateway, which moves too: what the successor does not know is lost. @returns how many */
-async function untilSynced({ move, directors, doing, time = REAL_TIME }: HandOverOptions): Promise<number> {
-  const [old, successor] = [agentOf(directors, move.from), agentOf(directors, move.to)];
-  const until = time.now() + SYNC_MS;
+async function waitForConnectionSync({
+  move,
+  directors,
+  doing,
+  time = SYSTEM_POLL_CLOCK,
+}: HandOverOptions): Promise<number> {
+  const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
+  const deadline = time.now() + SYNC_TIMEOUT_MS;
   for (;;) {
-    const [theirs, known] = await both(old, successor, move.translated);
+    const [onOldMaster, known] = await listConnectionsOnBoth(old, successor, move.translated);
     // lists that were too long to be told whole say nothing of what is in both: all might be lost
-    const isWhole = theirs.isWhole && known.isWhole;
-    const count = unknownTo(isWhole ? known : NONE, theirs, []).length;
-    if (count === 0 || time.now() > until) return count;
-    doing(move.to, `does not know ${connections(count)} of ${move.from} yet`);
+    const isWhole = onOldMaster.isWhole && known.isWhole;
+    const count = findUnsyncedConnections(isWhole ? known : NO_CONNECTIONS, onOldMaster, []).length;
+    if (count === 0 || time.now() > deadline) return count;
+    doing(move.to, `does not know ${formatConnectionCount(count)} of ${move.from} yet`);
     await time.pause(SYNC_POLL_MS);
   }
 }
 
 /** @returns ends it */
-async function holdOthers({ move, directors }: HandOverOptions): Promise<() => Promise<void>> {
-  const others = move.others.map((name) => agentOf(directors, name));
-  const all = (path: string, more: object) =>
+async function holdOtherBackups({ move, directors }: HandOverOptions): Promise<() => Promise<void>> {
+  const others = move.others.map((name) => getAgent(directors, name));
+  const postToAll = (path: string, more: object) =>
     Promise.all(
       others.flatMap((other) =>
-        move.instances.map((instance) => other.post(path, { instance, owner: OWNER, ...more }).catch(passOver)),
+        move.instances.map((instance) =>
+          other.post(path, { instance, owner: HOLD_OWNER, ...more }).catch(ignoreHostError),
+        ),
       ),
     );
-  await all('/v1/hold', { forMs: HOLD_MS, reason: `${move.to} takes it` });
+  await postToAll('/v1/hold', { forMs: HOLD_MS, reason: `${move.to} takes it` });
   return async () => {
-    await all('/v1/release', {}).catch(() => undefined); // it ends by itself
+    await postToAll('/v1/release', {}).catch(() => undefined); // it ends by itself
   };
 }
 
-type Taken = { readonly outcome: 'taken'; readonly seconds: number } | Extract<HandOverResult, { outcome: 'failed' }>;
+type TransferResult =
+  | { readonly outcome: 'taken'; readonly seconds: number }
+  | Extract<HandOverResult, { outcome: 'failed' }>;
 
-async function give(options: HandOverOptions): Promise<Taken> {
-  const { move, directors, doing, time = REAL_TIME } = options;
-  const [old, successor] = [agentOf(directors, move.from), agentOf(directors, move.to)];
+async function transferRole(options: HandOverOptions): Promise<TransferResult> {
+  const { move, directors, doing, time = SYSTEM_POLL_CLOCK } = options;
+  const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
   const [first = ''] = move.instances;
   doing(move.from, `hands ${move.instances.join(' and ')} over to ${move.to}`);
   await old.post('/v1/yield', { instance: first });
-  const begunMs = time.now();
+  const startMs = time.now();
   let watched = NEW_HAND_OVER;
   for (;;) {
     const [before, after] = await Promise.all([old.state(), successor.state()]);
-    const sinceMs = time.now() - begunMs;
-    if (move.instances.every((name) => roleOf(after, name) === 'MASTER'))
-      return { outcome: 'taken', seconds: Math.round(sinceMs / 10) / 100 };
-    const instance = instanceOf(before, first);
-    if (instance !== undefined) watched = watchHandOver(watched, instance, sinceMs);
+    const elapsedMs = time.now() - startMs;
+    if (move.instances.every((name) => getRole(after, name) === 'MASTER'))
+      return { outcome: 'taken', seconds: Math.round(elapsedMs / 10) / 100 };
+    const instance = findInstance(before, first);
+    if (instance !== undefined) watched = updateHandOverProgress(watched, instance, elapsedMs);
     if (watched.outcome === 'kept')
-      return failed(`${move.from} is still MASTER of ${first}: ${instance?.cause}; ${whyNotTaken(after, first)}`);
-    if (sinceMs > TAKEN_WITHIN_MS && instance?.handingOver === undefined)
-      return failed(`${move.to} did not take ${first}: ${whyNotTaken(after, first)}`);
+      return toFailedResult(
+        `${move.from} is still MASTER of ${first}: ${instance?.cause}; ${describeSuccessorState(after, first)}`,
+      );
+    if (elapsedMs > TAKEOVER_TIMEOUT_MS && instance?.handingOver === undefined)
+      return toFailedResult(`${move.to} did not take ${first}: ${describeSuccessorState(after, first)}`);
     await time.pause(POLL_MS);
   }
 }
 
-function whyNotTaken(state: AgentState, name: string): string {
-  const instance = instanceOf(state, name);
+function describeSuccessorState(state: AgentState, name: string): string {
+  const instance = findInstance(state, name);
   if (instance === undefined) return `${state.director} does not know it`;
   const why = instance.waitingFor === null ? instance.cause : `waits for ${instance.waitingFor}`;
   return `${state.director} is ${instance.state} (${why})`;
 }
 
 /** @returns how many only the old MASTER knows at the end; null where they cannot be counted */
-async function untilKnown(options: HandOverOptions): Promise<number | null> {
-  const { move, directors, oldAddresses, waitMs, doing, stopping, time = REAL_TIME } = options;
-  const [old, successor] = [agentOf(directors, move.from), agentOf(directors, move.to)];
-  if (move.relayed.length > 0) await time.pause(SETTLE_MS);
-  const until = time.now() + waitMs;
+async function waitForRelayedConnections(options: HandOverOptions): Promise<number | null> {
+  const { move, directors, oldAddresses, waitMs, doing, stopping, time = SYSTEM_POLL_CLOCK } = options;
+  const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
+  if (move.relayed.length > 0) await time.pause(SYNC_FLUSH_MS);
+  const deadline = time.now() + waitMs;
   let unknown: readonly string[] | undefined;
   for (;;) {
-    const [theirs, known] = move.relayed.length === 0 ? [NONE, NONE] : await both(old, successor, move.relayed);
-    if (!theirs.isWhole || !known.isWhole) return null;
-    unknown = inBoth(unknownTo(known, theirs, oldAddresses), unknown);
+    const [onOldMaster, known] =
+      move.relayed.length === 0
+        ? [NO_CONNECTIONS, NO_CONNECTIONS]
+        : await listConnectionsOnBoth(old, successor, move.relayed);
+    if (!onOldMaster.isWhole || !known.isWhole) return null;
+    unknown = intersectWithPrevious(findUnsyncedConnections(known, onOldMaster, oldAddresses), unknown);
     const left = unknown.length;
-    if (left === 0) await release(options);
-    if (left === 0 || time.now() > until || stopping()) return left;
-    doing(move.to, `does not know ${connections(left)} of ${move.from} yet, and relays ${left === 1 ? 'it' : 'them'}`);
+    if (left === 0) await endRelay(options);
+    if (left === 0 || time.now() > deadline || stopping()) return left;
+    doing(
+      move.to,
+      `does not know ${formatConnectionCount(left)} of ${move.from} yet, and relays ${left === 1 ? 'it' : 'them'}`,
+    );
     await time.pause(CONNECTIONS_POLL_MS);
   }
 }
@@ -156,49 +177,51 @@ async function untilKnown(options: HandOverOptions): Promise<number | null> {
  * What only the old MASTER knows was there at every look. The rest are connections of the successor that have ended there, which
  * the old MASTER is still to be told.
  */
-function inBoth(now: readonly string[], before: readonly string[] | undefined): readonly string[] {
+function intersectWithPrevious(now: readonly string[], before: readonly string[] | undefined): readonly string[] {
   if (before === undefined) return now;
   const known = new Set(before);
-  return now.filter((one) => known.has(one));
+  return now.filter((candidate) => known.has(candidate));
 }
 
-const NONE: Established = { connections: new Map(), isWhole: true };
+const NO_CONNECTIONS: EstablishedConnections = { connections: new Map(), isWhole: true };
 
 /** An agent of an earlier release knows neither, and needs neither. */
-async function release({ move, directors }: HandOverOptions): Promise<void> {
+async function endRelay({ move, directors }: HandOverOptions): Promise<void> {
   for (const instance of move.instances) {
-    await agentOf(directors, move.to).post('/v1/relay/end', { instance }).catch(passOver);
-    await agentOf(directors, move.from).post('/v1/lame-duck/end', { instance }).catch(passOver);
+    await getAgent(directors, move.to).post('/v1/relay/end', { instance }).catch(ignoreHostError);
+    await getAgent(directors, move.from).post('/v1/lame-duck/end', { instance }).catch(ignoreHostError);
   }
 }
 
-function passOver(error: unknown): void {
+function ignoreHostError(error: unknown): void {
   if (!(error instanceof HostError)) throw error;
 }
 
-function both(old: DirectorAgent, successor: DirectorAgent, listeners: readonly Endpoint[]) {
+function listConnectionsOnBoth(old: DirectorAgent, successor: DirectorAgent, listeners: readonly Endpoint[]) {
   // The old one first: what begins meanwhile is then missing there, and not at its successor.
-  return old.established(listeners).then(async (theirs) => [theirs, await successor.established(listeners)] as const);
+  return old
+    .established(listeners)
+    .then(async (onOldMaster) => [onOldMaster, await successor.established(listeners)] as const);
 }
 
-export function connections(count: number): string {
+export function formatConnectionCount(count: number): string {
   return `${count} connection${count === 1 ? '' : 's'}`;
 }
 
-function failed(message: string): Extract<HandOverResult, { outcome: 'failed' }> {
+function toFailedResult(message: string): Extract<HandOverResult, { outcome: 'failed' }> {
   return { outcome: 'failed', message };
 }
 
-function agentOf(directors: ReadonlyMap<string, DirectorAgent>, name: string): DirectorAgent {
+function getAgent(directors: ReadonlyMap<string, DirectorAgent>, name: string): DirectorAgent {
   const agent = directors.get(name);
   if (agent === undefined) throw new RangeError(`no connection to ${name}`);
   return agent;
 }
 
-function roleOf(state: AgentState, name: string): string | undefined {
-  return instanceOf(state, name)?.state;
+function getRole(state: AgentState, name: string): string | undefined {
+  return findInstance(state, name)?.state;
 }
 
-function instanceOf(state: AgentState, name: string): InstanceState | undefined {
-  return state.vrrp.instances.find((one) => one.name === name);
+function findInstance(state: AgentState, name: string): InstanceState | undefined {
+  return state.vrrp.instances.find((instance) => instance.name === name);
 }

@@ -1,15 +1,15 @@
 /** Which hosts a maintenance means, in which order, and how many of them may be out at once. Pure. */
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { groupsOf, matchHosts, type PatternProblem } from '../../inventory/host-pattern.ts';
-import { objectionsAt, type Subject, subjectsOf, UnknownNames } from '../drain/drain-plan.ts';
-import { markedDrains } from '../drain/ownership.ts';
-import { batchSize, type Size } from './batch-size.ts';
+import { indexHostsByGroup, matchHosts, type PatternProblem } from '../../inventory/host-pattern.ts';
+import { type DrainTarget, findDrainObjections, resolveDrainTargets, UnknownNamesError } from '../drain/drain-plan.ts';
+import { findMaintenanceDrains } from '../drain/ownership.ts';
+import { type BatchSize, getBatchSize } from './batch-size.ts';
 
 export interface MaintainedHost {
   readonly name: string;
   /** As a realserver; null: it is none. */
-  readonly subject: Subject | null;
+  readonly subject: DrainTarget | null;
   readonly isDirector: boolean;
 }
 
@@ -18,7 +18,7 @@ export interface MaintainedHost {
  * a time after them.
  * @throws UnknownNames
  */
-export function hostsToMaintain(
+export function selectMaintenanceHosts(
   config: Config,
   names: readonly string[],
   services: readonly string[] | null,
@@ -28,23 +28,28 @@ export function hostsToMaintain(
     ...config.realservers.map(({ name, groups }) => ({ name, groups: ['realservers', ...groups] })),
     ...directors.map((name) => ({ name, groups: ['directors'] })),
   ];
-  const matched = matchHosts(names.join(','), groupsOf(hosts));
-  if ('problems' in matched) throw unknownNames(matched.problems, hosts);
+  const matched = matchHosts(names.join(','), indexHostsByGroup(hosts));
+  if ('problems' in matched) throw createUnknownNamesError(matched.problems, hosts);
   const realservers = matched.hosts.filter((host) => config.realservers.some(({ name }) => name === host));
-  const subjects = realservers.length === 0 ? [] : subjectsOf(config, { names: realservers, services });
+  const targets = realservers.length === 0 ? [] : resolveDrainTargets(config, { names: realservers, services });
   const found = matched.hosts.map((name) => ({
     name,
-    subject: subjects.find(({ realserver }) => realserver === name) ?? null,
+    subject: targets.find(({ realserver }) => realserver === name) ?? null,
     isDirector: directors.includes(name),
   }));
   return found.toSorted((a, b) => Number(a.isDirector) - Number(b.isDirector));
 }
 
-function unknownNames(problems: readonly PatternProblem[], hosts: readonly { readonly name: string }[]): UnknownNames {
+function createUnknownNamesError(
+  problems: readonly PatternProblem[],
+  hosts: readonly { readonly name: string }[],
+): UnknownNamesError {
   const sentences = problems.map(({ message, suggestion }) =>
     suggestion === null ? message : `${message}; did you mean ${suggestion}?`,
   );
-  return new UnknownNames(sentences, [`the topology has ${[...new Set(hosts.map(({ name }) => name))].join(', ')}`]);
+  return new UnknownNamesError(sentences, [
+    `the topology has ${[...new Set(hosts.map(({ name }) => name))].join(', ')}`,
+  ]);
 }
 
 export interface NextBatch {
@@ -55,7 +60,7 @@ export interface NextBatch {
 }
 
 /** The first of those that wait, as many as `size` says and every service's quorum allows; a director alone. */
-export function nextBatch(
+export function chooseNextBatch(
   config: Config,
   states: readonly AgentState[],
   waiting: readonly MaintainedHost[],
@@ -64,7 +69,7 @@ export function nextBatch(
   const hosts: MaintainedHost[] = [];
   for (const host of waiting) {
     if (hosts.length >= size || (hosts.length > 0 && host.isDirector)) break;
-    const objections = objectionsAt(config, states, subjectsIn([...hosts, host]));
+    const objections = findDrainObjections(config, states, listDrainTargets([...hosts, host]));
     if (objections.length > 0) return { hosts, objections };
     hosts.push(host);
     if (host.isDirector) break;
@@ -72,22 +77,22 @@ export function nextBatch(
   return { hosts, objections: [] };
 }
 
-export interface Foreseen {
+export interface BatchPreview {
   readonly batches: readonly (readonly string[])[];
   /** Why the rest may not go out as things are; empty: all may. */
   readonly objections: readonly string[];
 }
 
 /** The batches as they would be if every host came back well. */
-export function foresee(
+export function previewBatches(
   config: Config,
   states: readonly AgentState[],
   hosts: readonly MaintainedHost[],
-  sizes: readonly Size[],
-): Foreseen {
+  sizes: readonly BatchSize[],
+): BatchPreview {
   const batches: string[][] = [];
   for (let waiting = hosts; waiting.length > 0; ) {
-    const next = nextBatch(config, states, waiting, batchSize(sizes, batches.length, hosts.length));
+    const next = chooseNextBatch(config, states, waiting, getBatchSize(sizes, batches.length, hosts.length));
     if (next.hosts.length === 0) return { batches, objections: next.objections };
     batches.push(next.hosts.map(({ name }) => name));
     waiting = waiting.slice(next.hosts.length);
@@ -95,17 +100,17 @@ export function foresee(
   return { batches, objections: [] };
 }
 
-export function subjectsIn(hosts: readonly MaintainedHost[]): Subject[] {
+export function listDrainTargets(hosts: readonly MaintainedHost[]): DrainTarget[] {
   return hosts.flatMap(({ subject }) => subject ?? []);
 }
 
 /** What an earlier run has left drained comes first; a director that serves last, so that its role moves once. */
-export function inOrder(hosts: readonly MaintainedHost[], states: readonly AgentState[]): MaintainedHost[] {
-  const left = new Set(markedDrains(states).map(({ realserver }) => realserver));
-  const place = ({ name, isDirector }: MaintainedHost): number => {
-    if (!isDirector) return left.has(name) ? 0 : 1;
+export function sortForMaintenance(hosts: readonly MaintainedHost[], states: readonly AgentState[]): MaintainedHost[] {
+  const alreadyDrained = new Set(findMaintenanceDrains(states).map(({ realserver }) => realserver));
+  const rank = ({ name, isDirector }: MaintainedHost): number => {
+    if (!isDirector) return alreadyDrained.has(name) ? 0 : 1;
     const instances = states.find(({ director }) => director === name)?.vrrp.instances ?? [];
     return 2 + instances.filter(({ state }) => state === 'MASTER').length;
   };
-  return hosts.toSorted((a, b) => place(a) - place(b));
+  return hosts.toSorted((a, b) => rank(a) - rank(b));
 }

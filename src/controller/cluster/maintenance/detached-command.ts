@@ -8,26 +8,26 @@
 export const WORK_FOLDER = '/var/lib/lvsctl/maintenance';
 
 /** Field 22 of /proc/PID/stat is the start time (proc(5)): a process id alone may be another's by now. Z: it has ended. */
-const ALIVE = `alive() {
+const ALIVE_FUNCTION = `alive() {
   [ -r "$d/process" ] && read -r pid born <"$d/process" && [ -r "/proc/$pid/stat" ] && read -r v <"/proc/$pid/stat" || return 1
   set -- $v
   [ "\${22:-}" = "$born" ] && [ "$3" != Z ]
 }`;
 
 /** Whether COMMAND has ended well within a day: in a run that did not come to its end, for that would have forgotten it. */
-const WAS_DONE = `same() { [ -r "$d/command" ] && [ "$(cat "$d/command")" = "$1" ]; }
+const WAS_DONE_FUNCTION = `same() { [ -r "$d/command" ] && [ "$(cat "$d/command")" = "$1" ]; }
 was_done() {
   [ -r "$d/status" ] && read -r status at <"$d/status" && [ "$status" = 0 ] && [ $(($2 - at)) -lt 86400 ] && same "$1"
 }`;
 
 /** finished COMMAND NOW: prints `done` if it need not be done again. */
-export const FINISHED = `d=$1
+export const IS_FINISHED_SCRIPT = `d=$1
 shift
-${WAS_DONE}
+${WAS_DONE_FUNCTION}
 if was_done "$1" "$2"; then echo done; fi`;
 
 /** done COMMAND NOW: as if it had been begun by `start`, and had ended well. */
-export const DONE = `d=$1
+export const MARK_DONE_SCRIPT = `d=$1
 shift
 umask 077
 rm -rf "$d" && mkdir -p "$d" && printf '%s' "$1" >"$d/command" && printf '0 %s\\n' "$2" >"$d/status"`;
@@ -36,10 +36,10 @@ rm -rf "$d" && mkdir -p "$d" && printf '%s' "$1" >"$d/command" && printf '0 %s\\
  * start COMMAND NOW: begins it, unless it runs already (whoever began it) or need not be done again. Prints `begun`, `runs`,
  * `done`, or `busy` and the other command that runs.
  */
-export const START = `d=$1
+export const START_SCRIPT = `d=$1
 shift
-${ALIVE}
-${WAS_DONE}
+${ALIVE_FUNCTION}
+${WAS_DONE_FUNCTION}
 if alive; then
   if same "$1"; then echo runs; else echo busy; cat "$d/command"; fi
   exit 0
@@ -67,9 +67,9 @@ echo begun`;
  * look SEEN: boot id, exit status or -, whether it runs, whether the host is on its way down, and how many bytes of what it has
  * said are seen with this look; then those since the byte SEEN.
  */
-export const LOOK = `d=$1
+export const POLL_SCRIPT = `d=$1
 shift
-${ALIVE}
+${ALIVE_FUNCTION}
 read -r boot </proc/sys/kernel/random/boot_id
 status=-
 going=up
@@ -86,12 +86,12 @@ echo "$boot $status $runs $going $((size))"
 [ "$size" -le "$1" ] || tail -c "+$(($1 + 1))" "$d/output" | head -c "$((size - $1))"`;
 
 /** forget: the run has come to its end. What still runs is somebody's. */
-export const FORGET = `d=$1
+export const CLEAN_UP_SCRIPT = `d=$1
 shift
-${ALIVE}
+${ALIVE_FUNCTION}
 alive || rm -rf "$d"`;
 
-export interface Seen {
+export interface CommandStatus {
   readonly bootId: string;
   /** null: it has not ended, or nobody could write down how. */
   readonly status: number | null;
@@ -104,7 +104,7 @@ export interface Seen {
 }
 
 /** What LOOK printed. */
-export function parseLook(printed: string): Seen | null {
+export function parseCommandStatus(printed: string): CommandStatus | null {
   const [, bootId = '', status = '', runs, going, position, output = ''] =
     /^(\S+) (-|\d+) (runs|ended) (up|down) (\d+)\n([\s\S]*)$/.exec(printed) ?? [];
   if (bootId === '') return null;
@@ -118,7 +118,7 @@ export function parseLook(printed: string): Seen | null {
   };
 }
 
-export type Judgement =
+export type CommandState =
   | { readonly kind: 'running' }
   | { readonly kind: 'rebooting' }
   | { readonly kind: 'ended'; readonly status: number; readonly hasRebooted: boolean }
@@ -126,7 +126,10 @@ export type Judgement =
   | { readonly kind: 'broken-off'; readonly hasRebooted: boolean };
 
 /** @param bootId - of when the command began */
-export function judge({ bootId: now, status, isRunning, isGoingDown }: Seen, bootId: string): Judgement {
+export function classifyCommandStatus(
+  { bootId: now, status, isRunning, isGoingDown }: CommandStatus,
+  bootId: string,
+): CommandState {
   const hasRebooted = now !== bootId;
   if (isGoingDown) return { kind: 'rebooting' };
   if (isRunning) return { kind: 'running' };

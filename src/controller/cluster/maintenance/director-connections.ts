@@ -6,14 +6,14 @@
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { Connect } from '../../transport/ssh/connection.ts';
-import { type DirectorAgent, directorAgent } from '../director-agent.ts';
-import type { Time } from '../failover/failover.ts';
-import { FailedHost, HostError } from '../failure.ts';
+import { createDirectorAgent, type DirectorAgent } from '../director-agent.ts';
+import type { PollClock } from '../failover/failover.ts';
+import { FatalHostError, HostError } from '../failure.ts';
 import type { Target } from '../hosts.ts';
-import { type Holder, type Lock, type LockOptions, takeLock } from '../lock.ts';
-import { closeDirectors, openDirectors, type Watched, watch } from '../poll-directors.ts';
+import { acquireLock, type Lock, type LockHolder, type LockOptions } from '../lock.ts';
+import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../poll-directors.ts';
 
-export interface Crew {
+export interface DirectorConnections {
   /** One look at all of them. */
   views(): Promise<DirectorView[]>;
   /** Those that could be asked at the last look. */
@@ -21,23 +21,24 @@ export interface Crew {
 }
 
 /** A director that restarts its agent, or one whose line was cut, is back long before. */
-const SILENT_FOR_MS = 60_000;
+const DIRECTOR_TIMEOUT_MS = 60_000;
 const POLL_MS = 1_000;
 
-export async function allStates(crew: Crew, time: Time): Promise<AgentState[]> {
-  return (await allViews(crew, time)).flatMap(({ state }) => state ?? []);
+export async function fetchAllStates(directors: DirectorConnections, time: PollClock): Promise<AgentState[]> {
+  return (await fetchAllViews(directors, time)).flatMap(({ state }) => state ?? []);
 }
 
 /** What all directors say. @throws HostError when one does not in time: nobody would know what it does. */
-export async function allViews(crew: Crew, time: Time): Promise<DirectorView[]> {
-  const until = time.now() + SILENT_FOR_MS;
+export async function fetchAllViews(directors: DirectorConnections, time: PollClock): Promise<DirectorView[]> {
+  const deadline = time.now() + DIRECTOR_TIMEOUT_MS;
   for (;;) {
-    const views = await crew.views();
-    const silent = views.find(({ state }) => state === null);
-    if (silent === undefined) return views;
-    if (time.now() > until) {
-      const why = silent.foreign === undefined ? silent.silence : `it still runs ${silent.foreign.program}`;
-      throw new HostError(silent.director, `must be asked, too, and does not answer: ${why}`, [
+    const views = await directors.views();
+    const unresponsive = views.find(({ state }) => state === null);
+    if (unresponsive === undefined) return views;
+    if (time.now() > deadline) {
+      const why =
+        unresponsive.foreign === undefined ? unresponsive.silence : `it still runs ${unresponsive.foreign.program}`;
+      throw new HostError(unresponsive.director, `must be asked, too, and does not answer: ${why}`, [
         'without it, by hand: lvsctl drain RS --wait, the work, lvsctl undrain RS',
       ]);
     }
@@ -45,12 +46,12 @@ export async function allViews(crew: Crew, time: Time): Promise<DirectorView[]> 
   }
 }
 
-export class ConnectedCrew implements Crew {
+export class SshDirectorConnections implements DirectorConnections {
   readonly #targets: readonly Target[];
   readonly #connect: Connect;
   readonly #locks = new Map<string, Lock>();
-  #holder: Holder | undefined;
-  #watched: Watched[] = [];
+  #holder: LockHolder | undefined;
+  #polled: PolledDirector[] = [];
 
   constructor(targets: readonly Target[], connect: Connect) {
     this.#targets = targets;
@@ -59,54 +60,54 @@ export class ConnectedCrew implements Crew {
 
   /** @throws when a director cannot be reached: nobody would know what it does. */
   async open(): Promise<void> {
-    this.#watched = await openDirectors(this.#targets, this.#connect);
-    for (const { failure } of this.#watched) if (failure !== null) throw new FailedHost(failure);
+    this.#polled = await openDirectors(this.#targets, this.#connect);
+    for (const { failure } of this.#polled) if (failure !== null) throw new FatalHostError(failure);
   }
 
   /** @throws LockHeldError, HostError, ConnectionFailure */
-  async lock(holder: Holder, options: LockOptions): Promise<void> {
-    const connections = this.#watched.flatMap(({ connection }) => connection ?? []);
-    this.#locks.set('', await takeLock(connections, holder, options));
+  async lock(holder: LockHolder, options: LockOptions): Promise<void> {
+    const connections = this.#polled.flatMap(({ connection }) => connection ?? []);
+    this.#locks.set('', await acquireLock(connections, holder, options));
     this.#holder = holder;
   }
 
   async views(): Promise<DirectorView[]> {
-    await this.#mend();
-    const views = await watch(this.#watched);
+    await this.#reconnect();
+    const views = await pollDirectors(this.#polled);
     // What has broken since is found by asking.
-    if (!this.#watched.some(({ connection }) => connection === null)) return views;
-    await this.#mend();
-    return watch(this.#watched);
+    if (!this.#polled.some(({ connection }) => connection === null)) return views;
+    await this.#reconnect();
+    return pollDirectors(this.#polled);
   }
 
   agents(): ReadonlyMap<string, DirectorAgent> {
     return new Map(
-      this.#watched.flatMap(({ target, connection }) =>
-        connection === null ? [] : [[target.wanted.host, directorAgent(target.wanted.host, connection)] as const],
+      this.#polled.flatMap(({ target, connection }) =>
+        connection === null ? [] : [[target.wanted.host, createDirectorAgent(target.wanted.host, connection)] as const],
       ),
     );
   }
 
   async close(): Promise<void> {
     await Promise.all([...this.#locks.values()].map((lock) => lock.release()));
-    await closeDirectors(this.#watched);
+    await closeDirectors(this.#polled);
   }
 
-  async #mend(): Promise<void> {
-    const broken = this.#watched.filter(({ connection }) => connection === null);
+  async #reconnect(): Promise<void> {
+    const broken = this.#polled.filter(({ connection }) => connection === null);
     if (broken.length === 0) return;
-    const again = await openDirectors(
+    const reopened = await openDirectors(
       broken.map(({ target }) => target),
       (host) => this.#connect(host, { connectTimeoutMs: 5_000 }),
     );
-    this.#watched = this.#watched.map((one) => again.find(({ target }) => target === one.target) ?? one);
-    for (const { connection } of again) if (connection !== null) void this.#relock(connection);
+    this.#polled = this.#polled.map((watched) => reopened.find(({ target }) => target === watched.target) ?? watched);
+    for (const { connection } of reopened) if (connection !== null) void this.#relock(connection);
   }
 
   /** As long as one director keeps it nobody else can have them all. */
-  async #relock(connection: NonNullable<Watched['connection']>): Promise<void> {
+  async #relock(connection: NonNullable<PolledDirector['connection']>): Promise<void> {
     if (this.#holder === undefined) return;
-    const lock = await takeLock([connection], this.#holder, { waitMs: 0 }).catch(() => null);
+    const lock = await acquireLock([connection], this.#holder, { waitMs: 0 }).catch(() => null);
     if (lock !== null) this.#locks.set(connection.host.name, lock);
   }
 }

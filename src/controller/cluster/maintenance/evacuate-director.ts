@@ -1,31 +1,33 @@
 /** A director that is worked on: its roles go to the others first, and it is waited for until it could take them again. */
 import type { Config } from '../../../model/config/config.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
-import { connections, handOver, type Time } from '../failover/failover.ts';
-import { planFailover, Unmovable, whyUnfit } from '../failover/failover-plan.ts';
-import { allViews, type Crew } from './director-connections.ts';
+import { formatConnectionCount, handOver, type PollClock } from '../failover/failover.ts';
+import { FailoverRefusedError, findTakeoverBlocker, planFailover } from '../failover/failover-plan.ts';
+import { type DirectorConnections, fetchAllViews } from './director-connections.ts';
 
 /** How long the successor's knowledge of connections is waited for. */
-const KNOWN_WITHIN_MS = 120_000;
+const CONNECTION_SYNC_TIMEOUT_MS = 120_000;
 
-export interface HandingAway {
+export interface EvacuationOptions {
   readonly config: Config;
-  readonly crew: Crew;
+  readonly crew: DirectorConnections;
   readonly director: string;
   readonly doing: (host: string, what: string) => void;
   readonly stopping: () => boolean;
-  readonly time: Time;
+  readonly time: PollClock;
 }
 
 /** @returns null: nobody needs it any more; else why it must stay, in one sentence, and what helps */
-export async function handAway(away: HandingAway): Promise<{ why: string; hints: readonly string[] } | null> {
-  const { config, crew, director, time } = away;
+export async function evacuateDirector(
+  options: EvacuationOptions,
+): Promise<{ why: string; hints: readonly string[] } | null> {
+  const { config, crew, director, time } = options;
   if (config.directors.length === 1)
     return { why: `${director} is the only director: nobody would serve meanwhile`, hints: [] };
   for (;;) {
-    const views = await allViews(crew, time);
-    const role = rolesOf(views, director)[0];
-    if (role === undefined) return whyNeeded(config, views, director);
+    const views = await fetchAllViews(crew, time);
+    const role = listMasterInstances(views, director)[0];
+    if (role === undefined) return findInstanceWithoutMaster(config, views, director);
     try {
       const { moves } = planFailover(config, views, { instance: role, to: null, back: false });
       for (const move of moves) {
@@ -34,51 +36,53 @@ export async function handAway(away: HandingAway): Promise<{ why: string; hints:
           move,
           directors: crew.agents(),
           time,
-          doing: away.doing,
-          stopping: away.stopping,
+          doing: options.doing,
+          stopping: options.stopping,
           oldAddresses: oldAddresses.map(({ address }) => address),
-          waitMs: KNOWN_WITHIN_MS,
+          waitMs: CONNECTION_SYNC_TIMEOUT_MS,
           mayLose: async () => false,
         });
-        const why = whyNot(result, move.to);
+        const why = describeIncompleteHandOver(result, move.to);
         if (why !== null) return { why: `${director} still has to serve: ${why}`, hints: [`lvsctl failover ${role}`] };
       }
     } catch (error) {
-      if (!(error instanceof Unmovable)) throw error;
+      if (!(error instanceof FailoverRefusedError)) throw error;
       return { why: error.message, hints: error.hints };
     }
   }
 }
 
-function whyNot(result: Awaited<ReturnType<typeof handOver>>, to: string): string | null {
+function describeIncompleteHandOver(result: Awaited<ReturnType<typeof handOver>>, to: string): string | null {
   if (result.outcome === 'failed') return result.message;
-  if (result.outcome === 'refused') return `${connections(result.lost)} would be lost (NAT)`;
-  return (result.left ?? 0) > 0 ? `${to} does not know ${connections(result.left ?? 0)} yet` : null;
+  if (result.outcome === 'refused') return `${formatConnectionCount(result.lost)} would be lost (NAT)`;
+  return (result.left ?? 0) > 0 ? `${to} does not know ${formatConnectionCount(result.left ?? 0)} yet` : null;
 }
 
-function rolesOf(views: readonly DirectorView[], director: string): string[] {
+function listMasterInstances(views: readonly DirectorView[], director: string): string[] {
   const instances = views.find((view) => view.director === director)?.state?.vrrp.instances ?? [];
   return instances.filter(({ state }) => state === 'MASTER').map(({ name }) => name);
 }
 
-function whyNeeded(config: Config, views: readonly DirectorView[], director: string) {
-  const served = new Set(views.flatMap((view) => (view.director === director ? [] : rolesOf(views, view.director))));
+function findInstanceWithoutMaster(config: Config, views: readonly DirectorView[], director: string) {
+  const served = new Set(
+    views.flatMap((view) => (view.director === director ? [] : listMasterInstances(views, view.director))),
+  );
   const orphan = config.instances.find(({ name }) => !served.has(name));
   return orphan === undefined ? null : { why: `${orphan.name} has no other MASTER than ${director} may be`, hints: [] };
 }
 
 /** Why it could not take every role that it takes part in, or null: it is back. */
-export function whyAway(config: Config, views: readonly DirectorView[], director: string): string | null {
+export function findDirectorProblem(config: Config, views: readonly DirectorView[], director: string): string | null {
   const states = new Map(views.flatMap((view) => (view.state === null ? [] : [[view.director, view.state] as const])));
-  const view = views.find((one) => one.director === director);
+  const view = views.find((directorView) => directorView.director === director);
   if (view?.state == null) return view?.silence ?? 'its agent does not answer';
   for (const instance of config.instances) {
     if (!instance.speakers.some((speaker) => speaker.director === director)) continue;
-    const master = [...states.keys()].find((name) => rolesOf(views, name).includes(instance.name));
+    const master = [...states.keys()].find((name) => listMasterInstances(views, name).includes(instance.name));
     // With pre-emption it takes its role back by itself.
     if (master === director) continue;
     if (master === undefined) return `${instance.name} has no MASTER`;
-    const why = whyUnfit(instance, states, master, director);
+    const why = findTakeoverBlocker(instance, states, master, director);
     if (why !== null) return why;
   }
   return view.state.ipvs.inSync ? null : 'its IPVS table is not as it should be yet';

@@ -4,44 +4,44 @@
  * reason. A host whose work has failed stays drained; one whose work has not begun never does.
  */
 import type { Config } from '../../../model/config/config.ts';
-import { markedDrains } from '../drain/ownership.ts';
-import type { Time } from '../failover/failover.ts';
-import { failureOf, type HostFailure, hostFailure } from '../failure.ts';
-import { batchSize, type Size } from './batch-size.ts';
-import { inOrder, type MaintainedHost, nextBatch, subjectsIn } from './batches.ts';
-import type { Work, WorkEnd } from './command-work.ts';
-import { allStates, type Crew } from './director-connections.ts';
-import { giveBack, takeOut } from './drain-realservers.ts';
-import { handAway, whyAway } from './evacuate-director.ts';
-import { whyUnhealthy } from './realserver-health.ts';
+import { findMaintenanceDrains } from '../drain/ownership.ts';
+import type { PollClock } from '../failover/failover.ts';
+import { createHostFailure, type HostFailure, toHostFailure } from '../failure.ts';
+import { type BatchSize, getBatchSize } from './batch-size.ts';
+import { chooseNextBatch, listDrainTargets, type MaintainedHost, sortForMaintenance } from './batches.ts';
+import type { MaintenanceWork, WorkResult } from './command-work.ts';
+import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
+import { drainForMaintenance, undrainAfterMaintenance } from './drain-realservers.ts';
+import { evacuateDirector, findDirectorProblem } from './evacuate-director.ts';
+import { findHealthProblem } from './realserver-health.ts';
 
-export interface Maintenance {
+export interface MaintenanceOptions {
   readonly config: Config;
   readonly hosts: readonly MaintainedHost[];
-  readonly crew: Crew;
-  readonly work: Work;
+  readonly crew: DirectorConnections;
+  readonly work: MaintenanceWork;
   readonly owner: string;
-  readonly serial: readonly Size[];
+  readonly serial: readonly BatchSize[];
   readonly maxFail: number;
   /** For each wait; null: drain.timeout of the services, 30 minutes for the work, 5 until it is healthy. */
   readonly timeoutMs: number | null;
-  readonly tell: Telling;
+  readonly tell: MaintenanceReporter;
   /** Nothing new is begun. */
   readonly stopping: () => boolean;
   /** Nothing is waited for any longer. */
   readonly signal: AbortSignal;
-  readonly time: Time;
+  readonly time: PollClock;
 }
 
 /** As src/controller/output's Progress. */
-export interface Telling {
+export interface MaintenanceReporter {
   doing(host: string, what: string): void;
   done(host: string, what: string, finish: 'good' | 'changed' | 'bad' | 'attention'): void;
   line(text: string): void;
   said(host: string, line: string): void;
 }
 
-export interface Maintained {
+export interface HostMaintenanceResult {
   readonly host: string;
   /** left: its command may still run, and nobody waits for it. */
   readonly outcome: 'done' | 'failed' | 'unhealthy' | 'left';
@@ -50,164 +50,189 @@ export interface Maintained {
 }
 
 /** Why not all was done. */
-export interface Stop {
+export interface StopReason {
   readonly kind: 'policy' | 'interrupted' | HostFailure['kind'];
   readonly why: string;
   readonly hints: readonly string[];
 }
 
-export interface MaintenanceEnd {
-  readonly hosts: readonly Maintained[];
+export interface MaintenanceResult {
+  readonly hosts: readonly HostMaintenanceResult[];
   /** Nothing was done to them. */
   readonly notBegun: readonly string[];
-  readonly stop: Stop | null;
+  readonly stop: StopReason | null;
 }
 
-const WORK_MS = 1_800_000;
-const HEALTHY_MS = 300_000;
+const DEFAULT_WORK_TIMEOUT_MS = 1_800_000;
+const DEFAULT_HEALTH_TIMEOUT_MS = 300_000;
 /** For weights that come back, and realservers that are just about to be healthy. */
-const FITS_WITHIN_MS = 30_000;
+const QUORUM_TIMEOUT_MS = 30_000;
 const POLL_MS = 1_000;
 
 /** Never throws for a host or a director. */
-export async function maintain(run: Maintenance): Promise<MaintenanceEnd> {
-  const done = await doneBefore(run);
-  let waiting = without(run.hosts, done);
-  let stop: Stop | null = null;
+export async function maintain(run: MaintenanceOptions): Promise<MaintenanceResult> {
+  const done = await findAlreadyFinished(run);
+  let waiting = excludeFinished(run.hosts, done);
+  let stop: StopReason | null = null;
   for (let index = 0; waiting.length > 0 && stop === null; index++) {
-    const size = batchSize(run.serial, index, run.hosts.length);
-    const ended = await oneBatch(run, waiting, size).catch((error: unknown): Ended => {
-      const { kind, message, hints } = failureOf('', error);
+    const size = getBatchSize(run.serial, index, run.hosts.length);
+    const batch = await runBatch(run, waiting, size).catch((error: unknown): BatchResult => {
+      const { kind, message, hints } = toHostFailure('', error);
       return { hosts: [], stop: { kind, why: message, hints } };
     });
-    done.push(...ended.hosts);
-    waiting = without(waiting, ended.hosts);
-    stop = ended.stop ?? (waiting.length > 0 ? tooMany(run, done) : null);
+    done.push(...batch.hosts);
+    waiting = excludeFinished(waiting, batch.hosts);
+    stop = batch.stop ?? (waiting.length > 0 ? checkFailureLimit(run, done) : null);
   }
   if (stop === null && done.every(({ outcome }) => outcome === 'done'))
     await run.work.forget(done.map(({ host }) => host));
   return { hosts: done, notBegun: waiting.map(({ name }) => name), stop };
 }
 
-function without(hosts: readonly MaintainedHost[], done: readonly Maintained[]): MaintainedHost[] {
+function excludeFinished(hosts: readonly MaintainedHost[], done: readonly HostMaintenanceResult[]): MaintainedHost[] {
   return hosts.filter(({ name }) => !done.some(({ host }) => host === name));
 }
 
 /** Those that a run which did not come to its end has done and given back. */
-async function doneBefore({ hosts, work, crew, time, tell }: Maintenance): Promise<Maintained[]> {
+async function findAlreadyFinished({
+  hosts,
+  work,
+  crew,
+  time,
+  tell,
+}: MaintenanceOptions): Promise<HostMaintenanceResult[]> {
   const finished = await work.finished(hosts.map(({ name }) => name));
   if (finished.size === 0) return [];
-  const left = new Set(markedDrains(await allStates(crew, time)).map(({ realserver }) => realserver));
-  const done = hosts.filter(({ name }) => finished.has(name) && !left.has(name));
+  const stillDrained = new Set(
+    findMaintenanceDrains(await fetchAllStates(crew, time)).map(({ realserver }) => realserver),
+  );
+  const done = hosts.filter(({ name }) => finished.has(name) && !stillDrained.has(name));
   for (const { name } of done) tell.done(name, 'was done by the run that did not come to its end', 'good');
   return done.map(({ name }) => ({ host: name, outcome: 'done', failure: null, seconds: 0 }));
 }
 
-interface Ended {
-  readonly hosts: readonly Maintained[];
-  readonly stop: Stop | null;
+interface BatchResult {
+  readonly hosts: readonly HostMaintenanceResult[];
+  readonly stop: StopReason | null;
 }
 
-function tooMany({ maxFail, stopping }: Maintenance, done: readonly Maintained[]): Stop | null {
+function checkFailureLimit(
+  { maxFail, stopping }: MaintenanceOptions,
+  done: readonly HostMaintenanceResult[],
+): StopReason | null {
   if (stopping()) return { kind: 'interrupted', why: 'interrupted', hints: [] };
   const failed = done.filter(({ outcome }) => outcome !== 'done').length;
   if (failed <= maxFail) return null;
   return { kind: 'policy', why: `${failed} failed, and --max-fail is ${maxFail}`, hints: [] };
 }
 
-async function oneBatch(run: Maintenance, waiting: readonly MaintainedHost[], size: number): Promise<Ended> {
-  const { hosts, objections } = await fitting(run, waiting, size);
+async function runBatch(
+  run: MaintenanceOptions,
+  waiting: readonly MaintainedHost[],
+  size: number,
+): Promise<BatchResult> {
+  const { hosts, objections } = await waitForNextBatch(run, waiting, size);
   if (run.stopping()) return { hosts: [], stop: { kind: 'interrupted', why: 'interrupted', hints: [] } };
-  if (hosts.length === 0) return { hosts: [], stop: policy(`nobody may go out: ${objections.join('; ')}`) };
-  const begunMs = run.time.now();
-  const stop = await free(run, hosts);
+  if (hosts.length === 0) return { hosts: [], stop: createPolicyStop(`nobody may go out: ${objections.join('; ')}`) };
+  const startMs = run.time.now();
+  const stop = await takeOutOfService(run, hosts);
   if (stop !== null) {
-    await giveBack(run.crew, run.time, subjectsIn(hosts));
+    await undrainAfterMaintenance(run.crew, run.time, listDrainTargets(hosts));
     return { hosts: [], stop };
   }
   const ends = await run.work.perform(
     hosts.map(({ name }) => name),
     {
-      timeoutMs: run.timeoutMs ?? WORK_MS,
+      timeoutMs: run.timeoutMs ?? DEFAULT_WORK_TIMEOUT_MS,
       signal: run.signal,
       time: run.time,
       doing: run.tell.doing,
       said: run.tell.said,
     },
   );
-  const after = await Promise.all(hosts.map((host) => bringBack(run, host, ends.get(host.name))));
-  const seconds = Math.round((run.time.now() - begunMs) / 1000);
-  return { hosts: after.map((one) => ({ ...one, seconds })), stop: null };
+  const after = await Promise.all(hosts.map((host) => returnToService(run, host, ends.get(host.name))));
+  const seconds = Math.round((run.time.now() - startMs) / 1000);
+  return { hosts: after.map((maintained) => ({ ...maintained, seconds })), stop: null };
 }
 
-function policy(why: string, hints: readonly string[] = []): Stop {
+function createPolicyStop(why: string, hints: readonly string[] = []): StopReason {
   return { kind: 'policy', why, hints };
 }
 
 /** Whoever has just come back may not have its weight yet. */
-async function fitting(run: Maintenance, waiting: readonly MaintainedHost[], size: number) {
-  const until = run.time.now() + FITS_WITHIN_MS;
+async function waitForNextBatch(run: MaintenanceOptions, waiting: readonly MaintainedHost[], size: number) {
+  const deadline = run.time.now() + QUORUM_TIMEOUT_MS;
   for (;;) {
-    const states = await allStates(run.crew, run.time);
-    const next = nextBatch(run.config, states, inOrder(waiting, states), size);
-    if (next.hosts.length > 0 || run.stopping() || run.time.now() > until) return next;
+    const states = await fetchAllStates(run.crew, run.time);
+    const next = chooseNextBatch(run.config, states, sortForMaintenance(waiting, states), size);
+    if (next.hosts.length > 0 || run.stopping() || run.time.now() > deadline) return next;
     run.tell.doing(waiting[0]?.name ?? '', `waits: ${next.objections.join('; ')}`);
     await run.time.pause(POLL_MS);
   }
 }
 
 /** Nobody is served by them any more when it returns null. */
-async function free(run: Maintenance, hosts: readonly MaintainedHost[]): Promise<Stop | null> {
+async function takeOutOfService(run: MaintenanceOptions, hosts: readonly MaintainedHost[]): Promise<StopReason | null> {
   const { config, crew, owner, timeoutMs, tell, stopping, time } = run;
-  const around = { config, crew, doing: tell.doing, stopping, time };
-  const full = await takeOut({ ...around, owner, timeoutMs, what: run.work.what }, subjectsIn(hosts));
-  if (stopping()) return { kind: 'interrupted', why: full ?? 'interrupted', hints: [] };
-  if (full !== null) return policy(full, ['--timeout waits longer']);
+  const context = { config, crew, doing: tell.doing, stopping, time };
+  const drainProblem = await drainForMaintenance(
+    { ...context, owner, timeoutMs, what: run.work.what },
+    listDrainTargets(hosts),
+  );
+  if (stopping()) return { kind: 'interrupted', why: drainProblem ?? 'interrupted', hints: [] };
+  if (drainProblem !== null) return createPolicyStop(drainProblem, ['--timeout waits longer']);
   for (const { name } of hosts.filter(({ isDirector }) => isDirector)) {
-    const needed = await handAway({ ...around, director: name });
-    if (needed !== null) return policy(needed.why, needed.hints);
+    const blocker = await evacuateDirector({ ...context, director: name });
+    if (blocker !== null) return createPolicyStop(blocker.why, blocker.hints);
   }
   return stopping() ? { kind: 'interrupted', why: 'interrupted', hints: [] } : null;
 }
 
-async function bringBack(run: Maintenance, host: MaintainedHost, end: WorkEnd | undefined): Promise<Maintained> {
+async function returnToService(
+  run: MaintenanceOptions,
+  host: MaintainedHost,
+  end: WorkResult | undefined,
+): Promise<HostMaintenanceResult> {
   const { name } = host;
-  const result = (outcome: Maintained['outcome'], failure: HostFailure | null): Maintained => {
-    const word = failure === null ? 'done' : failure.message.replace(`${name}: `, '');
-    run.tell.done(name, word, outcome === 'done' ? 'changed' : 'bad');
+  const result = (outcome: HostMaintenanceResult['outcome'], failure: HostFailure | null): HostMaintenanceResult => {
+    const summary = failure === null ? 'done' : failure.message.replace(`${name}: `, '');
+    run.tell.done(name, summary, outcome === 'done' ? 'changed' : 'bad');
     return { host: name, outcome, failure, seconds: 0 };
   };
   if (end === undefined || end.outcome === 'left')
-    return result('left', { ...hostFailure(name, end?.note ?? 'nothing is known of its work'), kind: 'interrupted' });
+    return result('left', {
+      ...createHostFailure(name, end?.note ?? 'nothing is known of its work'),
+      kind: 'interrupted',
+    });
   if (end.outcome === 'failed') return result('failed', end.failure);
   if (end.note !== null) run.tell.doing(name, end.note);
   try {
-    const why = await untilHealthy(run, host);
-    if (why !== null) return result('unhealthy', hostFailure(name, `is not healthy after the work: ${why}`));
-    for (const note of await giveBack(run.crew, run.time, subjectsIn([host]))) run.tell.line(note);
+    const why = await waitUntilHealthy(run, host);
+    if (why !== null) return result('unhealthy', createHostFailure(name, `is not healthy after the work: ${why}`));
+    for (const note of await undrainAfterMaintenance(run.crew, run.time, listDrainTargets([host]))) run.tell.line(note);
     return result('done', null);
   } catch (error) {
-    return result('failed', failureOf(name, error));
+    return result('failed', toHostFailure(name, error));
   }
 }
 
 /** @returns null: every director sees it well; else why not, when nobody waits any longer */
-async function untilHealthy(run: Maintenance, host: MaintainedHost): Promise<string | null> {
+async function waitUntilHealthy(run: MaintenanceOptions, host: MaintainedHost): Promise<string | null> {
   const { config, crew, time } = run;
-  const until = time.now() + (run.timeoutMs ?? HEALTHY_MS);
+  const deadline = time.now() + (run.timeoutMs ?? DEFAULT_HEALTH_TIMEOUT_MS);
   const backAt = new Map<string, number>();
   for (;;) {
     const views = await crew.views();
-    const whys = views.map((view) => {
+    const problems = views.map((view) => {
       const { director, state, silence } = view;
       if (state === null) return `${director} does not answer: ${silence}`;
       backAt.set(director, backAt.get(director) ?? state.at);
-      return host.subject && whyUnhealthy(config, state, host.subject, backAt.get(director) ?? state.at);
+      return host.subject && findHealthProblem(config, state, host.subject, backAt.get(director) ?? state.at);
     });
-    const away = host.isDirector ? whyAway(config, views, host.name) : null;
-    const why = away ?? whys.find((one) => one !== null) ?? null;
+    const directorProblem = host.isDirector ? findDirectorProblem(config, views, host.name) : null;
+    const why = directorProblem ?? problems.find((candidate) => candidate !== null) ?? null;
     if (why === null) return null;
-    if (time.now() > until || run.signal.aborted) return why;
+    if (time.now() > deadline || run.signal.aborted) return why;
     run.tell.doing(host.name, `waits until it is healthy: ${why}`);
     await time.pause(POLL_MS);
   }

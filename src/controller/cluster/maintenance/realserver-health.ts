@@ -2,37 +2,42 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import type { Subject } from '../drain/drain-plan.ts';
+import type { DrainTarget } from '../drain/drain-plan.ts';
 
 /**
  * Why it is not known to be well, in one clause, or null: all its checks have passed after the work. A verdict that has been
  * "up" since before counts only when a probe that began later has had the time to end.
  * @param backAtMs - when the host was back, by this director's clock
  */
-export function whyUnhealthy(
+export function findHealthProblem(
   config: Config,
   state: AgentState,
-  { realserver, services }: Subject,
+  { realserver, services }: DrainTarget,
   backAtMs: number,
 ): string | null {
   const checked = config.services.filter(({ name }) => services.includes(name) && !state.waiting?.includes(name));
   for (const service of checked) {
-    const why = whyIn(service, state, realserver, backAtMs);
+    const why = findServiceHealthProblem(service, state, realserver, backAtMs);
     if (why !== null) return why;
   }
   return null;
 }
 
-function whyIn(service: ServiceConfig, state: AgentState, realserver: string, backAtMs: number): string | null {
+function findServiceHealthProblem(
+  service: ServiceConfig,
+  state: AgentState,
+  realserver: string,
+  backAtMs: number,
+): string | null {
   const checks = service.realservers.find(({ name }) => name === realserver)?.checks ?? [];
   const probeMs = Math.max(0, ...checks.map(({ timing }) => timing.intervalMs + timing.timeoutMs));
-  const found = state.checks.filter((one) => one.service === service.name && one.realserver === realserver);
+  const found = state.checks.filter((check) => check.service === service.name && check.realserver === realserver);
   if (found.length < checks.length) return `${state.director} does not check it yet`;
   const bad = found.find(({ verdict, lastError }) => verdict !== 'up' || lastError !== null);
   if (bad !== undefined) {
     const how = bad.lastError === null ? `is ${bad.verdict}` : `fails: ${bad.lastError}`;
     return `${bad.check} ${how} at ${state.director}`;
   }
-  const isOld = state.at < backAtMs + probeMs && found.some(({ since }) => since < backAtMs);
-  return isOld ? `${state.director} has not checked it again yet` : null;
+  const isStale = state.at < backAtMs + probeMs && found.some(({ since }) => since < backAtMs);
+  return isStale ? `${state.director} has not checked it again yet` : null;
 }

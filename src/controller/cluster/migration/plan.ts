@@ -4,10 +4,10 @@
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
-import type { Side } from './director-state.ts';
-import { givesWay, RAISED } from './raise-priority.ts';
+import type { DirectorMigrationState } from './director-state.ts';
+import { canBePreempted, TAKEOVER_PRIORITY } from './raise-priority.ts';
 
-export interface Question {
+export interface MigrationRequest {
   readonly config: Config;
   /** The director that is to change hands. */
   readonly director: string;
@@ -15,7 +15,7 @@ export interface Question {
   /** Go on although nobody else can take the addresses. */
   readonly partial: boolean;
   /** All directors that could be read. */
-  readonly sides: readonly Side[];
+  readonly sides: readonly DirectorMigrationState[];
   /** Directors that could not. */
   readonly unread: readonly string[];
   /** Of the configuration that agents have in the end. */
@@ -28,12 +28,12 @@ export interface Question {
  * How the addresses leave the director: `none`: it holds none. `raise`: another agent takes them, make before break. `yield`: its
  * own agent gives them away. `stop`: keepalived lets go as it stops, and another one notices. `alone`: nobody is there.
  */
-export type Way = 'none' | 'raise' | 'yield' | 'stop' | 'alone';
+export type MigrationStrategy = 'none' | 'raise' | 'yield' | 'stop' | 'alone';
 
-export interface Migration {
+export interface MigrationPlan {
   readonly director: string;
   readonly back: boolean;
-  readonly way: Way;
+  readonly way: MigrationStrategy;
   /** Instances whose addresses it holds. */
   readonly moving: readonly string[];
   /** Who takes them; null: nobody, or nobody that is known. */
@@ -46,67 +46,80 @@ export interface Migration {
   readonly steps: readonly string[];
 }
 
-export function planMigration(question: Question): Migration {
-  const { director, back, sides } = question;
+export function planMigration(request: MigrationRequest): MigrationPlan {
+  const { director, back, sides } = request;
   const own = sides.find((side) => side.director === director);
   const moving = own?.holds ?? [];
-  const taker = own === undefined || moving.length === 0 ? null : takerOf(question, moving);
-  const way = wayOf(question, own, taker, moving);
-  const done = own !== undefined && isDone(question, own);
-  const refusals = done ? [] : refusalsOf(question, own, way);
+  const successor = own === undefined || moving.length === 0 ? null : chooseSuccessor(request, moving);
+  const strategy = chooseStrategy(request, own, successor, moving);
+  const done = own !== undefined && isDone(request, own);
+  const refusals = done ? [] : listRefusals(request, own, strategy);
   return {
     director,
     back,
-    way,
+    way: strategy,
     moving,
     done,
     refusals,
-    taker: taker?.director ?? null,
-    warnings: done ? [] : warningsOf(question, way, taker, moving),
-    steps: done || refusals.length > 0 ? [] : stepsOf(question, way, taker, moving),
+    taker: successor?.director ?? null,
+    warnings: done ? [] : listWarnings(request, strategy, successor, moving),
+    steps: done || refusals.length > 0 ? [] : describeSteps(request, strategy, successor, moving),
   };
 }
 
-function isDone({ back, configHash, sides }: Question, { speaks, wasKeepalived }: Side): boolean {
+function isDone(
+  { back, configHash, sides }: MigrationRequest,
+  { speaks, wasKeepalived }: DirectorMigrationState,
+): boolean {
   if (back ? speaks !== 'keepalived' || wasKeepalived : speaks !== 'agent') return false;
   // Also the others have what they shall have in the end.
   return sides.every((side) => side.speaks !== 'agent' || side.configHash === configHash);
 }
 
 /** An agent rather than a keepalived: it can be told; then the highest priority. */
-function takerOf({ config, director, sides }: Question, moving: readonly string[]): Side | null {
+function chooseSuccessor(
+  { config, director, sides }: MigrationRequest,
+  moving: readonly string[],
+): DirectorMigrationState | null {
   const instances = config.instances.filter(({ name }) => moving.includes(name));
-  const priority = ({ director: name }: Side): number =>
-    instances.reduce((sum, { speakers }) => sum + (speakers.find((one) => one.director === name)?.priority ?? 0), 0);
-  const able = sides.filter(
+  const priority = ({ director: name }: DirectorMigrationState): number =>
+    instances.reduce(
+      (sum, { speakers }) => sum + (speakers.find((speaker) => speaker.director === name)?.priority ?? 0),
+      0,
+    );
+  const candidates = sides.filter(
     (side) =>
       side.director !== director &&
       (side.speaks === 'agent' || side.speaks === 'keepalived') &&
-      instances.every(({ speakers }) => speakers.some((one) => one.director === side.director)),
+      instances.every(({ speakers }) => speakers.some((speaker) => speaker.director === side.director)),
   );
-  const rank = (side: Side): number => (side.speaks === 'agent' ? 1_000_000 : 0) + priority(side);
-  return [...able].sort((a, b) => rank(b) - rank(a))[0] ?? null;
+  const rank = (side: DirectorMigrationState): number => (side.speaks === 'agent' ? 1_000_000 : 0) + priority(side);
+  return [...candidates].sort((a, b) => rank(b) - rank(a))[0] ?? null;
 }
 
-function wayOf(
-  { config, director, back }: Question,
-  own: Side | undefined,
-  taker: Side | null,
+function chooseStrategy(
+  { config, director, back }: MigrationRequest,
+  own: DirectorMigrationState | undefined,
+  successor: DirectorMigrationState | null,
   moving: readonly string[],
-): Way {
+): MigrationStrategy {
   if (own === undefined || moving.length === 0) return 'none';
   const leaves = back ? own.speaks === 'agent' || own.speaks === 'both' : own.speaks !== 'agent';
   if (!leaves) return 'none';
   const instances = config.instances.filter(({ name }) => moving.includes(name));
   const foreign = instances.every(({ foreignPeers }) => foreignPeers.length > 0);
-  if (taker === null && !foreign) return 'alone';
+  if (successor === null && !foreign) return 'alone';
   if (back) return 'yield';
-  const raises = taker?.speaks === 'agent' && instances.every((one) => givesWay(one, director));
+  const raises = successor?.speaks === 'agent' && instances.every((instance) => canBePreempted(instance, director));
   return raises ? 'raise' : 'stop';
 }
 
-function refusalsOf(question: Question, own: Side | undefined, way: Way): string[] {
-  const { director, back, partial, sides, unread, isOnTheWay } = question;
+function listRefusals(
+  request: MigrationRequest,
+  own: DirectorMigrationState | undefined,
+  strategy: MigrationStrategy,
+): string[] {
+  const { director, back, partial, sides, unread, isOnTheWay } = request;
   if (own === undefined) return [];
   const others = sides.filter((side) => side.director !== director);
   const stale = others.filter(
@@ -127,66 +140,77 @@ function refusalsOf(question: Question, own: Side | undefined, way: Way): string
     ...(unread.length > 0 && !partial
       ? [`${unread.join(' and ')} cannot be read; --partial goes on all the same.`]
       : []),
-    ...(way === 'alone' && !partial
+    ...(strategy === 'alone' && !partial
       ? [
-          `${director}: nobody else speaks VRRP now and could take ${listed(question, own.holds)}; start the other director, or say --partial (${gapAlone(question, own.holds)}).`,
+          `${director}: nobody else speaks VRRP now and could take ${formatVips(request, own.holds)}; start the other director, or say --partial (${formatOutageWithoutPeer(request, own.holds)}).`,
         ]
       : []),
   ];
 }
 
-function warningsOf(question: Question, way: Way, taker: Side | null, moving: readonly string[]): string[] {
-  const { back, director, sides } = question;
-  if (way === 'stop' && !back) {
-    const other = taker === null ? 'the other director' : taker.director;
+function listWarnings(
+  request: MigrationRequest,
+  strategy: MigrationStrategy,
+  successor: DirectorMigrationState | null,
+  moving: readonly string[],
+): string[] {
+  const { back, director, sides } = request;
+  if (strategy === 'stop' && !back) {
+    const other = successor === null ? 'the other director' : successor.director;
     const first = sides.some((side) => side.director === other && side.speaks === 'keepalived');
     return [
-      `${listed(question, moving)}: about ${skewText(question, taker, moving)} without an owner, from keepalived's farewell until ${other} takes over, and connections that it has not synced are cut${first ? `; migrate ${other} first and there is none` : ''}.`,
+      `${formatVips(request, moving)}: about ${formatSkewTime(request, successor, moving)} without an owner, from keepalived's farewell until ${other} takes over, and connections that it has not synced are cut${first ? `; migrate ${other} first and there is none` : ''}.`,
     ];
   }
-  if (way === 'alone') return [`${listed(question, moving)}: ${gapAlone(question, moving)}, for nobody else is there.`];
-  if (way === 'yield' && taker?.speaks === 'keepalived')
+  if (strategy === 'alone')
+    return [`${formatVips(request, moving)}: ${formatOutageWithoutPeer(request, moving)}, for nobody else is there.`];
+  if (strategy === 'yield' && successor?.speaks === 'keepalived')
     return [
-      `${listed(question, moving)}: at most ${skewText(question, taker, moving)} until ${taker.director}'s keepalived takes over from ${director}; it knows the connections that were synced.`,
+      `${formatVips(request, moving)}: at most ${formatSkewTime(request, successor, moving)} until ${successor.director}'s keepalived takes over from ${director}; it knows the connections that were synced.`,
     ];
   return [];
 }
 
-function stepsOf(question: Question, way: Way, taker: Side | null, moving: readonly string[]): string[] {
-  const { back, director, sides } = question;
+function describeSteps(
+  request: MigrationRequest,
+  strategy: MigrationStrategy,
+  successor: DirectorMigrationState | null,
+  moving: readonly string[],
+): string[] {
+  const { back, director, sides } = request;
   const names = moving.join(' and ');
   const own = sides.find((side) => side.director === director);
-  const raised = `${taker?.director}: takes ${names} over while ${director} still serves (priority ${RAISED} for as long as it takes)`;
-  const away: Readonly<Record<Way, readonly string[]>> = {
+  const raised = `${successor?.director}: takes ${names} over while ${director} still serves (priority ${TAKEOVER_PRIORITY} for as long as it takes)`;
+  const transferSteps: Readonly<Record<MigrationStrategy, readonly string[]>> = {
     none: [],
     raise: [raised],
-    yield: [`${director}: lvs-agent gives ${names} to ${taker?.director ?? 'the other director'}`],
+    yield: [`${director}: lvs-agent gives ${names} to ${successor?.director ?? 'the other director'}`],
     stop: [],
     alone: [],
   };
   if (back) {
     return [
-      ...away[way],
+      ...transferSteps[strategy],
       `${director}: lvs-agent stopped, its units, files and sysctls as they were before; the release stays in /opt/lvs-agent`,
       `${director}: keepalived started, and enabled if it was`,
     ];
   }
   return [
     `${director}: the agent's release, files and sysctls put in place; keepalived goes on`,
-    ...away[way],
+    ...transferSteps[strategy],
     ...(own?.speaks === 'nobody'
       ? []
       : [
-          way === 'stop'
-            ? `${director}: keepalived stopped and disabled; ${taker?.director ?? 'the other director'} takes ${names} over`
+          strategy === 'stop'
+            ? `${director}: keepalived stopped and disabled; ${successor?.director ?? 'the other director'} takes ${names} over`
             : `${director}: keepalived stopped and disabled`,
         ]),
     `${director}: lvs-agent started, and waited for until it has settled and every check has a verdict`,
-    ...(way === 'raise' ? [`${taker?.director}: back to its own priority`] : []),
+    ...(strategy === 'raise' ? [`${successor?.director}: back to its own priority`] : []),
   ];
 }
 
-function listed({ config }: Question, names: readonly string[]): string {
+function formatVips({ config }: MigrationRequest, names: readonly string[]): string {
   const vips = config.instances
     .filter(({ name }) => names.includes(name))
     .flatMap((instance) => instance.vips.map(({ address }) => address));
@@ -194,30 +218,34 @@ function listed({ config }: Question, names: readonly string[]): string {
 }
 
 /** RFC 9568 section 6.1, Skew_Time: what a BACKUP waits after a farewell. */
-function skewText({ config }: Question, taker: Side | null, moving: readonly string[]): string {
+function formatSkewTime(
+  { config }: MigrationRequest,
+  successor: DirectorMigrationState | null,
+  moving: readonly string[],
+): string {
   const instances = config.instances.filter(({ name }) => moving.includes(name));
-  const skews = instances.map((one) =>
-    skewMs(
-      one,
-      one.speakers.find(({ director }) => director === taker?.director),
+  const skews = instances.map((instance) =>
+    getSkewTimeMs(
+      instance,
+      instance.speakers.find(({ director }) => director === successor?.director),
     ),
   );
   return `${(Math.max(0, ...skews) / 1000).toFixed(1)} s`;
 }
 
-function skewMs(
+function getSkewTimeMs(
   { version, advertIntervalMs }: InstanceConfig,
-  speaker: { readonly priority: number } | undefined,
+  router: { readonly priority: number } | undefined,
 ): number {
-  return ((256 - (speaker?.priority ?? 100)) / 256) * (version === 2 ? 1000 : advertIntervalMs);
+  return ((256 - (router?.priority ?? 100)) / 256) * (version === 2 ? 1000 : advertIntervalMs);
 }
 
-function gapAlone({ config }: Question, moving: readonly string[]): string {
+function formatOutageWithoutPeer({ config }: MigrationRequest, moving: readonly string[]): string {
   const longest = Math.max(
     0,
     ...config.instances
       .filter(({ name }) => moving.includes(name))
-      .map((one) => 3 * one.advertIntervalMs + skewMs(one, one.speakers[0])),
+      .map((instance) => 3 * instance.advertIntervalMs + getSkewTimeMs(instance, instance.speakers[0])),
   );
   return `some ${Math.ceil(longest / 1000) + 2} s without an owner`;
 }

@@ -6,22 +6,24 @@ import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 
 /** The highest that is not the owner's (RFC 9568 section 5.2.4). */
-export const RAISED = 254;
+export const TAKEOVER_PRIORITY = 254;
 
 /** All instances of that director, so that what an interrupted run has left is known again by its hash. */
-export function raisedFor(config: Config, director: string): Config {
-  return { ...config, instances: config.instances.map((instance) => raise(instance, director)) };
+export function withRaisedPriority(config: Config, director: string): Config {
+  return { ...config, instances: config.instances.map((instance) => raisePriority(instance, director)) };
 }
 
-function raise(instance: InstanceConfig, director: string): InstanceConfig {
-  if (!instance.speakers.some((one) => one.director === director)) return instance;
+function raisePriority(instance: InstanceConfig, director: string): InstanceConfig {
+  if (!instance.speakers.some((speaker) => speaker.director === director)) return instance;
   const speakers = instance.speakers
-    .map((one) => (one.director === director ? { ...one, priority: Math.max(one.priority, RAISED) } : one))
+    .map((speaker) =>
+      speaker.director === director ? { ...speaker, priority: Math.max(speaker.priority, TAKEOVER_PRIORITY) } : speaker,
+    )
     .sort((a, b) => b.priority - a.priority);
   return { ...instance, speakers, preempt: true, preemptDelayMs: 0 };
 }
 
 /** Whether a director with this priority gives way to it. */
-export function givesWay(instance: InstanceConfig, director: string): boolean {
-  return (instance.speakers.find((one) => one.director === director)?.priority ?? 0) < RAISED;
+export function canBePreempted(instance: InstanceConfig, director: string): boolean {
+  return (instance.speakers.find((speaker) => speaker.director === director)?.priority ?? 0) < TAKEOVER_PRIORITY;
 }

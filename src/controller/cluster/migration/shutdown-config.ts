@@ -4,7 +4,7 @@
  */
 import type { Config } from '../../../model/config/config.ts';
 
-export function partingFor(config: Config): Config {
+export function buildShutdownConfig(config: Config): Config {
   return {
     ...config,
     ipvs: { ...config.ipvs, onStop: 'flush' },

@@ -2,83 +2,91 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Config } from '../../../model/config/config.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
-import { wantedHosts } from '../../host/desired/build-hosts.ts';
-import { NOTHING_PLACED, type Wanted } from '../../host/desired/desired-host.ts';
+import { buildDesiredHosts } from '../../host/desired/build-hosts.ts';
+import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../host/desired/desired-host.ts';
 import { AGENT_STEP } from '../../host/operations/agent-service.ts';
-import { decide } from '../../host/operations/host-changes.ts';
+import { planHostChanges } from '../../host/operations/host-changes.ts';
 import {
+  buildStartKeepalivedCommands,
+  buildStopKeepalivedCommands,
+  isKeepalivedRunning,
   KEEPALIVED_UNIT,
-  runsKeepalived,
-  startCommands,
-  stopCommands,
 } from '../../host/operations/keepalived-service.ts';
-import { applyDirector, refreshAgent, settle } from '../apply/directors.ts';
-import { doing, fail, perform } from '../apply/run.ts';
-import { hostFailure } from '../failure.ts';
-import { contextFor } from '../plan/plan.ts';
-import { configStep, holdsAny, later, nameOf, takerIn, untilSeen, type Work } from './context.ts';
-import { journalHint } from './move-vips.ts';
-import { partingFor } from './shutdown-config.ts';
+import { applyDirector, refreshAgent, waitUntilReady } from '../apply/directors.ts';
+import { failHost, reportActivity, runSteps } from '../apply/run.ts';
+import { createHostFailure } from '../failure.ts';
+import { buildHostContext } from '../plan/plan.ts';
+import {
+  advanceGeneration,
+  buildConfigStep,
+  findSuccessor,
+  getHostName,
+  holdsAny,
+  type MigrationContext,
+  waitForAddresses,
+} from './context.ts';
+import { formatJournalHint } from './move-vips.ts';
+import { buildShutdownConfig } from './shutdown-config.ts';
 
 const POLL_MS = 300;
 /** The slowest first check: its interval, and once more for its tries. */
-const VERDICTS_MS = 180_000;
+const FIRST_RESULTS_TIMEOUT_MS = 180_000;
 
 /** All but the agent itself: nothing of it disturbs a keepalived that serves. */
-export async function prepare({ run, host }: Work): Promise<boolean> {
-  const { steps } = decide(host.target.wanted, host.facts, contextFor(host.facts, run.shared));
+export async function installAgentFiles({ run, host }: MigrationContext): Promise<boolean> {
+  const { steps } = planHostChanges(host.target.wanted, host.facts, buildHostContext(host.facts, run.shared));
   const first = steps.filter(({ name }) => name !== AGENT_STEP);
   if (first.length === 0) return true;
-  doing(run, host, 'release, files and sysctls');
-  if (!(await perform(run, host, first))) return false;
+  reportActivity(run, host, 'release, files and sysctls');
+  if (!(await runSteps(run, host, first))) return false;
   host.changed += first.length;
   return true;
 }
 
 /** If nobody takes what it held, it is started again at once. */
-export async function stopKeepalived(work: Work): Promise<boolean> {
+export async function stopKeepalived(work: MigrationContext): Promise<boolean> {
   const { migration, run, host } = work;
   const { enabled = false } = host.facts.units[KEEPALIVED_UNIT] ?? {};
-  if (!runsKeepalived(host.facts) && !enabled) return true;
-  doing(run, host, 'keepalived stops');
-  const commands = stopCommands(host.facts, run.shared.digest);
-  if (!(await perform(run, host, [{ name: 'keepalived', commands }]))) return false;
+  if (!isKeepalivedRunning(host.facts) && !enabled) return true;
+  reportActivity(run, host, 'keepalived stops');
+  const commands = buildStopKeepalivedCommands(host.facts, run.shared.digest);
+  if (!(await runSteps(run, host, [{ name: 'keepalived', commands }]))) return false;
   host.changed += 1;
-  const taker = takerIn(work);
-  if (migration.way !== 'stop' || taker === undefined) return true;
-  if (await untilSeen(work, [taker], () => holdsAny(work, taker))) return true;
-  doing(run, host, 'keepalived starts again');
-  await perform(run, host, [{ name: 'keepalived', commands: startCommands(host.facts) }]);
+  const successor = findSuccessor(work);
+  if (migration.way !== 'stop' || successor === undefined) return true;
+  if (await waitForAddresses(work, [successor], () => holdsAny(work, successor))) return true;
+  reportActivity(run, host, 'keepalived starts again');
+  await runSteps(run, host, [{ name: 'keepalived', commands: buildStartKeepalivedCommands(host.facts) }]);
   const failure = `${migration.taker} did not take over, so keepalived runs here again.`;
-  return fail(run, host, hostFailure(nameOf(host), failure, [journalHint(migration.taker)]));
+  return failHost(run, host, createHostFailure(getHostName(host), failure, [formatJournalHint(migration.taker)]));
 }
 
-export async function startAgent({ run, host }: Work): Promise<boolean> {
-  const { steps } = decide(host.target.wanted, host.facts, contextFor(host.facts, run.shared));
+export async function startAgent({ run, host }: MigrationContext): Promise<boolean> {
+  const { steps } = planHostChanges(host.target.wanted, host.facts, buildHostContext(host.facts, run.shared));
   if (steps.length > 0) {
-    doing(run, host, 'lvs-agent starts');
-    if (!(await perform(run, host, steps))) return false;
+    reportActivity(run, host, 'lvs-agent starts');
+    if (!(await runSteps(run, host, steps))) return false;
     host.changed += steps.length;
   }
-  if (!(await settle(run, host))) return false;
-  run.emit({ type: 'changed', host: nameOf(host), what: 'lvs-agent speaks', changes: [] });
+  if (!(await waitUntilReady(run, host))) return false;
+  run.emit({ type: 'changed', host: getHostName(host), what: 'lvs-agent speaks', changes: [] });
   return true;
 }
 
 /** Longer than the start gate waits: what is not known to live would get nothing if this director had to serve now. */
-export async function verdicts({ run, host }: Work): Promise<boolean> {
-  const until = Date.now() + VERDICTS_MS;
+export async function waitForFirstCheckResults({ run, host }: MigrationContext): Promise<boolean> {
+  const deadline = Date.now() + FIRST_RESULTS_TIMEOUT_MS;
   for (;;) {
-    const open = host.facts.agent?.state?.checks.find(({ verdict }) => verdict === 'unknown');
-    if (open === undefined || Date.now() > until || run.stopping()) return true;
-    doing(run, host, `the first verdict of ${open.check} is not in`);
+    const pending = host.facts.agent?.state?.checks.find(({ verdict }) => verdict === 'unknown');
+    if (pending === undefined || Date.now() > deadline || run.stopping()) return true;
+    reportActivity(run, host, `the first verdict of ${pending.check} is not in`);
     await pause(POLL_MS);
     if (!(await refreshAgent(run, host))) return false;
   }
 }
 
 /** Agents elsewhere are told who is one of them now, and have their own priority again. */
-export async function othersSettle({ run, others }: Work): Promise<boolean> {
+export async function updateOtherDirectors({ run, others }: MigrationContext): Promise<boolean> {
   for (const other of others) {
     if (!other.facts.units[AGENT_UNIT]?.active) continue;
     if (!(await refreshAgent(run, other)) || !(await applyDirector(run, other))) return false;
@@ -87,35 +95,45 @@ export async function othersSettle({ run, others }: Work): Promise<boolean> {
 }
 
 /** In one go, so that nobody is missed for longer than it takes. */
-export async function bringBack({ config, run, host }: Work): Promise<boolean> {
-  const { steps } = decide(bareWanted(config, host.target.wanted), host.facts, contextFor(host.facts, run.shared));
-  doing(run, host, 'lvs-agent ends, keepalived starts');
+export async function restoreKeepalived({ config, run, host }: MigrationContext): Promise<boolean> {
+  const { steps } = planHostChanges(
+    buildNonDirectorState(config, host.target.wanted),
+    host.facts,
+    buildHostContext(host.facts, run.shared),
+  );
+  reportActivity(run, host, 'lvs-agent ends, keepalived starts');
   // One that does not answer ends as it is.
-  const answers = host.facts.agent?.state != null;
-  const parting = answers ? [configStep(partingFor(config), nameOf(host), later(run, 1))] : [];
-  const all = [...parting, ...steps, { name: 'keepalived', commands: startCommands(host.facts) }];
-  if (!(await perform(run, host, all))) return false;
+  const isResponding = host.facts.agent?.state != null;
+  const shutdownSteps = isResponding
+    ? [buildConfigStep(buildShutdownConfig(config), getHostName(host), advanceGeneration(run, 1))]
+    : [];
+  const all = [...shutdownSteps, ...steps, { name: 'keepalived', commands: buildStartKeepalivedCommands(host.facts) }];
+  if (!(await runSteps(run, host, all))) return false;
   host.changed += all.length;
-  if (!runsKeepalived(host.facts)) {
+  if (!isKeepalivedRunning(host.facts)) {
     const failure = 'keepalived does not run although it was started.';
-    return fail(run, host, hostFailure(nameOf(host), failure, ['journalctl -u keepalived there says more']));
+    return failHost(
+      run,
+      host,
+      createHostFailure(getHostName(host), failure, ['journalctl -u keepalived there says more']),
+    );
   }
-  run.emit({ type: 'changed', host: nameOf(host), what: 'keepalived speaks', changes: [] });
+  run.emit({ type: 'changed', host: getHostName(host), what: 'keepalived speaks', changes: [] });
   return true;
 }
 
 /** What the host is besides a director. */
-function bareWanted(config: Config, wanted: Wanted): Wanted {
+function buildNonDirectorState(config: Config, wanted: DesiredHost): DesiredHost {
   const directors = config.directors.filter(({ name }) => name !== wanted.host);
-  const instances = config.instances.map((one) => ({
-    ...one,
-    speakers: one.speakers.filter(({ director }) => director !== wanted.host),
+  const instances = config.instances.map((instance) => ({
+    ...instance,
+    speakers: instance.speakers.filter(({ director }) => director !== wanted.host),
   }));
-  const other = wantedHosts({ ...config, directors, instances }).find(({ host }) => host === wanted.host);
+  const other = buildDesiredHosts({ ...config, directors, instances }).find(({ host }) => host === wanted.host);
   const nothing = {
     modules: [],
     sysctls: {},
-    placed: NOTHING_PLACED,
+    placed: EMPTY_REALSERVER_NETWORK,
     serves: [],
     inbound: [],
     opens: false,

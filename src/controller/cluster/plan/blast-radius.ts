@@ -14,50 +14,53 @@ export interface Removals {
 }
 
 /** Of the services that run, so many may go without a word. */
-const ORDINARY_SHARE = 0.1;
+const MAX_REMOVED_FRACTION = 0.1;
 
 /** @param states of the directors that are to change */
-export function removalsFor(config: Config, states: readonly AgentState[]): Removals {
-  const services = states.filter(({ cluster }) => cluster === config.cluster).flatMap(runningIn);
-  const running = new Map(services.map((one) => [one.name, one]));
+export function findRemovals(config: Config, states: readonly AgentState[]): Removals {
+  const services = states.filter(({ cluster }) => cluster === config.cluster).flatMap(listRunningListeners);
+  const running = new Map(services.map((service) => [service.name, service]));
   const removed: string[] = [];
   const emptied: string[] = [];
   for (const { name, hasRealservers } of running.values()) {
-    const listeners = services.filter((one) => one.name === name).flatMap((one) => one.listener);
-    const wanted = config.services.find((one) => one.name === name || listenersOf(one).some(isIn(listeners)));
+    const listeners = services.filter((service) => service.name === name).flatMap((service) => service.listener);
+    const wanted = config.services.find(
+      (service) => service.name === name || listListenerKeys(service).some(isIn(listeners)),
+    );
     if (wanted === undefined) removed.push(`service ${name}`);
     else if (hasRealservers && !wanted.realservers.some(({ weight }) => weight > 0))
       emptied.push(`the last realserver of service ${name}`);
   }
   return {
     what: [...removed, ...emptied],
-    isLarge: emptied.length > 0 || removed.length > running.size * ORDINARY_SHARE,
+    isLarge: emptied.length > 0 || removed.length > running.size * MAX_REMOVED_FRACTION,
   };
 }
 
-interface Running {
+interface RunningListener {
   readonly name: string;
   readonly listener: string;
   readonly hasRealservers: boolean;
 }
 
 /** Each listener of a service that the topology names. */
-function runningIn({ ipvs, checks }: AgentState): Running[] {
+function listRunningListeners({ ipvs, checks }: AgentState): RunningListener[] {
   return ipvs.services.flatMap(({ name, protocol, address, port, mark, destinations }) => {
     if (name === null) return [];
     // While its checks fail a realserver may be out of the table.
     const hasRealservers =
-      destinations.some((one) => one.name !== null && one.weight > 0) || checks.some(({ service }) => service === name);
+      destinations.some((destination) => destination.name !== null && destination.weight > 0) ||
+      checks.some(({ service }) => service === name);
     return [{ name, listener: mark === null ? `${protocol} ${address} ${port}` : `mark ${mark}`, hasRealservers }];
   });
 }
 
-function listenersOf({ mark, listen }: ServiceConfig): string[] {
+function listListenerKeys({ mark, listen }: ServiceConfig): string[] {
   return mark === null
     ? listen.map(({ protocol, address, port }) => `${protocol} ${address} ${port}`)
     : [`mark ${mark}`];
 }
 
-function isIn(known: readonly string[]): (one: string) => boolean {
-  return (one) => known.includes(one);
+function isIn(known: readonly string[]): (item: string) => boolean {
+  return (item) => known.includes(item);
 }

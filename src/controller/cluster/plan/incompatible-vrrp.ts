@@ -3,12 +3,12 @@
  * at a time, each side would hear nobody and be MASTER. Which instances are concerned, and how a plan shows it; pinning.ts does
  * what follows. Pure.
  */
-import { misunderstandings, type Speech } from '../../../model/config/vrrp-compatibility.ts';
+import { findVrrpIncompatibilities, type VrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
-import type { InstanceWanted } from '../../host/desired/desired-host.ts';
+import type { DesiredInstance } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import type { Change } from '../../host/operations/operation.ts';
-import type { Reading } from '../hosts.ts';
+import type { HostSnapshot } from '../hosts.ts';
 
 export interface Pin {
   readonly instance: string;
@@ -21,49 +21,65 @@ export interface Pin {
 }
 
 /** @param unmanaged directors that run keepalived, of each instance */
-export function pinsFor(
-  readings: readonly Reading[],
+export function findPins(
+  snapshots: readonly HostSnapshot[],
   unmanaged: (instance: string) => readonly string[] = () => [],
 ): Pin[] {
-  const asked = new Set(readings.map(({ target }) => target.wanted.host));
-  const wanted = readings.flatMap(({ target }) => target.wanted.director?.instances ?? []);
-  const instances = [...new Map(wanted.map((one) => [one.name, one])).values()];
+  const contacted = new Set(snapshots.map(({ target }) => target.wanted.host));
+  const wanted = snapshots.flatMap(({ target }) => target.wanted.director?.instances ?? []);
+  const instances = [...new Map(wanted.map((item) => [item.name, item])).values()];
   return instances.flatMap((instance): Pin[] => {
-    const running = readings.flatMap((one) => ('facts' in one ? speechOn(one.facts, instance) : []));
-    const beside = unmanaged(instance.name);
-    const foreign = running.flatMap((before) => foreignTo(before, instance.speech));
-    if (beside.length > 0 && foreign.length > 0)
-      return [{ instance: instance.name, why: [...new Set(foreign)], leftOut: [], unmanaged: beside }];
-    const why = [...new Set(running.flatMap((before) => misunderstandings(before, instance.speech)))];
-    const speakers = new Set([instance.speech, ...running].flatMap((one) => Object.keys(one.speakers)));
-    if (why.length === 0 || speakers.size < 2) return [];
-    return [{ instance: instance.name, why, leftOut: [...speakers].filter((name) => !asked.has(name)), unmanaged: [] }];
+    const running = snapshots.flatMap((reading) =>
+      'facts' in reading ? getRunningParameters(reading.facts, instance) : [],
+    );
+    const keepalivedDirectors = unmanaged(instance.name);
+    const keepalivedConflicts = running.flatMap((before) => findKeepalivedConflicts(before, instance.speech));
+    if (keepalivedDirectors.length > 0 && keepalivedConflicts.length > 0)
+      return [
+        {
+          instance: instance.name,
+          why: [...new Set(keepalivedConflicts)],
+          leftOut: [],
+          unmanaged: keepalivedDirectors,
+        },
+      ];
+    const why = [...new Set(running.flatMap((before) => findVrrpIncompatibilities(before, instance.speech)))];
+    const routers = new Set([instance.speech, ...running].flatMap((speech) => Object.keys(speech.speakers)));
+    if (why.length === 0 || routers.size < 2) return [];
+    return [
+      { instance: instance.name, why, leftOut: [...routers].filter((name) => !contacted.has(name)), unmanaged: [] },
+    ];
   });
 }
 
 /** What a keepalived that understood `before` does not understand: another key, too, which agents ease each other into. */
-function foreignTo(before: Speech, after: Speech): string[] {
+function findKeepalivedConflicts(before: VrrpParameters, after: VrrpParameters): string[] {
   const known = Object.entries(before.speakers).map(
     ([name, source]) => [name, after.speakers[name] ?? source] as const,
   );
   const isSameKey = before.hmac === undefined || before.hmac === (after.hmac ?? null);
   return [
-    ...misunderstandings(before, { ...after, speakers: Object.fromEntries(known) }),
+    ...findVrrpIncompatibilities(before, { ...after, speakers: Object.fromEntries(known) }),
     ...(isSameKey ? [] : ['hmac']),
   ];
 }
 
 /** How a director is marked in a plan whose instances change so. */
-export function pinChanges(pins: readonly Pin[], { target, facts }: Extract<Reading, { facts: unknown }>): Change[] {
+export function listPinChanges(
+  pins: readonly Pin[],
+  { target, facts }: Extract<HostSnapshot, { facts: unknown }>,
+): Change[] {
   return (target.wanted.director?.instances ?? []).flatMap((instance): Change[] => {
-    const pin = pins.find((one) => one.instance === instance.name);
-    const why = speechOn(facts, instance).flatMap((before) => misunderstandings(before, instance.speech));
+    const pin = pins.find((candidate) => candidate.instance === instance.name);
+    const why = getRunningParameters(facts, instance).flatMap((before) =>
+      findVrrpIncompatibilities(before, instance.speech),
+    );
     if (pin === undefined || why.length === 0) return [];
     return [{ sign: '!', what: `VRRP ${instance.name}: ${why.join(', ')}`, why: 'rolls through a pinned BACKUP' }];
   });
 }
 
-export function pinProblems(pins: readonly Pin[]): string[] {
+export function listPinProblems(pins: readonly Pin[]): string[] {
   return pins.flatMap(({ instance, why, leftOut, unmanaged }) => {
     const what = why.join(', ');
     const names = unmanaged.join(' and ');
@@ -83,14 +99,16 @@ export function pinProblems(pins: readonly Pin[]): string[] {
 }
 
 /** How the instance of the same addresses speaks there now; agents of an earlier release tell only a part of it. */
-function speechOn(facts: HostFacts, wanted: InstanceWanted): Speech[] {
-  return sharing(facts, wanted).map(({ speech, vrid, version, advertIntervalMs }) => {
-    const told = { ...wanted.speech, vrid, version, advertIntervalMs: version === 2 ? advertIntervalMs : null };
-    return speech ?? told;
+function getRunningParameters(facts: HostFacts, wanted: DesiredInstance): VrrpParameters[] {
+  return findInstancesSharingVips(facts, wanted).map(({ speech, vrid, version, advertIntervalMs }) => {
+    const fallback = { ...wanted.speech, vrid, version, advertIntervalMs: version === 2 ? advertIntervalMs : null };
+    return speech ?? fallback;
   });
 }
 
 /** What runs there with one of its addresses, under whatever name. */
-export function sharing({ agent }: HostFacts, { vips }: InstanceWanted): InstanceState[] {
-  return (agent?.state?.vrrp.instances ?? []).filter((one) => one.vips.some((vip) => vips.some((own) => own === vip)));
+export function findInstancesSharingVips({ agent }: HostFacts, { vips }: DesiredInstance): InstanceState[] {
+  return (agent?.state?.vrrp.instances ?? []).filter((instance) =>
+    instance.vips.some((vip) => vips.some((own) => own === vip)),
+  );
 }

@@ -1,32 +1,32 @@
 /** From wanted and read to what would change on each host: pure, the first half of an apply. */
-import type { Wanted } from '../../host/desired/desired-host.ts';
+import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
-import type { ReleaseNames } from '../../host/operations/agent-release.ts';
-import { warningsOf } from '../../host/operations/conflict-warnings.ts';
-import { connectionTableWarnings } from '../../host/operations/connection-table-warnings.ts';
-import { firewallWarnings } from '../../host/operations/firewall.ts';
-import { type Decision, decide } from '../../host/operations/host-changes.ts';
-import { runsKeepalived } from '../../host/operations/keepalived-service.ts';
-import { type FileChange, fileChanges } from '../../host/operations/managed-files.ts';
-import type { Context } from '../../host/operations/operation.ts';
-import { problemsOf } from '../../host/operations/preconditions.ts';
-import { unpreparedFor } from '../../host/operations/unprepared-realservers.ts';
-import { faultWarnings } from '../../host/operations/vrrp-fault-warnings.ts';
+import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
+import { listConflictWarnings } from '../../host/operations/conflict-warnings.ts';
+import { listConnectionTableWarnings } from '../../host/operations/connection-table-warnings.ts';
+import { listFirewallWarnings } from '../../host/operations/firewall.ts';
+import { type HostChanges, planHostChanges } from '../../host/operations/host-changes.ts';
+import { isKeepalivedRunning } from '../../host/operations/keepalived-service.ts';
+import { type FileChange, listFileChanges } from '../../host/operations/managed-files.ts';
+import type { OperationContext } from '../../host/operations/operation.ts';
+import { checkPreconditions } from '../../host/operations/preconditions.ts';
+import { listUnpreparedServices } from '../../host/operations/unprepared-realservers.ts';
+import { listVrrpFaultWarnings } from '../../host/operations/vrrp-fault-warnings.ts';
 import type { HostFailure } from '../failure.ts';
-import type { Reading } from '../hosts.ts';
-import { clockProblems } from './clock-skew.ts';
-import { type Pin, pinChanges, pinProblems } from './incompatible-vrrp.ts';
+import type { HostSnapshot } from '../hosts.ts';
+import { findClockSkewProblems } from './clock-skew.ts';
+import { listPinChanges, listPinProblems, type Pin } from './incompatible-vrrp.ts';
 
 export interface HostPlan {
   readonly host: string;
   readonly role: 'director' | 'realserver';
-  readonly changes: Decision['changes'];
+  readonly changes: HostChanges['changes'];
   /** What would be sent to make them; the phases of an apply send it in parts. */
-  readonly steps: Decision['steps'];
+  readonly steps: HostChanges['steps'];
   /** Managed files as they are and as they shall be. */
   readonly files: readonly FileChange[];
   /** Operation → why it has nothing to do. */
-  readonly reasons: Decision['reasons'];
+  readonly reasons: HostChanges['reasons'];
   /** What stands in the way: nothing is done on any host while there is one. */
   readonly problems: readonly string[];
   /** What an operator should know; nothing waits for it. */
@@ -37,35 +37,35 @@ export interface HostPlan {
   readonly failure: HostFailure | null;
 }
 
-export type Firewall = 'manage' | 'check' | 'ignore';
+export type FirewallMode = 'manage' | 'check' | 'ignore';
 
 /** What all hosts share: the release differs by the hosts' architecture, `problem` says why there is none for it. */
-export interface Shared {
-  readonly digest: Context['digest'];
+export interface ClusterContext {
+  readonly digest: OperationContext['digest'];
   readonly configHash: string;
   readonly generation: number;
-  readonly exchange: Context['exchange'];
+  readonly exchange: OperationContext['exchange'];
   readonly pins: readonly Pin[];
-  readonly firewall: Firewall;
-  readonly releases: Readonly<Record<'x64' | 'arm64', ReleaseNames | { readonly problem: string }>>;
+  readonly firewall: FirewallMode;
+  readonly releases: Readonly<Record<'x64' | 'arm64', ReleaseHashes | { readonly problem: string }>>;
 }
 
-export function planHosts(readings: readonly Reading[], shared: Shared): HostPlan[] {
-  const directors = readings.flatMap((reading) =>
-    'facts' in reading && reading.target.wanted.director ? [reading.facts] : [],
+export function planHosts(snapshots: readonly HostSnapshot[], shared: ClusterContext): HostPlan[] {
+  const directors = snapshots.flatMap((snapshot) =>
+    'facts' in snapshot && snapshot.target.wanted.director ? [snapshot.facts] : [],
   );
-  const clocks = clockProblems(readings);
-  return readings.map((reading) =>
-    'failure' in reading ? planUnread(reading, directors) : planHost(reading, shared, clocks),
+  const clocks = findClockSkewProblems(snapshots);
+  return snapshots.map((snapshot) =>
+    'failure' in snapshot ? planUnreadableHost(snapshot, directors) : planHost(snapshot, shared, clocks),
   );
 }
 
-function planUnread(
-  { target, failure }: Extract<Reading, { failure: unknown }>,
+function planUnreadableHost(
+  { target, failure }: Extract<HostSnapshot, { failure: unknown }>,
   directors: readonly HostFacts[],
 ): HostPlan {
   const { wanted } = target;
-  const services = unpreparedFor(wanted, directors);
+  const services = listUnpreparedServices(wanted, directors);
   const problems =
     services.length === 0
       ? []
@@ -74,7 +74,7 @@ function planUnread(
         ];
   return {
     host: wanted.host,
-    role: roleOf(wanted),
+    role: getHostRole(wanted),
     changes: [],
     steps: [],
     files: [],
@@ -86,35 +86,38 @@ function planUnread(
   };
 }
 
-function roleOf({ director }: Wanted): HostPlan['role'] {
+function getHostRole({ director }: DesiredHost): HostPlan['role'] {
   return director ? 'director' : 'realserver';
 }
 
 function planHost(
-  reading: Extract<Reading, { facts: unknown }>,
-  shared: Shared,
+  snapshot: Extract<HostSnapshot, { facts: unknown }>,
+  shared: ClusterContext,
   clocks: ReadonlyMap<string, string>,
 ): HostPlan {
-  const { wanted } = reading.target;
-  const context = contextFor(reading.facts, shared);
-  const { changes, steps, reasons } = decide(wanted, reading.facts, context);
+  const { wanted } = snapshot.target;
+  const context = buildHostContext(snapshot.facts, shared);
+  const { changes, steps, reasons } = planHostChanges(wanted, snapshot.facts, context);
   const problems = [
-    ...problemsOf(wanted, reading.facts, shared.firewall),
-    ...releaseProblem(wanted, reading.facts, shared),
-    ...(wanted.director ? pinProblems(shared.pins) : []),
+    ...checkPreconditions(wanted, snapshot.facts, shared.firewall),
+    ...findReleaseProblem(wanted, snapshot.facts, shared),
+    ...(wanted.director ? listPinProblems(shared.pins) : []),
     ...[clocks.get(wanted.host) ?? []].flat(),
   ];
-  const warnings = [warningsOf, faultWarnings, connectionTableWarnings, firewallWarnings].flatMap((of) =>
-    of(wanted, reading.facts),
-  );
-  const unmanaged = wanted.director !== null && runsKeepalived(reading.facts);
-  const marked = [...pinChanges(shared.pins, reading), ...changes];
+  const warnings = [
+    listConflictWarnings,
+    listVrrpFaultWarnings,
+    listConnectionTableWarnings,
+    listFirewallWarnings,
+  ].flatMap((findWarnings) => findWarnings(wanted, snapshot.facts));
+  const unmanaged = wanted.director !== null && isKeepalivedRunning(snapshot.facts);
+  const marked = [...listPinChanges(shared.pins, snapshot), ...changes];
   return {
     host: wanted.host,
-    role: roleOf(wanted),
+    role: getHostRole(wanted),
     changes: marked,
     steps,
-    files: fileChanges(wanted, reading.facts, context),
+    files: listFileChanges(wanted, snapshot.facts, context),
     reasons,
     problems,
     warnings,
@@ -123,7 +126,7 @@ function planHost(
   };
 }
 
-export function contextFor({ system }: HostFacts, shared: Shared): Context {
+export function buildHostContext({ system }: HostFacts, shared: ClusterContext): OperationContext {
   const { digest, configHash, generation, exchange, pins, releases } = shared;
   const release = releases[system.architecture ?? 'x64'];
   const names = 'hash' in release ? release : null;
@@ -138,7 +141,7 @@ export function contextFor({ system }: HostFacts, shared: Shared): Context {
   };
 }
 
-function releaseProblem(wanted: Wanted, { system }: HostFacts, { releases }: Shared): string[] {
+function findReleaseProblem(wanted: DesiredHost, { system }: HostFacts, { releases }: ClusterContext): string[] {
   if (wanted.director === null || system.architecture === null) return [];
   const release = releases[system.architecture];
   return 'problem' in release ? [release.problem] : [];
@@ -151,25 +154,25 @@ function releaseProblem(wanted: Wanted, { system }: HostFacts, { releases }: Sha
  * whatever that one has is older, and must not be taken for newer when it comes back.
  * @param directors how many the topology has, whoever was asked
  */
-export function generationFor(
-  readings: readonly Reading[],
+export function chooseGeneration(
+  snapshots: readonly HostSnapshot[],
   configHash: string,
   directors: number,
   nowSeconds: number,
 ): number {
-  const known = readings.flatMap((reading) =>
-    'facts' in reading && reading.facts.agent?.state ? [reading.facts.agent.state.config] : [],
+  const known = snapshots.flatMap((snapshot) =>
+    'facts' in snapshot && snapshot.facts.agent?.state ? [snapshot.facts.agent.state.config] : [],
   );
   const newest = Math.max(0, ...known.map(({ generation }) => generation));
-  const isThis = known.some(({ generation, hash }) => generation === newest && hash === configHash);
-  if (isThis) return newest;
-  const isWhole = readings.filter(says).length >= directors;
-  return isWhole ? newest + 1 : Math.max(newest + 1, nowSeconds);
+  const isUnchanged = known.some(({ generation, hash }) => generation === newest && hash === configHash);
+  if (isUnchanged) return newest;
+  const areAllKnown = snapshots.filter(hasKnownGeneration).length >= directors;
+  return areAllKnown ? newest + 1 : Math.max(newest + 1, nowSeconds);
 }
 
 /** A director whose generation is known: its agent answers, or none was ever there. */
-function says(reading: Reading): boolean {
-  if (!('facts' in reading) || reading.target.wanted.director === null) return false;
-  const { agent } = reading.facts;
+function hasKnownGeneration(snapshot: HostSnapshot): boolean {
+  if (!('facts' in snapshot) || snapshot.target.wanted.director === null) return false;
+  const { agent } = snapshot.facts;
   return agent === null || agent.state !== null || agent.current === null;
 }

@@ -52,7 +52,7 @@ export function parseSavedPlan(text: string): SavedPlan | { readonly problem: st
   }
 }
 
-export function savedHosts(plans: readonly HostPlan[], digest: Digest): SavedPlan['hosts'] {
+export function toSavedHosts(plans: readonly HostPlan[], digest: Digest): SavedPlan['hosts'] {
   return plans.map(({ host, changes, steps }) => ({
     host,
     changes: changes.map(({ sign, what, why }) => ({ sign, what, why })),
@@ -66,32 +66,33 @@ function withoutSecrets(_key: string, value: unknown): unknown {
 }
 
 /** What would be done now and was not planned, or the other way round; empty: exactly the same. A sentence a host. */
-export function movedSince(before: SavedPlan['hosts'], now: SavedPlan['hosts']): string[] {
+export function describePlanDrift(before: SavedPlan['hosts'], now: SavedPlan['hosts']): string[] {
   const names = [...new Set([...before, ...now].map(({ host }) => host))];
   return names.flatMap((name) => {
-    const [then, today] = [before, now].map((hosts) => hosts.find(({ host }) => host === name));
-    if (then === undefined) return [`${name} has come`];
-    if (today === undefined) return [`${name} was planned for, and is not there now`];
-    if (then.commands === today.commands && listed(then.changes) === listed(today.changes)) return [];
-    const added = today.changes.filter((one) => !then.changes.some(isSame(one)));
-    const gone = then.changes.filter((one) => !today.changes.some(isSame(one)));
-    const words = [
+    const [saved, current] = [before, now].map((hosts) => hosts.find(({ host }) => host === name));
+    if (saved === undefined) return [`${name} has come`];
+    if (current === undefined) return [`${name} was planned for, and is not there now`];
+    if (saved.commands === current.commands && serializeChanges(saved.changes) === serializeChanges(current.changes))
+      return [];
+    const added = current.changes.filter((change) => !saved.changes.some(isSameChange(change)));
+    const dropped = saved.changes.filter((change) => !current.changes.some(isSameChange(change)));
+    const differences = [
       ...added.map(({ sign, what, why }) => `now also ${sign} ${what} (${why})`),
-      ...gone.map(({ sign, what }) => `no longer ${sign} ${what}`),
+      ...dropped.map(({ sign, what }) => `no longer ${sign} ${what}`),
     ];
     return [
-      `${name}: ${words.slice(0, MOST).join('; ') || 'the same by other commands: lvsctl or what is there has changed'}`,
+      `${name}: ${differences.slice(0, MAX_LISTED_CHANGES).join('; ') || 'the same by other commands: lvsctl or what is there has changed'}`,
     ];
   });
 }
 
 /** More tell no more. */
-const MOST = 4;
+const MAX_LISTED_CHANGES = 4;
 
-function isSame(one: Change): (other: Change) => boolean {
-  return (other) => other.sign === one.sign && other.what === one.what && other.why === one.why;
+function isSameChange(change: Change): (other: Change) => boolean {
+  return (other) => other.sign === change.sign && other.what === change.what && other.why === change.why;
 }
 
-function listed(changes: readonly Change[]): string {
+function serializeChanges(changes: readonly Change[]): string {
   return JSON.stringify(changes.map(({ sign, what, why }) => [sign, what, why]));
 }

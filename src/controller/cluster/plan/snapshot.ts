@@ -1,45 +1,45 @@
 /** What has been read of hosts, seen with one configuration: what each shall be like by it, and what all of them share. Pure. */
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { hashedText } from '../../host/desired/agent-config.ts';
+import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
-import { wantedHosts } from '../../host/desired/build-hosts.ts';
-import { mixedFor } from '../../host/desired/mixed-cluster.ts';
-import { runsKeepalived } from '../../host/operations/keepalived-service.ts';
-import { exchangeKeyFor } from '../apply/distribute-exchange-key.ts';
-import type { Reading } from '../hosts.ts';
-import { pinsFor } from './incompatible-vrrp.ts';
-import { generationFor, type Shared } from './plan.ts';
+import { buildDesiredHosts } from '../../host/desired/build-hosts.ts';
+import { buildMixedConfig } from '../../host/desired/mixed-cluster.ts';
+import { isKeepalivedRunning } from '../../host/operations/keepalived-service.ts';
+import { chooseExchangeKey } from '../apply/distribute-exchange-key.ts';
+import type { HostSnapshot } from '../hosts.ts';
+import { findPins } from './incompatible-vrrp.ts';
+import { type ClusterContext, chooseGeneration } from './plan.ts';
 
-export interface View {
+export interface ClusterSnapshot {
   /** What all of it is seen with. */
   readonly config: Config;
-  readonly readings: readonly Reading[];
-  readonly shared: Shared;
+  readonly readings: readonly HostSnapshot[];
+  readonly shared: ClusterContext;
 }
 
-export type Surroundings = Pick<Shared, 'digest' | 'releases'> & { readonly nowSeconds: number };
+export type SnapshotInputs = Pick<ClusterContext, 'digest' | 'releases'> & { readonly nowSeconds: number };
 
 /** What the agents told, of the directors that have one. */
-export function statesIn(readings: readonly Reading[]): AgentState[] {
-  return readings.flatMap((one) => ('facts' in one ? (one.facts.agent?.state ?? []) : []));
+export function collectAgentStates(readings: readonly HostSnapshot[]): AgentState[] {
+  return readings.flatMap((reading) => ('facts' in reading ? (reading.facts.agent?.state ?? []) : []));
 }
 
 /**
  * Directors on which keepalived runs and no agent. Of those that were not read it is known from the agents: one that takes part,
  * and is no director to them, was left at its keepalived.
  */
-export function unmanagedAmong({ directors, instances }: Config, readings: readonly Reading[]): string[] {
-  const read = readings.flatMap((reading) => ('facts' in reading ? [reading] : []));
+export function findKeepalivedDirectors({ directors, instances }: Config, readings: readonly HostSnapshot[]): string[] {
+  const read = readings.flatMap((snapshot) => ('facts' in snapshot ? [snapshot] : []));
   const running = read.flatMap(({ facts }) => facts.agent?.state?.vrrp.instances ?? []);
   return directors.flatMap(({ name }) => {
     const facts = read.find(({ target }) => target.wanted.host === name)?.facts;
     if (facts !== undefined) {
       const isAgent = facts.units[AGENT_UNIT]?.active ?? false;
-      return runsKeepalived(facts) && !isAgent ? [name] : [];
+      return isKeepalivedRunning(facts) && !isAgent ? [name] : [];
     }
     const isLeftOut = running.some(({ name: instance, speech }) => {
-      const own = instances.find((one) => one.name === instance);
+      const own = instances.find((config) => config.name === instance);
       const takesPart = own?.speakers.some(({ director }) => director === name) ?? false;
       return takesPart && speech != null && !Object.hasOwn(speech.speakers, name);
     });
@@ -48,39 +48,39 @@ export function unmanagedAmong({ directors, instances }: Config, readings: reado
 }
 
 /** @param keepalived directors that run keepalived: the agents of the others have them as foreign speakers */
-export function viewOf(
-  whole: Config,
+export function buildClusterSnapshot(
+  topology: Config,
   keepalived: readonly string[],
-  read: readonly Reading[],
-  { digest, releases, nowSeconds }: Surroundings,
-): View {
-  const config = mixedFor(whole, keepalived);
-  const wanted = new Map(wantedHosts(config).map((one) => [one.host, one]));
+  read: readonly HostSnapshot[],
+  { digest, releases, nowSeconds }: SnapshotInputs,
+): ClusterSnapshot {
+  const config = buildMixedConfig(topology, keepalived);
+  const wanted = new Map(buildDesiredHosts(config).map((item) => [item.host, item]));
   // What would be done with one that runs keepalived is what the topology says.
-  const readings = read.map((reading) => {
-    const { host } = reading.target.wanted;
+  const readings = read.map((snapshot) => {
+    const { host } = snapshot.target.wanted;
     const mixed = keepalived.includes(host) ? undefined : wanted.get(host);
-    return mixed === undefined ? reading : { ...reading, target: { ...reading.target, wanted: mixed } };
+    return mixed === undefined ? snapshot : { ...snapshot, target: { ...snapshot.target, wanted: mixed } };
   });
-  const configHash = digest(hashedText(config));
+  const configHash = digest(serializeConfigForHash(config));
   const { length } = config.directors;
-  const shared: Shared = {
+  const shared: ClusterContext = {
     digest,
     configHash,
     releases,
     firewall: config.firewall,
-    generation: generationFor(readings, configHash, length, nowSeconds),
-    exchange: exchangeKeyFor(readings, length),
-    pins: pinsFor(
+    generation: chooseGeneration(readings, configHash, length, nowSeconds),
+    exchange: chooseExchangeKey(readings, length),
+    pins: findPins(
       readings.filter(({ target }) => !keepalived.includes(target.wanted.host)),
-      (name) => speakersOf(whole, name).filter((director) => keepalived.includes(director)),
+      (name) => listInstanceDirectors(topology, name).filter((director) => keepalived.includes(director)),
     ),
   };
-  return { config: whole, readings, shared };
+  return { config: topology, readings, shared };
 }
 
-function speakersOf({ instances }: Config, name: string): string[] {
+function listInstanceDirectors({ instances }: Config, name: string): string[] {
   return instances
-    .filter((one) => one.name === name)
+    .filter((instance) => instance.name === name)
     .flatMap(({ speakers }) => speakers.map(({ director }) => director));
 }

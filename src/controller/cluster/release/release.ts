@@ -10,8 +10,8 @@ import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { packageRoot } from './package-root.ts';
-import { type TarEntry, tarBlocks } from './tar.ts';
+import { findPackageRoot } from './package-root.ts';
+import { generateTarBlocks, type TarEntry } from './tar.ts';
 
 export type Architecture = 'x64' | 'arm64';
 
@@ -47,7 +47,7 @@ export class ReleaseMissingError extends Error {
 }
 
 /** `lvs-agent stdio` and `lvs-agent ctl …` for people and for lvsctl. */
-const COMMAND = `#!/bin/sh
+const AGENT_WRAPPER_SCRIPT = `#!/bin/sh
 # lvs-agent stdio: the control socket on stdin and stdout; lvs-agent ctl …: break-glass on the director itself.
 here=/opt/lvs-agent/current
 case \${1:-} in
@@ -64,19 +64,27 @@ esac
 const VRRP_PARTS: readonly string[] = ['node', 'rawio.node', 'twin', 'vrrp.mjs'];
 
 /** @throws ReleaseMissingError when a part is not built, or this architecture's Node is not installed. */
-export async function buildRelease(architecture: Architecture, root = packageRoot()): Promise<Release> {
-  const found = await Promise.all(sources(architecture, root).map(([name, path, mode]) => fileOf(name, path, mode)));
+export async function buildRelease(architecture: Architecture, root = findPackageRoot()): Promise<Release> {
+  const found = await Promise.all(
+    listSourceFiles(architecture, root).map(([name, path, mode]) => describeFile(name, path, mode)),
+  );
   const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as { readonly version: string };
-  const made = [textFile('lvs-agent', COMMAND, 0o755), textFile('version', `${version}\n`, 0o644)];
-  const files = [...found, ...made].sort((a, b) => (a.name < b.name ? -1 : 1));
+  const generated = [
+    describeTextFile('lvs-agent', AGENT_WRAPPER_SCRIPT, 0o755),
+    describeTextFile('version', `${version}\n`, 0o644),
+  ];
+  const files = [...found, ...generated].sort((a, b) => (a.name < b.name ? -1 : 1));
   const lines = files.map(({ sha256, name }) => ({ name, line: `${sha256}  ${name}\n` }));
   const manifest = lines.map(({ line }) => line).join('');
   const vrrp = lines.filter(({ name }) => VRRP_PARTS.includes(name)).map(({ line }) => line);
   const node = files.find(({ name }) => name === 'node')?.sha256 ?? '';
-  return { architecture, hash: sha256Of(manifest), node, vrrpParts: sha256Of(vrrp.join('')), manifest, files };
+  return { architecture, hash: hashText(manifest), node, vrrpParts: hashText(vrrp.join('')), manifest, files };
 }
 
-function sources(architecture: Architecture, root: string): (readonly [name: string, path: string, mode: number])[] {
+function listSourceFiles(
+  architecture: Architecture,
+  root: string,
+): (readonly [name: string, path: string, mode: number])[] {
   const native = join(root, 'dist/native', architecture);
   const node = [`node_modules/node-linux-${architecture}`, `../node-linux-${architecture}`]
     .map((folder) => join(root, folder, 'bin/node'))
@@ -97,29 +105,29 @@ function sources(architecture: Architecture, root: string): (readonly [name: str
   ];
 }
 
-async function fileOf(name: string, path: string, mode: number): Promise<ReleaseFile> {
+async function describeFile(name: string, path: string, mode: number): Promise<ReleaseFile> {
   if (!existsSync(path))
     throw new ReleaseMissingError(`the agent is not built (${path} is missing); run: npm run build`);
-  return { name, path, text: '', mode, sha256: await cachedHash(path) };
+  return { name, path, text: '', mode, sha256: await hashFileCached(path) };
 }
 
-function textFile(name: string, text: string, mode: number): ReleaseFile {
-  return { name, path: null, text, mode, sha256: sha256Of(text) };
+function describeTextFile(name: string, text: string, mode: number): ReleaseFile {
+  return { name, path: null, text, mode, sha256: hashText(text) };
 }
 
-export function sha256Of(text: string): string {
+export function hashText(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-export function cacheFolder(): string {
+export function getCacheFolder(): string {
   return join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'lvsctl');
 }
 
 /** Of a big file once per size and time of change; a small one is hashed outright. */
-async function cachedHash(path: string): Promise<string> {
+async function hashFileCached(path: string): Promise<string> {
   const { size, mtimeMs, ino } = await stat(path);
-  if (size < 4_000_000) return sha256OfBytes(await readFile(path));
-  const memo = join(cacheFolder(), 'hashes', sha256Of(`${path} ${size} ${mtimeMs} ${ino}`));
+  if (size < 4_000_000) return hashBytes(await readFile(path));
+  const memo = join(getCacheFolder(), 'hashes', hashText(`${path} ${size} ${mtimeMs} ${ino}`));
   const known = await readFile(memo, 'utf8').catch(() => '');
   if (/^[0-9a-f]{64}$/.test(known)) return known;
   const hash = createHash('sha256');
@@ -129,7 +137,7 @@ async function cachedHash(path: string): Promise<string> {
   return digest;
 }
 
-function sha256OfBytes(bytes: Uint8Array): string {
+function hashBytes(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 
@@ -147,15 +155,17 @@ export interface Archive {
 
 /** The release as one tar.gz in the cache, made once; without Node where the host has the same one already. */
 export async function packRelease(release: Release, withNode: boolean): Promise<Archive> {
-  const path = join(cacheFolder(), 'releases', `${release.hash}${withNode ? '' : '-without-node'}.tar.gz`);
+  const path = join(getCacheFolder(), 'releases', `${release.hash}${withNode ? '' : '-without-node'}.tar.gz`);
   if (!existsSync(path)) {
     await mkdir(join(path, '..'), { recursive: true });
     const temporary = `${path}.${process.pid}`;
     try {
-      const entries = await Promise.all(release.files.filter(({ name }) => withNode || name !== 'node').map(entryOf));
+      const entries = await Promise.all(
+        release.files.filter(({ name }) => withNode || name !== 'node').map(toTarEntry),
+      );
       entries.push({ name: 'manifest', mode: 0o644, content: new TextEncoder().encode(release.manifest) });
       // Level 1: the network in between is usually a LAN, and a higher level costs seconds for a tenth of the size.
-      await pipeline(Readable.from(tarBlocks(entries)), createGzip({ level: 1 }), createWriteStream(temporary));
+      await pipeline(Readable.from(generateTarBlocks(entries)), createGzip({ level: 1 }), createWriteStream(temporary));
       await rename(temporary, path);
     } finally {
       await rm(temporary, { force: true });
@@ -164,9 +174,9 @@ export async function packRelease(release: Release, withNode: boolean): Promise<
   return { path, size: (await stat(path)).size };
 }
 
-async function entryOf({ name, path, text, mode, sha256 }: ReleaseFile): Promise<TarEntry> {
+async function toTarEntry({ name, path, text, mode, sha256 }: ReleaseFile): Promise<TarEntry> {
   const content = path === null ? new TextEncoder().encode(text) : await readFile(path);
-  if (sha256OfBytes(content) !== sha256)
+  if (hashBytes(content) !== sha256)
     throw new ReleaseMissingError(`${basename(path ?? name)} changed while it was read`);
   return { name, mode, content };
 }

@@ -7,30 +7,30 @@ export interface TarEntry {
   readonly content: Uint8Array;
 }
 
-const BLOCK = 512;
+const BLOCK_BYTES = 512;
 
 /** Header, content and padding of each entry, then two empty blocks; content is not copied. */
-export function* tarBlocks(entries: readonly TarEntry[]): Generator<Uint8Array> {
+export function* generateTarBlocks(entries: readonly TarEntry[]): Generator<Uint8Array> {
   for (const entry of entries) {
-    yield header(entry);
+    yield buildHeader(entry);
     yield entry.content;
-    const rest = entry.content.length % BLOCK;
-    if (rest > 0) yield new Uint8Array(BLOCK - rest);
+    const rest = entry.content.length % BLOCK_BYTES;
+    if (rest > 0) yield new Uint8Array(BLOCK_BYTES - rest);
   }
-  yield new Uint8Array(2 * BLOCK);
+  yield new Uint8Array(2 * BLOCK_BYTES);
 }
 
 /** Owner root, time 0. */
-function header({ name, mode, content }: TarEntry): Uint8Array {
-  const bytes = new Uint8Array(BLOCK);
+function buildHeader({ name, mode, content }: TarEntry): Uint8Array {
+  const bytes = new Uint8Array(BLOCK_BYTES);
   const put = (offset: number, text: string) => bytes.set(new TextEncoder().encode(text), offset);
   if (new TextEncoder().encode(name).length > 100) throw new RangeError(`${name}: longer than a ustar name may be`);
   put(0, name);
-  put(100, octal(mode, 8));
-  put(108, octal(0, 8));
-  put(116, octal(0, 8));
-  put(124, octal(content.length, 12));
-  put(136, octal(0, 12));
+  put(100, formatOctal(mode, 8));
+  put(108, formatOctal(0, 8));
+  put(116, formatOctal(0, 8));
+  put(124, formatOctal(content.length, 12));
+  put(136, formatOctal(0, 12));
   put(148, '        ');
   put(156, '0');
   put(257, 'ustar\u000000');
@@ -41,6 +41,6 @@ function header({ name, mode, content }: TarEntry): Uint8Array {
   return bytes;
 }
 
-function octal(value: number, width: number): string {
+function formatOctal(value: number, width: number): string {
   return `${value.toString(8).padStart(width - 1, '0')}\u0000`;
 }

@@ -1,31 +1,37 @@
 /** `lvsctl apply`: shows the plan, asks, and makes it so; the second half of `plan`. */
 import { Command } from 'commander';
-import { applyHosts, type Ended } from '../../cluster/apply/apply.ts';
-import { absentDirectors, isStuck, wantsPartial } from '../../cluster/apply/partial.ts';
+import { applyHosts, type RunOutcome } from '../../cluster/apply/apply.ts';
+import { findAbsentDirectors, isApplyBlocked, needsPartialFlag } from '../../cluster/apply/partial.ts';
 import type { HostRun, Run } from '../../cluster/apply/run.ts';
-import { closeAll } from '../../cluster/hosts.ts';
-import { sweepLocks } from '../../cluster/lock.ts';
+import { closeHostConnections } from '../../cluster/hosts.ts';
+import { removeStaleLocks } from '../../cluster/lock.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
 import type { SavedPlan } from '../../cluster/plan/saved-plan.ts';
-import type { View } from '../../cluster/plan/snapshot.ts';
-import { exitCodeOf, type Outcome } from '../../output/exit-code.ts';
+import type { ClusterSnapshot } from '../../cluster/plan/snapshot.ts';
+import { type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
-import { canAsk, confirm } from '../../output/prompt.ts';
-import { recapText } from '../../output/recap.ts';
-import { hostsProgress } from '../../tui/hosts-progress.ts';
-import { openCluster, type ReadCluster, readCluster } from '../context/cluster.ts';
-import { type Locked, underLock } from '../context/locked-run.ts';
-import { refuseRemovals } from '../context/removal-guards.ts';
-import { type ChoiceOptions, listHosts, lockWaitOf, withLimit, withLockWait } from '../context/shared-options.ts';
-import { outcomeOfPlan, tellObstacles } from '../plan/command.ts';
-import { type Contents, contentChanges } from '../plan/diff.ts';
-import { readSavedPlan, requireFresh, requireSame } from '../plan/plan-file.ts';
-import { planDocument, planText } from '../plan/render.ts';
-import { recapOf } from './recap.ts';
-import { endNotes, leftNotes, partialHint } from './render.ts';
+import { canPrompt, confirm } from '../../output/prompt.ts';
+import { formatRecap } from '../../output/recap.ts';
+import { createHostsProgress } from '../../tui/hosts-progress.ts';
+import { openCluster, type RefreshableSnapshot, readCluster } from '../context/cluster.ts';
+import { type LockedRunOptions, runUnderLock } from '../context/locked-run.ts';
+import { requireRemovalsAllowed } from '../context/removal-guards.ts';
+import {
+  addLimitOptions,
+  addLockWaitOption,
+  listHosts,
+  parseLockWait,
+  type SelectionOptions,
+} from '../context/shared-options.ts';
+import { getPlanOutcome, printPlanProblems } from '../plan/command.ts';
+import { collectFileChanges, type FileChangesByHost } from '../plan/diff.ts';
+import { readSavedPlan, requireCurrentPlan, requireUnchangedPlan } from '../plan/plan-file.ts';
+import { buildPlanDocument, formatPlan } from '../plan/render.ts';
+import { buildHostRecap } from './recap.ts';
+import { formatFinalNotes, formatPartialHint, formatRemainingHosts } from './render.ts';
 
-interface ApplyOptions extends ChoiceOptions {
+interface ApplyOptions extends SelectionOptions {
   readonly yes?: boolean;
   readonly check?: boolean;
   readonly diff?: boolean;
@@ -56,83 +62,92 @@ export function applyCommand(): Command {
     .option('--service <name>', "only this service's change")
     .option('--partial', 'also without directors that cannot be reached; they come back held as BACKUP')
     .option('--allow-removals <count>', 'so many services may go, or lose their last realserver');
-  return withLockWait(withLimit(command))
+  return addLockWaitOption(addLimitOptions(command))
     .addHelpText('after', EXAMPLES)
-    .action(async (topology: string | undefined, _options, own: Command) => {
-      const globals = own.optsWithGlobals<ApplyOptions>();
+    .action(async (topology: string | undefined, _options, actionCommand: Command) => {
+      const globals = actionCommand.optsWithGlobals<ApplyOptions>();
       process.exitCode = await apply({ ...globals, topology: topology ?? globals.topology });
     });
 }
 
-async function apply(asked: ApplyOptions): Promise<number> {
-  const output = createOutput(asked);
-  const saved = await readSavedPlan(asked.topology);
-  const options = saved === null ? asked : asSaved(saved, asked);
-  const lockWaitMs = lockWaitOf(options);
+async function apply(cliOptions: ApplyOptions): Promise<number> {
+  const output = createOutput(cliOptions);
+  const saved = await readSavedPlan(cliOptions.topology);
+  const options = saved === null ? cliOptions : mergeSavedPlanOptions(saved, cliOptions);
+  const lockWaitMs = parseLockWait(options);
   const cluster = await openCluster(options);
   if (options.listHosts) return listHosts(cluster, output);
-  const read = await readCluster(cluster, { service: options.service, nowSeconds: saved?.nowSeconds });
+  const snapshot = await readCluster(cluster, { service: options.service, nowSeconds: saved?.nowSeconds });
   try {
-    const plans = planHosts(read.readings, read.shared);
-    if (saved !== null) requireFresh(saved, plans, read.shared.configHash);
-    const contents = await contentChanges(read.readings, plans, options);
+    const plans = planHosts(snapshot.readings, snapshot.shared);
+    if (saved !== null) requireCurrentPlan(saved, plans, snapshot.shared.configHash);
+    const contents = await collectFileChanges(snapshot.readings, plans, options);
     const isDone = plans.every(({ changes }) => changes.length === 0);
     // A run that died after its last change has left its lock, and this one takes none.
-    if (isDone && !options.check) await sweepLocks(read.readings);
-    if (options.check || isDone || isStuck(plans, options.partial === true))
-      return show(cluster.config.cluster, plans, contents, output, options);
-    output.painted(planText(plans, output.messageStyle, output.verbosity > 0, contents));
-    const recheck = (view: View) => refuseRemovals(view, options.allowRemovals);
-    recheck(read);
-    if (saved === null && !options.yes) await ask(output);
+    if (isDone && !options.check) await removeStaleLocks(snapshot.readings);
+    if (options.check || isDone || isApplyBlocked(plans, options.partial === true))
+      return printPlanOnly(cluster.config.cluster, plans, contents, output, options);
+    output.styledNote(formatPlan(plans, output.messageStyle, output.verbosity > 0, contents));
+    const recheck = (view: ClusterSnapshot) => requireRemovalsAllowed(view, options.allowRemovals);
+    recheck(snapshot);
+    if (saved === null && !options.yes) await confirmApply(output);
     // What a person has agreed to is what is done.
-    const agreed = saved !== null || !options.yes ? plans : null;
+    const approvedPlans = saved !== null || !options.yes ? plans : null;
     const { connect, leftOut } = cluster;
-    return await perform({ ...read, connect, leftOut, recheck, lockWaitMs }, plans, agreed, output);
+    return await applyPlans({ ...snapshot, connect, leftOut, recheck, lockWaitMs }, plans, approvedPlans, output);
   } finally {
-    await closeAll(read.readings);
+    await closeHostConnections(snapshot.readings);
   }
 }
 
 /** What the plan was made with; how to get to the hosts may have changed since. */
-function asSaved({ topology, inventory, limit, service }: SavedPlan, asked: ApplyOptions): ApplyOptions {
-  const unfit = asked.limit ?? asked.service;
-  if (unfit !== undefined) throw new Failure(5, 'a saved plan says itself which hosts and services are meant');
+function mergeSavedPlanOptions(
+  { topology, inventory, limit, service }: SavedPlan,
+  cliOptions: ApplyOptions,
+): ApplyOptions {
+  const conflictingOption = cliOptions.limit ?? cliOptions.service;
+  if (conflictingOption !== undefined)
+    throw new Failure(5, 'a saved plan says itself which hosts and services are meant');
   return {
-    ...asked,
+    ...cliOptions,
     topology,
-    inventory: asked.inventory ?? inventory ?? undefined,
+    inventory: cliOptions.inventory ?? inventory ?? undefined,
     limit: limit ?? undefined,
     service: service ?? undefined,
   };
 }
 
-async function perform(
-  read: ReadCluster & Pick<Locked, 'connect' | 'leftOut' | 'recheck' | 'lockWaitMs'>,
+async function applyPlans(
+  snapshot: RefreshableSnapshot & Pick<LockedRunOptions, 'connect' | 'leftOut' | 'recheck' | 'lockWaitMs'>,
   plans: readonly HostPlan[],
-  agreed: readonly HostPlan[] | null,
+  approvedPlans: readonly HostPlan[] | null,
   output: Output,
 ): Promise<number> {
-  const away = absentDirectors(plans);
-  const absent = away.map(({ host }) => host);
-  const { cluster } = read.config;
+  const skippedDirectors = findAbsentDirectors(plans);
+  const absent = skippedDirectors.map(({ host }) => host);
+  const { cluster } = snapshot.config;
   const why = `apply of ${cluster}`;
-  const { run, ended } = await underLock({ ...read, why, absent, live: hostsProgress }, output, async (begun) => {
-    if (agreed !== null) requireSame(agreed, plansOf(begun));
-    return { run: begun, ended: await applyHosts(begun) };
-  });
+  const { run, ended } = await runUnderLock(
+    { ...snapshot, why, absent, live: createHostsProgress },
+    output,
+    async (lockedRun) => {
+      if (approvedPlans !== null) requireUnchangedPlan(approvedPlans, planRemainingChanges(lockedRun));
+      return { run: lockedRun, ended: await applyHosts(lockedRun) };
+    },
+  );
   const { hosts, shared } = run;
-  output.document({ schema: 1, cluster, ended, hosts: recaps(plans, hosts) });
-  output.text(recapText(recaps(plans, hosts), output.style));
-  for (const note of endNotes({ ended, hosts, away, generation: shared.generation })) output.note(note);
-  if (ended !== 'done') for (const note of leftNotes(plansOf(run))) output.note(note);
-  tellObstacles(plans, output);
-  const outcomes = plans.map(outcomeOfPlan).filter((one) => one !== 'differences');
-  return exitCodeOf([...outcomes, ...hosts.map(outcomeOfHost), outcomeOfRun(ended)]);
+  output.document({ schema: 1, cluster, ended, hosts: buildRecaps(plans, hosts) });
+  output.text(formatRecap(buildRecaps(plans, hosts), output.style));
+  for (const note of formatFinalNotes({ ended, hosts, skipped: skippedDirectors, generation: shared.generation }))
+    output.note(note);
+  if (ended !== 'done') for (const note of formatRemainingHosts(planRemainingChanges(run))) output.note(note);
+  printPlanProblems(plans, output);
+  const outcomes = plans.map(getPlanOutcome).filter((outcome) => outcome !== 'differences');
+  return toExitCode([...outcomes, ...hosts.map(getHostOutcome), getRunOutcome(ended)]);
 }
 
 /** What is left to do by the latest facts. */
-function plansOf({ hosts, shared }: Run): HostPlan[] {
+function planRemainingChanges({ hosts, shared }: Run): HostPlan[] {
   return planHosts(
     hosts.map(({ target, connection, facts }) => ({ target, connection, facts })),
     shared,
@@ -140,40 +155,40 @@ function plansOf({ hosts, shared }: Run): HostPlan[] {
 }
 
 /** Nothing is done: it was not asked for, there is nothing to do, or something stands in the way. */
-function show(
+function printPlanOnly(
   cluster: string,
   plans: readonly HostPlan[],
-  contents: Contents,
+  contents: FileChangesByHost,
   output: Output,
   { check = false, partial = false }: ApplyOptions,
 ): number {
-  output.document({ ...planDocument(cluster, plans, contents), ended: 'nothing done' });
-  output.text(planText(plans, output.style, output.verbosity > 0, contents));
-  if (!check) output.text(recapText(recaps(plans, []), output.style));
-  tellObstacles(plans, output);
-  if (!partial && wantsPartial(plans)) output.note(partialHint(plans));
-  const outcomes = plans.map(outcomeOfPlan);
-  return exitCodeOf(check ? outcomes : outcomes.filter((one) => one !== 'differences'));
+  output.document({ ...buildPlanDocument(cluster, plans, contents), ended: 'nothing done' });
+  output.text(formatPlan(plans, output.style, output.verbosity > 0, contents));
+  if (!check) output.text(formatRecap(buildRecaps(plans, []), output.style));
+  printPlanProblems(plans, output);
+  if (!partial && needsPartialFlag(plans)) output.note(formatPartialHint(plans));
+  const outcomes = plans.map(getPlanOutcome);
+  return toExitCode(check ? outcomes : outcomes.filter((outcome) => outcome !== 'differences'));
 }
 
-async function ask(output: Output): Promise<void> {
-  if (!canAsk(output)) throw new Failure(5, 'nobody can be asked here', ['say --yes to apply without being asked']);
+async function confirmApply(output: Output): Promise<void> {
+  if (!canPrompt(output)) throw new Failure(5, 'nobody can be asked here', ['say --yes to apply without being asked']);
   if (!(await confirm('Apply this?'))) throw new Failure(130, 'nothing was changed');
 }
 
-function recaps(plans: readonly HostPlan[], hosts: readonly HostRun[]) {
+function buildRecaps(plans: readonly HostPlan[], hosts: readonly HostRun[]) {
   return plans.map((plan) =>
-    recapOf(
+    buildHostRecap(
       plan,
       hosts.find(({ target }) => target.wanted.host === plan.host),
     ),
   );
 }
 
-function outcomeOfHost({ failure }: HostRun): Outcome {
+function getHostOutcome({ failure }: HostRun): Outcome {
   return failure === null ? 'done' : failure.kind === 'unreachable' ? 'failed' : failure.kind;
 }
 
-function outcomeOfRun(ended: Ended): Outcome {
+function getRunOutcome(ended: RunOutcome): Outcome {
   return ended === 'stopped' ? 'interrupted' : ended;
 }

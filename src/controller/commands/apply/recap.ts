@@ -5,7 +5,7 @@ import type { HostPlan } from '../../cluster/plan/plan.ts';
 import type { HostRecap } from '../../output/recap.ts';
 
 /** `ok` counts reading the facts and every operation that ended well, changed or not; `skipped` those without need. */
-export function recapOf(plan: HostPlan, run: HostRun | undefined): HostRecap {
+export function buildHostRecap(plan: HostPlan, run: HostRun | undefined): HostRecap {
   const failure = run?.failure ?? plan.failure;
   const unreachable = failure?.kind === 'unreachable' || failure?.kind === 'refused';
   return {

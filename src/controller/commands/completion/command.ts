@@ -2,7 +2,7 @@
 import { Argument, Command } from 'commander';
 import { createOutput, type GlobalOptions } from '../../output/output.ts';
 import { loadTopologyFile } from '../context/topology.ts';
-import { candidatesFor, type Names } from './candidates.ts';
+import { findCompletions, type TopologyNames } from './candidates.ts';
 
 const SCRIPTS = {
   bash: `_lvsctl() {
@@ -33,12 +33,12 @@ Examples:
   lvsctl completion zsh > ~/.zfunc/_lvsctl          # a folder of $fpath
   lvsctl completion fish > ~/.config/fish/completions/lvsctl.fish`;
 
-interface Entry {
+interface CommandEntry {
   readonly name: string;
   readonly load: () => Promise<Command>;
 }
 
-export function completionCommand(catalogue: readonly Entry[]): Command {
+export function completionCommand(catalogue: readonly CommandEntry[]): Command {
   return new Command('completion')
     .description('Prints what makes a shell complete commands, options and names.')
     .addArgument(new Argument('<shell>').choices([...Object.keys(SCRIPTS), 'words']).argOptional())
@@ -47,34 +47,34 @@ export function completionCommand(catalogue: readonly Entry[]): Command {
     .action(async (shell: string | undefined, words: string[], _options, command: Command) => {
       const output = createOutput({ ...command.optsWithGlobals<GlobalOptions>(), json: false });
       if (shell === 'words') {
-        const found = await wordsFor(words, catalogue);
+        const found = await completeWords(words, catalogue);
         if (found.length > 0) output.text(found.join('\n'));
       } else output.text(SCRIPTS[(shell ?? 'bash') as keyof typeof SCRIPTS]);
     });
 }
 
-async function wordsFor(typed: readonly string[], catalogue: readonly Entry[]): Promise<string[]> {
+async function completeWords(typed: readonly string[], catalogue: readonly CommandEntry[]): Promise<string[]> {
   const name = typed.slice(0, -1).find((word) => catalogue.some((entry) => entry.name === word));
   const command = await catalogue.find((entry) => entry.name === name)?.load();
-  const at = typed.findIndex((word) => word === '-t' || word === '--topology');
-  return candidatesFor(typed, {
+  const topologyFlagIndex = typed.findIndex((word) => word === '-t' || word === '--topology');
+  return findCompletions(typed, {
     commands: catalogue.map((entry) => entry.name),
     command: command ?? null,
-    names: () => namesIn(at === -1 ? undefined : typed[at + 1]),
+    names: () => loadTopologyNames(topologyFlagIndex === -1 ? undefined : typed[topologyFlagIndex + 1]),
   });
 }
 
 /** None where there is no topology, or it is being written. */
-async function namesIn(topology: string | undefined): Promise<Names> {
+async function loadTopologyNames(topology: string | undefined): Promise<TopologyNames> {
   const loaded = await loadTopologyFile({ topology }).catch(() => null);
   if (loaded === null || 'problems' in loaded) return { directors: [], realservers: [], services: [], instances: [] };
   const { directors, realservers, services, instances } = loaded.config;
-  const groups = realservers.flatMap((one) => one.groups);
-  const of = (all: readonly { readonly name: string }[]): string[] => all.map(({ name }) => name);
+  const groups = realservers.flatMap((realserver) => realserver.groups);
+  const getNames = (all: readonly { readonly name: string }[]): string[] => all.map(({ name }) => name);
   return {
-    directors: of(directors),
-    realservers: [...new Set([...of(realservers), ...groups])],
-    services: of(services),
-    instances: of(instances),
+    directors: getNames(directors),
+    realservers: [...new Set([...getNames(realservers), ...groups])],
+    services: getNames(services),
+    instances: getNames(instances),
   };
 }

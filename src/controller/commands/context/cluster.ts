@@ -1,20 +1,20 @@
 /** What plan, apply and status share: from options to hosts, their connections, and a reading of them. */
 import { createHash } from 'node:crypto';
 import type { Config } from '../../../model/config/config.ts';
-import { closeAll, type Reading, readHosts, type Target } from '../../cluster/hosts.ts';
-import { unmanagedAmong, type View, viewOf } from '../../cluster/plan/snapshot.ts';
+import { closeHostConnections, type HostSnapshot, readHosts, type Target } from '../../cluster/hosts.ts';
+import { buildClusterSnapshot, type ClusterSnapshot, findKeepalivedDirectors } from '../../cluster/plan/snapshot.ts';
 import { buildRelease, ReleaseMissingError } from '../../cluster/release/release.ts';
-import { failedLastTime } from '../../cluster/run-history.ts';
-import { wantedHosts } from '../../host/desired/build-hosts.ts';
-import type { ReleaseNames } from '../../host/operations/agent-release.ts';
+import { findLastFailedHosts } from '../../cluster/run-history.ts';
+import { buildDesiredHosts } from '../../host/desired/build-hosts.ts';
+import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
 import type { Host } from '../../inventory/host.ts';
-import { groupsOf, matchHosts } from '../../inventory/host-pattern.ts';
+import { indexHostsByGroup, matchHosts } from '../../inventory/host-pattern.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput } from '../../output/output.ts';
-import { askSecret, canAsk } from '../../output/prompt.ts';
+import { canPrompt, promptSecret } from '../../output/prompt.ts';
 import type { Connect, HostConnection } from '../../transport/ssh/connection.ts';
-import { clusterHosts, connectionsOf } from './host-connections.ts';
-import { withSecrets } from './secrets.ts';
+import { createConnectionResolver, loadClusterHosts } from './host-connections.ts';
+import { resolveSecrets } from './secrets.ts';
 import { readForService } from './single-service.ts';
 import { readTopology, type TopologyOptions } from './topology.ts';
 
@@ -23,47 +23,49 @@ export interface ClusterOptions extends TopologyOptions {
   readonly limit?: string | undefined;
 }
 
-export interface Cluster {
+export interface ClusterContext {
   readonly config: Config;
   /** All hosts that the limit leaves. */
   readonly targets: readonly Target[];
   /** The directors that are not among them. */
   readonly leftOut: readonly HostConnection[];
   /** Whether the limit leaves a host. */
-  readonly isMeant: (host: string) => boolean;
+  readonly isSelected: (host: string) => boolean;
   readonly connect: Connect;
 }
 
-export interface ReadCluster extends View {
+export interface RefreshableSnapshot extends ClusterSnapshot {
   /** The same hosts by what has been read of them since. */
-  readonly again: (readings: readonly Reading[]) => View;
+  readonly again: (readings: readonly HostSnapshot[]) => ClusterSnapshot;
 }
 
 /**
  * @param isWhole - targets are all hosts, whatever the limit
  * @throws Failure 5 for what is wrong with topology, inventory, secrets or limit.
  */
-export async function openCluster(options: ClusterOptions, { isWhole = false } = {}): Promise<Cluster> {
-  const config = await withSecrets(await readTopology(options));
-  const hosts = await clusterHosts(config, options);
-  const isMeant = await limited(config.cluster, hosts, options.limit);
-  const connectionTo = connectionsOf(config);
+export async function openCluster(options: ClusterOptions, { isWhole = false } = {}): Promise<ClusterContext> {
+  const config = await resolveSecrets(await readTopology(options));
+  const hosts = await loadClusterHosts(config, options);
+  const isSelected = await parseLimit(config.cluster, hosts, options.limit);
+  const connectionTo = createConnectionResolver(config);
   const connections = new Map(hosts.map((host) => [host.name, connectionTo(host)] as const));
   const { createConnect } = await import('../../transport/ssh/connect.ts');
-  const wanted = wantedHosts(config).filter(({ host }) => isWhole || isMeant(host));
-  const targets = wanted.flatMap((one) => {
-    const connection = connections.get(one.host);
-    return connection === undefined ? [] : [{ wanted: one, connection }];
+  const wanted = buildDesiredHosts(config).filter(({ host }) => isWhole || isSelected(host));
+  const targets = wanted.flatMap((item) => {
+    const connection = connections.get(item.host);
+    return connection === undefined ? [] : [{ wanted: item, connection }];
   });
   const leftOut = config.directors.flatMap(({ name }) =>
-    isWhole || isMeant(name) ? [] : (connections.get(name) ?? []),
+    isWhole || isSelected(name) ? [] : (connections.get(name) ?? []),
   );
-  const asks = canAsk(createOutput(options));
-  const connect = createConnect(asks ? { askPassphrase: (file) => askSecret(`Passphrase for ${file}: `) } : {});
-  return { config, targets, leftOut, isMeant, connect };
+  const isInteractive = canPrompt(createOutput(options));
+  const connect = createConnect(
+    isInteractive ? { askPassphrase: (file) => promptSecret(`Passphrase for ${file}: `) } : {},
+  );
+  return { config, targets, leftOut, isSelected, connect };
 }
 
-export interface Look {
+export interface ReadClusterOptions {
   /** Only what this service needs is wanted of the hosts. */
   readonly service?: string | undefined;
   /** The time that counts where generations have to be made without a director that could say; a saved plan has its own. */
@@ -71,31 +73,35 @@ export interface Look {
 }
 
 /** One look at all hosts, in parallel. */
-export async function readCluster({ config, targets, connect }: Cluster, look: Look = {}): Promise<ReadCluster> {
+export async function readCluster(
+  { config, targets, connect }: ClusterContext,
+  options: ReadClusterOptions = {},
+): Promise<RefreshableSnapshot> {
   // Hashed while the hosts answer.
-  const hashing = Promise.all([releaseFor('x64'), releaseFor('arm64')]);
-  const own = hashing.then(([x64, arm64]) => (process.arch === 'arm64' ? arm64 : x64));
-  const release = own.then((one) => ('hash' in one ? one.hash : null));
+  const hashing = Promise.all([hashRelease('x64'), hashRelease('arm64')]);
+  const localRelease = hashing.then(([x64, arm64]) => (process.arch === 'arm64' ? arm64 : x64));
+  const release = localRelease.then((item) => ('hash' in item ? item.hash : null));
   release.catch(() => undefined);
-  const read = await readHosts(targets, { connect, release });
+  const readings = await readHosts(targets, { connect, release });
   try {
     const [x64, arm64] = await hashing;
-    const nowSeconds = look.nowSeconds ?? Math.floor(Date.now() / 1000);
-    const around = { digest, releases: { x64, arm64 }, nowSeconds };
-    if (look.service !== undefined) return await readForService(config, look.service, read, around);
-    const again = (readings: readonly Reading[]) => viewOf(config, unmanagedAmong(config, readings), readings, around);
-    return { ...again(read), again };
+    const nowSeconds = options.nowSeconds ?? Math.floor(Date.now() / 1000);
+    const environment = { digest: sha256Hex, releases: { x64, arm64 }, nowSeconds };
+    if (options.service !== undefined) return await readForService(config, options.service, readings, environment);
+    const again = (readings: readonly HostSnapshot[]) =>
+      buildClusterSnapshot(config, findKeepalivedDirectors(config, readings), readings, environment);
+    return { ...again(readings), again };
   } catch (error) {
-    await closeAll(read);
+    await closeHostConnections(readings);
     throw error;
   }
 }
 
-export function digest(text: string): string {
+export function sha256Hex(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-async function releaseFor(architecture: 'x64' | 'arm64'): Promise<ReleaseNames | { problem: string }> {
+async function hashRelease(architecture: 'x64' | 'arm64'): Promise<ReleaseHashes | { problem: string }> {
   try {
     const { hash, node, vrrpParts } = await buildRelease(architecture);
     return { hash, node, vrrpParts };
@@ -106,20 +112,20 @@ async function releaseFor(architecture: 'x64' | 'arm64'): Promise<ReleaseNames |
 }
 
 /** @throws Failure 5 for names that nothing has, and when nobody is left. */
-async function limited(
+async function parseLimit(
   cluster: string,
   hosts: readonly Host[],
   limit: string | undefined,
 ): Promise<(name: string) => boolean> {
   if (limit === undefined) return () => true;
-  const failed = limit.includes('@failed') ? await failedLastTime(cluster) : [];
+  const failed = limit.includes('@failed') ? await findLastFailedHosts(cluster) : [];
   if (failed === null) throw new Failure(5, `--limit @failed: no earlier run on ${cluster} is known here`);
-  const found = matchHosts(limit, groupsOf(hosts), new Map([['failed', failed]]));
+  const found = matchHosts(limit, indexHostsByGroup(hosts), new Map([['failed', failed]]));
   if ('hosts' in found && found.hosts.length > 0) return (name) => found.hosts.includes(name);
   if ('hosts' in found) throw new Failure(5, `--limit ${limit} leaves no host`);
   const problems = found.problems.map(
     ({ message, suggestion }) => `${message}${suggestion === null ? '' : `; did you mean ${suggestion}?`}`,
   );
-  const known = [...new Set(hosts.flatMap(({ name, groups }) => [name, ...groups]))];
-  throw new Failure(5, `--limit: ${problems.join('; ')}`, [`there are ${known.join(', ')}`]);
+  const knownNames = [...new Set(hosts.flatMap(({ name, groups }) => [name, ...groups]))];
+  throw new Failure(5, `--limit: ${problems.join('; ')}`, [`there are ${knownNames.join(', ')}`]);
 }

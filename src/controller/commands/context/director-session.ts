@@ -4,26 +4,30 @@ import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { DirectorFailure } from '../../cluster/broadcast.ts';
-import { promptConnect } from '../../cluster/connect-deadline.ts';
-import { type DirectorAgent, directorAgent } from '../../cluster/director-agent.ts';
-import { type Subject, subjectsOf, UnknownNames } from '../../cluster/drain/drain-plan.ts';
-import { formerSubjects } from '../../cluster/drain/former-realservers.ts';
-import { hostFailure } from '../../cluster/failure.ts';
-import { closeDirectors, openDirectors, type Watched, watch } from '../../cluster/poll-directors.ts';
-import { exitCodeOf } from '../../output/exit-code.ts';
+import { withConnectDeadline } from '../../cluster/connect-deadline.ts';
+import { createDirectorAgent, type DirectorAgent } from '../../cluster/director-agent.ts';
+import {
+  type DrainTarget,
+  resolveDrainTargets as subjectsOf,
+  UnknownNamesError,
+} from '../../cluster/drain/drain-plan.ts';
+import { findFormerRealservers } from '../../cluster/drain/former-realservers.ts';
+import { createHostFailure } from '../../cluster/failure.ts';
+import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
+import { toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { type ClusterOptions, openCluster } from './cluster.ts';
 
-export interface DirectorsAsked {
+export interface DirectorSession {
   readonly config: Config;
-  readonly subjects: readonly Subject[];
+  readonly subjects: readonly DrainTarget[];
   /** Of the directors that answer. */
   readonly states: readonly AgentState[];
   readonly agents: ReadonlyMap<string, DirectorAgent>;
   readonly absent: readonly DirectorFailure[];
 }
 
-interface Names {
+interface DrainSelection {
   readonly verb: 'drain' | 'undrain';
   readonly names: readonly string[];
   readonly services: readonly string[] | null;
@@ -35,61 +39,67 @@ interface Names {
  */
 export async function withDirectors<Result>(
   options: ClusterOptions,
-  names: Names,
-  work: (asked: DirectorsAsked) => Promise<Result>,
+  names: DrainSelection,
+  work: (session: DirectorSession) => Promise<Result>,
   signal?: AbortSignal,
 ): Promise<Result> {
   const { config, targets, connect } = await openCluster(options);
   // An undrain may name who has left the topology: that is known when the directors have told what is drained.
-  const strangers = names.verb === 'undrain' ? names.names.filter((name) => isStranger(config, name)) : [];
-  const rest = { ...names, names: names.names.filter((name) => !strangers.includes(name)) };
-  const present = rest.names.length === 0 && strangers.length > 0 ? [] : known(config, rest);
+  const unknownNames = names.verb === 'undrain' ? names.names.filter((name) => isUnknownRealserver(config, name)) : [];
+  const rest = { ...names, names: names.names.filter((name) => !unknownNames.includes(name)) };
+  const present = rest.names.length === 0 && unknownNames.length > 0 ? [] : resolveDrainTargets(config, rest);
   const watched = await openDirectors(
     targets.filter(({ wanted }) => wanted.director !== null),
-    promptConnect(connect),
+    withConnectDeadline(connect),
   );
   try {
-    const views = await watch(watched);
-    const absent = views.flatMap((view, index) => absenceOf(view, watched[index]));
+    const views = await pollDirectors(watched);
+    const absent = views.flatMap((view, index) => toDirectorFailures(view, watched[index]));
     const states = views.flatMap(({ state }) => (state === null ? [] : [state]));
-    if (states.length === 0) throw nobody(absent, names.verb);
-    const former = formerSubjects(states, { ...names, names: strangers });
-    if (former.length < strangers.length) known(config, names);
+    if (states.length === 0) throw createNoDirectorFailure(absent, names.verb);
+    const former = findFormerRealservers(states, { ...names, names: unknownNames });
+    if (former.length < unknownNames.length) resolveDrainTargets(config, names);
     const subjects = [...present, ...former];
-    return await work({ config, subjects, states, agents: agentsOf(watched, states, signal), absent });
+    return await work({ config, subjects, states, agents: createAgents(watched, states, signal), absent });
   } finally {
     await closeDirectors(watched);
   }
 }
 
 /** As whom the agents keep it. */
-export function operator(): string {
+export function getOperatorId(): string {
   return `${userInfo().username}@${hostname()}`;
 }
 
-function isStranger(config: Config, name: string): boolean {
-  return !/[*?]/.test(name) && !config.realservers.some((one) => one.name === name || one.groups.includes(name));
+function isUnknownRealserver(config: Config, name: string): boolean {
+  return (
+    !/[*?]/.test(name) &&
+    !config.realservers.some((realserver) => realserver.name === name || realserver.groups.includes(name))
+  );
 }
 
 /** @throws Failure 5 for names that nothing is called by */
-export function known(config: Config, names: Omit<Names, 'verb'>): Subject[] {
+export function resolveDrainTargets(config: Config, names: Omit<DrainSelection, 'verb'>): DrainTarget[] {
   try {
     return subjectsOf(config, names);
   } catch (error) {
-    if (!(error instanceof UnknownNames)) throw error;
+    if (!(error instanceof UnknownNamesError)) throw error;
     throw new Failure(5, error.message, error.hints, { cause: error });
   }
 }
 
-function absenceOf({ director, state, silence, foreign }: DirectorView, one: Watched | undefined): DirectorFailure[] {
+function toDirectorFailures(
+  { director, state, silence, foreign }: DirectorView,
+  watched: PolledDirector | undefined,
+): DirectorFailure[] {
   if (state !== null) return [];
-  const why =
+  const reason =
     foreign === undefined ? (silence ?? 'no answer') : `it still runs ${foreign.program}, which takes no orders`;
-  return [{ ...(one?.failure ?? hostFailure(director, why)), knows: false }];
+  return [{ ...(watched?.failure ?? createHostFailure(director, reason)), knows: false }];
 }
 
-function agentsOf(
-  watched: readonly Watched[],
+function createAgents(
+  watched: readonly PolledDirector[],
   states: readonly AgentState[],
   signal: AbortSignal | undefined,
 ): Map<string, DirectorAgent> {
@@ -99,13 +109,13 @@ function agentsOf(
       const { host } = target.wanted;
       return connection === null || !answering.has(host)
         ? []
-        : [[host, directorAgent(host, connection, signal)] as const];
+        : [[host, createDirectorAgent(host, connection, signal)] as const];
     }),
   );
 }
 
-function nobody(absent: readonly DirectorFailure[], verb: string): Failure {
-  const code = exitCodeOf(absent.map(({ kind }) => kind));
+function createNoDirectorFailure(absent: readonly DirectorFailure[], verb: string): Failure {
+  const code = toExitCode(absent.map(({ kind }) => kind));
   return new Failure(code, `no director can be told: ${absent.map(({ message }) => message).join('; ')}`, [
     ...new Set(absent.flatMap(({ hints }) => hints)),
     `on a director itself: lvs-agent ctl ${verb} REALSERVER`,

@@ -10,7 +10,7 @@ export interface Interrupt {
   end(): void;
 }
 
-export function interruptible(onFirst: () => void): Interrupt {
+export function handleInterrupts(onFirst: () => void): Interrupt {
   const [first, second] = [new AbortController(), new AbortController()];
   const onEnd = () => {
     first.abort();
@@ -34,22 +34,22 @@ export function interruptible(onFirst: () => void): Interrupt {
  * Work that goes on until somebody ends it: ^C, SIGTERM or SIGHUP abort it, and the exit code is 130. Whoever reads stdout may also go
  * away (`| head`): then it has done what was wanted.
  */
-export async function untilInterrupted(work: (signal: AbortSignal) => Promise<void>): Promise<0 | 130> {
+export async function runUntilInterrupted(work: (signal: AbortSignal) => Promise<void>): Promise<0 | 130> {
   const controller = new AbortController();
   const abort = (): void => controller.abort();
-  let isRead = true;
-  const unread = (): void => {
-    isRead = false;
+  let isStdoutOpen = true;
+  const onStdoutClosed = (): void => {
+    isStdoutOpen = false;
     abort();
   };
-  process.stdout.once('error', unread);
+  process.stdout.once('error', onStdoutClosed);
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
   for (const name of signals) process.on(name, abort);
   try {
     await work(controller.signal);
-    return isRead ? 130 : 0;
+    return isStdoutOpen ? 130 : 0;
   } finally {
-    process.stdout.off('error', unread);
+    process.stdout.off('error', onStdoutClosed);
     for (const name of signals) process.off(name, abort);
   }
 }

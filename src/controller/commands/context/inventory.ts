@@ -7,7 +7,7 @@ import { type InventoryFile, loadInventories } from '../../inventory/load-invent
 import type { VarsFile } from '../../inventory/vars-files.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type GlobalOptions } from '../../output/output.ts';
-import { invalid, reasonOf } from './topology.ts';
+import { describeFileError, reportInvalidFile } from './topology.ts';
 
 /**
  * @param besides further folders whose group_vars and host_vars count, such as the playbook's; they win over the inventory's.
@@ -16,64 +16,64 @@ import { invalid, reasonOf } from './topology.ts';
 export async function readInventory(
   path: string,
   options: GlobalOptions,
-  besides: readonly string[] = [],
+  extraVarsFolders: readonly string[] = [],
 ): Promise<Inventory> {
   try {
-    const isFolder = !isList(path) && (await stat(path)).isDirectory();
-    const folders = isList(path) ? besides : [isFolder ? path : dirname(path), ...besides];
-    const files = isFolder ? await filesIn(path) : [await inventoryFile(path)];
+    const isFolder = !isHostList(path) && (await stat(path)).isDirectory();
+    const folders = isHostList(path) ? extraVarsFolders : [isFolder ? path : dirname(path), ...extraVarsFolders];
+    const files = isFolder ? await readInventoryFolder(path) : [await readInventoryFile(path)];
     if (files.length === 0) {
-      const why =
+      const reason =
         'it holds no inventory; as in Ansible, names that end in .ini, .cfg, .txt or .md are passed over there';
-      throw new Failure(5, `the folder ${path} cannot be used as an inventory: ${why}`);
+      throw new Failure(5, `the folder ${path} cannot be used as an inventory: ${reason}`);
     }
-    const vars = await Promise.all([...new Set(folders.map((folder) => resolve(folder)))].map(varsBeside));
+    const vars = await Promise.all([...new Set(folders.map((folder) => resolve(folder)))].map(readVarsFolders));
     const loaded = loadInventories(files, vars.flat(), path);
-    if ('problems' in loaded) throw invalid(path, loaded.problems, createOutput(options));
+    if ('problems' in loaded) throw reportInvalidFile(path, loaded.problems, createOutput(options));
     return loaded.inventory;
   } catch (error) {
     if (error instanceof Failure) throw error;
-    const { path: at = path } = error as NodeJS.ErrnoException;
-    const why = `the inventory ${at} cannot be read: ${reasonOf(error as NodeJS.ErrnoException)}`;
-    throw new Failure(5, why, ['check -i, or `inventory` in the topology'], { cause: error });
+    const { path: failedPath = path } = error as NodeJS.ErrnoException;
+    const reason = `the inventory ${failedPath} cannot be read: ${describeFileError(error as NodeJS.ErrnoException)}`;
+    throw new Failure(5, reason, ['check -i, or `inventory` in the topology'], { cause: error });
   }
 }
 
 /** `-i web1,web2` and `-i web1,` name hosts. */
-function isList(path: string): boolean {
+function isHostList(path: string): boolean {
   return path.includes(',') && !existsSync(path);
 }
 
-async function inventoryFile(path: string): Promise<InventoryFile> {
-  if (isList(path)) return { path: '-i', text: path.split(',').join('\n') };
+async function readInventoryFile(path: string): Promise<InventoryFile> {
+  if (isHostList(path)) return { path: '-i', text: path.split(',').join('\n') };
   return { path, text: await readFile(path, 'utf8') };
 }
 
 /** What Ansible passes over in a folder of inventories. */
-const PASSED_OVER = /^\.|^(?:group|host)_vars$|~$|\.(?:pyc|pyo|swp|bak|rpm|md|txt|rst|orig|ini|cfg|retry)$/;
+const IGNORED_FILES = /^\.|^(?:group|host)_vars$|~$|\.(?:pyc|pyo|swp|bak|rpm|md|txt|rst|orig|ini|cfg|retry)$/;
 
-async function filesIn(folder: string): Promise<InventoryFile[]> {
-  const entries = await sorted(folder);
-  const wanted = entries.filter(({ name }) => !PASSED_OVER.test(name));
+async function readInventoryFolder(folder: string): Promise<InventoryFile[]> {
+  const entries = await readSortedEntries(folder);
+  const included = entries.filter(({ name }) => !IGNORED_FILES.test(name));
   const found = await Promise.all(
-    wanted.map(async ({ name }) => {
+    included.map(async ({ name }) => {
       const path = join(folder, name);
-      return (await stat(path)).isDirectory() ? filesIn(path) : [await inventoryFile(path)];
+      return (await stat(path)).isDirectory() ? readInventoryFolder(path) : [await readInventoryFile(path)];
     }),
   );
   return found.flat();
 }
 
-async function sorted(folder: string): Promise<Dirent[]> {
+async function readSortedEntries(folder: string): Promise<Dirent[]> {
   const entries = await readdir(folder, { withFileTypes: true });
   return entries.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-async function varsBeside(folder: string): Promise<VarsFile[]> {
+async function readVarsFolders(folder: string): Promise<VarsFile[]> {
   const found = (['group_vars', 'host_vars'] as const).map(async (kind) => {
     if (!existsSync(join(folder, kind))) return [];
-    const entries = (await sorted(join(folder, kind))).filter(({ name }) => !/^\.|~$/.test(name));
-    const files = await Promise.all(entries.map(({ name }) => varsBelow(join(folder, kind, name), true)));
+    const entries = (await readSortedEntries(join(folder, kind))).filter(({ name }) => !/^\.|~$/.test(name));
+    const files = await Promise.all(entries.map(({ name }) => readVarsFiles(join(folder, kind, name), true)));
     return files.flatMap((inside, index) =>
       inside.map((file) => ({ ...file, kind, folder, entry: entries[index]?.name ?? '' })),
     );
@@ -82,12 +82,12 @@ async function varsBeside(folder: string): Promise<VarsFile[]> {
 }
 
 /** A file, or all files of a folder that look like variables; folders whose names have an ending are passed over. */
-async function varsBelow(path: string, isTop = false): Promise<InventoryFile[]> {
+async function readVarsFiles(path: string, isTop = false): Promise<InventoryFile[]> {
   if (!(await stat(path)).isDirectory()) {
     const isVars = isTop || ['', '.yml', '.yaml', '.json'].includes(extname(path));
     return isVars ? [{ path, text: await readFile(path, 'utf8') }] : [];
   }
   if (!isTop && extname(path) !== '') return [];
-  const entries = (await sorted(path)).filter(({ name }) => !/^\.|~$/.test(name));
-  return (await Promise.all(entries.map(({ name }) => varsBelow(join(path, name))))).flat();
+  const entries = (await readSortedEntries(path)).filter(({ name }) => !/^\.|~$/.test(name));
+  return (await Promise.all(entries.map(({ name }) => readVarsFiles(join(path, name))))).flat();
 }

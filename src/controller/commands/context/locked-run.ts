@@ -3,35 +3,35 @@ import { randomUUID } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
 import type { Config } from '../../../model/config/config.ts';
 import type { HostRun, Run, RunEvent } from '../../cluster/apply/run.ts';
-import { type Reading, readAgain } from '../../cluster/hosts.ts';
-import { takeLock } from '../../cluster/lock.ts';
-import type { Shared } from '../../cluster/plan/plan.ts';
-import type { View } from '../../cluster/plan/snapshot.ts';
-import { maskFor } from '../../cluster/redact.ts';
-import { type Journal, openJournal } from '../../cluster/run-history.ts';
+import { type HostSnapshot, rereadHosts } from '../../cluster/hosts.ts';
+import { acquireLock } from '../../cluster/lock.ts';
+import type { ClusterContext } from '../../cluster/plan/plan.ts';
+import type { ClusterSnapshot } from '../../cluster/plan/snapshot.ts';
+import { createRedactor } from '../../cluster/redact.ts';
+import { openRunHistory, type RunHistoryWriter } from '../../cluster/run-history.ts';
 import type { Output } from '../../output/output.ts';
-import { createProgress, type Live } from '../../output/progress.ts';
+import { createProgress, type LiveProgressFactory } from '../../output/progress.ts';
 import type { Connect } from '../../transport/ssh/connection.ts';
-import { type Interrupt, interruptible } from './interrupt.ts';
-import { type LeftOut, lockAll } from './lock-excluded-directors.ts';
-import { lockFailure } from './lock-failure.ts';
+import { handleInterrupts, type Interrupt } from './interrupt.ts';
+import { type ExcludedDirectors, lockWithExcludedDirectors } from './lock-excluded-directors.ts';
+import { toLockFailure } from './lock-failure.ts';
 
-export interface Locked extends LeftOut {
+export interface LockedRunOptions extends ExcludedDirectors {
   /** What for, as another run is told that waits for the lock. */
   readonly why: string;
   readonly config: Config;
-  readonly readings: readonly Reading[];
-  readonly shared: Shared;
+  readonly readings: readonly HostSnapshot[];
+  readonly shared: ClusterContext;
   /** What is wanted of hosts that have changed since they were read; absent: the same as before. */
-  readonly again?: (readings: readonly Reading[]) => View;
+  readonly again?: (readings: readonly HostSnapshot[]) => ClusterSnapshot;
   /** Throws what speaks against the work by what is read under the lock. */
-  readonly recheck?: (now: View) => void;
+  readonly recheck?: (now: ClusterSnapshot) => void;
   /** Directors that are not part of the work. */
   readonly absent: readonly string[];
   /** For work that has to see whether a host can be reached afresh. */
   readonly connect?: Connect;
   /** How a terminal shows what the hosts are doing. */
-  readonly live?: Live;
+  readonly live?: LiveProgressFactory;
   /** How long another run may take to let go of the lock. */
   readonly lockWaitMs?: number | undefined;
   /** Of the run that this is a part of. */
@@ -39,28 +39,28 @@ export interface Locked extends LeftOut {
 }
 
 /** Locks all directors that are there, and reads again what is part of the work before it begins. */
-export async function underLock<Result>(
-  locked: Locked,
+export async function runUnderLock<Result>(
+  options: LockedRunOptions,
   output: Output,
   work: (run: Run) => Promise<Result>,
 ): Promise<Result> {
-  const { why, config, readings, shared, absent, connect, lockWaitMs } = locked;
-  const again = locked.again ?? ((now) => ({ config, readings: now, shared }));
+  const { why, config, readings, shared, absent, connect, lockWaitMs } = options;
+  const again = options.again ?? ((now) => ({ config, readings: now, shared }));
   const present = readings.flatMap((reading) => ('connection' in reading ? [reading] : []));
   const directors = present.filter(({ target }) => target.wanted.director !== null).map(({ connection }) => connection);
-  const progress = createProgress(output, { live: locked.live });
+  const progress = createProgress(output, { live: options.live });
   const interrupt =
-    locked.interrupt ??
-    interruptible(() => progress.line('stopping after the current host; ^C again gives up at once'));
+    options.interrupt ??
+    handleInterrupts(() => progress.line('stopping after the current host; ^C again gives up at once'));
   const endInterrupt = (): void => {
-    if (locked.interrupt === undefined) interrupt.end();
+    if (options.interrupt === undefined) interrupt.end();
   };
   const holder = { token: randomUUID(), who: `${userInfo().username}@${hostname()}`, since: new Date().toISOString() };
-  const lock = await lockAll(
-    locked,
+  const lock = await lockWithExcludedDirectors(
+    options,
     (line) => progress.line(line),
     (others) =>
-      takeLock(
+      acquireLock(
         [...directors, ...others],
         { ...holder, why },
         {
@@ -72,32 +72,32 @@ export async function underLock<Result>(
   ).catch((error: unknown) => {
     endInterrupt();
     progress.end();
-    throw lockFailure(error, interrupt.first);
+    throw toLockFailure(error, interrupt.first);
   });
   const hosts = readings.map(({ target }) => target.wanted.host);
-  const journal = openJournal({ cluster: config.cluster, why, who: holder.who, hosts });
-  const mask = maskFor(config);
+  const journal = openRunHistory({ cluster: config.cluster, why, who: holder.who, hosts });
+  const mask = createRedactor(config);
   let ended = 'done';
   try {
-    tellAbsent(readings, journal);
+    recordUnreadableHosts(readings, journal);
     const { x64, arm64 } = shared.releases;
-    const [release] = [x64, arm64].flatMap((one) => ('hash' in one ? [one.hash] : []));
-    const now = again(await readAgain(readings, release ?? null));
-    locked.recheck?.(now);
+    const [release] = [x64, arm64].flatMap((item) => ('hash' in item ? [item.hash] : []));
+    const now = again(await rereadHosts(readings, release ?? null));
+    options.recheck?.(now);
     return await work({
       shared: now.shared,
-      hosts: now.readings.flatMap((one) =>
-        'facts' in one && !absent.includes(one.target.wanted.host) ? [hostRun(one)] : [],
+      hosts: now.readings.flatMap((reading) =>
+        'facts' in reading && !absent.includes(reading.target.wanted.host) ? [createHostRun(reading)] : [],
       ),
       absent,
       ...(connect ? { connect } : {}),
       signature: `${holder.who}: ${why}`,
       mask,
       emit: (event) => {
-        const shown = event.type === 'failed' ? { ...event, message: mask(event.message) } : event;
+        const masked = event.type === 'failed' ? { ...event, message: mask(event.message) } : event;
         if (event.type === 'failed') ended = 'failed';
-        journal.write(shown);
-        tell(shown, progress, output);
+        journal.write(masked);
+        showRunEvent(masked, progress, output);
       },
       signal: interrupt.signal,
       stopping: interrupt.stopping,
@@ -112,7 +112,7 @@ export async function underLock<Result>(
 }
 
 /** Hosts that could not be read have failed in this run, too. */
-function tellAbsent(readings: readonly Reading[], journal: Journal): void {
+function recordUnreadableHosts(readings: readonly HostSnapshot[], journal: RunHistoryWriter): void {
   for (const reading of readings) {
     if (!('failure' in reading)) continue;
     const { host, message, hints } = reading.failure;
@@ -120,17 +120,17 @@ function tellAbsent(readings: readonly Reading[], journal: Journal): void {
   }
 }
 
-function hostRun({ target, connection, facts }: Extract<Reading, { facts: unknown }>): HostRun {
-  return { target, connection, facts, ok: 1, changed: 0, failure: null, told: '' };
+function createHostRun({ target, connection, facts }: Extract<HostSnapshot, { facts: unknown }>): HostRun {
+  return { target, connection, facts, ok: 1, changed: 0, failure: null, activity: '' };
 }
 
-function tell(event: RunEvent, progress: ReturnType<typeof createProgress>, output: Output): void {
+function showRunEvent(event: RunEvent, progress: ReturnType<typeof createProgress>, output: Output): void {
   if (event.type === 'stage' && output.verbosity > 0) progress.line(`stage: ${event.name}`);
   if (event.type === 'doing') progress.doing(event.host, event.what);
   if (event.type === 'step')
     progress.doing(event.host, `${event.what === '' ? '' : `${event.what}: `}${event.step} done`);
   if (event.type === 'failed')
-    progress.done(event.host, [withoutName(event.host, event.message), ...event.hints].join('; '), 'bad');
+    progress.done(event.host, [stripHostPrefix(event.host, event.message), ...event.hints].join('; '), 'bad');
   if (event.type === 'changed') {
     const count = event.changes.length;
     progress.done(
@@ -142,7 +142,7 @@ function tell(event: RunEvent, progress: ReturnType<typeof createProgress>, outp
 }
 
 /** The progress line begins with the host. */
-function withoutName(host: string, message: string): string {
+function stripHostPrefix(host: string, message: string): string {
   if (message.startsWith(`${host}: `)) return message.slice(host.length + 2);
   return message.startsWith(`${host} (`) ? message.slice(host.length + 2).replace('):', ':') : message;
 }

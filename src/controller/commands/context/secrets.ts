@@ -3,35 +3,38 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import type { Config, SecretSource } from '../../../model/config/config.ts';
-import { HMAC_KEY, hmacKey } from '../../../model/config/hmac-key.ts';
+import { HMAC_KEY_FORMAT, parseHmacKey } from '../../../model/config/hmac-key.ts';
 import { isSecret } from '../../cluster/redact.ts';
 import { Failure } from '../../output/failure.ts';
-import { reasonOf } from './topology.ts';
+import { describeFileError } from './topology.ts';
 
 /** The configuration with every secret as a literal. @throws Failure 5 that names the source, never the value. */
-export async function withSecrets(config: Config): Promise<Config> {
-  const whole = (await resolved(config)) as Config;
-  for (const [index, { name, hmac }] of whole.instances.entries()) {
-    const key = hmac === null ? {} : hmacKey(hmac.key.value);
+export async function resolveSecrets(config: Config): Promise<Config> {
+  const resolvedConfig = (await resolveValue(config)) as Config;
+  for (const [index, { name, hmac }] of resolvedConfig.instances.entries()) {
+    const key = hmac === null ? {} : parseHmacKey(hmac.key.value);
     const { source, value } = config.instances[index]?.hmac?.key ?? {};
     if ('problem' in key)
-      throw new Failure(5, `vrrp.${name}.hmac: the key of \${${source}:${value}} ${key.problem}; expected ${HMAC_KEY}`);
+      throw new Failure(
+        5,
+        `vrrp.${name}.hmac: the key of \${${source}:${value}} ${key.problem}; expected ${HMAC_KEY_FORMAT}`,
+      );
   }
-  return whole;
+  return resolvedConfig;
 }
 
-async function resolved(value: unknown): Promise<unknown> {
-  if (Array.isArray(value)) return Promise.all(value.map(resolved));
+async function resolveValue(value: unknown): Promise<unknown> {
+  if (Array.isArray(value)) return Promise.all(value.map(resolveValue));
   if (typeof value !== 'object' || value === null) return value;
   if (isSecret(value)) return { source: 'literal', value: await fetchSecret(value) };
   const entries = await Promise.all(
-    Object.entries(value).map(async ([key, one]) => [key, await resolved(one)] as const),
+    Object.entries(value).map(async ([key, one]) => [key, await resolveValue(one)] as const),
   );
   return Object.fromEntries(entries);
 }
 
 async function fetchSecret({ source, value }: SecretSource): Promise<string> {
-  const fail = (why: string) => new Failure(5, `the secret \${${source}:${value}} cannot be had: ${why}`);
+  const fail = (reason: string) => new Failure(5, `the secret \${${source}:${value}} cannot be had: ${reason}`);
   switch (source) {
     case 'literal':
       return value;
@@ -44,7 +47,7 @@ async function fetchSecret({ source, value }: SecretSource): Promise<string> {
       return readFile(value, 'utf8').then(
         (text) => text.replace(/\n$/, ''),
         (error: NodeJS.ErrnoException) => {
-          throw fail(reasonOf(error));
+          throw fail(describeFileError(error));
         },
       );
     case 'cmd':

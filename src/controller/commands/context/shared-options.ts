@@ -3,33 +3,33 @@ import type { Command } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
 import { Failure } from '../../output/failure.ts';
 import type { Output } from '../../output/output.ts';
-import type { Cluster, ClusterOptions } from './cluster.ts';
+import type { ClusterContext, ClusterOptions } from './cluster.ts';
 
-export interface ChoiceOptions extends ClusterOptions {
+export interface SelectionOptions extends ClusterOptions {
   /** Only this one changes. */
   readonly service?: string | undefined;
   readonly listHosts?: boolean;
   readonly lockWait?: string;
 }
 
-export function withLimit(command: Command): Command {
+export function addLimitOptions(command: Command): Command {
   return command
     .option('--limit <hosts>', 'only these: names, groups, globs, @failed; a,b  a,&b (and in b)  a,!b (but not b)')
     .option('--list-hosts', 'only name the hosts that are meant');
 }
 
-export function withLockWait(command: Command): Command {
+export function addLockWaitOption(command: Command): Command {
   return command.option('--lock-wait <duration>', 'how long another run may take to let go of the cluster', '20s');
 }
 
 /** @throws Failure 5 */
-export function lockWaitOf({ lockWait = '20s' }: ChoiceOptions): number {
+export function parseLockWait({ lockWait = '20s' }: SelectionOptions): number {
   const ms = parseDuration(lockWait);
   if (ms === undefined) throw new Failure(5, `--lock-wait ${lockWait}: expected a duration such as 30s or 5m`);
   return ms;
 }
 
-export function listHosts({ config, targets }: Cluster, output: Output): number {
+export function listHosts({ config, targets }: ClusterContext, output: Output): number {
   const hosts = targets.map(({ wanted: { host, director } }) => ({
     host,
     role: director === null ? 'realserver' : 'director',

@@ -3,9 +3,9 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { Config } from '../../../model/config/config.ts';
-import { type Loaded, loadTopology } from '../../../model/config/load-topology.ts';
-import { type Problem, problemLine } from '../../../model/config/problem.ts';
-import { printable } from '../../output/escape-control.ts';
+import { type LoadedTopology, loadTopology } from '../../../model/config/load-topology.ts';
+import { formatProblem, type Problem } from '../../../model/config/problem.ts';
+import { escapeControlChars } from '../../output/escape-control.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type GlobalOptions, type Output } from '../../output/output.ts';
 
@@ -14,26 +14,26 @@ export interface TopologyOptions extends GlobalOptions {
   readonly topology?: string | undefined;
 }
 
-export function topologyPath(options: TopologyOptions, environment: NodeJS.ProcessEnv = process.env): string {
+export function getTopologyPath(options: TopologyOptions, environment: NodeJS.ProcessEnv = process.env): string {
   return options.topology ?? environment['LVSCTL_TOPOLOGY'] ?? 'topology.yaml';
 }
 
 /** @throws Failure 5 when the file cannot be read; what is wrong inside it comes back as problems. */
 export async function loadTopologyFile(
   options: TopologyOptions,
-): Promise<{ readonly file: string } & (Loaded | { readonly problems: readonly Problem[] })> {
-  const file = topologyPath(options);
+): Promise<{ readonly file: string } & (LoadedTopology | { readonly problems: readonly Problem[] })> {
+  const file = getTopologyPath(options);
   const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
     const hint =
       options.topology === undefined
         ? 'name one with -t FILE or $LVSCTL_TOPOLOGY, or write one with `lvsctl init`'
         : 'check the path, or write a topology with `lvsctl init`';
-    throw new Failure(5, `the topology ${file} cannot be read: ${reasonOf(error)}`, [hint], { cause: error });
+    throw new Failure(5, `the topology ${file} cannot be read: ${describeFileError(error)}`, [hint], { cause: error });
   });
   return { file, ...loadTopology(text, file, dirname(resolve(file))) };
 }
 
-export function reasonOf(error: NodeJS.ErrnoException): string {
+export function describeFileError(error: NodeJS.ErrnoException): string {
   if (error.code === 'ENOENT') return 'there is no such file';
   if (error.code === 'EISDIR') return 'it is a directory';
   if (error.code === 'EACCES') return 'permission denied';
@@ -47,20 +47,20 @@ export function reasonOf(error: NodeJS.ErrnoException): string {
 export async function readTopology(options: TopologyOptions): Promise<Config> {
   const output = createOutput(options);
   const loaded = await loadTopologyFile(options);
-  if ('problems' in loaded) throw invalid(loaded.file, loaded.problems, output);
-  if (output.verbosity >= 0) tell(loaded.warnings, output);
+  if ('problems' in loaded) throw reportInvalidFile(loaded.file, loaded.problems, output);
+  if (output.verbosity >= 0) printProblems(loaded.warnings, output);
   const { inventory } = loaded.config;
   return { ...loaded.config, inventory: inventory?.replace(/^~(?=\/|$)/, homedir()) ?? null };
 }
 
 /** Problems go to stderr, one a line, in the form that editors and compilers share. */
-export function tell(problems: readonly Problem[], output: Output): void {
-  for (const problem of problems) output.messages.write(`${printable(problemLine(problem))}\n`);
+export function printProblems(problems: readonly Problem[], output: Output): void {
+  for (const problem of problems) output.messages.write(`${escapeControlChars(formatProblem(problem))}\n`);
 }
 
 /** Tells the problems; the failure then says how many there are. */
-export function invalid(file: string, problems: readonly Problem[], output: Output): Failure {
-  tell(problems, output);
+export function reportInvalidFile(file: string, problems: readonly Problem[], output: Output): Failure {
+  printProblems(problems, output);
   const errors = problems.filter(({ severity }) => severity === 'error').length;
   return new Failure(5, `${file} has ${errors} error${errors === 1 ? '' : 's'}`);
 }

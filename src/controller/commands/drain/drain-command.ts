@@ -1,16 +1,22 @@
 /** `lvsctl drain`: weight 0 at every director, kept until it is taken back, and the countdown to the last connection. */
 import { Command } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
-import { type Drained, type DrainResult, drain } from '../../cluster/drain/drain.ts';
-import { cautionsOf, objectionsAt, ordersFor, persistentIn, timeoutOf } from '../../cluster/drain/drain-plan.ts';
-import { exitCodeOf, type Outcome } from '../../output/exit-code.ts';
+import { type DrainResult, drain, type RealserverDrainResult } from '../../cluster/drain/drain.ts';
+import {
+  buildDrainBodies,
+  findDrainObjections,
+  findDrainWarnings,
+  findPersistentServices,
+  getDrainTimeout,
+} from '../../cluster/drain/drain-plan.ts';
+import { type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
 import type { ClusterOptions } from '../context/cluster.ts';
-import { type DirectorsAsked, operator, withDirectors } from '../context/director-session.ts';
-import { interruptible } from '../context/interrupt.ts';
-import { drainDocument, tellDrained, tellFailures } from './render.ts';
+import { type DirectorSession, getOperatorId, withDirectors } from '../context/director-session.ts';
+import { handleInterrupts } from '../context/interrupt.ts';
+import { buildDrainDocument, printDirectorFailures, printDrainResult } from './render.ts';
 
 interface DrainCommandOptions extends ClusterOptions {
   readonly service?: string[];
@@ -49,7 +55,7 @@ export function drainCommand(): Command {
   return new Command('drain')
     .description('Takes realservers out: weight 0 at every director, until undrain; with --wait until they are empty.')
     .argument('<rs...>', 'realservers, groups, or patterns')
-    .option('--service <name>', 'only in this service (may be repeated)', collected)
+    .option('--service <name>', 'only in this service (may be repeated)', collectRepeated)
     .option('--wait', 'until no connection is left')
     .option('--timeout <duration>', 'how long to wait, which it implies (default: drain.timeout of the services)')
     .option('--reason <text>', 'shown by status')
@@ -62,100 +68,101 @@ export function drainCommand(): Command {
 }
 
 /** For options that may be repeated. */
-export function collected(value: string, before: string[] = []): string[] {
-  return [...before, value];
+export function collectRepeated(value: string, previous: string[] = []): string[] {
+  return [...previous, value];
 }
 
-interface Limits {
+interface DrainDurations {
   readonly forMs: number | null;
   /** null: the services' own. */
   readonly timeoutMs: number | null;
 }
 
-const LONGEST_REASON = 200;
+const MAX_REASON_LENGTH = 200;
 
-function limitsOf({ timeout, for: period, reason }: DrainCommandOptions): Limits {
-  const read = (option: string, written: string | undefined): number | null => {
-    if (written === undefined) return null;
-    const ms = parseDuration(written);
+function parseDrainOptions({ timeout, for: period, reason }: DrainCommandOptions): DrainDurations {
+  const parseDurationOption = (option: string, text: string | undefined): number | null => {
+    if (text === undefined) return null;
+    const ms = parseDuration(text);
     if (ms !== undefined && ms > 0) return ms;
-    throw new Failure(5, `--${option} ${written}: expected a duration such as 30s, 10m or 2h`);
+    throw new Failure(5, `--${option} ${text}: expected a duration such as 30s, 10m or 2h`);
   };
-  if (reason !== undefined && reason.length > LONGEST_REASON)
-    throw new Failure(5, `--reason: expected ${LONGEST_REASON} characters at most`);
-  return { forMs: read('for', period), timeoutMs: read('timeout', timeout) };
+  if (reason !== undefined && reason.length > MAX_REASON_LENGTH)
+    throw new Failure(5, `--reason: expected ${MAX_REASON_LENGTH} characters at most`);
+  return { forMs: parseDurationOption('for', period), timeoutMs: parseDurationOption('timeout', timeout) };
 }
 
 async function run(names: readonly string[], options: DrainCommandOptions): Promise<number> {
   const output = createOutput(options);
-  const limits = limitsOf(options);
-  const broken = new AbortController();
+  const durations = parseDrainOptions(options);
+  const abortController = new AbortController();
   const request = { verb: 'drain', names, services: options.service ?? null } as const;
-  const work = async (asked: DirectorsAsked): Promise<number> => {
-    const { config, subjects, states, absent } = asked;
-    object(objectionsAt(config, states, subjects), options.force ?? false, output);
-    for (const caution of cautionsOf(config, subjects)) output.warn(caution);
-    const isWaiting = options.wait === true || limits.timeoutMs !== null;
-    const waitMs = isWaiting ? (limits.timeoutMs ?? timeoutOf(config, subjects)) : null;
-    const { realservers, failures } = await drained(
-      asked,
-      { ...limits, reason: options.reason ?? null, waitMs },
+  const work = async (session: DirectorSession): Promise<number> => {
+    const { config, subjects, states, absent } = session;
+    enforceObjections(findDrainObjections(config, states, subjects), options.force ?? false, output);
+    for (const caution of findDrainWarnings(config, subjects)) output.warn(caution);
+    const isWaiting = options.wait === true || durations.timeoutMs !== null;
+    const waitMs = isWaiting ? (durations.timeoutMs ?? getDrainTimeout(config, subjects)) : null;
+    const { realservers, failures } = await executeDrain(
+      session,
+      { ...durations, reason: options.reason ?? null, waitMs },
       output,
-      broken,
+      abortController,
     );
     const all = [...absent, ...failures];
-    const unasked = all.map(({ host }) => host);
-    for (const one of realservers) tellDrained(output, one, waitMs, unasked, whereOf(options));
-    tellFailures(output, all, states);
-    output.document(drainDocument(config.cluster, states, { realservers, failures: all }));
-    return exitCodeOf([...all.map(({ kind }) => kind), ...realservers.map(outcomeOf)]);
+    const unreachable = all.map(({ host }) => host);
+    for (const realserver of realservers)
+      printDrainResult(output, realserver, waitMs, unreachable, buildScopeArgs(options));
+    printDirectorFailures(output, all, states);
+    output.document(buildDrainDocument(config.cluster, states, { realservers, failures: all }));
+    return toExitCode([...all.map(({ kind }) => kind), ...realservers.map(getDrainOutcome)]);
   };
-  return await withDirectors(options, request, work, broken.signal);
+  return await withDirectors(options, request, work, abortController.signal);
 }
 
-function whereOf({ service = [], topology, inventory }: DrainCommandOptions): string[] {
+function buildScopeArgs({ service = [], topology, inventory }: DrainCommandOptions): string[] {
   const given = (option: string, value: string | undefined): string[] => (value === undefined ? [] : [option, value]);
   return [...service.flatMap((name) => ['--service', name]), ...given('-t', topology), ...given('-i', inventory)];
 }
 
-function object(objections: readonly string[], isForced: boolean, output: Output): void {
+function enforceObjections(objections: readonly string[], isForced: boolean, output: Output): void {
   if (objections.length === 0) return;
   if (!isForced) throw new Failure(3, `nothing is drained: ${objections.join('; ')}`, ['--force drains all the same']);
   for (const objection of objections) output.warn(objection);
 }
 
-interface Wanted {
+interface DrainSettings {
   readonly reason: string | null;
   readonly forMs: number | null;
   readonly waitMs: number | null;
 }
 
-async function drained(
-  { config, subjects, states, agents }: DirectorsAsked,
-  { reason, forMs, waitMs }: Wanted,
+async function executeDrain(
+  { config, subjects, states, agents }: DirectorSession,
+  { reason, forMs, waitMs }: DrainSettings,
   output: Output,
-  broken: AbortController,
+  abortController: AbortController,
 ): Promise<DrainResult> {
-  const orders = ordersFor(states, subjects, { reason, forMs });
-  const ends = forMs === null ? orders.filter(({ until }) => until !== null) : [];
-  for (const { realservers, until } of ends)
+  const orders = buildDrainBodies(states, subjects, { reason, forMs });
+  const timedDrains = forMs === null ? orders.filter(({ until }) => until !== null) : [];
+  for (const { realservers, until } of timedDrains)
     output.warn(`${realservers.join(' and ')} was drained until ${new Date(until ?? 0).toISOString()}, and still is`);
   const progress = createProgress(output);
-  const interrupt = interruptible(() => progress.line('stopping; what is drained stays drained'));
-  interrupt.signal.addEventListener('abort', () => broken.abort());
+  const interrupt = handleInterrupts(() => progress.line('stopping; what is drained stays drained'));
+  interrupt.signal.addEventListener('abort', () => abortController.abort());
   try {
     const result = await drain({
       subjects,
       waitMs,
       directors: agents,
-      owner: operator(),
-      persistent: persistentIn(config),
+      owner: getOperatorId(),
+      persistent: findPersistentServices(config),
       orders,
       doing: isLive(output) ? progress.doing : sparsely(progress.doing),
       stopping: interrupt.stopping,
     });
     // That a connection was broken off is no failure of the director's.
-    const failures = result.failures.filter(({ knows }) => !knows || !broken.signal.aborted);
+    const failures = result.failures.filter(({ knows }) => !knows || !abortController.signal.aborted);
     return { ...result, failures };
   } finally {
     progress.end();
@@ -176,7 +183,7 @@ function sparsely(doing: (host: string, what: string) => void): typeof doing {
   };
 }
 
-function outcomeOf({ outcome }: Drained): Outcome {
+function getDrainOutcome({ outcome }: RealserverDrainResult): Outcome {
   if (outcome === 'interrupted') return 'interrupted';
   // That nobody can be asked any more is told by the directors' own failures.
   return outcome === 'timeout' || outcome === 'ended' ? 'policy' : 'done';

@@ -1,14 +1,14 @@
 /** `lvsctl undrain`: realservers get their weight back, at every director. */
 import { Command } from 'commander';
-import { undrainable } from '../../cluster/drain/drain-plan.ts';
+import { classifyUndrainTargets } from '../../cluster/drain/drain-plan.ts';
 import { undrain } from '../../cluster/drain/undrain.ts';
-import { exitCodeOf } from '../../output/exit-code.ts';
+import { toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput } from '../../output/output.ts';
 import type { ClusterOptions } from '../context/cluster.ts';
 import { withDirectors } from '../context/director-session.ts';
-import { collected } from './drain-command.ts';
-import { tellFailures, tellUndrained, undrainDocument } from './render.ts';
+import { collectRepeated } from './drain-command.ts';
+import { buildUndrainDocument, printDirectorFailures, printUndrainResult } from './render.ts';
 
 interface UndrainCommandOptions extends ClusterOptions {
   readonly service?: string[];
@@ -31,7 +31,7 @@ export function undrainCommand(): Command {
   return new Command('undrain')
     .description('Gives drained realservers their weight back, at every director.')
     .argument('<rs...>', 'realservers, groups, or patterns')
-    .option('--service <name>', 'only in this service (may be repeated)', collected)
+    .option('--service <name>', 'only in this service (may be repeated)', collectRepeated)
     .addHelpText('after', EXAMPLES)
     .action(async (names: string[], _options, command: Command) => {
       process.exitCode = await run(names, command.optsWithGlobals<UndrainCommandOptions>());
@@ -45,22 +45,22 @@ async function run(names: readonly string[], options: UndrainCommandOptions): Pr
     options,
     { verb: 'undrain', names, services },
     async ({ config, subjects, states, agents, absent }) => {
-      const { drained, idle, whole } = undrainable(states, subjects);
-      if (whole.length > 0) throw drainedEverywhere(whole.map(({ realserver }) => realserver));
+      const { drained, idle, whole } = classifyUndrainTargets(states, subjects);
+      if (whole.length > 0) throw createFullyDrainedFailure(whole.map(({ realserver }) => realserver));
       const also = absent.length > 0 ? idle : [];
       const result = await undrain({ subjects: drained, also, services, directors: agents });
       const failures = [...absent, ...result.failures];
-      for (const one of result.realservers) tellUndrained(output, one);
+      for (const realserver of result.realservers) printUndrainResult(output, realserver);
       for (const { realserver } of idle)
         output.text(`${realserver} is not drained${absent.length > 0 ? ', as far as is known' : ''}`);
-      tellFailures(output, failures, states, 'undrain');
-      output.document(undrainDocument(config.cluster, states, { ...result, failures }, idle));
-      return exitCodeOf(failures.map(({ kind }) => kind));
+      printDirectorFailures(output, failures, states, 'undrain');
+      output.document(buildUndrainDocument(config.cluster, states, { ...result, failures }, idle));
+      return toExitCode(failures.map(({ kind }) => kind));
     },
   );
 }
 
-function drainedEverywhere(realservers: readonly string[]): Failure {
+function createFullyDrainedFailure(realservers: readonly string[]): Failure {
   const [first = ''] = realservers;
   return new Failure(
     2,

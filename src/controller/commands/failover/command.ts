@@ -4,26 +4,26 @@ import { hostname, userInfo } from 'node:os';
 import { Command } from 'commander';
 import type { Config } from '../../../model/config/config.ts';
 import { parseDuration } from '../../../model/config/duration.ts';
-import { directorAgent } from '../../cluster/director-agent.ts';
+import { createDirectorAgent } from '../../cluster/director-agent.ts';
 import { type HandOverResult, handOver } from '../../cluster/failover/failover.ts';
 import {
-  checkRequest,
+  type FailoverMove,
   type FailoverPlan,
-  type Move,
+  FailoverRefusedError,
   planFailover,
-  Unmovable,
+  validateFailoverRequest,
 } from '../../cluster/failover/failover-plan.ts';
-import { takeLock } from '../../cluster/lock.ts';
-import { closeDirectors, openDirectors, type Watched, watch } from '../../cluster/poll-directors.ts';
-import { exitCodeOf, type Outcome } from '../../output/exit-code.ts';
+import { acquireLock } from '../../cluster/lock.ts';
+import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
+import { type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress } from '../../output/progress.ts';
-import { canAsk, confirm } from '../../output/prompt.ts';
+import { canPrompt, confirm } from '../../output/prompt.ts';
 import { type ClusterOptions, openCluster } from '../context/cluster.ts';
-import { interruptible } from '../context/interrupt.ts';
-import { lockFailure } from '../context/lock-failure.ts';
-import { failoverDocument, tellMove } from './render.ts';
+import { handleInterrupts } from '../context/interrupt.ts';
+import { toLockFailure } from '../context/lock-failure.ts';
+import { buildFailoverDocument, printHandOverResult } from './render.ts';
 
 interface FailoverOptions extends ClusterOptions {
   readonly to?: string;
@@ -68,35 +68,35 @@ export function failoverCommand(): Command {
     });
 }
 
-interface Done {
-  readonly move: Move;
+interface CompletedHandOver {
+  readonly move: FailoverMove;
   readonly result: HandOverResult;
 }
 
 async function failover(instance: string | null, options: FailoverOptions): Promise<number> {
   const output = createOutput(options);
-  const limits = limitsOf(options);
+  const limits = parseFailoverLimits(options);
   const { config, targets, connect } = await openCluster(options);
   const request = { instance, to: options.to ?? null, back: options.back ?? false };
-  movable(() => checkRequest(config, request));
+  translatePlanErrors(() => validateFailoverRequest(config, request));
   const directors = targets.filter(({ wanted }) => wanted.director !== null);
   const watched = await openDirectors(directors, connect);
   try {
-    for (const { failure } of watched) if (failure !== null) throw unreachable(failure);
-    return await locked(config, watched, output, async (stopping) => {
-      const plan = await planned(config, watched, request);
-      const done = await moveAll(config, watched, plan, { output, stopping, ...limits });
+    for (const { failure } of watched) if (failure !== null) throw createUnreachableFailure(failure);
+    return await withFailoverLock(config, watched, output, async (stopping) => {
+      const plan = await pollAndPlan(config, watched, request);
+      const done = await handOverAll(config, watched, plan, { output, stopping, ...limits });
       for (const note of plan.notes) output.text(note);
-      output.document(failoverDocument(config.cluster, plan, done));
-      const outcomes = done.map(({ result }) => outcomeOf(result));
-      return exitCodeOf(stopping() ? [...outcomes, 'interrupted'] : outcomes);
+      output.document(buildFailoverDocument(config.cluster, plan, done));
+      const outcomes = done.map(({ result }) => getHandOverOutcome(result));
+      return toExitCode(stopping() ? [...outcomes, 'interrupted'] : outcomes);
     });
   } finally {
     await closeDirectors(watched);
   }
 }
 
-function unreachable({ kind, message, hints }: NonNullable<Watched['failure']>): Failure {
+function createUnreachableFailure({ kind, message, hints }: NonNullable<PolledDirector['failure']>): Failure {
   const code = kind === 'refused' ? 7 : kind === 'unreachable' ? 4 : 2;
   return new Failure(code, `a failover needs every director: ${message}`, [
     ...hints,
@@ -104,13 +104,13 @@ function unreachable({ kind, message, hints }: NonNullable<Watched['failure']>):
   ]);
 }
 
-interface Limits {
+interface FailoverLimits {
   readonly waitMs: number;
   /** null: ask. */
   readonly allowLoss: number | null;
 }
 
-function limitsOf({ wait, timeout, allowLoss, yes, to, back }: FailoverOptions): Limits {
+function parseFailoverLimits({ wait, timeout, allowLoss, yes, to, back }: FailoverOptions): FailoverLimits {
   if (to !== undefined && back) throw new Failure(5, '--to and --back are two different wishes', ['say one of them']);
   const waitMs = parseDuration(timeout);
   if (waitMs === undefined) throw new Failure(5, `--timeout ${timeout}: expected a duration such as 30s or 2m`);
@@ -120,24 +120,24 @@ function limitsOf({ wait, timeout, allowLoss, yes, to, back }: FailoverOptions):
   return { waitMs: wait ? waitMs : 0, allowLoss: count ?? (yes ? Number.POSITIVE_INFINITY : null) };
 }
 
-async function locked<Result>(
+async function withFailoverLock<Result>(
   { cluster }: Config,
-  watched: readonly Watched[],
+  watched: readonly PolledDirector[],
   output: Output,
   work: (stopping: () => boolean) => Promise<Result>,
 ): Promise<Result> {
-  const interrupt = interruptible(() =>
+  const interrupt = handleInterrupts(() =>
     output.note('stopping when this role has been handed over; the agents end the rest by themselves'),
   );
   const holder = { token: randomUUID(), who: `${userInfo().username}@${hostname()}`, since: new Date().toISOString() };
   const connections = watched.flatMap(({ connection }) => connection ?? []);
-  const lock = await takeLock(
+  const lock = await acquireLock(
     connections,
     { ...holder, why: `failover of ${cluster}` },
     { signal: interrupt.first, onWait: (host, why) => output.note(`${host}: ${why}`) },
   ).catch((error: unknown) => {
     interrupt.end();
-    throw lockFailure(error, interrupt.first);
+    throw toLockFailure(error, interrupt.first);
   });
   try {
     return await work(interrupt.stopping);
@@ -147,42 +147,42 @@ async function locked<Result>(
   }
 }
 
-async function planned(
+async function pollAndPlan(
   config: Config,
-  watched: readonly Watched[],
+  watched: readonly PolledDirector[],
   request: Parameters<typeof planFailover>[2],
 ): Promise<FailoverPlan> {
-  const views = await watch(watched);
-  return movable(() => planFailover(config, views, request));
+  const views = await pollDirectors(watched);
+  return translatePlanErrors(() => planFailover(config, views, request));
 }
 
-function movable<Result>(work: () => Result): Result {
+function translatePlanErrors<Result>(work: () => Result): Result {
   try {
     return work();
   } catch (error) {
-    if (!(error instanceof Unmovable)) throw error;
+    if (!(error instanceof FailoverRefusedError)) throw error;
     throw new Failure(error.isUsage ? 5 : 2, error.message, error.hints, { cause: error });
   }
 }
 
-interface Circumstances extends Limits {
+interface HandOverContext extends FailoverLimits {
   readonly output: Output;
   readonly stopping: () => boolean;
 }
 
 /** One after another; what fails ends it. */
-async function moveAll(
+async function handOverAll(
   config: Config,
-  watched: readonly Watched[],
+  watched: readonly PolledDirector[],
   { moves }: FailoverPlan,
-  { output, stopping, waitMs, allowLoss }: Circumstances,
-): Promise<Done[]> {
+  { output, stopping, waitMs, allowLoss }: HandOverContext,
+): Promise<CompletedHandOver[]> {
   const agents = new Map(
     watched.flatMap(({ target, connection }) =>
-      connection === null ? [] : [[target.wanted.host, directorAgent(target.wanted.host, connection)] as const],
+      connection === null ? [] : [[target.wanted.host, createDirectorAgent(target.wanted.host, connection)] as const],
     ),
   );
-  const done: Done[] = [];
+  const done: CompletedHandOver[] = [];
   for (const move of moves) {
     if (stopping()) break;
     const progress = createProgress(output);
@@ -190,7 +190,8 @@ async function moveAll(
       if (allowLoss !== null) return count <= allowLoss;
       progress.end();
       return (
-        canAsk(output) && (await confirm(`${move.to} does not know ${count} connections, which would be lost. Go on?`))
+        canPrompt(output) &&
+        (await confirm(`${move.to} does not know ${count} connections, which would be lost. Go on?`))
       );
     };
     const oldAddresses =
@@ -205,13 +206,13 @@ async function moveAll(
       doing: (director, what) => progress.doing(director, what),
     }).finally(() => progress.end());
     done.push({ move, result });
-    tellMove(output, move, result);
-    if (outcomeOf(result) !== 'done') break;
+    printHandOverResult(output, move, result);
+    if (getHandOverOutcome(result) !== 'done') break;
   }
   return done;
 }
 
-function outcomeOf(result: HandOverResult): Outcome {
+function getHandOverOutcome(result: HandOverResult): Outcome {
   if (result.outcome === 'failed') return 'failed';
   return result.outcome === 'refused' || (result.left ?? 0) > 0 ? 'policy' : 'done';
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Command } from 'commander';
 import { Failure } from '../../output/failure.ts';
 import { createOutput } from '../../output/output.ts';
-import { reasonOf } from '../context/topology.ts';
+import { describeFileError } from '../context/topology.ts';
 import { STARTER_INVENTORY, STARTER_TOPOLOGY } from './starter-files.ts';
 
 const FILES: readonly (readonly [name: string, content: string])[] = [
@@ -30,8 +30,8 @@ async function init(dir: string, _options: unknown, command: Command): Promise<v
     );
     if (exists) throw new Failure(5, `${path} is there already`, ['choose another folder: lvsctl init DIR']);
   }
-  await writeAll(dir).catch((error: NodeJS.ErrnoException) => {
-    throw new Failure(5, `${dir} cannot be written: ${reasonOf(error)}`, [], { cause: error });
+  await writeStarterFiles(dir).catch((error: NodeJS.ErrnoException) => {
+    throw new Failure(5, `${dir} cannot be written: ${describeFileError(error)}`, [], { cause: error });
   });
   output.document({ files: paths });
   output.text(paths.map((path) => `wrote ${path}`).join('\n'));
@@ -39,7 +39,7 @@ async function init(dir: string, _options: unknown, command: Command): Promise<v
 }
 
 /** Both files or none; `wx` holds against a file that appears meanwhile. */
-async function writeAll(dir: string): Promise<void> {
+async function writeStarterFiles(dir: string): Promise<void> {
   await mkdir(dir, { recursive: true });
   const written: string[] = [];
   try {

@@ -12,7 +12,7 @@ interface Fault {
   readonly summary: string;
   /** How many words it takes: at least, at most. */
   readonly words: readonly [number, number];
-  readonly act: (lab: Lab, ...words: string[]) => Promise<void>;
+  readonly inject: (lab: Lab, ...words: string[]) => Promise<void>;
 }
 
 const FAULTS: Readonly<Record<string, Fault>> = {
@@ -20,51 +20,52 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     usage: 'H',
     summary: 'dead at once; its disk is kept',
     words: [1, 1],
-    act: (lab, host = '') => powerOff(lab, machineOf(host)),
+    inject: (lab, host = '') => powerOff(lab, machineOf(host)),
   },
   'power-on': {
     usage: 'H',
     summary: 'boot it again and wait until it serves',
     words: [1, 1],
-    act: (lab, host = '') => powerOn(lab, machineOf(host)),
+    inject: (lab, host = '') => powerOn(lab, machineOf(host)),
   },
   reboot: {
     usage: 'H',
     summary: 'an orderly reboot, waited for',
     words: [1, 1],
-    act: (lab, host = '') => reboot(lab, machineOf(host)),
+    inject: (lab, host = '') => reboot(lab, machineOf(host)),
   },
   cut: {
     usage: 'H NET',
     summary: 'its cable is out of the switch',
     words: [2, 2],
-    act: (lab, host = '', network = '') => cut(lab, hostOf(host), networkOf(network)),
+    inject: (lab, host = '', network = '') => cut(lab, hostOf(host), networkOf(network)),
   },
   heal: {
     usage: '[H [NET]]',
     summary: 'cables in, delays, losses and stalls over: of one place, one host, or all',
     words: [0, 2],
-    act: (lab, host, network) =>
+    inject: (lab, host, network) =>
       heal(lab, host === undefined ? undefined : hostOf(host), network === undefined ? undefined : networkOf(network)),
   },
   delay: {
     usage: 'H NET 50ms',
     summary: 'every packet is late, each way',
     words: [3, 3],
-    act: (lab, host = '', network = '', time = '') =>
+    inject: (lab, host = '', network = '', time = '') =>
       delay(lab, hostOf(host), networkOf(network), parseDurationMs(time)),
   },
   loss: {
     usage: 'H NET 10%',
     summary: 'some packets are lost, each way',
     words: [3, 3],
-    act: (lab, host = '', network = '', part = '') => loss(lab, hostOf(host), networkOf(network), parsePercent(part)),
+    inject: (lab, host = '', network = '', part = '') =>
+      loss(lab, hostOf(host), networkOf(network), parsePercent(part)),
   },
   stall: {
     usage: 'H 3s',
     summary: 'stands still that long, then goes on; waited for',
     words: [2, 2],
-    act: (lab, host = '', time = '') => stall(lab, machineOf(host), parseDurationMs(time), untilInterrupted()),
+    inject: (lab, host = '', time = '') => stall(lab, machineOf(host), parseDurationMs(time), createInterruptSignal()),
   },
 };
 
@@ -86,16 +87,16 @@ export function faultCommand(): Command {
 async function labFault(what: string, words: string[], { name }: { name?: string }, command: Command): Promise<void> {
   const fault = FAULTS[what];
   if (fault === undefined) throw new LabError(`there is no fault ${JSON.stringify(what)}`, { code: 5, hints: USAGES });
-  const [least, most] = fault.words;
-  if (words.length < least || words.length > most) {
+  const [minArgs, maxArgs] = fault.words;
+  if (words.length < minArgs || words.length > maxArgs) {
     throw new LabError(`usage: lvsctl lab fault ${what} ${fault.usage}`, { code: 5 });
   }
-  await fault.act(await openLab(name), ...words);
+  await fault.inject(await openLab(name), ...words);
   createOutput(command.optsWithGlobals()).document({ fault: what, words });
 }
 
 /** So that ^C during a stall lets the machine go on. */
-function untilInterrupted(): AbortSignal {
+function createInterruptSignal(): AbortSignal {
   const controller = new AbortController();
   const abort = () => {
     process.exitCode = 130;

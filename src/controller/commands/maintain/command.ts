@@ -2,26 +2,37 @@
 import { randomUUID } from 'node:crypto';
 import { Command } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
-import { UnknownNames } from '../../cluster/drain/drain-plan.ts';
-import { markedDrains } from '../../cluster/drain/ownership.ts';
-import { REAL_TIME } from '../../cluster/failover/failover.ts';
-import { parseSerial, type Size } from '../../cluster/maintenance/batch-size.ts';
-import { foresee, hostsToMaintain, inOrder, type MaintainedHost } from '../../cluster/maintenance/batches.ts';
-import { allStates, ConnectedCrew } from '../../cluster/maintenance/director-connections.ts';
-import { maintain, type Telling } from '../../cluster/maintenance/maintain.ts';
-import { exitCodeOf } from '../../output/exit-code.ts';
+import { UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
+import { findMaintenanceDrains } from '../../cluster/drain/ownership.ts';
+import { SYSTEM_POLL_CLOCK } from '../../cluster/failover/failover.ts';
+import { type BatchSize, parseSerial } from '../../cluster/maintenance/batch-size.ts';
+import {
+  type MaintainedHost,
+  previewBatches,
+  selectMaintenanceHosts,
+  sortForMaintenance,
+} from '../../cluster/maintenance/batches.ts';
+import { fetchAllStates, SshDirectorConnections } from '../../cluster/maintenance/director-connections.ts';
+import { type MaintenanceReporter, maintain } from '../../cluster/maintenance/maintain.ts';
+import { toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
-import { newsOnly } from '../../output/progress-throttle.ts';
-import { hostsProgress } from '../../tui/hosts-progress.ts';
-import { type Cluster, openCluster } from '../context/cluster.ts';
-import { operator } from '../context/director-session.ts';
-import { interruptible } from '../context/interrupt.ts';
-import { lockFailure } from '../context/lock-failure.ts';
-import { collected } from '../drain/drain-command.ts';
-import { checkText, endDocument, outcomesOf, tellEnd, tellLeftovers } from './render.ts';
-import { type WorkOptions, workFor } from './work-options.ts';
+import { throttleProgress } from '../../output/progress-throttle.ts';
+import { createHostsProgress } from '../../tui/hosts-progress.ts';
+import { type ClusterContext, openCluster } from '../context/cluster.ts';
+import { getOperatorId } from '../context/director-session.ts';
+import { handleInterrupts } from '../context/interrupt.ts';
+import { toLockFailure } from '../context/lock-failure.ts';
+import { collectRepeated } from '../drain/drain-command.ts';
+import {
+  buildMaintenanceDocument,
+  formatDryRun,
+  getMaintenanceOutcomes,
+  printLeftoverDrains,
+  printMaintenanceResult,
+} from './render.ts';
+import { createWork, type WorkOptions } from './work-options.ts';
 
 interface MaintainOptions extends WorkOptions {
   readonly serial: string;
@@ -62,11 +73,11 @@ export function maintainCommand(): Command {
     .argument('<host...>', 'realservers, groups, patterns, or directors')
     .option('--run <command>', 'run there by sh as root; may reboot the host')
     .option('--playbook <file>', 'or this playbook, for the hosts that are out')
-    .option('-e, --extra-vars <vars>', 'for the playbook: key=value, JSON, or @file (may be repeated)', collected)
+    .option('-e, --extra-vars <vars>', 'for the playbook: key=value, JSON, or @file (may be repeated)', collectRepeated)
     .option('--serial <sizes>', 'how many at once: 2, 25%, or a ramp such as 1,2,50%', '1')
     .option('--max-fail <hosts>', 'how many may fail before nothing new is begun', '0')
     .option('--timeout <duration>', 'for each wait (default: drain.timeout, 30m for the work, 5m until healthy)')
-    .option('--service <name>', 'drain only in this service (may be repeated)', collected)
+    .option('--service <name>', 'drain only in this service (may be repeated)', collectRepeated)
     .option('--again', 'also where an interrupted run has done it already')
     .option('--check', 'only tell what would be done')
     .addHelpText('after', EXAMPLES)
@@ -75,13 +86,13 @@ export function maintainCommand(): Command {
     });
 }
 
-interface Wanted {
-  readonly serial: readonly Size[];
+interface MaintainSettings {
+  readonly serial: readonly BatchSize[];
   readonly maxFail: number;
   readonly timeoutMs: number | null;
 }
 
-function wantedOf({ serial, maxFail, timeout }: MaintainOptions): Wanted {
+function parseMaintainOptions({ serial, maxFail, timeout }: MaintainOptions): MaintainSettings {
   const sizes = parseSerial(serial);
   if (sizes === null) throw new Failure(5, `--serial ${serial}: expected 2, 25%, or a ramp such as 1,2,50%`);
   if (!/^\d{1,6}$/.test(maxFail)) throw new Failure(5, `--max-fail ${maxFail}: expected a number of hosts`);
@@ -93,79 +104,82 @@ function wantedOf({ serial, maxFail, timeout }: MaintainOptions): Wanted {
 
 async function run(names: readonly string[], options: MaintainOptions): Promise<number> {
   const output = createOutput(options);
-  const wanted = wantedOf(options);
+  const settings = parseMaintainOptions(options);
   const cluster = await openCluster(options);
-  const hosts = known(() => hostsToMaintain(cluster.config, names, options.service ?? null));
-  const work = await workFor(
+  const hosts = translateUnknownNames(() => selectMaintenanceHosts(cluster.config, names, options.service ?? null));
+  const work = await createWork(
     options,
     hosts.map(({ name }) => name),
     cluster,
     output,
   );
-  const directors = cluster.targets.filter((one) => one.wanted.director !== null);
-  const crew = new ConnectedCrew(directors, cluster.connect);
-  const progress = createProgress(output, { live: hostsProgress });
-  const interrupt = interruptible(() => progress.line('stopping when this batch is back; ^C again waits for nothing'));
+  const directors = cluster.targets.filter((target) => target.wanted.director !== null);
+  const directorConnections = new SshDirectorConnections(directors, cluster.connect);
+  const progress = createProgress(output, { live: createHostsProgress });
+  const interrupt = handleInterrupts(() =>
+    progress.line('stopping when this batch is back; ^C again waits for nothing'),
+  );
   try {
     const why = `maintenance of ${hosts.map(({ name }) => name).join(', ')}`;
-    await crew.open();
-    if (!options.check) await lock(crew, why, interrupt.first, progress.doing);
-    const states = await allStates(crew, REAL_TIME);
-    const left = markedDrains(states);
-    tellLeftovers(output, left, hosts);
-    if (options.check) return check(cluster, inOrder(hosts, states), states, { ...wanted, what: work.what }, output);
+    await directorConnections.open();
+    if (!options.check) await acquireLock(directorConnections, why, interrupt.first, progress.doing);
+    const states = await fetchAllStates(directorConnections, SYSTEM_POLL_CLOCK);
+    const leftoverDrains = findMaintenanceDrains(states);
+    printLeftoverDrains(output, leftoverDrains, hosts);
+    if (options.check)
+      return printDryRun(cluster, sortForMaintenance(hosts, states), states, { ...settings, what: work.what }, output);
     if (options.again) await work.forget(hosts.map(({ name }) => name));
     const end = await maintain({
       config: cluster.config,
       hosts,
-      crew,
+      crew: directorConnections,
       work,
-      owner: operator(),
-      time: REAL_TIME,
-      serial: wanted.serial,
-      maxFail: wanted.maxFail,
-      timeoutMs: wanted.timeoutMs,
-      tell: telling(output, progress),
+      owner: getOperatorId(),
+      time: SYSTEM_POLL_CLOCK,
+      serial: settings.serial,
+      maxFail: settings.maxFail,
+      timeoutMs: settings.timeoutMs,
+      tell: createReporter(output, progress),
       stopping: interrupt.stopping,
       signal: interrupt.signal,
     });
     progress.end();
-    const drained = markedDrains((await crew.views()).flatMap(({ state }) => state ?? []));
-    tellEnd(output, end, drained);
-    output.document(endDocument(cluster.config.cluster, end, drained));
-    return exitCodeOf(outcomesOf(end));
+    const drained = findMaintenanceDrains((await directorConnections.views()).flatMap(({ state }) => state ?? []));
+    printMaintenanceResult(output, end, drained);
+    output.document(buildMaintenanceDocument(cluster.config.cluster, end, drained));
+    return toExitCode(getMaintenanceOutcomes(end));
   } finally {
     progress.end();
     interrupt.end();
-    await crew.close();
+    await directorConnections.close();
   }
 }
 
-function known<Result>(find: () => Result): Result {
+function translateUnknownNames<Result>(find: () => Result): Result {
   try {
     return find();
   } catch (error) {
-    if (!(error instanceof UnknownNames)) throw error;
+    if (!(error instanceof UnknownNamesError)) throw error;
     throw new Failure(5, error.message, error.hints, { cause: error });
   }
 }
 
-async function lock(
-  crew: ConnectedCrew,
+async function acquireLock(
+  directorConnections: SshDirectorConnections,
   why: string,
   signal: AbortSignal,
   onWait: (host: string, why: string) => void,
 ) {
-  const holder = { token: randomUUID(), who: operator(), since: new Date().toISOString(), why };
-  await crew.lock(holder, { signal, onWait }).catch((error: unknown) => {
-    throw lockFailure(error, signal);
+  const holder = { token: randomUUID(), who: getOperatorId(), since: new Date().toISOString(), why };
+  await directorConnections.lock(holder, { signal, onWait }).catch((error: unknown) => {
+    throw toLockFailure(error, signal);
   });
 }
 
 /** What a command says is shown as it comes with -v; otherwise its last words when it fails. */
-function telling(output: Output, progress: ReturnType<typeof createProgress>): Telling {
+function createReporter(output: Output, progress: ReturnType<typeof createProgress>): MaintenanceReporter {
   return {
-    doing: isLive(output) ? progress.doing : newsOnly(progress.doing),
+    doing: isLive(output) ? progress.doing : throttleProgress(progress.doing),
     done: progress.done,
     line: progress.line,
     said: (host, line) => {
@@ -174,15 +188,15 @@ function telling(output: Output, progress: ReturnType<typeof createProgress>): T
   };
 }
 
-function check(
-  { config }: Cluster,
+function printDryRun(
+  { config }: ClusterContext,
   hosts: readonly MaintainedHost[],
-  states: Awaited<ReturnType<typeof allStates>>,
-  { what, serial }: Wanted & { readonly what: string },
+  states: Awaited<ReturnType<typeof fetchAllStates>>,
+  { what, serial }: MaintainSettings & { readonly what: string },
   output: Output,
 ): number {
-  const foreseen = foresee(config, states, hosts, serial);
-  output.text(checkText(foreseen, what));
-  output.document({ schema: 1, cluster: config.cluster, run: what, ...foreseen });
-  return foreseen.objections.length === 0 ? 0 : 3;
+  const preview = previewBatches(config, states, hosts, serial);
+  output.text(formatDryRun(preview, what));
+  output.document({ schema: 1, cluster: config.cluster, run: what, ...preview });
+  return preview.objections.length === 0 ? 0 : 3;
 }

@@ -1,40 +1,45 @@
 /** What a maintenance prints: sentences for people, one document for programs. */
 
 import type { OverrideState } from '../../../model/status/agent-state.ts';
-import type { Foreseen, MaintainedHost } from '../../cluster/maintenance/batches.ts';
-import type { Maintained, MaintenanceEnd } from '../../cluster/maintenance/maintain.ts';
+import type { BatchPreview, MaintainedHost } from '../../cluster/maintenance/batches.ts';
+import type { HostMaintenanceResult, MaintenanceResult } from '../../cluster/maintenance/maintain.ts';
 import type { Outcome } from '../../output/exit-code.ts';
 import type { Output } from '../../output/output.ts';
-import { recapText } from '../../output/recap.ts';
+import { formatRecap } from '../../output/recap.ts';
 
-export function checkText({ batches, objections }: Foreseen, command: string): string {
+export function formatDryRun({ batches, objections }: BatchPreview, command: string): string {
   const lines = batches.map((hosts, index) => `batch ${index + 1}: ${hosts.join(', ')}`);
   const rest = objections.map((objection) => `then nobody may go out: ${objection}`);
   return [...lines, ...rest, `each: drained, until empty; ${command}; until healthy; its weight back`].join('\n');
 }
 
 /** @param drained - what a run that ended without giving it back has left */
-export function tellLeftovers(
+export function printLeftoverDrains(
   output: Output,
   drained: readonly OverrideState[],
   hosts: readonly MaintainedHost[],
 ): void {
-  for (const one of drained) {
-    if (hosts.some(({ name }) => name === one.realserver)) output.note(`${leftText(one)}; this run goes on with it`);
-    else output.warn(`${leftText(one)}; lvsctl undrain ${one.realserver} gives its weight back`);
+  for (const item of drained) {
+    if (hosts.some(({ name }) => name === item.realserver))
+      output.note(`${formatLeftoverDrain(item)}; this run goes on with it`);
+    else output.warn(`${formatLeftoverDrain(item)}; lvsctl undrain ${item.realserver} gives its weight back`);
   }
 }
 
-function leftText({ realserver, owner, since, reason }: OverrideState): string {
-  return `${realserver} is still drained by an earlier run (${owner}, ${timeText(since)} UTC, ${reason})`;
+function formatLeftoverDrain({ realserver, owner, since, reason }: OverrideState): string {
+  return `${realserver} is still drained by an earlier run (${owner}, ${formatUtcTime(since)} UTC, ${reason})`;
 }
 
-function timeText(ms: number): string {
+function formatUtcTime(ms: number): string {
   return new Date(ms).toISOString().slice(0, 19).replace('T', ' ');
 }
 
-export function tellEnd(output: Output, end: MaintenanceEnd, drained: readonly OverrideState[]): void {
-  output.text(recapText([...end.hosts.map(recapOf), ...end.notBegun.map(untouched)], output.style));
+export function printMaintenanceResult(
+  output: Output,
+  end: MaintenanceResult,
+  drained: readonly OverrideState[],
+): void {
+  output.text(formatRecap([...end.hosts.map(toHostRecap), ...end.notBegun.map(toSkippedRecap)], output.style));
   for (const { failure } of end.hosts) {
     if (failure === null) continue;
     output.error(failure.message);
@@ -51,19 +56,19 @@ export function tellEnd(output: Output, end: MaintenanceEnd, drained: readonly O
   }
 }
 
-const NOTHING = { ok: 0, changed: 0, unreachable: 0, failed: 0, skipped: 0, rescued: 0, ignored: 0 };
+const ZERO_COUNTS = { ok: 0, changed: 0, unreachable: 0, failed: 0, skipped: 0, rescued: 0, ignored: 0 };
 
-function recapOf({ host, outcome, failure }: Maintained) {
-  if (outcome === 'done') return { ...NOTHING, host, ok: 1, changed: 1 };
-  const isAway = failure?.kind === 'unreachable' || failure?.kind === 'refused';
-  return { ...NOTHING, host, ...(isAway ? { unreachable: 1 } : { failed: 1 }) };
+function toHostRecap({ host, outcome, failure }: HostMaintenanceResult) {
+  if (outcome === 'done') return { ...ZERO_COUNTS, host, ok: 1, changed: 1 };
+  const isUnreachable = failure?.kind === 'unreachable' || failure?.kind === 'refused';
+  return { ...ZERO_COUNTS, host, ...(isUnreachable ? { unreachable: 1 } : { failed: 1 }) };
 }
 
-function untouched(host: string) {
-  return { ...NOTHING, host, skipped: 1 };
+function toSkippedRecap(host: string) {
+  return { ...ZERO_COUNTS, host, skipped: 1 };
 }
 
-export function outcomesOf({ hosts, stop }: MaintenanceEnd): Outcome[] {
+export function getMaintenanceOutcomes({ hosts, stop }: MaintenanceResult): Outcome[] {
   const each = hosts.map(({ outcome, failure }): Outcome => {
     if (outcome === 'unhealthy') return 'policy';
     return failure?.kind ?? 'done';
@@ -71,9 +76,9 @@ export function outcomesOf({ hosts, stop }: MaintenanceEnd): Outcome[] {
   return stop === null ? each : [...each, stop.kind];
 }
 
-export function endDocument(
+export function buildMaintenanceDocument(
   cluster: string,
-  { hosts, notBegun, stop }: MaintenanceEnd,
+  { hosts, notBegun, stop }: MaintenanceResult,
   drained: readonly OverrideState[],
 ) {
   return {

@@ -1,27 +1,27 @@
 /** `lvsctl migrate DIRECTOR`: from keepalived to lvs-agent on one director, and back. */
 import { posix } from 'node:path';
 import { Command } from 'commander';
-import type { Ended } from '../../cluster/apply/apply.ts';
-import { closeAll, type Reading } from '../../cluster/hosts.ts';
-import { type Side, sideOf } from '../../cluster/migration/director-state.ts';
+import type { RunOutcome } from '../../cluster/apply/apply.ts';
+import { closeHostConnections, type HostSnapshot } from '../../cluster/hosts.ts';
+import { type DirectorMigrationState, getMigrationState } from '../../cluster/migration/director-state.ts';
 import { migrate as performed } from '../../cluster/migration/migrate.ts';
-import { type Migration, planMigration } from '../../cluster/migration/plan.ts';
-import { raisedFor } from '../../cluster/migration/raise-priority.ts';
+import { type MigrationPlan, planMigration } from '../../cluster/migration/plan.ts';
+import { withRaisedPriority } from '../../cluster/migration/raise-priority.ts';
 import { planHosts } from '../../cluster/plan/plan.ts';
-import { unmanagedAmong, type View, viewOf } from '../../cluster/plan/snapshot.ts';
-import { type Agreement, agreementOf } from '../../convert/keepalived/compatibility.ts';
-import type { Include } from '../../convert/keepalived/import/statement-parser.ts';
-import { hashedText } from '../../host/desired/agent-config.ts';
-import { mixturesFor } from '../../host/desired/mixed-cluster.ts';
+import { buildClusterSnapshot, type ClusterSnapshot, findKeepalivedDirectors } from '../../cluster/plan/snapshot.ts';
+import { checkKeepalivedCompatibility, type KeepalivedCompatibility } from '../../convert/keepalived/compatibility.ts';
+import type { IncludeResolver } from '../../convert/keepalived/import/statement-parser.ts';
+import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
+import { listMixedConfigs } from '../../host/desired/mixed-cluster.ts';
 import { type KeepalivedFacts, keepalivedFact } from '../../host/facts/keepalived.ts';
-import { KEEPALIVED_UNIT, runsKeepalived } from '../../host/operations/keepalived-service.ts';
-import { exitCodeOf, type Outcome } from '../../output/exit-code.ts';
+import { isKeepalivedRunning, KEEPALIVED_UNIT } from '../../host/operations/keepalived-service.ts';
+import { type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
-import { canAsk, confirm } from '../../output/prompt.ts';
-import { type Cluster, type ClusterOptions, digest, openCluster, readCluster } from '../context/cluster.ts';
-import { underLock } from '../context/locked-run.ts';
-import { type Plan, tellEnd, tellPlan } from './render.ts';
+import { canPrompt, confirm } from '../../output/prompt.ts';
+import { type ClusterContext, type ClusterOptions, openCluster, readCluster, sha256Hex } from '../context/cluster.ts';
+import { runUnderLock } from '../context/locked-run.ts';
+import { type CheckedMigration, printMigrationPlan, printMigrationResult } from './render.ts';
 
 interface MigrateOptions extends ClusterOptions {
   readonly back?: boolean;
@@ -61,52 +61,55 @@ export function migrateCommand(): Command {
 async function migrate(director: string, options: MigrateOptions): Promise<number> {
   const output = createOutput(options);
   const all = await openCluster({ ...options, limit: undefined });
-  const cluster = { ...all, targets: all.targets.filter(({ wanted }) => wanted.director !== null) };
-  const names = cluster.targets.map(({ wanted }) => wanted.host);
+  const cluster = {
+    ...all,
+    targets: all.targets.filter(({ wanted: absolutePattern }) => absolutePattern.director !== null),
+  };
+  const names = cluster.targets.map(({ wanted: absolutePattern }) => absolutePattern.host);
   if (!names.includes(director))
     throw new Failure(5, `the topology has no director ${director}`, [`it has ${names.join(', ')}`]);
   const before = await readCluster(cluster);
-  const keepalived = unmanagedAmong(cluster.config, before.readings);
+  const keepalived = findKeepalivedDirectors(cluster.config, before.readings);
   // In the end it is one of them, or none any more.
   const after = keepalived.filter((name) => name !== director);
   const { shared } = before;
   const nowSeconds = Math.floor(Date.now() / 1000);
-  const read = viewOf(cluster.config, options.back ? [...after, director] : after, before.readings, {
-    digest,
+  const snapshot = buildClusterSnapshot(cluster.config, options.back ? [...after, director] : after, before.readings, {
+    digest: sha256Hex,
     releases: shared.releases,
     nowSeconds,
   });
   try {
-    const failed = read.readings.find(({ target }) => target.wanted.host === director);
-    if (failed !== undefined && 'failure' in failed) return notRead(failed, output);
-    const plan = await planFor(cluster, read, director, options);
-    tellPlan(cluster.config.cluster, plan, output, options.check ?? false);
-    if (plan.migration.done) return exitCodeOf(['done']);
-    if (plan.problems.length > 0) return exitCodeOf(['failed']);
-    if (options.check) return exitCodeOf(['differences']);
-    if (!options.yes) await ask(output, plan.migration);
-    const ended = await perform(cluster, read, { ...plan, keepalived }, output);
-    tellEnd(cluster.config.cluster, plan, ended, output);
-    return exitCodeOf([outcomeOf(ended)]);
+    const failed = snapshot.readings.find(({ target }) => target.wanted.host === director);
+    if (failed !== undefined && 'failure' in failed) return reportUnreadableDirector(failed, output);
+    const plan = await checkMigration(cluster, snapshot, director, options);
+    printMigrationPlan(cluster.config.cluster, plan, output, options.check ?? false);
+    if (plan.migration.done) return toExitCode(['done']);
+    if (plan.problems.length > 0) return toExitCode(['failed']);
+    if (options.check) return toExitCode(['differences']);
+    if (!options.yes) await confirmMigration(output, plan.migration);
+    const ended = await migrateUnderLock(cluster, snapshot, { ...plan, keepalived }, output);
+    printMigrationResult(cluster.config.cluster, plan, ended, output);
+    return toExitCode([getRunOutcome(ended)]);
   } finally {
-    await closeAll(read.readings);
+    await closeHostConnections(snapshot.readings);
   }
 }
 
-function notRead({ failure }: Extract<Reading, { failure: unknown }>, output: Output): number {
+function reportUnreadableDirector({ failure }: Extract<HostSnapshot, { failure: unknown }>, output: Output): number {
   output.error([failure.message, ...failure.hints].join('\n  '));
-  return exitCodeOf([failure.kind]);
+  return toExitCode([failure.kind]);
 }
 
-async function planFor(
-  { config }: Cluster,
-  { readings, shared }: View,
+async function checkMigration(
+  { config }: ClusterContext,
+  { readings, shared }: ClusterSnapshot,
   director: string,
   { back = false, partial = false }: MigrateOptions,
-): Promise<Plan> {
+): Promise<CheckedMigration> {
   const present = readings.flatMap((reading) => ('facts' in reading ? [reading] : []));
   const unread = readings.flatMap((reading) => ('failure' in reading ? [reading.target.wanted.host] : []));
-  const sides = present.map(({ target, facts }) => sideOf(config, target.wanted.host, facts));
+  const sides = present.map(({ target, facts }) => getMigrationState(config, target.wanted.host, facts));
   const migration = planMigration({
     config,
     director,
@@ -115,50 +118,57 @@ async function planFor(
     sides,
     unread,
     configHash: shared.configHash,
-    isOnTheWay: (name, hash) => mixturesFor(config, name).some((one) => isOf(one, name, hash)),
+    isOnTheWay: (name, hash) =>
+      listMixedConfigs(config, name).some((candidate) => matchesConfigHash(candidate, name, hash)),
   });
   if (migration.done) return { migration, sides, problems: [], warnings: [], unread };
   const problems = [...migration.refusals];
   const warnings = [...migration.warnings];
-  if (!back) problems.push(...preconditions(readings, shared, director));
+  if (!back) problems.push(...checkPreconditions(readings, shared, director));
   for (const reading of present) {
     const host = reading.target.wanted.host;
-    if (!(back ? host === director && hasAgentBeside(sides, director) : runsKeepalived(reading.facts))) continue;
-    const { speech, services, remarks } = await agreementWith(config, reading);
-    const told = (all: readonly string[]): string[] => all.map((one) => `${host}: ${one}`);
-    problems.push(...told(speech), ...(back ? [] : told(services)));
-    warnings.push(...(back ? told(services) : []), ...told(remarks));
+    if (!(back ? host === director && hasPeerWithAgent(sides, director) : isKeepalivedRunning(reading.facts))) continue;
+    const { speech, services, remarks } = await compareKeepalivedConfig(config, reading);
+    const prefixHost = (all: readonly string[]): string[] => all.map((item) => `${host}: ${item}`);
+    problems.push(...prefixHost(speech), ...(back ? [] : prefixHost(services)));
+    warnings.push(...(back ? prefixHost(services) : []), ...prefixHost(remarks));
   }
   return { migration, sides, problems, warnings, unread };
 }
 
 /** A way back to a keepalived that nobody but another keepalived hears depends on no topology. */
-function hasAgentBeside(sides: readonly Side[], director: string): boolean {
+function hasPeerWithAgent(sides: readonly DirectorMigrationState[], director: string): boolean {
   return sides.some((side) => side.director !== director && (side.speaks === 'agent' || side.speaks === 'both'));
 }
 
 /** Its own, or that by which it is raised for a while. */
-function isOf(config: Cluster['config'], director: string, hash: string): boolean {
-  return [config, raisedFor(config, director)].some((one) => digest(hashedText(one)) === hash);
+function matchesConfigHash(config: ClusterContext['config'], director: string, hash: string): boolean {
+  return [config, withRaisedPriority(config, director)].some(
+    (candidate) => sha256Hex(serializeConfigForHash(candidate)) === hash,
+  );
 }
 
 /** Those of an apply, but for keepalived itself. */
-function preconditions(readings: View['readings'], shared: View['shared'], director: string): string[] {
-  const quiet = readings.map((reading): Reading => {
+function checkPreconditions(
+  readings: ClusterSnapshot['readings'],
+  shared: ClusterSnapshot['shared'],
+  director: string,
+): string[] {
+  const withoutKeepalived = readings.map((reading): HostSnapshot => {
     if ('failure' in reading) return reading;
     const units = { ...reading.facts.units };
     delete units[KEEPALIVED_UNIT];
     return { ...reading, facts: { ...reading.facts, units } };
   });
-  const own = planHosts(quiet, shared).filter(({ host }) => host === director);
-  return own.flatMap(({ host, problems }) => problems.map((one) => `${host}: ${one}`));
+  const directorPlans = planHosts(withoutKeepalived, shared).filter(({ host }) => host === director);
+  return directorPlans.flatMap(({ host, problems }) => problems.map((problem) => `${host}: ${problem}`));
 }
 
 /** What keepalived says there, or will say when it is back, against the topology. */
-async function agreementWith(
-  config: Cluster['config'],
-  reading: Extract<Reading, { facts: unknown }>,
-): Promise<Agreement> {
+async function compareKeepalivedConfig(
+  config: ClusterContext['config'],
+  reading: Extract<HostSnapshot, { facts: unknown }>,
+): Promise<KeepalivedCompatibility> {
   const step = { name: keepalivedFact.name, text: keepalivedFact.script({}) };
   const { steps } = await reading.connection.runScript([step]);
   const facts = keepalivedFact.parse(steps[0]?.stdout ?? '');
@@ -167,39 +177,51 @@ async function agreementWith(
     const speech = [`its keepalived runs with ${facts.config}, which is not in /etc/keepalived`];
     return { speech, services: [], remarks: [] };
   }
-  return agreementOf(config, reading.target.wanted.host, { name: facts.config, text }, includeFrom(facts));
+  return checkKeepalivedCompatibility(
+    config,
+    reading.target.wanted.host,
+    { name: facts.config, text },
+    createIncludeResolver(facts),
+  );
 }
 
-function includeFrom({ files }: KeepalivedFacts): Include {
+function createIncludeResolver({ files }: KeepalivedFacts): IncludeResolver {
   return (pattern, from) => {
-    const wanted = posix.resolve(posix.dirname(from), pattern);
-    const names = Object.keys(files).filter((name) => posix.matchesGlob(name, wanted));
+    const absolutePattern = posix.resolve(posix.dirname(from), pattern);
+    const names = Object.keys(files).filter((name) => posix.matchesGlob(name, absolutePattern));
     if (names.length === 0 && !/[*?[{]/.test(pattern)) return 'there is no such file in /etc/keepalived';
     return names.sort().map((name) => ({ name, text: files[name] ?? '' }));
   };
 }
 
-async function ask(output: Output, { director, back }: Migration): Promise<void> {
-  if (!canAsk(output)) throw new Failure(5, 'nobody can be asked here', ['say --yes to go on without being asked']);
+async function confirmMigration(output: Output, { director, back }: MigrationPlan): Promise<void> {
+  if (!canPrompt(output)) throw new Failure(5, 'nobody can be asked here', ['say --yes to go on without being asked']);
   const what = back ? `Go back to keepalived on ${director}?` : `Migrate ${director}?`;
   if (!(await confirm(what))) throw new Failure(130, 'nothing was changed');
 }
 
-async function perform(
-  { config }: Cluster,
-  read: View,
-  plan: Plan & { readonly keepalived: readonly string[] },
+async function migrateUnderLock(
+  { config }: ClusterContext,
+  snapshot: ClusterSnapshot,
+  plan: CheckedMigration & { readonly keepalived: readonly string[] },
   output: Output,
-): Promise<Ended> {
+): Promise<RunOutcome> {
   const { migration, unread, keepalived } = plan;
   const why = `migration of ${migration.director}${migration.back ? ' back' : ''} in ${config.cluster}`;
-  return underLock({ ...read, why, absent: unread }, output, async (run) => {
+  return runUnderLock({ ...snapshot, why, absent: unread }, output, async (run) => {
     const host = run.hosts.find(({ target }) => target.wanted.host === migration.director);
     if (host === undefined) return 'failed';
-    return performed({ config, keepalived, migration, run, host, others: run.hosts.filter((one) => one !== host) });
+    return performed({
+      config,
+      keepalived,
+      migration,
+      run,
+      host,
+      others: run.hosts.filter((hostRun) => hostRun !== host),
+    });
   });
 }
 
-function outcomeOf(ended: Ended): Outcome {
+function getRunOutcome(ended: RunOutcome): Outcome {
   return ended === 'stopped' ? 'interrupted' : ended;
 }

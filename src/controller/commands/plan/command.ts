@@ -1,22 +1,22 @@
 /** `lvsctl plan`: what apply would change, host by host; reads, never writes, never locks. */
 import { Command } from 'commander';
-import { closeAll } from '../../cluster/hosts.ts';
+import { closeHostConnections } from '../../cluster/hosts.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
-import { exitCodeOf, type Outcome } from '../../output/exit-code.ts';
+import { type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { openCluster, readCluster } from '../context/cluster.ts';
-import { largeRemovals } from '../context/removal-guards.ts';
-import { type ChoiceOptions, listHosts, withLimit } from '../context/shared-options.ts';
-import { contentChanges } from './diff.ts';
+import { findLargeRemovals } from '../context/removal-guards.ts';
+import { addLimitOptions, listHosts, type SelectionOptions } from '../context/shared-options.ts';
+import { collectFileChanges } from './diff.ts';
 import { savePlan } from './plan-file.ts';
-import { planDocument, planText } from './render.ts';
+import { buildPlanDocument, formatPlan } from './render.ts';
 
-interface PlanOptions extends ChoiceOptions {
+interface PlanOptions extends SelectionOptions {
   readonly out?: string;
   readonly diff?: boolean;
 }
 
-const SIGNS = `
+const LEGEND = `
 Signs:
   +  added   ~  changed   -  removed
   !  VRRP changes so that directors do not understand each other before all have changed: the BACKUP is pinned meanwhile,
@@ -43,10 +43,10 @@ export function planCommand(): Command {
     .option('-o, --out <file>', 'keep the plan: `lvsctl apply FILE` does exactly this, or refuses')
     .option('--diff', 'also what changes inside files (as with -v)')
     .option('--service <name>', 'only what this service needs');
-  return withLimit(command)
-    .addHelpText('after', SIGNS + EXAMPLES)
-    .action(async (topology: string | undefined, _options, own: Command) => {
-      const globals = own.optsWithGlobals<PlanOptions>();
+  return addLimitOptions(command)
+    .addHelpText('after', LEGEND + EXAMPLES)
+    .action(async (topology: string | undefined, _options, actionCommand: Command) => {
+      const globals = actionCommand.optsWithGlobals<PlanOptions>();
       process.exitCode = await plan({ ...globals, topology: topology ?? globals.topology });
     });
 }
@@ -56,32 +56,32 @@ async function plan(options: PlanOptions): Promise<number> {
   const cluster = await openCluster(options);
   if (options.listHosts) return listHosts(cluster, output);
   const nowSeconds = Math.floor(Date.now() / 1000);
-  const read = await readCluster(cluster, { service: options.service, nowSeconds });
-  const { readings, shared } = read;
+  const snapshot = await readCluster(cluster, { service: options.service, nowSeconds });
+  const { readings, shared } = snapshot;
   try {
     const plans = planHosts(readings, shared);
-    const contents = await contentChanges(readings, plans, options);
-    output.document(planDocument(cluster.config.cluster, plans, contents));
-    output.text(planText(plans, output.style, output.verbosity > 0, contents));
-    tellObstacles(plans, output);
-    const removals = largeRemovals(read);
+    const contents = await collectFileChanges(readings, plans, options);
+    output.document(buildPlanDocument(cluster.config.cluster, plans, contents));
+    output.text(formatPlan(plans, output.style, output.verbosity > 0, contents));
+    printPlanProblems(plans, output);
+    const removals = findLargeRemovals(snapshot);
     if (removals.length > 0)
       output.note(`it removes ${removals.join(', ')}: apply will want --allow-removals ${removals.length}`);
-    const outcomes = plans.map(outcomeOfPlan);
-    const isWhole = outcomes.every((one) => one === 'done' || one === 'differences');
-    if (options.out !== undefined && isWhole) {
+    const outcomes = plans.map(getPlanOutcome);
+    const isApplicable = outcomes.every((outcome) => outcome === 'done' || outcome === 'differences');
+    if (options.out !== undefined && isApplicable) {
       await savePlan(options.out, { cluster, plans, configHash: shared.configHash, nowSeconds }, options);
       output.note(`saved; lvsctl apply ${options.out} does exactly this`);
     } else if (options.out !== undefined)
       output.error(`${options.out} was not written: a plan can be kept when nothing stands in its way`);
-    return exitCodeOf(outcomes);
+    return toExitCode(outcomes);
   } finally {
-    await closeAll(readings);
+    await closeHostConnections(readings);
   }
 }
 
 /** On stderr, a host a message: what keeps a plan from being applied there, with the next steps, and what to beware of. */
-export function tellObstacles(plans: readonly HostPlan[], output: Output): void {
+export function printPlanProblems(plans: readonly HostPlan[], output: Output): void {
   for (const { host, failure, problems, warnings } of plans) {
     for (const warning of warnings) output.warn(`${host}: ${warning}`);
     if (failure) output.error([failure.message, ...failure.hints].join('\n  '));
@@ -90,7 +90,7 @@ export function tellObstacles(plans: readonly HostPlan[], output: Output): void 
 }
 
 /** What a host's plan means for the exit code; a problem stops an apply as a failure of that host would. */
-export function outcomeOfPlan({ failure, problems, changes }: HostPlan): Outcome {
+export function getPlanOutcome({ failure, problems, changes }: HostPlan): Outcome {
   if (failure) return failure.kind;
   if (problems.length > 0) return 'failed';
   return changes.length > 0 ? 'differences' : 'done';

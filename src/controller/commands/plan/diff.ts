@@ -1,50 +1,50 @@
 /** `--diff`: what changes inside managed files, and in what the agents are told. */
 import { structuredPatch } from 'diff';
-import type { Reading } from '../../cluster/hosts.ts';
-import { configChange } from '../../cluster/plan/config-diff.ts';
+import type { HostSnapshot } from '../../cluster/hosts.ts';
+import { diffAgentConfig as configChange } from '../../cluster/plan/config-diff.ts';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
-import { AGENT } from '../../host/desired/agent-units.ts';
+import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { FileChange } from '../../host/operations/managed-files.ts';
-import { printable } from '../../output/escape-control.ts';
+import { escapeControlChars } from '../../output/escape-control.ts';
 import type { Style } from '../../output/style.ts';
 import { quote } from '../../transport/shell/quote.ts';
 
 /** Host → what changes inside its files. */
-export type Contents = ReadonlyMap<string, readonly FileChange[]>;
+export type FileChangesByHost = ReadonlyMap<string, readonly FileChange[]>;
 
 /** With the settings of a director's agent, where it has some already; nothing unless it was asked for by --diff or -v. */
-export async function contentChanges(
-  readings: readonly Reading[],
+export async function collectFileChanges(
+  readings: readonly HostSnapshot[],
   plans: readonly HostPlan[],
   { diff = false, verbose = 0 }: { readonly diff?: boolean | undefined; readonly verbose?: number | undefined },
-): Promise<Contents> {
+): Promise<FileChangesByHost> {
   if (!diff && verbose === 0) return new Map();
   const changes = plans.map(async (plan) => {
     const reading = readings.find(({ target }) => target.wanted.host === plan.host);
-    const isTold = plan.changes.some(({ what }) => what.startsWith('configuration,'));
-    const settings = isTold && reading !== undefined ? await settingsOf(reading) : [];
+    const hasConfigChange = plan.changes.some(({ what }) => what.startsWith('configuration,'));
+    const settings = hasConfigChange && reading !== undefined ? await diffAgentConfig(reading) : [];
     return [plan.host, [...plan.files, ...settings]] as const;
   });
   return new Map(await Promise.all(changes));
 }
 
-async function settingsOf(reading: Reading): Promise<FileChange[]> {
+async function diffAgentConfig(reading: HostSnapshot): Promise<FileChange[]> {
   const { director } = reading.target.wanted;
   if (!('connection' in reading) || director === null) return [];
-  const text = `[ ! -e ${quote(AGENT.config)} ] || cat ${quote(AGENT.config)}`;
+  const text = `[ ! -e ${quote(AGENT_PATHS.config)} ] || cat ${quote(AGENT_PATHS.config)}`;
   const { steps } = await reading.connection.runScript([{ name: 'configuration', text }]);
   return configChange(steps[0]?.stdout ?? '', director.configText);
 }
 
-export function diffText(changes: readonly FileChange[], style: Style): string[] {
+export function formatDiff(changes: readonly FileChange[], style: Style): string[] {
   return changes.flatMap(({ path, before, after }) => {
     const { hunks } = structuredPatch(path, path, before ?? '', after ?? '', '', '', { context: 1 });
     const lines = hunks.flatMap((hunk) => hunk.lines);
-    return [style.bold(`    ${path}`), ...lines.map((line) => `    ${painted(printable(line), style)}`)];
+    return [style.bold(`    ${path}`), ...lines.map((line) => `    ${colorDiffLine(escapeControlChars(line), style)}`)];
   });
 }
 
-function painted(line: string, style: Style): string {
+function colorDiffLine(line: string, style: Style): string {
   if (line.startsWith('+')) return style.added(line);
   return line.startsWith('-') ? style.removed(line) : style.dim(line);
 }

@@ -4,21 +4,27 @@ import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { hostname, userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
-import { isSavedPlan, movedSince, parseSavedPlan, type SavedPlan, savedHosts } from '../../cluster/plan/saved-plan.ts';
+import {
+  describePlanDrift,
+  isSavedPlan,
+  parseSavedPlan,
+  type SavedPlan,
+  toSavedHosts,
+} from '../../cluster/plan/saved-plan.ts';
 import { Failure } from '../../output/failure.ts';
-import { type Cluster, digest } from '../context/cluster.ts';
-import type { ChoiceOptions } from '../context/shared-options.ts';
-import { reasonOf, topologyPath } from '../context/topology.ts';
+import { type ClusterContext, sha256Hex } from '../context/cluster.ts';
+import type { SelectionOptions } from '../context/shared-options.ts';
+import { describeFileError, getTopologyPath } from '../context/topology.ts';
 
-export interface Planned {
-  readonly cluster: Cluster;
+export interface PlanToSave {
+  readonly cluster: ClusterContext;
   readonly plans: readonly HostPlan[];
   readonly configHash: string;
   readonly nowSeconds: number;
 }
 
 /** @throws Failure 5 when the file cannot be written. */
-export async function savePlan(file: string, planned: Planned, options: ChoiceOptions): Promise<void> {
+export async function savePlan(file: string, planned: PlanToSave, options: SelectionOptions): Promise<void> {
   const { config } = planned.cluster;
   const inventory = options.inventory ?? config.inventory;
   const salt = randomBytes(16).toString('hex');
@@ -28,23 +34,28 @@ export async function savePlan(file: string, planned: Planned, options: ChoiceOp
     madeAt: new Date().toISOString(),
     madeBy: `${userInfo().username}@${hostname()}`,
     cluster: config.cluster,
-    topology: resolve(topologyPath(options)),
+    topology: resolve(getTopologyPath(options)),
     inventory: inventory === null ? null : resolve(inventory),
     limit: options.limit === undefined ? null : planned.plans.map(({ host }) => host).join(),
     service: options.service ?? null,
     nowSeconds: planned.nowSeconds,
-    seal: { salt, hash: sealOf(planned.configHash, salt) },
-    hosts: savedHosts(planned.plans, digest),
+    seal: { salt, hash: hashWithSalt(planned.configHash, salt) },
+    hosts: toSavedHosts(planned.plans, sha256Hex),
   };
-  const fresh = `${file}.${process.pid}.new`;
+  const temporaryFile = `${file}.${process.pid}.new`;
   try {
-    await writeFile(fresh, `${JSON.stringify(plan, null, 2)}\n`, { mode: 0o600, flush: true });
-    await rename(fresh, file);
+    await writeFile(temporaryFile, `${JSON.stringify(plan, null, 2)}\n`, { mode: 0o600, flush: true });
+    await rename(temporaryFile, file);
   } catch (error) {
-    await rm(fresh, { force: true }).catch(() => undefined);
-    throw new Failure(5, `the plan cannot be written to ${file}: ${reasonOf(error as NodeJS.ErrnoException)}`, [], {
-      cause: error,
-    });
+    await rm(temporaryFile, { force: true }).catch(() => undefined);
+    throw new Failure(
+      5,
+      `the plan cannot be written to ${file}: ${describeFileError(error as NodeJS.ErrnoException)}`,
+      [],
+      {
+        cause: error,
+      },
+    );
   }
 }
 
@@ -63,32 +74,32 @@ export async function readSavedPlan(file: string | undefined): Promise<SavedPlan
  * Whether exactly that would be done now.
  * @throws Failure 5 that says what has moved; 7 for a host that no longer lets us in, which planning again would not mend.
  */
-export function requireFresh(saved: SavedPlan, plans: readonly HostPlan[], configHash: string): void {
+export function requireCurrentPlan(saved: SavedPlan, plans: readonly HostPlan[], configHash: string): void {
   for (const { failure } of plans)
     if (failure?.kind === 'refused') throw new Failure(7, failure.message, failure.hints);
   const { topology, madeAt, seal, hosts } = saved;
-  refuseMoved(
+  rejectChanges(
     [
-      ...(sealOf(configHash, seal.salt) === seal.hash ? [] : [`${topology} has changed, or one of its secrets`]),
-      ...movedSince(hosts, savedHosts(plans, digest)),
+      ...(hashWithSalt(configHash, seal.salt) === seal.hash ? [] : [`${topology} has changed, or one of its secrets`]),
+      ...describePlanDrift(hosts, toSavedHosts(plans, sha256Hex)),
     ],
     `this plan was made (${madeAt.slice(0, 16)}Z)`,
   );
 }
 
 /** The same for a plan that a person has just agreed to: the hosts that are left, now that the cluster is locked. */
-export function requireSame(shown: readonly HostPlan[], now: readonly HostPlan[]): void {
-  const before = shown.filter(({ host }) => now.some((one) => one.host === host));
-  refuseMoved(movedSince(savedHosts(before, digest), savedHosts(now, digest)), 'the plan was shown');
+export function requireUnchangedPlan(shown: readonly HostPlan[], now: readonly HostPlan[]): void {
+  const before = shown.filter(({ host }) => now.some((hostPlan) => hostPlan.host === host));
+  rejectChanges(describePlanDrift(toSavedHosts(before, sha256Hex), toSavedHosts(now, sha256Hex)), 'the plan was shown');
 }
 
-function sealOf(configHash: string, salt: string): string {
+function hashWithSalt(configHash: string, salt: string): string {
   return scryptSync(configHash, salt, 32).toString('hex');
 }
 
-function refuseMoved(moved: readonly string[], since: string): void {
-  if (moved.length === 0) return;
-  throw new Failure(5, `things have moved since ${since}, so nothing is applied:\n  ${moved.join('\n  ')}`, [
+function rejectChanges(changes: readonly string[], since: string): void {
+  if (changes.length === 0) return;
+  throw new Failure(5, `things have moved since ${since}, so nothing is applied:\n  ${changes.join('\n  ')}`, [
     'plan again',
   ]);
 }

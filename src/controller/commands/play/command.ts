@@ -1,27 +1,27 @@
 /** `lvsctl play`: runs a playbook, written as for Ansible, on the hosts of a topology or an inventory. */
 import { Command } from 'commander';
-import { exitCodeOf, type Outcome, outcomeOf } from '../../output/exit-code.ts';
+import { exitCodeToOutcome, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
-import { askSecret, canAsk } from '../../output/prompt.ts';
-import { recapText } from '../../output/recap.ts';
+import { canPrompt, promptSecret } from '../../output/prompt.ts';
+import { formatRecap } from '../../output/recap.ts';
 import type { Playbook } from '../../playbook/definition/playbook.ts';
 import { TemplateError } from '../../playbook/jinja/template-error.ts';
-import { DISK, localFiles } from '../../playbook/local-files.ts';
-import { readPlaybook } from '../../playbook/parse/parse-playbook.ts';
+import { createLocalFileFinder, DISK_FILES } from '../../playbook/local-files.ts';
+import { parsePlaybook } from '../../playbook/parse/parse-playbook.ts';
 import type { PlayOptions } from '../../playbook/run/run-context.ts';
-import { type PlayEnd, runPlaybook } from '../../playbook/run/run-playbook.ts';
+import { type PlaybookOutcome, runPlaybook } from '../../playbook/run/run-playbook.ts';
 import type { ClusterOptions } from '../context/cluster.ts';
-import { interruptible } from '../context/interrupt.ts';
-import { invalid } from '../context/topology.ts';
-import { collected } from '../drain/drain-command.ts';
-import { clusterOf } from './cluster-modules.ts';
-import { extraVars } from './extra-vars.ts';
-import { listed, listText } from './list-plays.ts';
-import { type Whom, whomFor } from './load-hosts.ts';
-import { logEnds, tellPlay } from './render.ts';
-import { openPlayJournal } from './run-history.ts';
-import { checkHosts, hostsOf } from './validate-hosts.ts';
+import { handleInterrupts } from '../context/interrupt.ts';
+import { reportInvalidFile } from '../context/topology.ts';
+import { collectRepeated } from '../drain/drain-command.ts';
+import { createPlaybookCluster } from './cluster-modules.ts';
+import { parseExtraVars } from './extra-vars.ts';
+import { formatPlayList, listPlays } from './list-plays.ts';
+import { loadPlaybookHosts, type PlaybookHosts } from './load-hosts.ts';
+import { createPlayReporter, logHostResults } from './render.ts';
+import { openPlayHistory } from './run-history.ts';
+import { checkHosts, matchPlayHosts } from './validate-hosts.ts';
 import { checkTags } from './validate-tags.ts';
 
 interface PlayCommandOptions extends ClusterOptions {
@@ -63,7 +63,7 @@ export function playCommand(): Command {
     .option(
       '-e, --extra-vars <vars>',
       'key=value, JSON, or @file; above all other variables (may be repeated)',
-      collected,
+      collectRepeated,
       [],
     )
     .option('--check', 'change nothing, and tell what would change')
@@ -80,107 +80,118 @@ export function playCommand(): Command {
     });
 }
 
-async function run(file: string, given: PlayCommandOptions): Promise<number> {
-  const output = createOutput(given);
-  const vars = extraVars(given.extraVars);
-  const read = readPlaybook(file, DISK);
-  if ('problems' in read) throw invalid(file, read.problems, output);
-  const whom = await whomFor(read.playbook, given);
-  checkHosts(read.playbook, whom, vars, output);
-  const chosen = { tags: tagsIn(given.tags), skipTags: tagsIn(given.skipTags) ?? [] };
-  checkTags(read.playbook, chosen);
-  const { listHosts = false, listTasks = false, listTags = false } = given;
+async function run(file: string, options: PlayCommandOptions): Promise<number> {
+  const output = createOutput(options);
+  const vars = parseExtraVars(options.extraVars);
+  const read = parsePlaybook(file, DISK_FILES);
+  if ('problems' in read) throw reportInvalidFile(file, read.problems, output);
+  const playHosts = await loadPlaybookHosts(read.playbook, options);
+  checkHosts(read.playbook, playHosts, vars, output);
+  const tagSelection = { tags: parseTags(options.tags), skipTags: parseTags(options.skipTags) ?? [] };
+  checkTags(read.playbook, tagSelection);
+  const { listHosts = false, listTasks = false, listTags = false } = options;
   if (listHosts || listTasks || listTags) {
-    const plays = listed(read.playbook, (play) => hostsOf(play, whom, vars), chosen);
+    const plays = listPlays(read.playbook, (play) => matchPlayHosts(play, playHosts, vars), tagSelection);
     output.document({ schema: 1, playbook: file, plays });
-    output.text(listText(file, plays, { hosts: listHosts, tasks: listTasks, tags: listTags }));
+    output.text(formatPlayList(file, plays, { hosts: listHosts, tasks: listTasks, tags: listTags }));
     return 0;
   }
-  return perform(
+  return executePlaybook(
     read.playbook,
-    whom,
-    { ...chosen, extraVars: vars, check: given.check ?? false, diff: given.diff ?? false },
+    playHosts,
+    { ...tagSelection, extraVars: vars, check: options.check ?? false, diff: options.diff ?? false },
     output,
   );
 }
 
-function tagsIn(text: string | undefined): string[] | null {
+function parseTags(text: string | undefined): string[] | null {
   return text === undefined ? null : text.split(',').map((tag) => tag.trim());
 }
 
-const STOPPING =
+const STOPPING_MESSAGE =
   'stopping after the current tasks, or where hosts take turns (serial) after the current hosts; ^C again gives up at once';
 
-type Asked = Pick<PlayOptions, 'tags' | 'skipTags' | 'extraVars' | 'check' | 'diff'>;
+type RunSettings = Pick<PlayOptions, 'tags' | 'skipTags' | 'extraVars' | 'check' | 'diff'>;
 
-async function perform(playbook: Playbook, whom: Whom, asked: Asked, output: Output): Promise<number> {
+async function executePlaybook(
+  playbook: Playbook,
+  playHosts: PlaybookHosts,
+  settings: RunSettings,
+  output: Output,
+): Promise<number> {
   const { createConnect } = await import('../../transport/ssh/connect.ts');
-  const asks = canAsk(output);
-  const told = tellPlay(output, asked.diff);
-  const interrupt = interruptible(() => told.note(STOPPING));
+  const isInteractive = canPrompt(output);
+  const reporter = createPlayReporter(output, settings.diff);
+  const interrupt = handleInterrupts(() => reporter.note(STOPPING_MESSAGE));
   const taken = new Set<string>();
-  const journal = asked.check ? null : openPlayJournal(playbook, whom.limit ?? whom.hosts.map(({ name }) => name));
-  let end: PlayEnd | undefined;
-  const doing = (host: string, what: string) => told.tell({ type: 'doing', host, what });
+  const history = settings.check
+    ? null
+    : openPlayHistory(playbook, playHosts.limit ?? playHosts.hosts.map(({ name }) => name));
+  let end: PlaybookOutcome | undefined;
+  const doing = (host: string, what: string) => reporter.report({ type: 'doing', host, what });
   try {
-    end = await runPlaybook(playbook, whom, {
-      ...asked,
-      connect: createConnect(asks ? { askPassphrase: (file) => askSecret(`Passphrase for ${file}: `) } : {}),
+    end = await runPlaybook(playbook, playHosts, {
+      ...settings,
+      connect: createConnect(
+        isInteractive ? { askPassphrase: (file) => promptSecret(`Passphrase for ${file}: `) } : {},
+      ),
       verbosity: output.verbosity,
       signal: interrupt.signal,
       stopping: interrupt.stopping,
       emit: (event) => {
-        journal?.tell(event);
-        told.tell(event);
+        history?.record(event);
+        reporter.report(event);
       },
       cluster:
-        whom.config === null ? null : clusterOf(whom.options, output, { doing, taken, interrupt, config: whom.config }),
-      localFile: localFiles(playbook.file),
+        playHosts.config === null
+          ? null
+          : createPlaybookCluster(playHosts.options, output, { doing, taken, interrupt, config: playHosts.config }),
+      localFile: createLocalFileFinder(playbook.file),
       environment: process.env,
-      ask: answering(output),
+      ask: createPromptHandler(output),
     });
-    told.end();
-    logEnds(end);
-    return conclude(end, [...taken], interrupt.signal.aborted, output);
+    reporter.end();
+    logHostResults(end);
+    return printPlayResult(end, [...taken], interrupt.signal.aborted, output);
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
     const hints = [...taken].map((name) => `${name} stays drained`);
     throw new Failure(5, `${playbook.file}: in the value of a keyword: ${error.message}`, hints, { cause: error });
   } finally {
-    journal?.close(end);
-    told.end();
+    history?.close(end);
+    reporter.end();
     interrupt.end();
   }
 }
 
 /** Answers to vars_prompt, where somebody can be asked. */
-export function answering(output: Output): PlayOptions['ask'] {
+export function createPromptHandler(output: Output): PlayOptions['ask'] {
   return async (question) => {
-    if (canAsk(output)) return askSecret(`${question}: `);
+    if (canPrompt(output)) return promptSecret(`${question}: `);
     throw new Failure(5, `the playbook asks "${question}", and nobody can be asked here`, ['give the answer by -e']);
   };
 }
 
 /** @param taken - realservers that it has drained and not given back: perhaps as it should be, unless it was ended early */
-function conclude(
-  { hosts, ended, notBegun }: PlayEnd,
+function printPlayResult(
+  { hosts, ended, notBegun }: PlaybookOutcome,
   taken: readonly string[],
-  isBrokenOff: boolean,
+  isAborted: boolean,
   output: Output,
 ): number {
   const recaps = hosts.map(({ host, counts }) => ({ host, ...counts }));
   const outcomes: Outcome[] = [
-    ...hosts.map(({ outcome, code }) => (code === undefined ? outcome : outcomeOf(code))),
+    ...hosts.map(({ outcome, code }) => (code === undefined ? outcome : exitCodeToOutcome(code))),
     ...(ended === 'policy' ? ['policy' as const] : ended === 'stopped' ? ['interrupted' as const] : []),
   ];
-  const code = exitCodeOf(outcomes);
+  const code = toExitCode(outcomes);
   const drained = code === 0 ? [] : taken;
   output.event({ type: 'end', ended, hosts, notBegun, drained, code });
-  output.text(`\n${recapText(recaps, output.style)}`);
+  output.text(`\n${formatRecap(recaps, output.style)}`);
   for (const { host, failure } of hosts) if (failure !== null) output.error(`${host}: ${failure}`);
-  if (ended !== 'done') output.error(stopText(ended, notBegun));
+  if (ended !== 'done') output.error(formatStopReason(ended, notBegun));
   if (ended === 'stopped') {
-    const rest = isBrokenOff ? ', and what was broken off may still run there' : '';
+    const rest = isAborted ? ', and what was broken off may still run there' : '';
     output.note(`hint: what was done stands${rest}; the same lvsctl play does what is left`);
   }
   for (const name of drained) {
@@ -190,11 +201,11 @@ function conclude(
   return code;
 }
 
-function stopText(ended: Exclude<PlayEnd['ended'], 'done'>, notBegun: readonly string[]): string {
-  const why = {
+function formatStopReason(ended: Exclude<PlaybookOutcome['ended'], 'done'>, notBegun: readonly string[]): string {
+  const reason = {
     policy: 'more hosts have failed than the play allows',
     deserted: 'no host of the play can go on, and the plays behind it are not begun',
     stopped: 'interrupted',
   }[ended];
-  return `stopped: ${why}${notBegun.length === 0 ? '' : `; nothing was done to ${notBegun.join(', ')}`}`;
+  return `stopped: ${reason}${notBegun.length === 0 ? '' : `; nothing was done to ${notBegun.join(', ')}`}`;
 }

@@ -1,21 +1,21 @@
 /** `-e`: `key=value …`, JSON or YAML, or a file of it (`@vars.yml`). */
 import { readFileSync } from 'node:fs';
-import { readDocument } from '../../../model/config/parser/yaml-document.ts';
-import { problemLine } from '../../../model/config/problem.ts';
+import { parseYamlDocument } from '../../../model/config/parser/yaml-document.ts';
+import { formatProblem } from '../../../model/config/problem.ts';
 import { Failure } from '../../output/failure.ts';
 import type { Variables } from '../../playbook/definition/playbook.ts';
-import { splitWords } from '../../playbook/definition/split-command-line.ts';
-import { plain } from '../../playbook/parse/source-file.ts';
+import { splitCommandLine } from '../../playbook/definition/split-command-line.ts';
+import { toPlainValue } from '../../playbook/parse/source-file.ts';
 
 /** The last one wins. @throws Failure 5 */
-export function extraVars(given: readonly string[]): Variables {
-  return Object.assign({}, ...given.map(one));
+export function parseExtraVars(args: readonly string[]): Variables {
+  return Object.assign({}, ...args.map(parseExtraVarsArgument));
 }
 
-function one(text: string): Variables {
-  if (text.startsWith('@')) return mapping(read(text.slice(1)), text.slice(1));
-  if (/^\s*[{[]/.test(text)) return mapping(text, '-e');
-  const words = splitWords(text);
+function parseExtraVarsArgument(text: string): Variables {
+  if (text.startsWith('@')) return parseMapping(readVarsFile(text.slice(1)), text.slice(1));
+  if (/^\s*[{[]/.test(text)) return parseMapping(text, '-e');
+  const words = splitCommandLine(text);
   if (words === null) throw new Failure(5, `-e ${text}: a quote is not closed`);
   return Object.fromEntries(
     words.map((word) => {
@@ -26,7 +26,7 @@ function one(text: string): Variables {
   );
 }
 
-function read(file: string): string {
+function readVarsFile(file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch {
@@ -34,11 +34,11 @@ function read(file: string): string {
   }
 }
 
-function mapping(text: string, file: string): Variables {
-  const { root, findings } = readDocument(text, 'ansible');
+function parseMapping(text: string, file: string): Variables {
+  const { root, findings } = parseYamlDocument(text, 'ansible');
   const [first] = findings;
-  if (first !== undefined) throw new Failure(5, problemLine({ file, ...first }));
-  const value = root === null ? {} : plain(root);
+  if (first !== undefined) throw new Failure(5, formatProblem({ file, ...first }));
+  const value = root === null ? {} : toPlainValue(root);
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Variables;
   throw new Failure(5, `${file}: expected a mapping from names to values`);
 }

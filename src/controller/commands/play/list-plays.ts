@@ -1,8 +1,8 @@
 /** --list-hosts, --list-tasks and --list-tags: what a playbook would do, in Ansible's shape; nothing is connected to. */
-import type { Item, Play, Playbook } from '../../playbook/definition/playbook.ts';
-import { isWanted } from '../../playbook/run/tag-filter.ts';
+import type { Play, Playbook, PlayItem } from '../../playbook/definition/playbook.ts';
+import { isSelectedByTags } from '../../playbook/run/tag-filter.ts';
 
-export interface Chosen {
+export interface TagSelection {
   readonly tags: readonly string[] | null;
   readonly skipTags: readonly string[];
 }
@@ -14,34 +14,44 @@ export interface ListedPlay {
   readonly tags: readonly string[];
 }
 
-export function listed(playbook: Playbook, hostsOf: (play: Play) => readonly string[], chosen: Chosen): ListedPlay[] {
+export function listPlays(
+  playbook: Playbook,
+  getHosts: (play: Play) => readonly string[],
+  selection: TagSelection,
+): ListedPlay[] {
   return playbook.plays.map((play) => {
-    const tasks = play.sections.flat().flatMap((item) => tasksIn(item, chosen));
+    const tasks = play.sections.flat().flatMap((item) => listTasks(item, selection));
     const tags = [...new Set([...play.tags, ...tasks.flatMap((task) => task.tags)])].sort();
-    return { play: play.name ?? play.hosts, hosts: hostsOf(play), tasks, tags };
+    return { play: play.name ?? play.hosts, hosts: getHosts(play), tasks, tags };
   });
 }
 
-function tasksIn(item: Item, chosen: Chosen): { name: string; tags: readonly string[] }[] {
+function listTasks(item: PlayItem, selection: TagSelection): { name: string; tags: readonly string[] }[] {
   if (item.kind === 'block')
-    return [...item.block, ...item.rescue, ...item.always].flatMap((one) => tasksIn(one, chosen));
+    return [...item.block, ...item.rescue, ...item.always].flatMap((entry) => listTasks(entry, selection));
   const { tags } = item.settings;
-  if (item.kind === 'meta' || !isWanted(tags, chosen)) return [];
+  if (item.kind === 'meta' || !isSelectedByTags(tags, selection)) return [];
   if (item.kind === 'task') return [{ name: item.name ?? item.moduleName, tags }];
   return [{ name: item.name ?? `include_tasks: ${item.file}`, tags }];
 }
 
-export interface Wanted {
+export interface ListSections {
   readonly hosts: boolean;
   readonly tasks: boolean;
   readonly tags: boolean;
 }
 
-export function listText(file: string, plays: readonly ListedPlay[], { hosts, tasks, tags }: Wanted): string {
-  const parts = plays.map((one, index) => [
-    `  play #${index + 1} (${one.play})${tags || tasks ? `\tTAGS: [${one.tags.join(', ')}]` : ''}`,
-    ...(hosts ? [`    hosts (${one.hosts.length}):`, ...one.hosts.map((host) => `      ${host}`)] : []),
-    ...(tasks ? ['    tasks:', ...one.tasks.map((task) => `      ${task.name}\tTAGS: [${task.tags.join(', ')}]`)] : []),
+export function formatPlayList(
+  file: string,
+  plays: readonly ListedPlay[],
+  { hosts, tasks, tags }: ListSections,
+): string {
+  const parts = plays.map((play, index) => [
+    `  play #${index + 1} (${play.play})${tags || tasks ? `\tTAGS: [${play.tags.join(', ')}]` : ''}`,
+    ...(hosts ? [`    hosts (${play.hosts.length}):`, ...play.hosts.map((host) => `      ${host}`)] : []),
+    ...(tasks
+      ? ['    tasks:', ...play.tasks.map((task) => `      ${task.name}\tTAGS: [${task.tags.join(', ')}]`)]
+      : []),
   ]);
   return [`playbook: ${file}`, ...parts.flatMap((lines) => ['', ...lines])].join('\n');
 }

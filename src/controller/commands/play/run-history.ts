@@ -1,32 +1,32 @@
 /** Runs of playbooks in the journal of this machine: from it `--limit @failed` knows whom the last run of a playbook has failed on. */
 import { resolve } from 'node:path';
-import { failedLastTime, openJournal } from '../../cluster/run-history.ts';
+import { findLastFailedHosts as failedLastTime, openRunHistory } from '../../cluster/run-history.ts';
 import type { Playbook } from '../../playbook/definition/playbook.ts';
 import type { PlayEvent } from '../../playbook/run/play-events.ts';
-import type { PlayEnd } from '../../playbook/run/run-playbook.ts';
-import { operator } from '../context/director-session.ts';
+import type { PlaybookOutcome } from '../../playbook/run/run-playbook.ts';
+import { getOperatorId } from '../context/director-session.ts';
 
 /** In the place of a cluster's name. */
-function subjectOf({ file }: Playbook): string {
+function getHistoryKey({ file }: Playbook): string {
   return `playbook ${resolve(file)}`;
 }
 
 /** null: no earlier run of it is known here. */
-export function failedInLastPlay(playbook: Playbook): Promise<string[] | null> {
-  return failedLastTime(subjectOf(playbook));
+export function findLastFailedHosts(playbook: Playbook): Promise<string[] | null> {
+  return failedLastTime(getHistoryKey(playbook));
 }
 
-export interface PlayJournal {
-  tell(event: PlayEvent): void;
+export interface PlayHistory {
+  record(event: PlayEvent): void;
   /** @param end absent: it has ended by an error */
-  close(end?: PlayEnd): void;
+  close(end?: PlaybookOutcome): void;
 }
 
-export function openPlayJournal(playbook: Playbook, hosts: readonly string[]): PlayJournal {
-  const subject = subjectOf(playbook);
-  const journal = openJournal({ cluster: subject, why: subject, who: operator(), hosts });
+export function openPlayHistory(playbook: Playbook, hosts: readonly string[]): PlayHistory {
+  const historyKey = getHistoryKey(playbook);
+  const journal = openRunHistory({ cluster: historyKey, why: historyKey, who: getOperatorId(), hosts });
   return {
-    tell(event) {
+    record(event) {
       if (event.type === 'at') journal.write({ type: 'doing', host: event.host, what: event.task });
     },
     close(end) {

@@ -1,19 +1,20 @@
 /** Handlers that would never run, found before anything does: a service would go on with its old configuration, unnoticed. */
 import type { Problem } from '../../../model/config/problem.ts';
-import { closest } from '../../../model/config/suggest-name.ts';
-import type { Item, Play, Task } from '../../playbook/definition/playbook.ts';
+import { suggestName } from '../../../model/config/suggest-name.ts';
+import type { Play, PlayItem, Task } from '../../playbook/definition/playbook.ts';
 import { isTemplated } from '../../playbook/parse/keyword-reader.ts';
 
-export function handlerProblems({ sections, handlers }: Play): Problem[] {
+export function findHandlerProblems({ sections, handlers }: Play): Problem[] {
   const error = { expected: null, severity: 'error', suggestion: null } as const;
-  const unfit = handlers.filter(({ kind }) => kind === 'include' || kind === 'meta');
+  const unsupported = handlers.filter(({ kind }) => kind === 'include' || kind === 'meta');
   const message = 'include_tasks and meta are not supported as handlers: let several tasks listen to one name';
-  if (unfit.length > 0) return unfit.map(({ place }) => ({ ...place, ...error, path: 'handlers', message }));
+  if (unsupported.length > 0)
+    return unsupported.map(({ place }) => ({ ...place, ...error, path: 'handlers', message }));
   const known = handlers
-    .flatMap(certainTasks)
+    .flatMap(listStaticTasks)
     .flatMap(({ name, moduleName, listen }) => [name ?? moduleName, ...listen]);
   if (known.some(isTemplated)) return [];
-  return [...sections.flat(), ...handlers].flatMap(certainTasks).flatMap(({ notify, place }) =>
+  return [...sections.flat(), ...handlers].flatMap(listStaticTasks).flatMap(({ notify, place }) =>
     notify
       .map(String)
       .filter((name) => !isTemplated(name) && !known.includes(name))
@@ -22,15 +23,15 @@ export function handlerProblems({ sections, handlers }: Play): Problem[] {
         ...error,
         path: 'notify',
         message: `there is no handler '${name}'`,
-        suggestion: closest(name, known),
+        suggestion: suggestName(name, known),
       })),
   );
 }
 
 /** Without those of files that only may be meant. */
-function certainTasks(item: Item): Task[] {
+function listStaticTasks(item: PlayItem): Task[] {
   if (item.kind === 'task') return [item];
-  if (item.kind === 'block') return [...item.block, ...item.rescue, ...item.always].flatMap(certainTasks);
-  const isFixed = item.kind === 'include' && !isTemplated(String(item.file));
-  return isFixed ? [...item.files.values()].flat().flatMap(certainTasks) : [];
+  if (item.kind === 'block') return [...item.block, ...item.rescue, ...item.always].flatMap(listStaticTasks);
+  const isStatic = item.kind === 'include' && !isTemplated(String(item.file));
+  return isStatic ? [...item.files.values()].flat().flatMap(listStaticTasks) : [];
 }

@@ -1,25 +1,25 @@
 /** `--tags` and `--skip-tags` against the playbook: one that is misspelt would do nothing, or the very thing that was to be left out. */
-import { closest } from '../../../model/config/suggest-name.ts';
+import { suggestName } from '../../../model/config/suggest-name.ts';
 import { Failure } from '../../output/failure.ts';
-import type { Item, Playbook } from '../../playbook/definition/playbook.ts';
-import type { Chosen } from './list-plays.ts';
+import type { Playbook, PlayItem } from '../../playbook/definition/playbook.ts';
+import type { TagSelection } from './list-plays.ts';
 
-const SPECIAL = ['all', 'always', 'never', 'tagged', 'untagged'];
+const SPECIAL_TAGS = ['all', 'always', 'never', 'tagged', 'untagged'];
 
 /** @throws Failure 5 */
-export function checkTags({ plays }: Playbook, { tags, skipTags }: Chosen): void {
+export function checkTags({ plays }: Playbook, { tags, skipTags }: TagSelection): void {
   const items = plays.flatMap(({ sections, handlers }) => [...sections.flat(), ...handlers]);
-  const known = [...new Set([...items.flatMap(tagsOf), ...SPECIAL])];
+  const known = [...new Set([...items.flatMap(listTags), ...SPECIAL_TAGS])];
   const unknown = [...(tags ?? []), ...skipTags].find((tag) => tag !== '' && !known.includes(tag));
   if (unknown === undefined) return;
-  const guess = closest(unknown, known);
+  const guess = suggestName(unknown, known);
   throw new Failure(5, `no task has the tag '${unknown}'${guess === null ? '' : `; did you mean '${guess}'?`}`, [
     `there are ${known.join(', ')}`,
   ]);
 }
 
-function tagsOf(item: Item): readonly string[] {
-  if (item.kind === 'block') return [...item.block, ...item.rescue, ...item.always].flatMap(tagsOf);
+function listTags(item: PlayItem): readonly string[] {
+  if (item.kind === 'block') return [...item.block, ...item.rescue, ...item.always].flatMap(listTags);
   const included = item.kind === 'include' ? [...item.files.values()].flat() : [];
-  return [...item.settings.tags, ...included.flatMap(tagsOf)];
+  return [...item.settings.tags, ...included.flatMap(listTags)];
 }

@@ -1,17 +1,29 @@
 /** `lvsctl status`: VRRP states and IPVS tables of all directors, once or every second. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Command } from 'commander';
-import { timeText } from '../../../model/status/drain.ts';
-import { ratesIn } from '../../../model/status/rates.ts';
+import { formatUtcTime } from '../../../model/status/drain.ts';
+import { collectRates } from '../../../model/status/rates.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
-import { closeDirectors, openDirectors, reopenLost, type Watched, watch } from '../../cluster/poll-directors.ts';
-import { exitCodeOf, type Outcome } from '../../output/exit-code.ts';
+import {
+  closeDirectors,
+  openDirectors,
+  type PolledDirector,
+  pollDirectors,
+  reconnectDirectors,
+} from '../../cluster/poll-directors.ts';
+import { type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { type ClusterOptions, openCluster } from '../context/cluster.ts';
-import { untilInterrupted } from '../context/interrupt.ts';
-import { collected } from '../drain/drain-command.ts';
-import { documentOf, ofServices, type RatesByDirector, repainted, statusText } from './render.ts';
+import { runUntilInterrupted } from '../context/interrupt.ts';
+import { collectRepeated } from '../drain/drain-command.ts';
+import {
+  buildStatusDocument,
+  filterByServices,
+  formatStatus,
+  formatWatchFrame,
+  type RatesByDirector,
+} from './render.ts';
 
 interface StatusOptions extends ClusterOptions {
   readonly watch?: boolean;
@@ -29,14 +41,14 @@ Examples:
 \`lvsctl schema status\` prints the JSON Schema of --json.
 Exit codes: 0; 4 no director can be reached; 130 --watch was ended by ^C.`;
 
-const SECOND_MS = 1_000;
+const WATCH_INTERVAL_MS = 1_000;
 
 export function statusCommand(): Command {
   return new Command('status')
     .description('Prints VRRP states and IPVS tables of all directors. Exit code 4 if none of them can be reached.')
     .argument('[topology]', 'short for -t')
     .option('-w, --watch', 'again every second, until ^C')
-    .option('--service <name>', 'only the table of this service (may be repeated)', collected)
+    .option('--service <name>', 'only the table of this service (may be repeated)', collectRepeated)
     .option('--rates', 'connections, packets and bytes per second, as `ipvsadm -Ln --rate`')
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, command: Command) => {
@@ -48,7 +60,7 @@ export function statusCommand(): Command {
 async function status(options: StatusOptions): Promise<number> {
   const output = createOutput(options);
   const { config, targets, connect } = await openCluster(options);
-  const unknown = options.service?.filter((name) => !config.services.some((one) => one.name === name)) ?? [];
+  const unknown = options.service?.filter((name) => !config.services.some((service) => service.name === name)) ?? [];
   if (unknown.length > 0) {
     const known = config.services.map(({ name }) => name).join(', ');
     throw new Failure(5, `the topology has no service ${unknown.join(', ')}`, [`it has ${known}`]);
@@ -57,17 +69,17 @@ async function status(options: StatusOptions): Promise<number> {
     targets.filter(({ wanted }) => wanted.director !== null),
     connect,
   );
-  const reader = new Reader(watched, options);
-  const show = (): void => print(config.cluster, reader, output, options.watch ?? false);
+  const poller = new StatusPoller(watched, options);
+  const show = (): void => print(config.cluster, poller, output, options.watch ?? false);
   try {
-    await reader.read();
+    await poller.read();
     show();
-    if (!options.watch) return exitCodeOf(outcomesOf(watched, reader.views));
-    return await untilInterrupted(async (signal) => {
+    if (!options.watch) return toExitCode(getStatusOutcomes(watched, poller.views));
+    return await runUntilInterrupted(async (signal) => {
       while (!signal.aborted) {
-        await pause(SECOND_MS, undefined, { signal }).catch(() => undefined);
-        reopenLost(watched, connect, signal);
-        if (!signal.aborted) await Promise.race([reader.read(), aborted(signal)]);
+        await pause(WATCH_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
+        reconnectDirectors(watched, connect, signal);
+        if (!signal.aborted) await Promise.race([poller.read(), waitForAbort(signal)]);
         if (!signal.aborted) show();
       }
     });
@@ -76,48 +88,48 @@ async function status(options: StatusOptions): Promise<number> {
   }
 }
 
-function aborted(signal: AbortSignal): Promise<void> {
+function waitForAbort(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
 }
 
 /** Looks again and again. */
-class Reader {
-  readonly #watched: readonly Watched[];
+class StatusPoller {
+  readonly #watched: readonly PolledDirector[];
   readonly #options: StatusOptions;
   views: readonly DirectorView[] = [];
 
-  constructor(watched: readonly Watched[], options: StatusOptions) {
+  constructor(watched: readonly PolledDirector[], options: StatusOptions) {
     this.#watched = watched;
     this.#options = options;
   }
 
   async read(): Promise<void> {
-    const views = await watch(this.#watched);
+    const views = await pollDirectors(this.#watched);
     const { service } = this.#options;
-    this.views = service === undefined ? views : views.map((view) => ofServices(view, service));
+    this.views = service === undefined ? views : views.map((view) => filterByServices(view, service));
   }
 
   get rates(): RatesByDirector {
     if (!this.#options.rates) return new Map();
     return new Map(
       this.views.flatMap(({ director, state }) =>
-        state === null ? [] : [[director, ratesIn(state.ipvs.services)] as const],
+        state === null ? [] : [[director, collectRates(state.ipvs.services)] as const],
       ),
     );
   }
 }
 
 /** A director that is down is what status is there to show; only if nobody answers has it nothing to say. */
-function outcomesOf(watched: readonly Watched[], views: readonly DirectorView[]): Outcome[] {
+function getStatusOutcomes(watched: readonly PolledDirector[], views: readonly DirectorView[]): Outcome[] {
   if (views.some(({ state, foreign }) => state !== null || foreign !== undefined)) return ['done'];
   const kinds = watched.map(({ failure }) => failure?.kind ?? 'failed');
   return kinds.length === 0 ? ['done'] : kinds;
 }
 
-function print(cluster: string, { views, rates }: Reader, output: Output, again: boolean): void {
-  const document = documentOf(cluster, views, rates);
-  if (again) output.event(document);
+function print(cluster: string, { views, rates }: StatusPoller, output: Output, isWatching: boolean): void {
+  const document = buildStatusDocument(cluster, views, rates);
+  if (isWatching) output.event(document);
   else output.document(document);
-  const text = `${again ? `${timeText(Date.now())} UTC\n` : ''}${statusText(views, rates, output)}`;
-  output.text(again && process.stdout.isTTY ? repainted(text, process.stdout) : text);
+  const text = `${isWatching ? `${formatUtcTime(Date.now())} UTC\n` : ''}${formatStatus(views, rates, output)}`;
+  output.text(isWatching && process.stdout.isTTY ? formatWatchFrame(text, process.stdout) : text);
 }

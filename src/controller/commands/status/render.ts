@@ -1,74 +1,87 @@
 /** What `status` shows: tables without borders, so that grep, awk and people can read them. Pure. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { drainRows } from '../../../model/status/drain.ts';
-import { failingRows } from '../../../model/status/failing-checks.ts';
-import { type RatedService, ratesText } from '../../../model/status/rates.ts';
-import { policyNotes } from '../../../model/status/service-policy.ts';
+import { buildDrainRows } from '../../../model/status/drain.ts';
+import { buildFailingCheckRows } from '../../../model/status/failing-checks.ts';
+import { formatRates, type RatedService } from '../../../model/status/rates.ts';
+import { formatPolicyNotes } from '../../../model/status/service-policy.ts';
 import type { StatusDocument } from '../../../model/status/status-document.ts';
-import { alarmsOf, type DirectorView, ipvsText, vrrpRows } from '../../../model/status/status-tables.ts';
-import { printable } from '../../output/escape-control.ts';
+import {
+  buildVrrpRows,
+  collectClusterAlarms,
+  type DirectorView,
+  formatIpvsTable,
+} from '../../../model/status/status-tables.ts';
+import { escapeControlChars } from '../../output/escape-control.ts';
 import type { Output } from '../../output/output.ts';
-import { table } from '../../output/table.ts';
-import { widthOf } from '../../tui/layout/text-width.ts';
+import { formatTable } from '../../output/table.ts';
+import { getTextWidth } from '../../tui/layout/text-width.ts';
 
 /** Of each director that has been read twice. */
 export type RatesByDirector = ReadonlyMap<string, readonly RatedService[]>;
 
-export function documentOf(cluster: string, views: readonly DirectorView[], rated: RatesByDirector): StatusDocument {
+export function buildStatusDocument(
+  cluster: string,
+  views: readonly DirectorView[],
+  ratesByDirector: RatesByDirector,
+): StatusDocument {
   return {
     schema: 1,
     cluster,
     directors: views.map(({ director, state, silence, foreign }) => {
-      const rates = rated.get(director);
+      const rates = ratesByDirector.get(director);
       return {
         director,
         state,
         unreadable: silence,
         speaks: foreign?.program ?? (state === null ? null : 'lvs-agent'),
-        ...(rates === undefined ? {} : { rates: rates.map(plainRates) }),
+        ...(rates === undefined ? {} : { rates: rates.map(toRatesDocument) }),
       };
     }),
-    alarms: alarmsOf(views),
+    alarms: collectClusterAlarms(views),
   };
 }
 
-function plainRates({ rates, destinations }: RatedService) {
-  return { total: rates, destinations: destinations.map((one) => one.rates) };
+function toRatesDocument({ rates, destinations }: RatedService) {
+  return { total: rates, destinations: destinations.map((destination) => destination.rates) };
 }
 
-export function statusText(views: readonly DirectorView[], rated: RatesByDirector, { style }: Output): string {
-  const rows = vrrpRows(views);
-  const [drains, failing] = [drainRows(views), failingRows(views)];
-  const alarms = alarmsOf(views);
+export function formatStatus(
+  views: readonly DirectorView[],
+  ratesByDirector: RatesByDirector,
+  { style }: Output,
+): string {
+  const rows = buildVrrpRows(views);
+  const [drains, failing] = [buildDrainRows(views), buildFailingCheckRows(views)];
+  const alarms = collectClusterAlarms(views);
   // A director without a state is among the alarms.
   const tables = views.flatMap(({ director, state }) => {
     if (state === null) return [];
-    const about = `generation ${state.config.generation}, lvs-agent ${state.version}`;
-    const rates = rated.get(director);
-    const ipvs = rates === undefined ? ipvsText(state.ipvs.services) : ratesText(rates);
-    return [[`${style.bold(director)} (${about})`, ipvs, ...policyNotes(state)].join('\n')];
+    const details = `generation ${state.config.generation}, lvs-agent ${state.version}`;
+    const rates = ratesByDirector.get(director);
+    const ipvs = rates === undefined ? formatIpvsTable(state.ipvs.services) : formatRates(rates);
+    return [[`${style.bold(director)} (${details})`, ipvs, ...formatPolicyNotes(state)].join('\n')];
   });
   const foreign = views.flatMap((view) =>
     view.foreign === undefined ? [] : [`${style.bold(view.director)}: ${view.foreign.program} (not managed yet)`],
   );
   return [
-    ...(rows.length > 1 ? [table(rows)] : []),
+    ...(rows.length > 1 ? [formatTable(rows)] : []),
     ...tables,
     ...foreign,
-    ...(drains.length > 1 ? [table(drains)] : []),
-    ...(failing.length > 1 ? [table(failing.map((row) => row.map(quoted)))] : []),
-    ...(alarms.length > 0 ? [alarms.map((alarm) => `${style.bad('!')} ${quoted(alarm)}`).join('\n')] : []),
+    ...(drains.length > 1 ? [formatTable(drains)] : []),
+    ...(failing.length > 1 ? [formatTable(failing.map((row) => row.map(sanitize)))] : []),
+    ...(alarms.length > 0 ? [alarms.map((alarm) => `${style.bad('!')} ${sanitize(alarm)}`).join('\n')] : []),
   ].join('\n\n');
 }
 
 /** It may have words of whoever answered a check. */
-function quoted(text: string): string {
-  return printable(text.replaceAll(/\s+/g, ' '));
+function sanitize(text: string): string {
+  return escapeControlChars(text.replaceAll(/\s+/g, ' '));
 }
 
 /** Only what is of these services; VRRP and alarms stay whole. */
-export function ofServices(view: DirectorView, names: readonly string[]): DirectorView {
+export function filterByServices(view: DirectorView, names: readonly string[]): DirectorView {
   if (view.state === null) return view;
   const has = (name: string | null): boolean => name !== null && names.includes(name);
   const { ipvs, checks, policies, overrides } = view.state;
@@ -86,12 +99,12 @@ export function ofServices(view: DirectorView, names: readonly string[]): Direct
  * From the top of the screen, over what is there: no mode of the terminal is changed, so none has to be put back. Long lines take
  * several rows, and one row too many would scroll the first away. A terminal that does not know its size says 0.
  */
-export function repainted(text: string, size: { readonly columns: number; readonly rows: number }): string {
+export function formatWatchFrame(text: string, size: { readonly columns: number; readonly rows: number }): string {
   const [columns, rows] = [size.columns || 80, size.rows || 24];
   const lines = text.split('\n');
   let used = 0;
   const fitting = lines.filter((line) => {
-    used += Math.max(1, Math.ceil(widthOf(line) / columns));
+    used += Math.max(1, Math.ceil(getTextWidth(line) / columns));
     return used <= rows - 2;
   });
   const shown = used < rows ? lines : [...fitting, '…'];

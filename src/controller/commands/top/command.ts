@@ -5,15 +5,15 @@ import { Command } from 'commander';
 import { LiveDirector } from '../../cluster/live-director.ts';
 import { Failure } from '../../output/failure.ts';
 import { readRuns } from '../../output/run-log.ts';
-import { speaksUtf8, wantsColor } from '../../output/style.ts';
-import { newCluster } from '../../tui/data/live-cluster.ts';
-import { themeFor } from '../../tui/layout/theme.ts';
+import { isUtf8Locale, shouldUseColor } from '../../output/style.ts';
+import { createLiveCluster } from '../../tui/data/live-cluster.ts';
+import { createTheme } from '../../tui/layout/theme.ts';
 import { Store } from '../../tui/state/store.ts';
-import { initialUi, keptOf } from '../../tui/state/ui-state.ts';
+import { createUiState, toPreferences } from '../../tui/state/ui-state.ts';
 import { type ClusterOptions, openCluster } from '../context/cluster.ts';
-import { askConnections } from './connection-poller.ts';
-import { carryOut } from './execute-operation.ts';
-import { keptPath, readKept, writeKept } from './preferences-file.ts';
+import { startConnectionPoller } from './connection-poller.ts';
+import { executeOperation } from './execute-operation.ts';
+import { getPreferencesPath, readPreferences, writePreferences } from './preferences-file.ts';
 
 interface TopOptions extends ClusterOptions {
   readonly ascii?: boolean;
@@ -45,10 +45,10 @@ export function topCommand(): Command {
 }
 
 /** Half a second more than once a second is asked for costs nobody anything. */
-const RUNS_MS = 1_000;
+const RUNS_POLL_INTERVAL_MS = 1_000;
 
 /** Of what is alive, so much garbage may come on top before it is collected. */
-const GARBAGE_PERCENT = 150;
+const HEAP_GROWING_PERCENT = 150;
 
 /**
  * V8 collects the next time when the heap has grown by a share of what was alive the last time: that was while a big topology was being
@@ -62,18 +62,18 @@ function collectGarbage(): void {
 
 async function top(options: TopOptions): Promise<number> {
   checkTerminal();
-  setFlagsFromString(`--heap-growing-percent=${GARBAGE_PERCENT}`);
+  setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
   const { config, targets, connect } = await openCluster(options);
   const names = config.directors.map(({ name }) => name);
-  const path = keptPath(config.cluster);
-  const kept = readKept(path);
+  const path = getPreferencesPath(config.cluster);
+  const preferences = readPreferences(path);
   const now = (): number => performance.now();
-  const isAscii = options.ascii ?? !speaksUtf8(process.env);
-  const theme = themeFor({ color: wantsColor(true, options.color ?? true, process.env), ascii: isAscii });
+  const isAscii = options.ascii ?? !isUtf8Locale(process.env);
+  const theme = createTheme({ color: shouldUseColor(true, options.color ?? true, process.env), ascii: isAscii });
   const store = new Store(
     {
-      cluster: newCluster(config.cluster, names),
-      ui: initialUi(kept),
+      cluster: createLiveCluster(config.cluster, names),
+      ui: createUiState(preferences),
       nowMs: now(),
       theme,
       connections: null,
@@ -84,31 +84,37 @@ async function top(options: TopOptions): Promise<number> {
   );
   const directors = targets
     .filter(({ wanted }) => wanted.director !== null)
-    .map((target) => new LiveDirector(target, connect, { everyMs: kept.everyMs, onNews: (news) => store.hear(news) }));
+    .map(
+      (target) =>
+        new LiveDirector(target, connect, {
+          everyMs: preferences.everyMs,
+          onUpdate: (update) => store.applyUpdate(update),
+        }),
+    );
   collectGarbage();
   for (const director of directors) void director.follow();
   const unsubscribe = store.subscribe(() => {
     for (const director of directors) director.pace(store.model().ui.everyMs);
   });
-  const connections = askConnections(store, directors);
+  const connections = startConnectionPoller(store, directors);
   const runs = setInterval(() => {
     if (store.model().ui.place.view === 'runs') store.set({ runs: readRuns() });
-  }, RUNS_MS);
+  }, RUNS_POLL_INTERVAL_MS);
   try {
     const { runTop } = await import('../../tui/run-top.tsx');
     return await runTop({
       store,
       isAscii,
       isSpoken: options.screenReader ?? process.env['INK_SCREEN_READER'] === 'true',
-      refresh: () => connections.ask(),
-      carryOut: (order) => carryOut(order, options, directors),
+      refresh: () => connections.poll(),
+      executeOperation: (order) => executeOperation(order, options, directors),
     });
   } finally {
     unsubscribe();
     connections.end();
     clearInterval(runs);
-    writeKept(path, keptOf(store.model().ui));
-    await Promise.all(directors.map((one) => one.end()));
+    writePreferences(path, toPreferences(store.model().ui));
+    await Promise.all(directors.map((director) => director.end()));
   }
 }
 
@@ -116,6 +122,6 @@ async function top(options: TopOptions): Promise<number> {
 function checkTerminal(): void {
   const isDumb = process.env['TERM'] === 'dumb';
   if (process.stdout.isTTY && process.stdin.isTTY && !isDumb) return;
-  const why = isDumb ? 'TERM is dumb, which cannot be drawn on' : 'this is no terminal';
-  throw new Failure(5, `lvsctl top needs a terminal: ${why}`, ['`lvsctl status --watch` tells the same in lines']);
+  const reason = isDumb ? 'TERM is dumb, which cannot be drawn on' : 'this is no terminal';
+  throw new Failure(5, `lvsctl top needs a terminal: ${reason}`, ['`lvsctl status --watch` tells the same in lines']);
 }

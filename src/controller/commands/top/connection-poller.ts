@@ -2,38 +2,38 @@
 
 import { type ConnectionReport, connectionReport } from '../../../model/status/connection-report.ts';
 import type { LiveDirector } from '../../cluster/live-director.ts';
-import { createAgentClient, dialThrough } from '../../transport/agent-client/client.ts';
+import { createAgentClient, createDialer } from '../../transport/agent-client/client.ts';
 import type { Store } from '../../tui/state/store.ts';
 
-const EVERY_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 
-export function askConnections(store: Store, directors: readonly LiveDirector[]) {
-  let askedMs = Number.NEGATIVE_INFINITY;
-  let isAsking = false;
-  const ask = async (): Promise<void> => {
-    if (isAsking || store.model().ui.place.view !== 'connections') return;
-    isAsking = true;
-    askedMs = performance.now();
-    const answers = await Promise.allSettled(directors.map(reportOf));
-    isAsking = false;
+export function startConnectionPoller(store: Store, directors: readonly LiveDirector[]) {
+  let lastPollMs = Number.NEGATIVE_INFINITY;
+  let isPolling = false;
+  const poll = async (): Promise<void> => {
+    if (isPolling || store.model().ui.place.view !== 'connections') return;
+    isPolling = true;
+    lastPollMs = performance.now();
+    const results = await Promise.allSettled(directors.map(fetchConnectionReport));
+    isPolling = false;
     const reports = new Map<string, ConnectionReport>();
     const silent = new Map<string, string>();
-    for (const [index, answer] of answers.entries()) {
+    for (const [index, result] of results.entries()) {
       const name = directors[index]?.name ?? '';
-      if (answer.status === 'fulfilled') reports.set(name, answer.value);
-      else silent.set(name, (answer.reason as Error).message);
+      if (result.status === 'fulfilled') reports.set(name, result.value);
+      else silent.set(name, (result.reason as Error).message);
     }
     store.set({ connections: { reports, silent } });
   };
   const timer = setInterval(() => {
-    if (performance.now() - askedMs >= EVERY_MS) void ask();
+    if (performance.now() - lastPollMs >= POLL_INTERVAL_MS) void poll();
   }, 250);
-  return { ask: () => void ask(), end: () => clearInterval(timer) };
+  return { poll: () => void poll(), end: () => clearInterval(timer) };
 }
 
-async function reportOf({ name, connection }: LiveDirector): Promise<ConnectionReport> {
+async function fetchConnectionReport({ name, connection }: LiveDirector): Promise<ConnectionReport> {
   if (connection === null) throw new Error('not reached');
-  const { status, json } = await createAgentClient(name, dialThrough(connection)).request('GET', '/v1/connections');
+  const { status, json } = await createAgentClient(name, createDialer(connection)).request('GET', '/v1/connections');
   if (status === 404)
     throw new Error('its agent is of an earlier release, which does not tell; lvsctl apply renews it');
   return connectionReport.parse(json);

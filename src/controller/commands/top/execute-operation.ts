@@ -1,51 +1,51 @@
 /** What is done from the screen of `lvsctl top` is done by the commands that a person would type, with all that they check. */
 import { execFile } from 'node:child_process';
-import { directorAgent } from '../../cluster/director-agent.ts';
+import { createDirectorAgent } from '../../cluster/director-agent.ts';
 import type { LiveDirector } from '../../cluster/live-director.ts';
-import type { Order } from '../../tui/state/operation-dialogs.ts';
+import type { ClusterOperation } from '../../tui/state/operation-dialogs.ts';
 import type { ClusterOptions } from '../context/cluster.ts';
-import { operator } from '../context/director-session.ts';
-import { topologyPath } from '../context/topology.ts';
+import { getOperatorId } from '../context/director-session.ts';
+import { getTopologyPath } from '../context/topology.ts';
 
 /** The words of the command that does it. */
-export function wordsFor(order: Exclude<Order, { deed: 'weight' }>): string[] {
+export function buildCommandArgs(order: Exclude<ClusterOperation, { deed: 'weight' }>): string[] {
   if (order.deed === 'failover') return ['failover', order.instance, '--no-wait'];
   const where = order.service === null ? [] : ['--service', order.service];
   return [order.deed, ...order.realservers, ...where];
 }
 
 /** @returns one sentence; never rejects */
-export async function carryOut(
-  order: Order,
+export async function executeOperation(
+  order: ClusterOperation,
   options: ClusterOptions,
   directors: readonly LiveDirector[],
 ): Promise<string> {
   if (order.deed === 'weight') return await setWeight(order, directors);
-  const words = wordsFor(order);
+  const commandArgs = buildCommandArgs(order);
   const inventory = options.inventory === undefined ? [] : ['-i', options.inventory];
-  const args = [process.argv[1] ?? '', '--no-color', '-t', topologyPath(options), ...inventory, ...words];
+  const args = [process.argv[1] ?? '', '--no-color', '-t', getTopologyPath(options), ...inventory, ...commandArgs];
   return await new Promise((resolve) => {
     execFile(process.execPath, args, { timeout: 120_000 }, (error, stdout, stderr) => {
-      const said = (error === null ? stdout : stderr).trim().split('\n');
-      const found = error === null ? said.at(-1) : (said.find((line) => line.includes('error:')) ?? said.at(-1));
-      resolve(`${words.join(' ')}: ${found?.replace('error: ', '') || 'done'}`);
+      const lines = (error === null ? stdout : stderr).trim().split('\n');
+      const found = error === null ? lines.at(-1) : (lines.find((line) => line.includes('error:')) ?? lines.at(-1));
+      resolve(`${commandArgs.join(' ')}: ${found?.replace('error: ', '') || 'done'}`);
     });
   });
 }
 
 async function setWeight(
-  { realservers, service, weight }: Extract<Order, { deed: 'weight' }>,
+  { realservers, service, weight }: Extract<ClusterOperation, { deed: 'weight' }>,
   directors: readonly LiveDirector[],
 ): Promise<string> {
-  const body = { realservers, services: [service], weight, owner: operator() };
-  const told = await Promise.all(
+  const body = { realservers, services: [service], weight, owner: getOperatorId() };
+  const results = await Promise.all(
     directors.map(async ({ name, connection }) => {
       if (connection === null) return `${name} is not reached, and learns it from the others`;
-      return await directorAgent(name, connection)
+      return await createDirectorAgent(name, connection)
         .post('/v1/weight', body)
         .then(() => `${name} does it`)
         .catch((error: Error) => error.message);
     }),
   );
-  return `weight ${weight} for ${realservers.join(', ')}: ${told.join('; ')}`;
+  return `weight ${weight} for ${realservers.join(', ')}: ${results.join('; ')}`;
 }

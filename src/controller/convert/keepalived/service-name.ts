@@ -1,5 +1,5 @@
 /** What a virtual_server, which has no name, is called in the topology. */
-import type { Listener } from './import/listeners.ts';
+import type { KeepalivedListener } from './import/listeners.ts';
 import type { Statement } from './import/statement-parser.ts';
 
 const WELL_KNOWN: Readonly<Record<string, string>> = {
@@ -21,18 +21,18 @@ const WELL_KNOWN: Readonly<Record<string, string>> = {
   '8080/tcp': 'http-alt',
 };
 
-export function nameOf(
+export function chooseServiceName(
   { words }: Statement,
-  [first]: readonly Listener[],
+  [first]: readonly KeepalivedListener[],
   protocol: string,
   mark: number | null,
 ): string {
   if (mark !== null) return `mark-${mark}`;
   if (words[1] === 'group') return words[2] ?? '';
-  return usualName(first?.port, protocol);
+  return getDefaultServiceName(first?.port, protocol);
 }
 
 /** Of what listens on one port: `http`, `tcp-8443`, `udp-any`. */
-export function usualName(port: number | undefined, protocol: string): string {
+export function getDefaultServiceName(port: number | undefined, protocol: string): string {
   return WELL_KNOWN[`${port}/${protocol}`] ?? `${protocol}-${port === 0 ? 'any' : port}`;
 }

@@ -4,13 +4,13 @@
  * too, by its ExecStop: PartOf would restart the VRRP process whenever systemd starts a crashed agent again (systemd queues
  * a restart for that), and PropagatesStopTo needs systemd 249.
  */
-import { PATHS } from './managed-file.ts';
+import { MANAGED_PATHS } from './managed-file.ts';
 
 export const AGENT_UNIT = 'lvs-agent.service';
 export const VRRP_UNIT = 'lvs-vrrp.service';
 export const SCRIPT_USER = 'lvs-script';
 
-export const AGENT = {
+export const AGENT_PATHS = {
   root: '/opt/lvs-agent',
   releases: '/opt/lvs-agent/releases',
   current: '/opt/lvs-agent/current',
@@ -21,7 +21,7 @@ export const AGENT = {
   controlSocket: '/run/lvs-agent/control.sock',
   vrrpSocket: '/run/lvs-agent/vrrp.sock',
   /** Kernel settings that the agent has changed for a while. */
-  lentSysctls: '/run/lvs-agent/sysctls.json',
+  temporarySysctls: '/run/lvs-agent/sysctls.json',
   /** Its presence at SIGTERM means: for good, so give the addresses away. */
   handover: '/run/lvs-agent/handover',
 } as const;
@@ -30,7 +30,7 @@ export const AGENT = {
  * What both units share. Memory stays writable and executable (the JIT), the runtime folder outlives both (the other one's
  * socket is in it), and a unit that dies is started again for ever.
  */
-const SHARED = `Restart=always
+const SHARED_UNIT_SETTINGS = `Restart=always
 RestartSec=100ms
 RuntimeDirectory=lvs-agent
 RuntimeDirectoryMode=0700
@@ -58,17 +58,17 @@ RestrictAddressFamilies=AF_UNIX AF_NETLINK AF_PACKET AF_INET AF_INET6`;
  * ExecStop runs at a restart too; the list of jobs tells a stop, which leaves a mark, from a restart, after which the next
  * process adopts what is there. It does not run when the process dies.
  */
-function atStopOf(unit: string, more = ''): string {
+function buildStopScript(unit: string, extraCommands = ''): string {
   const job = `${unit.replace('.', '[.]')} +(re)?start`;
-  return `systemctl list-jobs --no-legend | grep -Eq "${job}" || { : >${AGENT.handover}${more}; }`;
+  return `systemctl list-jobs --no-legend | grep -Eq "${job}" || { : >${AGENT_PATHS.handover}${extraCommands}; }`;
 }
 
 /** Without the unit's sandbox (`+`): to set that up again for a moment takes a director longer than all the rest of a stop. */
-function shell(script: string): string {
+function toUnsandboxedCommand(script: string): string {
   return `+/bin/sh -c '${script}'`;
 }
 
-export function agentUnitBody(): string {
+export function renderAgentUnit(): string {
   return `[Unit]
 Description=LVS agent: health checks, IPVS and the control socket
 After=network.target systemd-modules-load.service systemd-sysctl.service
@@ -83,9 +83,9 @@ TimeoutStartSec=60
 TimeoutStopSec=20
 # Commands of notify get the time that the agent gives them; it ends them itself.
 KillMode=mixed
-ExecStartPre=-+${PATHS.directorScript}
-ExecStart=${AGENT.current}/node ${AGENT.current}/agent.mjs --config ${AGENT.config} --socket ${AGENT.controlSocket} --vrrp-socket ${AGENT.vrrpSocket}
-ExecStop=${shell(atStopOf(AGENT_UNIT, `; systemctl stop --no-block ${VRRP_UNIT}`))}
+ExecStartPre=-+${MANAGED_PATHS.directorScript}
+ExecStart=${AGENT_PATHS.current}/node ${AGENT_PATHS.current}/agent.mjs --config ${AGENT_PATHS.config} --socket ${AGENT_PATHS.controlSocket} --vrrp-socket ${AGENT_PATHS.vrrpSocket}
+ExecStop=${toUnsandboxedCommand(buildStopScript(AGENT_UNIT, `; systemctl stop --no-block ${VRRP_UNIT}`))}
 RestrictRealtime=yes
 # IPVS, raw sockets and low ports; starting scripts as ${SCRIPT_USER} (they keep none of these) and ending them.
 CapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_RAW CAP_NET_BIND_SERVICE CAP_SETUID CAP_SETGID CAP_SETPCAP CAP_KILL
@@ -93,7 +93,7 @@ CapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_RAW CAP_NET_BIND_SERVICE CAP_SETUID 
 ReadWritePaths=-/proc/sys/net/ipv4/vs
 # Raised for the moment in which the kernel's sync daemon starts.
 ReadWritePaths=-/proc/sys/net/core/rmem_max
-${SHARED}
+${SHARED_UNIT_SETTINGS}
 
 [Install]
 WantedBy=multi-user.target
@@ -116,7 +116,7 @@ export const VRRP_NODE_OPTIONS = [
  * gap. Real time is bounded: a loop that runs wild is killed rather than left to freeze a processor. SIGTERM goes to twin
  * alone, which passes it on once.
  */
-export function vrrpUnitBody(): string {
+export function renderVrrpUnit(): string {
   return `[Unit]
 Description=LVS agent: VRRP
 After=network.target
@@ -130,18 +130,18 @@ WatchdogSec=10
 TimeoutStartSec=60
 # A hand-over takes 5 s at most.
 TimeoutStopSec=10
-ExecStartPre=-/bin/rm -f ${AGENT.handover}
-ExecStart=${AGENT.current}/twin ${AGENT.current}/node ${VRRP_NODE_OPTIONS.join(' ')} ${AGENT.current}/vrrp.mjs --config ${AGENT.config} --socket ${AGENT.vrrpSocket} --in-turn
+ExecStartPre=-/bin/rm -f ${AGENT_PATHS.handover}
+ExecStart=${AGENT_PATHS.current}/twin ${AGENT_PATHS.current}/node ${VRRP_NODE_OPTIONS.join(' ')} ${AGENT_PATHS.current}/vrrp.mjs --config ${AGENT_PATHS.config} --socket ${AGENT_PATHS.vrrpSocket} --in-turn
 ExecReload=/bin/kill -HUP $MAINPID
 # Mostly lvs-agent has left the mark. What looks for itself must not keep the unit's priority: on one processor the kernel's
 # own thread for packets (ksoftirqd, ordinary priority) would wait for it.
-ExecStop=${shell(`[ -e ${AGENT.handover} ] || { chrt -o -p 0 $$$$; ${atStopOf(VRRP_UNIT)}; }`)}
+ExecStop=${toUnsandboxedCommand(`[ -e ${AGENT_PATHS.handover} ] || { chrt -o -p 0 $$$$; ${buildStopScript(VRRP_UNIT)}; }`)}
 CPUSchedulingPolicy=rr
 CPUSchedulingPriority=50
 LimitRTPRIO=50
 LimitRTTIME=10s
 OOMScoreAdjust=-900
 CapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_RAW
-${SHARED}
+${SHARED_UNIT_SETTINGS}
 `;
 }

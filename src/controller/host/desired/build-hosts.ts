@@ -1,37 +1,37 @@
 /** Config → every host of the cluster, each with all that it shall be. A name that is both director and realserver is one host. */
 import type { Config } from '../../../model/config/config.ts';
-import { NOTHING_PLACED, type Wanted } from './desired-host.ts';
-import { directorParts } from './director-state.ts';
-import { realserverParts } from './realserver-state.ts';
+import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from './desired-host.ts';
+import { buildDirectorRequirements } from './director-state.ts';
+import { buildRealserverRequirements } from './realserver-state.ts';
 
 /** Directors first, each group in the order of the topology. */
-export function wantedHosts(config: Config): Wanted[] {
+export function buildDesiredHosts(config: Config): DesiredHost[] {
   const names = new Set([...config.directors, ...config.realservers].map(({ name }) => name));
-  return [...names].map((name) => wantedHost(config, name));
+  return [...names].map((name) => buildDesiredHost(config, name));
 }
 
-function wantedHost(config: Config, name: string): Wanted {
-  const director = config.directors.find((one) => one.name === name);
-  const realserver = config.realservers.find((one) => one.name === name);
-  const balances = director && directorParts(config, director);
-  const serves = realserver && realserverParts(config, realserver);
+function buildDesiredHost(config: Config, name: string): DesiredHost {
+  const director = config.directors.find((candidate) => candidate.name === name);
+  const realserver = config.realservers.find((candidate) => candidate.name === name);
+  const asDirector = director && buildDirectorRequirements(config, director);
+  const asRealserver = realserver && buildRealserverRequirements(config, realserver);
   return {
     host: name,
     cluster: config.cluster,
-    director: balances?.director ?? null,
-    modules: [...(balances?.modules ?? []), ...(serves?.modules ?? [])],
-    sysctls: { ...serves?.sysctls, ...balances?.sysctls },
+    director: asDirector?.director ?? null,
+    modules: [...(asDirector?.modules ?? []), ...(asRealserver?.modules ?? [])],
+    sysctls: { ...asRealserver?.sysctls, ...asDirector?.sysctls },
     // A director takes the VIP by VRRP and delivers to itself locally; a silent copy on lo would answer before IPVS does.
-    placed: balances ? NOTHING_PLACED : (serves?.placed ?? NOTHING_PLACED),
-    serves: balances ? [] : (serves?.serves ?? []),
-    inbound: [...(balances?.inbound ?? []), ...(serves?.inbound ?? [])],
+    placed: asDirector ? EMPTY_REALSERVER_NETWORK : (asRealserver?.placed ?? EMPTY_REALSERVER_NETWORK),
+    serves: asDirector ? [] : (asRealserver?.serves ?? []),
+    inbound: [...(asDirector?.inbound ?? []), ...(asRealserver?.inbound ?? [])],
     opens: config.firewall === 'manage',
     stillOpen: [],
-    onLink: balances ? directlyReached(config, name) : [],
+    onLink: asDirector ? listOnLinkRealservers(config, name) : [],
   };
 }
 
-function directlyReached(config: Config, director: string) {
+function listOnLinkRealservers(config: Config, director: string) {
   const addresses = config.services
     .filter(({ mode }) => mode === 'dr')
     .flatMap(({ realservers }) => realservers.filter(({ name }) => name !== director).map(({ address }) => address));

@@ -1,47 +1,47 @@
 /** What one host shall be like: the whole of it, for either role. Pure values; texts of files are built from them. */
 
 import type { Address, Family } from '../../../model/address.ts';
-import type { Speech } from '../../../model/config/vrrp-compatibility.ts';
-import type { KernelNeed } from './kernel-requirements.ts';
+import type { VrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
+import type { KernelRequirement } from './kernel-requirements.ts';
 
-export interface Wanted {
+export interface DesiredHost {
   readonly host: string;
   readonly cluster: string;
-  readonly director: DirectorWanted | null;
+  readonly director: DesiredDirector | null;
   /** In the order in which they are loaded. */
-  readonly modules: readonly ModuleWanted[];
+  readonly modules: readonly DesiredModule[];
   /** By dotted key (a dot inside an interface's name is a slash, as sysctl(8) has it); values with single spaces. */
   readonly sysctls: Readonly<Record<string, string>>;
-  readonly placed: Placed;
+  readonly placed: RealserverNetwork;
   /** What directors send it that it must be prepared for by a VIP or a return route. */
-  readonly serves: readonly Served[];
+  readonly serves: readonly ServedListener[];
   /** Clients' traffic that must come in: what a firewall has to accept. */
-  readonly inbound: readonly Inbound[];
+  readonly inbound: readonly InboundTraffic[];
   /** `inbound` is opened in a firewall that drops it. */
   readonly opens: boolean;
   /** What was opened and stays so for now: a phase on the way (src/controller/host/operations/rollout-phases.ts). */
-  readonly stillOpen: readonly Opening[];
+  readonly stillOpen: readonly FirewallAcceptRule[];
   /** Directors: realservers that must be on-link because DR writes their hardware address into the frame. */
   readonly onLink: readonly Address[];
 }
 
 /** One listener of a service as one realserver gets it. */
-export interface Served {
+export interface ServedListener {
   readonly service: string;
   readonly address: Address;
   readonly rip: Address;
   readonly forward: 'dr' | 'nat' | 'tun';
 }
 
-export interface ModuleWanted {
+export interface DesiredModule {
   readonly name: string;
   /** Not required: only where the kernel has it (it has another way else). */
   readonly required: boolean;
 }
 
 /** What a realserver carries for LVS: recorded on the host, so that what is no longer wanted can be taken away. */
-export interface Placed extends Tunnels {
-  readonly vips: readonly PlacedVip[];
+export interface RealserverNetwork extends Tunnels {
+  readonly vips: readonly RealserverVip[];
   readonly returnRoute: ReturnRoute | null;
 }
 
@@ -64,7 +64,7 @@ export interface GreDevice {
   readonly checksum: boolean;
 }
 
-export interface PlacedVip {
+export interface RealserverVip {
   readonly device: 'lo' | 'tunl0' | 'lvs-gre';
   readonly address: Address;
   /** Always the whole address: a shorter prefix on lo would make the whole network local. */
@@ -84,7 +84,7 @@ export interface ReturnRoute {
 /** Routing table and priority of the policy rule: "LV". The rules for `direct` come one priority earlier. */
 export const RETURN_TABLE = 0x4c56;
 
-export interface Inbound {
+export interface InboundTraffic {
   readonly family: Family;
   /** tcp, udp, sctp, or a protocol number by name: vrrp (112), ipip (4), ipv6 (41), gre (47), icmpv6 (58). */
   readonly protocol: 'tcp' | 'udp' | 'sctp' | 'ipv6' | 'vrrp' | 'ipip' | 'gre' | 'icmpv6';
@@ -108,7 +108,7 @@ export interface Inbound {
   readonly purpose: string;
 }
 
-export interface InstanceWanted {
+export interface DesiredInstance {
   readonly name: string;
   /** As configured. */
   readonly priority: number;
@@ -121,14 +121,14 @@ export interface InstanceWanted {
   readonly source: Address | null;
   /** Advertised. */
   readonly vips: readonly Address[];
-  readonly speech: Speech;
+  readonly speech: VrrpParameters;
   /** How far apart the clocks of its directors may be, ms; null: nothing is signed. */
   readonly hmacWindowMs: number | null;
 }
 
-export interface DirectorWanted {
+export interface DesiredDirector {
   readonly usesIpvs: boolean;
-  readonly kernelNeeds: readonly KernelNeed[];
+  readonly kernelNeeds: readonly KernelRequirement[];
   /** Buckets of IPVS's connection table, as a power of two; null: what the kernel has. */
   readonly connectionTableBits: number | null;
   /** It has other directors to tell what it knows. */
@@ -139,7 +139,7 @@ export interface DirectorWanted {
   /** Services of its agent's own have marks from `first` to `last`. */
   readonly reservedMarks: { readonly first: number; readonly last: number };
   /** Instances that this director takes part in. */
-  readonly instances: readonly InstanceWanted[];
+  readonly instances: readonly DesiredInstance[];
   /** Interfaces that its agent makes for virtual MACs, and their sysctls: not there before it does. `Wanted.sysctls` win over them. */
   readonly virtualInterfaces: readonly string[];
   readonly virtualSysctls: Readonly<Record<string, string>>;
@@ -152,7 +152,7 @@ export interface DirectorWanted {
 }
 
 /** A rule of ours in a firewall that would drop what it lets in. */
-export interface Opening {
+export interface FirewallAcceptRule {
   /** `iptables-legacy`, `nft` and so on. */
   readonly program: string;
   /** As the program names it. */
@@ -164,7 +164,7 @@ export interface Opening {
 }
 
 /** Nothing of ours. */
-export const NOTHING_PLACED: Placed = {
+export const EMPTY_REALSERVER_NETWORK: RealserverNetwork = {
   vips: [],
   tunnel: false,
   tunnel6: false,

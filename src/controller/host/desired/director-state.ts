@@ -1,55 +1,55 @@
 /** What a director needs: modules, sysctls, and the agent with its configuration. */
 
-import { type Family, familyOf } from '../../../model/address.ts';
+import { type Family, getFamily } from '../../../model/address.ts';
 import type { Config, DirectorConfig, VipConfig } from '../../../model/config/config.ts';
-import { executedBy } from '../../../model/config/executed-files.ts';
-import { hmacWindowMs } from '../../../model/config/hmac-time-window.ts';
-import { inPathProbes, reservedMarks } from '../../../model/config/in-path-probes.ts';
-import { exchangePoints } from '../../../model/config/peer-sync.ts';
-import { trackedOn } from '../../../model/config/tracked-objects.ts';
+import { listExecutedFiles } from '../../../model/config/executed-files.ts';
+import { getHmacWindowMs } from '../../../model/config/hmac-time-window.ts';
+import { getReservedMarks, listInPathProbes } from '../../../model/config/in-path-probes.ts';
+import { listPeerSyncEndpoints } from '../../../model/config/peer-sync.ts';
+import { listTrackedObjects } from '../../../model/config/tracked-objects.ts';
 import type { Listener, ServiceConfig } from '../../../model/config/virtual-service.ts';
-import { speechOf } from '../../../model/config/vrrp-compatibility.ts';
+import { getVrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { Argv, InstanceConfig } from '../../../model/config/vrrp-instance.ts';
-import { agentConfigText } from './agent-config.ts';
-import type { DirectorWanted, Inbound, ModuleWanted } from './desired-host.ts';
-import { directorInbound } from './director-inbound-traffic.ts';
-import { inPathSysctls } from './in-path-probes.ts';
-import { kernelNeeds } from './kernel-requirements.ts';
-import { baseSysctls, virtualInterfaces, virtualSysctls } from './virtual-mac.ts';
+import { serializeAgentConfig } from './agent-config.ts';
+import type { DesiredDirector, DesiredModule, InboundTraffic } from './desired-host.ts';
+import { listDirectorInboundTraffic } from './director-inbound-traffic.ts';
+import { buildInPathSysctls } from './in-path-probes.ts';
+import { listKernelRequirements } from './kernel-requirements.ts';
+import { buildBaseInterfaceSysctls, buildVirtualInterfaceSysctls, listVirtualInterfaces } from './virtual-mac.ts';
 
-export interface DirectorParts {
-  readonly modules: readonly ModuleWanted[];
+export interface DirectorRequirements {
+  readonly modules: readonly DesiredModule[];
   readonly sysctls: Readonly<Record<string, string>>;
-  readonly inbound: readonly Inbound[];
-  readonly director: DirectorWanted;
+  readonly inbound: readonly InboundTraffic[];
+  readonly director: DesiredDirector;
 }
 
-export function directorParts(config: Config, director: DirectorConfig): DirectorParts {
+export function buildDirectorRequirements(config: Config, director: DirectorConfig): DirectorRequirements {
   const usesIpvs = config.services.length > 0;
   const instances = config.instances.flatMap((instance) => {
-    const speaker = instance.speakers.find((one) => one.director === director.name);
+    const speaker = instance.speakers.find((candidate) => candidate.director === director.name);
     return speaker === undefined ? [] : [{ instance, speaker }];
   });
-  const virtual = virtualInterfaces(instances);
+  const virtual = listVirtualInterfaces(instances);
   return {
     modules: [
-      ...(usesIpvs ? ipvsModules(config) : []),
+      ...(usesIpvs ? listIpvsModules(config) : []),
       ...(virtual.length > 0 ? [{ name: 'macvlan', required: true }] : []),
     ],
     sysctls: {
-      ...sysctls(config, director),
-      ...inPathSysctls(config, director),
-      ...baseSysctls(instances),
+      ...buildDirectorSysctls(config, director),
+      ...buildInPathSysctls(config, director),
+      ...buildBaseInterfaceSysctls(instances),
       ...director.sysctl,
     },
-    inbound: directorInbound(config, instances, director),
+    inbound: listDirectorInboundTraffic(config, instances, director),
     director: {
       usesIpvs,
-      kernelNeeds: kernelNeeds(config.services),
+      kernelNeeds: listKernelRequirements(config.services),
       connectionTableBits: usesIpvs ? config.ipvs.connectionTableBits : null,
-      exchanges: exchangePoints(config).length > 1,
-      listeners: config.services.flatMap(listenersOf),
-      reservedMarks: reservedMarks(config.ipvs),
+      exchanges: listPeerSyncEndpoints(config).length > 1,
+      listeners: config.services.flatMap(formatListeners),
+      reservedMarks: getReservedMarks(config.ipvs),
       interfaces: director.dips.map((dip) => ({ name: dip.interface, address: dip.address })),
       instances: instances.map(({ instance, speaker }) => ({
         name: instance.name,
@@ -60,78 +60,84 @@ export function directorParts(config: Config, director: DirectorConfig): Directo
         interface: speaker.interface,
         source: speaker.source,
         vips: instance.vips.map(({ address }) => address),
-        speech: speechOf(instance),
-        hmacWindowMs: instance.hmac === null ? null : hmacWindowMs(instance.advertIntervalMs),
+        speech: getVrrpParameters(instance),
+        hmacWindowMs: instance.hmac === null ? null : getHmacWindowMs(instance.advertIntervalMs),
       })),
       vips: [
         ...instances.flatMap(({ instance, speaker }) =>
-          vipsOf(instance).map((vip) => onInterface(vip, speaker.interface)),
+          listInstanceVips(instance).map((vip) => resolveVipInterface(vip, speaker.interface)),
         ),
-        ...director.vips.map((vip) => onInterface(vip, director.dips[0]?.interface ?? 'lo')),
+        ...director.vips.map((vip) => resolveVipInterface(vip, director.dips[0]?.interface ?? 'lo')),
       ],
       virtualInterfaces: virtual,
-      virtualSysctls: virtualSysctls(instances),
-      rootScripts: rootScripts(config, director.name),
-      configText: agentConfigText(config, director.name),
+      virtualSysctls: buildVirtualInterfaceSysctls(instances),
+      rootScripts: listRootScripts(config, director.name),
+      configText: serializeAgentConfig(config, director.name),
     },
   };
 }
 
-function rootScripts(config: Config, director: string): DirectorWanted['rootScripts'] {
-  const scripts = trackedOn(config, director).scripts.map(({ name, run, user }) => ({
+function listRootScripts(config: Config, director: string): DesiredDirector['rootScripts'] {
+  const scripts = listTrackedObjects(config, director).scripts.map(({ name, run, user }) => ({
     name: `script ${name}`,
     user,
     commands: [run],
   }));
-  const instances = config.instances.filter(({ speakers }) => speakers.some((one) => one.director === director));
+  const instances = config.instances.filter(({ speakers }) =>
+    speakers.some((speaker) => speaker.director === director),
+  );
   const groups = config.syncGroups.filter(({ members }) => instances.some(({ name }) => members.includes(name)));
   const notified = [...instances, ...groups].map(({ name, notify: { user, ...commands } }) => ({
     name: `notify of ${name}`,
     user,
     commands: Object.values(commands).filter((command) => command !== null),
   }));
-  const checked = config.services.flatMap(checkScripts);
+  const checked = config.services.flatMap(listCheckScripts);
   const services = config.services.map(({ name, quorum, notify }) => ({
     name: `commands of ${name}`,
     user: notify.user,
     commands: [quorum.up, quorum.down, notify.up, notify.down].filter((command) => command !== null),
   }));
   return [...scripts, ...notified, ...checked, ...services].flatMap(({ name, user, commands }) => {
-    const files = [...new Set(commands.flatMap(executedBy))];
+    const files = [...new Set(commands.flatMap(listExecutedFiles))];
     return user === 'root' && files.length > 0 ? [{ name, files }] : [];
   });
 }
 
 /** One for each command, though each realserver has it. */
-function checkScripts({ name, realservers, sorry }: ServiceConfig): { name: string; user: string; commands: Argv[] }[] {
+function listCheckScripts({
+  name,
+  realservers,
+  sorry,
+}: ServiceConfig): { name: string; user: string; commands: Argv[] }[] {
   const all = [...realservers.flatMap(({ checks }) => checks), ...(sorry?.kind === 'host' ? sorry.checks : [])];
-  const scripts = all.flatMap((one) => (one.kind === 'script' ? [one] : []));
-  const commands = new Map(scripts.map((one) => [JSON.stringify([one.user, one.run]), one]));
+  const scripts = all.flatMap((checkConfig) => (checkConfig.kind === 'script' ? [checkConfig] : []));
+  const commands = new Map(scripts.map((script) => [JSON.stringify([script.user, script.run]), script]));
   return [...commands.values()].map(({ user, run }) => ({ name: `script check of service ${name}`, user, commands: [run] })); // biome-ignore format: one line
 }
 
-function listenersOf({ mark, listen }: ServiceConfig): string[] {
+function formatListeners({ mark, listen }: ServiceConfig): string[] {
   if (mark !== null) return [`fwm ${mark}`];
   return listen.map(
     ({ protocol, address, port }) => `${protocol} ${address.includes(':') ? `[${address}]` : address}:${port}`,
   );
 }
 
-function vipsOf(instance: InstanceConfig): readonly VipConfig[] {
+function listInstanceVips(instance: InstanceConfig): readonly VipConfig[] {
   return [...instance.vips, ...instance.extraVips];
 }
 
-function onInterface(vip: VipConfig, fallback: string) {
+function resolveVipInterface(vip: VipConfig, fallback: string) {
   return { address: vip.address, interface: vip.interface ?? fallback };
 }
 
-function ipvsModules(config: Config): ModuleWanted[] {
+function listIpvsModules(config: Config): DesiredModule[] {
   // In-path probes have services of their own.
-  const own = inPathProbes(config.services).length > 0 ? ['rr'] : [];
-  const used = [...config.services.map(({ scheduler }) => scheduler), ...own];
+  const probeSchedulers = listInPathProbes(config.services).length > 0 ? ['rr'] : [];
+  const used = [...config.services.map(({ scheduler }) => scheduler), ...probeSchedulers];
   const schedulers = [...new Set(used.map((name) => `ip_vs_${name}`))].sort();
   // Marking by iptables is the way out where nf_tables has no IPv4 family; the agent may load no module itself.
-  const marking = markingModules(markedListeners(config));
+  const marking = listMarkingModules(listMarkedListeners(config));
   return [
     ...['ip_vs', ...schedulers].map((name) => ({ name, required: true })),
     ...marking.map((name) => ({ name, required: false })),
@@ -139,16 +145,16 @@ function ipvsModules(config: Config): ModuleWanted[] {
 }
 
 /** Those of marks, and those whose packets a planned hand-over may mark for the director that was MASTER before. */
-function markedListeners({ instances, services }: Config): Listener[] {
-  const isHandedOver = instances.some(({ speakers }) => speakers.length > 1);
+function listMarkedListeners({ instances, services }: Config): Listener[] {
+  const canHandOver = instances.some(({ speakers }) => speakers.length > 1);
   return services.flatMap(({ mode, mark, listen }) => {
     if (mark !== null) return listen;
-    return isHandedOver && mode !== 'nat' ? listen.filter(({ protocol }) => protocol === 'tcp') : [];
+    return canHandOver && mode !== 'nat' ? listen.filter(({ protocol }) => protocol === 'tcp') : [];
   });
 }
 
-function markingModules(listeners: readonly Listener[]): string[] {
-  const families = new Set(listeners.map(({ address }) => familyOf(address)));
+function listMarkingModules(listeners: readonly Listener[]): string[] {
+  const families = new Set(listeners.map(({ address }) => getFamily(address)));
   return [
     ...(families.has(4) ? ['iptable_mangle'] : []),
     ...(families.has(6) ? ['ip6table_mangle'] : []),
@@ -159,16 +165,16 @@ function markingModules(listeners: readonly Listener[]): string[] {
 }
 
 /** What lets a host pass on what is not for itself. */
-export const FORWARDING = { 4: 'net.ipv4.ip_forward', 6: 'net.ipv6.conf.all.forwarding' } as const;
+export const FORWARDING_SYSCTLS = { 4: 'net.ipv4.ip_forward', 6: 'net.ipv6.conf.all.forwarding' } as const;
 
-function sysctls(config: Config, director: DirectorConfig): Record<string, string> {
-  const forwarded = new Set(config.services.flatMap(translatedFamilies));
+function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<string, string> {
+  const forwarded = new Set(config.services.flatMap(listNatFamilies));
   const interfaces = [...new Set(director.dips.map((dip) => dip.interface.replaceAll('.', '/')))];
   const vs =
     config.services.length === 0 ? {} : { ...config.ipvs.sysctl, sync_threshold: config.sync.threshold.join(' ') };
   return {
     // First: writing it resets what the kernel derives from the role of a router (net/ipv4/devinet.c).
-    ...Object.fromEntries([...forwarded].sort().map((family) => [FORWARDING[family], '1'])),
+    ...Object.fromEntries([...forwarded].sort().map((family) => [FORWARDING_SYSCTLS[family], '1'])),
     // The kernel sends redirects if `all` or the interface allows it; `default` is for interfaces that come later.
     ...Object.fromEntries(
       ['all', 'default', ...interfaces].map((name) => [`net.ipv4.conf.${name}.send_redirects`, '0']),
@@ -187,7 +193,7 @@ function sysctls(config: Config, director: DirectorConfig): Record<string, strin
 }
 
 /** Families in which answers pass this host on their way to clients. */
-function translatedFamilies({ mode, sorry, listen }: ServiceConfig): Family[] {
+function listNatFamilies({ mode, sorry, listen }: ServiceConfig): Family[] {
   const isNat = mode === 'nat' || (sorry?.kind === 'host' && sorry.mode === 'nat');
-  return isNat ? listen.map(({ address }) => familyOf(address)) : [];
+  return isNat ? listen.map(({ address }) => getFamily(address)) : [];
 }

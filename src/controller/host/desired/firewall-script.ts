@@ -4,28 +4,28 @@
  * are changed at once: nothing is closed meanwhile.
  */
 
-import type { Opening } from './desired-host.ts';
+import type { FirewallAcceptRule } from './desired-host.ts';
 import { RECORD_MARK } from './managed-file.ts';
 
 /** The chain of ours that `base` jumps to. */
-export function openingChain(base: string): string {
+export function getAcceptChainName(base: string): string {
   return `lvsctl-${base}`;
 }
 
-export function firewallScriptBody(openings: readonly Opening[]): string {
-  const filters = [...Map.groupBy(openings, ({ program, table, base }) => `${program}|${table}|${base}`).values()];
+export function renderFirewallScript(acceptRules: readonly FirewallAcceptRule[]): string {
+  const filters = [...Map.groupBy(acceptRules, ({ program, table, base }) => `${program}|${table}|${base}`).values()];
   return `#!/bin/sh
 # Lets in what the cluster needs: \`start\` at boot and when the firewall was loaded anew, \`stop\` takes exactly that back.
-${openings.map(recordOf).join('\n')}
+${acceptRules.map(formatRuleRecord).join('\n')}
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 
-${FUNCTIONS}
+${SHELL_FUNCTIONS}
 start() {
-${filters.map(openLines).join('\n')}
+${filters.map(renderOpenCall).join('\n')}
 }
 
 stop() {
-${filters.map(([one]) => (one === undefined ? '' : `  close_${callOf(one)}`)).join('\n')}
+${filters.map(([one]) => (one === undefined ? '' : `  close_${formatFunctionCall(one)}`)).join('\n')}
   return 0
 }
 
@@ -40,31 +40,31 @@ esac
 `;
 }
 
-function recordOf({ program, table, base, rule }: Opening): string {
+function formatRuleRecord({ program, table, base, rule }: FirewallAcceptRule): string {
   return `${RECORD_MARK} opened ${program}|${table}|${base}|${rule}`;
 }
 
 /** Takes away all that is ours in that chain, while the script goes on for others. */
-export function closingArguments({ program, table, base }: Opening): string[] {
+export function buildCloseArguments({ program, table, base }: FirewallAcceptRule): string[] {
   return program === 'nft' ? ['nftables', table, base] : ['tables', program, base];
 }
 
-function callOf(opening: Opening): string {
-  const [what, ...names] = closingArguments(opening);
-  return [what, ...names.map((name) => `'${name}'`)].join(' ');
+function formatFunctionCall(acceptRule: FirewallAcceptRule): string {
+  const [backend, ...names] = buildCloseArguments(acceptRule);
+  return [backend, ...names.map((name) => `'${name}'`)].join(' ');
 }
 
-function openLines(openings: readonly Opening[]): string {
-  const [first] = openings;
+function renderOpenCall(acceptRules: readonly FirewallAcceptRule[]): string {
+  const [first] = acceptRules;
   if (first === undefined) return '';
-  return `  open_${callOf(first)} <<'RULES' || return 1\n${openings.map(({ rule }) => rule).join('\n')}\nRULES`;
+  return `  open_${formatFunctionCall(first)} <<'RULES' || return 1\n${acceptRules.map(({ rule }) => rule).join('\n')}\nRULES`;
 }
 
 /**
  * A chain that is named to iptables-restore --noflush is emptied, or made (iptables-restore.c). The legacy one holds the tables' lock
  * from its first line to COMMIT: an iptables that feeds it would wait for ever, and every other one on the host with it.
  */
-const FUNCTIONS = `open_tables() { # PROGRAM CHAIN; our rules come in by stdin
+const SHELL_FUNCTIONS = `open_tables() { # PROGRAM CHAIN; our rules come in by stdin
   jump=
   ! "$1" -C "$2" -j "lvsctl-$2" 2>/dev/null || jump=there
   {

@@ -14,7 +14,7 @@ export interface ManagedFile {
 export type Digest = (text: string) => string;
 
 /** Every path that lvsctl may own on any host. A path that is dropped here is no longer cleaned up anywhere. */
-export const PATHS = {
+export const MANAGED_PATHS = {
   /** Sorts after Debian's and Red Hat's 99-sysctl.conf: the last file that sets a key wins (sysctl.d(5)). */
   sysctl: '/etc/sysctl.d/99-zz-lvsctl.conf',
   modules: '/etc/modules-load.d/lvsctl.conf',
@@ -45,7 +45,7 @@ export const RECORD_MARK = '#:';
  * The file with its header. The hash is that of the body without the header, so that a file that was edited by hand can be
  * told from one that an earlier topology wanted. A `#!` line stays the first one.
  */
-export function managedFile(path: string, mode: number, body: string, digest: Digest): ManagedFile {
+export function createManagedFile(path: string, mode: number, body: string, digest: Digest): ManagedFile {
   const header = `${HEADER_MARK}: changes made here are overwritten. sha256 ${digest(body)}`;
   const [first = '', ...rest] = body.split('\n');
   const content = first.startsWith('#!') ? [first, header, ...rest].join('\n') : `${header}\n${body}`;

@@ -3,22 +3,28 @@
  * before it adds a VIP, because the order of sysctl.d is not to be relied upon (a later file wins). Running it twice changes
  * nothing. Its record lines tell later runs what was placed.
  */
-import { type Address, familyOf } from '../../../model/address.ts';
-import { hostRouteFunctions, hostRouteStart } from './default-route-script.ts';
-import { type Placed, type PlacedVip, RETURN_TABLE, type ReturnRoute, type Tunnels } from './desired-host.ts';
-import { PATHS, RECORD_MARK } from './managed-file.ts';
-import { GRE_DEVICE, greArguments, IPV6_DEVICE, tunnelOverhead } from './tunnels.ts';
-import { silently } from './vip-address-options.ts';
+import { type Address, getFamily } from '../../../model/address.ts';
+import { renderHostRouteFunctions, renderHostRouteStart } from './default-route-script.ts';
+import {
+  RETURN_TABLE,
+  type RealserverNetwork,
+  type RealserverVip,
+  type ReturnRoute,
+  type Tunnels,
+} from './desired-host.ts';
+import { MANAGED_PATHS, RECORD_MARK } from './managed-file.ts';
+import { buildGreArguments, GRE_DEVICE, getTunnelOverhead, IPV6_DEVICE } from './tunnels.ts';
+import { getVipAddressOptions } from './vip-address-options.ts';
 
-export function hasWork({ vips, tunnel, tunnel6, returnRoute }: Placed): boolean {
+export function needsRealserverUnit({ vips, tunnel, tunnel6, returnRoute }: RealserverNetwork): boolean {
   return vips.length > 0 || tunnel || tunnel6 || returnRoute !== null;
 }
 
-export function realserverScriptBody(placed: Placed, sysctls: Readonly<Record<string, string>>): string {
+export function renderRealserverScript(placed: RealserverNetwork, sysctls: Readonly<Record<string, string>>): string {
   const hostWide = placed.returnRoute?.hostWide ? placed.returnRoute : null;
   return `#!/bin/sh
 # Makes this host a realserver: \`start\` at boot, \`stop\` takes everything but the sysctls away again.
-${recordLines(placed)}
+${renderRecords(placed)}
 set -u
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 
@@ -30,18 +36,18 @@ vip() { # ADDRESS/BITS DEVICE, and options
   shift 2
   ip addr add "$address" dev "$device" "$@" 2>/dev/null || [ -n "$(ip -o addr show dev "$device" to "$address")" ]
 }
-${tunnelOverhead(placed) > 0 ? TUNNEL_FUNCTIONS : ''}${hostWide ? hostRouteFunctions(hostWide.via, PATHS.hostRoute) : ''}rule() { # FAMILY PRIORITY, the rule as \`ip rule\` shows it
+${getTunnelOverhead(placed) > 0 ? TUNNEL_FUNCTIONS : ''}${hostWide ? renderHostRouteFunctions(hostWide.via, MANAGED_PATHS.hostRoute) : ''}rule() { # FAMILY PRIORITY, the rule as \`ip rule\` shows it
   family=$1 priority=$2
   shift 2
   case "$(ip "$family" rule)" in *"from $*"*) ;; *) ip "$family" rule add from "$@" priority "$priority" ;; esac
 }
 
 start() {
-${indent(startLines(placed, sysctls))}
+${indent(renderStartLines(placed, sysctls))}
 }
 
 stop() {
-${indent(stopLines(placed))}
+${indent(renderStopLines(placed))}
 }
 
 case \${1:-} in
@@ -79,7 +85,7 @@ segments() { # OVERHEAD of a tunnel: what clients send has to fit into it. At bo
 }
 `;
 
-function recordLines({ vips, tunnel, tunnel6, guePorts, gre, returnRoute }: Placed): string {
+function renderRecords({ vips, tunnel, tunnel6, guePorts, gre, returnRoute }: RealserverNetwork): string {
   return [
     `${RECORD_MARK} placed by lvsctl`,
     ...(tunnel ? [`${RECORD_MARK} tunnel tunl0`] : []),
@@ -88,31 +94,34 @@ function recordLines({ vips, tunnel, tunnel6, guePorts, gre, returnRoute }: Plac
     ...(gre ? [`${RECORD_MARK} tunnel gre ${gre.local}${gre.checksum ? ' checksum' : ''}`] : []),
     ...vips.map((vip) => `${RECORD_MARK} vip ${vip.device} ${vip.address}/${vip.prefixLength}`),
     ...(returnRoute
-      ? [`${RECORD_MARK} return ${returnRoute.rip} via ${returnRoute.via}${directWords(returnRoute)}`]
+      ? [`${RECORD_MARK} return ${returnRoute.rip} via ${returnRoute.via}${formatDirectAddresses(returnRoute)}`]
       : []),
     ...(returnRoute?.hostWide ? [`${RECORD_MARK} return of the whole host`] : []),
   ].join('\n');
 }
 
-function directWords({ direct }: ReturnRoute): string {
+function formatDirectAddresses({ direct }: ReturnRoute): string {
   return direct.length === 0 ? '' : ` direct ${direct.join(' ')}`;
 }
 
-function startLines({ vips, returnRoute, ...tunnels }: Placed, sysctls: Readonly<Record<string, string>>): string[] {
+function renderStartLines(
+  { vips, returnRoute, ...tunnels }: RealserverNetwork,
+  sysctls: Readonly<Record<string, string>>,
+): string[] {
   const path = (key: string) => key.replaceAll(/[./]/g, (letter) => (letter === '.' ? '/' : '.'));
   return [
-    ...tunnelLines(tunnels),
+    ...renderTunnelLines(tunnels),
     ...Object.entries(sysctls).map(
-      ([key, wanted]) => `value ${path(key)} '${wanted.replaceAll("'", `'\\''`)}' || return 1`,
+      ([key, value]) => `value ${path(key)} '${value.replaceAll("'", `'\\''`)}' || return 1`,
     ),
-    ...vips.map((vip) => `vip ${vipWords(vip)} || return 1`),
-    ...(tunnelOverhead(tunnels) > 0 ? [`segments ${tunnelOverhead(tunnels)} &`] : []),
-    ...(returnRoute ? routeLines(returnRoute) : []),
+    ...vips.map((vip) => `vip ${formatVipArguments(vip)} || return 1`),
+    ...(getTunnelOverhead(tunnels) > 0 ? [`segments ${getTunnelOverhead(tunnels)} &`] : []),
+    ...(returnRoute ? renderRouteLines(returnRoute) : []),
     'return 0',
   ];
 }
 
-function tunnelLines({ tunnel, tunnel6, guePorts, gre }: Tunnels): string[] {
+function renderTunnelLines({ tunnel, tunnel6, guePorts, gre }: Tunnels): string[] {
   return [
     ...(tunnel ? ['[ -e /sys/class/net/tunl0 ] || modprobe ipip || return 1', 'ip link set tunl0 up || return 1'] : []),
     ...(tunnel6
@@ -126,7 +135,7 @@ function tunnelLines({ tunnel, tunnel6, guePorts, gre }: Tunnels): string[] {
     ...(gre
       ? [
           '[ -d /sys/module/ip_gre ] || modprobe ip_gre || return 1',
-          `[ -e /sys/class/net/${GRE_DEVICE} ] || ip ${greArguments(gre).join(' ')} || return 1`,
+          `[ -e /sys/class/net/${GRE_DEVICE} ] || ip ${buildGreArguments(gre).join(' ')} || return 1`,
           `ip link set ${GRE_DEVICE} up || return 1`,
         ]
       : []),
@@ -134,8 +143,8 @@ function tunnelLines({ tunnel, tunnel6, guePorts, gre }: Tunnels): string[] {
 }
 
 /** The interface of the RIP may come up later than this runs: at boot the route is tried for a minute. */
-function routeLines({ rip, via, direct, hostWide }: ReturnRoute): string[] {
-  const family = optionOf(rip);
+function renderRouteLines({ rip, via, direct, hostWide }: ReturnRoute): string[] {
+  const family = getFamilyOption(rip);
   return [
     ...direct.map((address) => `rule ${family} ${RETURN_TABLE - 1} ${rip} to ${address} lookup main || return 1`),
     `rule ${family} ${RETURN_TABLE} ${rip} lookup ${RETURN_TABLE} || return 1`,
@@ -145,24 +154,24 @@ function routeLines({ rip, via, direct, hostWide }: ReturnRoute): string[] {
     '  [ "$tries" -lt 60 ] || return 1',
     '  sleep 1',
     'done',
-    ...(hostWide ? hostRouteStart(via, PATHS.hostRoute) : []),
+    ...(hostWide ? renderHostRouteStart(via, MANAGED_PATHS.hostRoute) : []),
   ];
 }
 
-function optionOf(address: Address): string {
-  return `-${familyOf(address)}`;
+function getFamilyOption(address: Address): string {
+  return `-${getFamily(address)}`;
 }
 
-function stopLines({ vips, guePorts, gre, returnRoute }: Placed): string[] {
+function renderStopLines({ vips, guePorts, gre, returnRoute }: RealserverNetwork): string[] {
   return [
     ...vips.map((vip) => `ip addr del ${vip.address}/${vip.prefixLength} dev ${vip.device} 2>/dev/null`),
     ...guePorts.map((port) => `ip fou del port ${port} 2>/dev/null`),
     ...(gre ? [`ip link del ${GRE_DEVICE} 2>/dev/null`] : []),
     ...(returnRoute
       ? [
-          `while ip ${optionOf(returnRoute.rip)} rule del priority ${RETURN_TABLE} 2>/dev/null; do :; done`,
-          `while ip ${optionOf(returnRoute.rip)} rule del priority ${RETURN_TABLE - 1} 2>/dev/null; do :; done`,
-          `ip ${optionOf(returnRoute.rip)} route flush table ${RETURN_TABLE} 2>/dev/null`,
+          `while ip ${getFamilyOption(returnRoute.rip)} rule del priority ${RETURN_TABLE} 2>/dev/null; do :; done`,
+          `while ip ${getFamilyOption(returnRoute.rip)} rule del priority ${RETURN_TABLE - 1} 2>/dev/null; do :; done`,
+          `ip ${getFamilyOption(returnRoute.rip)} route flush table ${RETURN_TABLE} 2>/dev/null`,
           ...(returnRoute.hostWide ? ["abroad ''"] : []),
         ]
       : []),
@@ -170,8 +179,8 @@ function stopLines({ vips, guePorts, gre, returnRoute }: Placed): string[] {
   ];
 }
 
-function vipWords({ address, prefixLength, device }: PlacedVip): string {
-  return [`${address}/${prefixLength}`, device, ...silently(address)].join(' ');
+function formatVipArguments({ address, prefixLength, device }: RealserverVip): string {
+  return [`${address}/${prefixLength}`, device, ...getVipAddressOptions(address)].join(' ');
 }
 
 function indent(lines: readonly string[]): string {

@@ -5,13 +5,13 @@
 import { RECORD_MARK } from './managed-file.ts';
 
 /** Key → value before, or null where there was none (the module was not loaded). */
-export type Originals = Readonly<Record<string, string | null>>;
+export type OriginalSysctls = Readonly<Record<string, string | null>>;
 
 /** @param fleeting of interfaces that come and go with the agent: there is nothing to put back when they are gone */
-export function sysctlFileBody(
+export function renderSysctlFile(
   sysctls: Readonly<Record<string, string>>,
-  originals: Originals,
-  fleeting: Readonly<Record<string, string>> = {},
+  originals: OriginalSysctls,
+  transient: Readonly<Record<string, string>> = {},
 ): string {
   const keys = Object.keys(sysctls);
   const records = keys.map((key) => {
@@ -19,6 +19,6 @@ export function sysctlFileBody(
     return before == null ? `${RECORD_MARK} was ${key}` : `${RECORD_MARK} was ${key} ${before}`;
   });
   // The minus sign: a key that does not exist yet (a module that is loaded later) is no error (sysctl.d(5)).
-  const settings = Object.entries({ ...fleeting, ...sysctls }).map(([key, value]) => `-${key} = ${value}`);
+  const settings = Object.entries({ ...transient, ...sysctls }).map(([key, value]) => `-${key} = ${value}`);
   return `${[...records, ...settings].join('\n')}\n`;
 }

@@ -1,7 +1,7 @@
 /** The agent as it answers now: its state over the control socket, and the releases on disk. */
 import { type AgentState, agentState } from '../../../model/status/agent-state.ts';
-import { type Fact, linesOf } from './fact.ts';
-import { parseHttpAnswer } from './http-response.ts';
+import { type Fact, splitNonEmptyLines } from './fact.ts';
+import { parseRawHttpResponse } from './http-response.ts';
 
 export interface AgentFacts {
   /** null: it does not answer. */
@@ -24,7 +24,7 @@ export interface AgentFacts {
   readonly exchangeKey: string | null;
 }
 
-export interface AgentQuestion {
+export interface AgentQuery {
   readonly root: string;
   readonly socket: string;
   readonly command: string;
@@ -32,13 +32,13 @@ export interface AgentQuestion {
 }
 
 /** A request of HTTP/1.0: the answer ends with the stream and is never chunked. */
-const REQUEST = 'GET /v1/state HTTP/1.0\r\nHost: agent\r\n\r\n';
+const STATE_REQUEST = 'GET /v1/state HTTP/1.0\r\nHost: agent\r\n\r\n';
 
 /**
  * Costs one fork. A release is known by its folder's name and its stamp, which is written last; its second line is the hash
  * of the Node binary, its third that of all that the VRRP process is made of. Of the key only its first line is read.
  */
-export const agentFact: Fact<AgentQuestion, AgentFacts> = {
+export const agentFact: Fact<AgentQuery, AgentFacts> = {
   name: 'agent',
   script: ({ root, socket, command, exchangeKey }) => `for d in '${root}'/releases/*/; do
   if [ -f "\${d}stamp" ] && { read -r v; read -r n; read -r p || p=; } <"\${d}stamp"; then
@@ -52,19 +52,21 @@ for f in '${root}/incoming' '${root}/incoming.tar.gz'; do [ ! -e "$f" ] || echo 
 if [ -S '${socket}' ] && [ -x '${root}/current/stdio' ]; then
   echo answer
   '${root}/current/stdio' '${socket}' <<'REQUEST' 2>&1 || :
-${REQUEST.slice(0, -1)}
+${STATE_REQUEST.slice(0, -1)}
 REQUEST
 fi
 :`,
   parse(printed) {
     const cut = printed.indexOf('answer\n');
-    const lines = linesOf(cut < 0 ? printed : printed.slice(0, cut));
+    const lines = splitNonEmptyLines(cut < 0 ? printed : printed.slice(0, cut));
     const releases = lines.flatMap((line) => {
       const [, name, node, parts] = /^release ([0-9a-f]+) ?([0-9a-f]*) ?([0-9a-f]*)$/.exec(line) ?? [];
       return name === undefined ? [] : [{ name, node: node ?? '', parts: parts ?? '' }];
     });
     return {
-      ...(cut < 0 ? { state: null, silence: 'it is not running' } : stateOf(printed.slice(cut + 'answer\n'.length))),
+      ...(cut < 0
+        ? { state: null, silence: 'it is not running' }
+        : parseStateResponse(printed.slice(cut + 'answer\n'.length))),
       current: lines.find((line) => line.startsWith('current '))?.slice('current '.length) ?? null,
       releases: releases.map(({ name }) => name),
       nodes: Object.fromEntries(releases.map(({ name, node }) => [node, name])),
@@ -76,9 +78,9 @@ fi
   },
 };
 
-function stateOf(answer: string): Pick<AgentFacts, 'state' | 'silence'> {
-  const parsed = parseHttpAnswer(answer);
-  if (parsed === null) return { state: null, silence: `it did not answer (${answer.trim().slice(0, 200)})` };
+function parseStateResponse(response: string): Pick<AgentFacts, 'state' | 'silence'> {
+  const parsed = parseRawHttpResponse(response);
+  if (parsed === null) return { state: null, silence: `it did not answer (${response.trim().slice(0, 200)})` };
   if (parsed.status !== 200) return { state: null, silence: `it answered with status ${parsed.status}` };
   try {
     const state = agentState.safeParse(JSON.parse(parsed.body));

@@ -5,12 +5,12 @@ import type { Fact } from './fact.ts';
 export type ClockFact = number | null;
 
 /** The kernel tells the time of its boot in whole seconds. */
-export const CLOCK_GRAIN_MS = 1_010;
+export const CLOCK_RESOLUTION_MS = 1_010;
 
 export const clockFact: Fact<{ readonly root?: string } | null, ClockFact> = {
   name: 'clock',
-  script: (question) => {
-    const root = question?.root ?? '';
+  script: (query) => {
+    const root = query?.root ?? '';
     return `[ ! -r ${root}/proc/stat ] || [ ! -r ${root}/proc/uptime ] || {
   while read -r k v; do
     case $k in btime) echo "boot $v" ;; esac
@@ -20,9 +20,9 @@ export const clockFact: Fact<{ readonly root?: string } | null, ClockFact> = {
 :`;
   },
   parse(printed) {
-    const number = (word: string): number =>
-      Number(new RegExp(`^${word} ([\\d.]+)$`, 'm').exec(printed)?.[1] ?? 'none');
-    const ms = Math.round((number('boot') + number('up')) * 1000);
+    const readNumber = (key: string): number =>
+      Number(new RegExp(`^${key} ([\\d.]+)$`, 'm').exec(printed)?.[1] ?? 'none');
+    const ms = Math.round((readNumber('boot') + readNumber('up')) * 1000);
     return Number.isFinite(ms) ? ms : null;
   },
 };

@@ -2,9 +2,9 @@
 
 import { type Address, addressFromBytes, parseAddress } from '../../../model/address.ts';
 import { quote } from '../../transport/shell/quote.ts';
-import { type Fact, linesOf } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './fact.ts';
 
-export interface RivalFacts {
+export interface ConflictFacts {
   /** Interfaces that systemd-networkd configures, with the file it does so by; those that are told to keep what others add are missing. */
   readonly networkd: Readonly<Record<string, string>>;
   /** Interfaces that NetworkManager manages. */
@@ -15,7 +15,7 @@ export interface RivalFacts {
   readonly services: readonly string[];
 }
 
-export interface RivalQuestion {
+export interface ConflictQuery {
   readonly interfaces: readonly string[];
   /** Of the agent that would tell of the table itself. */
   readonly socket: string;
@@ -28,7 +28,7 @@ export interface RivalQuestion {
  * networkd takes an address that it does not know and that has a lifetime, as VIPs do, for one of DHCP (networkd-address.c,
  * link_address_is_dynamic): it keeps those with KeepConfiguration= yes, dhcp or dynamic (systemd.network(5)), not with static.
  */
-export const rivalsFact: Fact<RivalQuestion, RivalFacts> = {
+export const conflictsFact: Fact<ConflictQuery, ConflictFacts> = {
   name: 'rivals',
   script: ({ interfaces, socket, root = '' }) => `for i in ${interfaces.map(quote).join(' ')}; do
   [ -r "${root}/sys/class/net/$i/ifindex" ] && read -r n <"${root}/sys/class/net/$i/ifindex" || continue
@@ -55,7 +55,7 @@ done
 [ -S ${quote(socket)} ] || [ ! -r ${root}/proc/net/ip_vs ] || grep -E '^(TCP|UDP|SCTP|FWM) ' ${root}/proc/net/ip_vs
 :`,
   parse(printed) {
-    const lines = linesOf(printed);
+    const lines = splitNonEmptyLines(printed);
     return {
       networkd: Object.fromEntries(
         lines.flatMap((line) => {
@@ -65,23 +65,23 @@ done
       ),
       networkManager: lines.flatMap((line) => /^networkmanager (\S+)$/.exec(line)?.[1] ?? []),
       dhcpcd: lines.includes('dhcpcd'),
-      services: lines.flatMap((line) => serviceOf(line) ?? []),
+      services: lines.flatMap((line) => parseIpvsService(line) ?? []),
     };
   },
 };
 
 /** A line of /proc/net/ip_vs (net/netfilter/ipvs/ip_vs_ctl.c, ip_vs_info_seq_show): hexadecimal, IPv6 in brackets. */
-function serviceOf(line: string): string | undefined {
+function parseIpvsService(line: string): string | undefined {
   const mark = /^FWM +([0-9A-F]{8}) /.exec(line)?.[1];
   if (mark !== undefined) return `fwm ${Number.parseInt(mark, 16)}`;
   const [, protocol, four, six, port] =
     /^(TCP|UDP|SCTP) +(?:([0-9A-F]{8})|\[([0-9a-f:]+)\]):([0-9A-F]{4}) /.exec(line) ?? [];
-  const address = four === undefined ? parseAddress(six ?? '') : fromHex(four);
+  const address = four === undefined ? parseAddress(six ?? '') : parseHexAddress(four);
   if (protocol === undefined || address === undefined || port === undefined) return undefined;
   const shown = address.includes(':') ? `[${address}]` : address;
   return `${protocol.toLowerCase()} ${shown}:${Number.parseInt(port, 16)}`;
 }
 
-function fromHex(digits: string): Address {
+function parseHexAddress(digits: string): Address {
   return addressFromBytes(Uint8Array.from(digits.match(/../g) ?? [], (byte) => Number.parseInt(byte, 16)));
 }

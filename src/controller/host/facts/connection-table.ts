@@ -1,5 +1,5 @@
 /** How large IPVS's connection table is, by the module's parameter. Pure: it is read with the other texts. */
-import type { Texts } from './file-contents.ts';
+import type { FileContents } from './file-contents.ts';
 
 export interface ConnectionTableFacts {
   /** Its buckets, as a power of two; null: ip_vs is not loaded, or does not tell. */
@@ -8,13 +8,16 @@ export interface ConnectionTableFacts {
   readonly builtIn: boolean;
 }
 
-const BITS = '/sys/module/ip_vs/parameters/conn_tab_bits';
+const BITS_PATH = '/sys/module/ip_vs/parameters/conn_tab_bits';
 /** Of what can be loaded and unloaded only (Documentation/ABI/stable/sysfs-module). */
-const LOADED = '/sys/module/ip_vs/initstate';
+const INITSTATE_PATH = '/sys/module/ip_vs/initstate';
 
-export const CONNECTION_TABLE_PATHS: readonly string[] = [BITS, LOADED];
+export const CONNECTION_TABLE_PATHS: readonly string[] = [BITS_PATH, INITSTATE_PATH];
 
-export function connectionTableIn(texts: Texts): ConnectionTableFacts {
-  const bits = /^(\d{1,2})\s*$/.exec(texts[BITS] ?? '')?.[1];
-  return { bits: bits === undefined ? null : Number(bits), builtIn: bits !== undefined && texts[LOADED] === undefined };
+export function parseConnectionTable(texts: FileContents): ConnectionTableFacts {
+  const bits = /^(\d{1,2})\s*$/.exec(texts[BITS_PATH] ?? '')?.[1];
+  return {
+    bits: bits === undefined ? null : Number(bits),
+    builtIn: bits !== undefined && texts[INITSTATE_PATH] === undefined,
+  };
 }

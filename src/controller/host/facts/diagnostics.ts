@@ -5,16 +5,16 @@
 
 import { type Address, addressFromBytes, parseAddress } from '../../../model/address.ts';
 import { quote } from '../../transport/shell/quote.ts';
-import { type Fact, linesOf } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './fact.ts';
 
-export interface Listening {
+export interface ListeningSocket {
   readonly protocol: 'tcp' | 'udp';
   /** 0.0.0.0 or ::, or one of the host's own. */
   readonly address: Address;
   readonly port: number;
 }
 
-export interface InterfaceVitals {
+export interface InterfaceDiagnostics {
   readonly mac: string;
   readonly mtu: number;
   /** net.ipv4.conf.*.rp_filter: 1 is strict. */
@@ -23,9 +23,9 @@ export interface InterfaceVitals {
   readonly largeReceive: boolean | null;
 }
 
-export interface Vitals {
-  readonly listening: readonly Listening[];
-  readonly interfaces: Readonly<Record<string, InterfaceVitals>>;
+export interface HostDiagnostics {
+  readonly listening: readonly ListeningSocket[];
+  readonly interfaces: Readonly<Record<string, InterfaceDiagnostics>>;
   /** null: there is no connection tracking. */
   readonly tracked: { readonly count: number; readonly most: number } | null;
   /** VIP → MAC of whoever answered for it. */
@@ -34,13 +34,13 @@ export interface Vitals {
   readonly defaultDevice: string | null;
 }
 
-export interface VitalsQuestion {
+export interface DiagnosticsQuery {
   /** Asked for by ARP and neighbour discovery; none on hosts that have them themselves. */
   readonly vips: readonly Address[];
 }
 
 /** A socket of TCP that listens has state 0A, one of UDP 07 (include/net/tcp_states.h). */
-export const vitalsFact: Fact<VitalsQuestion, Vitals> = {
+export const diagnosticsFact: Fact<DiagnosticsQuery, HostDiagnostics> = {
   name: 'vitals',
   script: ({ vips }) => `for n in tcp tcp6; do
   grep ' 0A ' "/proc/net/$n" 2>/dev/null | while read -r a b c; do echo "listens tcp $b"; done
@@ -65,11 +65,11 @@ wait
 for a in ${vips.map((vip) => quote(vip)).join(' ')}; do ip neigh show to "$a" 2>/dev/null; done | while read -r a b; do echo "neighbour $a $b"; done
 :`,
   parse(printed) {
-    const lines = linesOf(printed);
+    const lines = splitNonEmptyLines(printed);
     const [, count, most] = /^tracked (\d+) (\d+)$/m.exec(printed) ?? [];
     return {
-      listening: lines.flatMap(listeningOf),
-      interfaces: Object.fromEntries(lines.flatMap(interfaceOf)),
+      listening: lines.flatMap(parseListeningSocket),
+      interfaces: Object.fromEntries(lines.flatMap(parseInterfaceLine)),
       tracked: count === undefined ? null : { count: Number(count), most: Number(most) },
       neighbours: Object.fromEntries(
         lines.flatMap((line) => {
@@ -82,7 +82,7 @@ for a in ${vips.map((vip) => quote(vip)).join(' ')}; do ip neigh show to "$a" 2>
   },
 };
 
-function interfaceOf(line: string): [string, InterfaceVitals][] {
+function parseInterfaceLine(line: string): [string, InterfaceDiagnostics][] {
   const [word, name, mac = '', mtu, filter, receive] = line.split(' ');
   if (word !== 'interface' || name === undefined) return [];
   const largeReceive = receive === 'unknown' || receive === undefined ? null : receive === 'on';
@@ -90,7 +90,7 @@ function interfaceOf(line: string): [string, InterfaceVitals][] {
 }
 
 /** proc_net(5): the address in words of 32 bits as the processor has them, little-endian on all that we run on. */
-function listeningOf(line: string): Listening[] {
+function parseListeningSocket(line: string): ListeningSocket[] {
   const [, protocol, digits = '', port = ''] =
     /^listens (tcp|udp) ((?:[0-9A-F]{8}){1,4}):([0-9A-F]{4})$/.exec(line) ?? [];
   if ((protocol !== 'tcp' && protocol !== 'udp') || (digits.length !== 8 && digits.length !== 32)) return [];

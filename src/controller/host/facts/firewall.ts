@@ -1,7 +1,7 @@
 /** What packets to this host and through it meet: iptables and nftables, IPv4 and IPv6. Asked only where a filter table is in use. */
-import { type Fact, linesOf } from './fact.ts';
-import { iptablesFilter } from './iptables-rules.ts';
-import { nftablesFilter } from './nftables-rules.ts';
+import { type Fact, splitNonEmptyLines } from './fact.ts';
+import { parseIptablesFilter } from './iptables-rules.ts';
+import { parseNftablesFilter } from './nftables-rules.ts';
 import type { PacketFilter } from './packet-filter.ts';
 
 export interface FirewallFacts {
@@ -58,8 +58,8 @@ if [ "$n" != 0 ] && command -v nft >/dev/null; then
 fi
 :`,
   parse(printed) {
-    const parts = sections(linesOf(printed));
-    return { filters: parts.flatMap(({ head, lines }, at) => filtersOf(head, lines, parts.slice(0, at))) };
+    const parts = splitSections(splitNonEmptyLines(printed));
+    return { filters: parts.flatMap(({ head, lines }, at) => parseFilters(head, lines, parts.slice(0, at))) };
   },
 };
 
@@ -68,7 +68,7 @@ interface Section {
   readonly lines: string[];
 }
 
-function sections(lines: readonly string[]): Section[] {
+function splitSections(lines: readonly string[]): Section[] {
   const found: Section[] = [];
   for (const line of lines) {
     if (/^(table|chain) /.test(line)) found.push({ head: line.split(' '), lines: [] });
@@ -78,11 +78,11 @@ function sections(lines: readonly string[]): Section[] {
 }
 
 /** @param before parts in front of it: one of them has the table where this one has but a name */
-function filtersOf(head: readonly string[], lines: readonly string[], before: readonly Section[]): PacketFilter[] {
-  const [kind, one = '', table = '', base = ''] = head;
+function parseFilters(head: readonly string[], lines: readonly string[], before: readonly Section[]): PacketFilter[] {
+  const [kind, programOrFamily = '', table = '', base = ''] = head;
   if (kind === 'table')
-    return (['INPUT', 'FORWARD'] as const).flatMap((chain) => iptablesFilter(one, lines, chain) ?? []);
-  const isSame = (part: Section): boolean => part.head[1] === one && part.head[2] === table;
-  const text = lines.length > 0 ? lines : (before.find(isSame)?.lines ?? []);
-  return [nftablesFilter(one, table, base, text.join('\n')) ?? []].flat();
+    return (['INPUT', 'FORWARD'] as const).flatMap((chain) => parseIptablesFilter(programOrFamily, lines, chain) ?? []);
+  const isSameTable = (part: Section): boolean => part.head[1] === programOrFamily && part.head[2] === table;
+  const text = lines.length > 0 ? lines : (before.find(isSameTable)?.lines ?? []);
+  return [parseNftablesFilter(programOrFamily, table, base, text.join('\n')) ?? []].flat();
 }

@@ -4,21 +4,27 @@ import type { Address } from '../../../model/address.ts';
 import type { Step, StepResult } from '../../transport/shell/step.ts';
 import { type AgentFacts, agentFact } from './agent-status.ts';
 import { type ClockFact, clockFact } from './clock.ts';
-import { type RivalFacts, rivalsFact } from './conflicting-services.ts';
-import { CONNECTION_TABLE_PATHS, type ConnectionTableFacts, connectionTableIn } from './connection-table.ts';
+import { type ConflictFacts, conflictsFact } from './conflicting-services.ts';
+import { CONNECTION_TABLE_PATHS, type ConnectionTableFacts, parseConnectionTable } from './connection-table.ts';
 import type { Fact } from './fact.ts';
-import { textsFact } from './file-contents.ts';
+import { fileContentsFact } from './file-contents.ts';
 import { type FirewallFacts, firewallFact } from './firewall.ts';
 import { type ModuleState, modulesFact } from './kernel-modules.ts';
-import { LOCK_SHELL } from './lock-paths.ts';
-import { type FileFacts, filesIn, type Marks, recordsIn } from './managed-files.ts';
-import { type NetworkFacts, type NetworkQuestion, networkFact } from './network.ts';
-import { type OpenedFacts, type PlacedFacts, parseOpened, parseOriginals, parsePlaced } from './records.ts';
-import { type ChangeableParts, rootProgramsFact } from './root-program-permissions.ts';
+import { LOCK_SHELL_FILE } from './lock-paths.ts';
+import { extractRecords, type FileFacts, type FileMarkers, parseManagedFiles } from './managed-files.ts';
+import { type NetworkFacts, type NetworkQuery, networkFact } from './network.ts';
+import {
+  parseFirewallRecords,
+  parseNetworkRecords,
+  parseOriginalSysctls,
+  type RecordedAcceptRule,
+  type RecordedNetwork,
+} from './records.ts';
+import { rootProgramsFact, type UnsafePathComponents } from './root-program-permissions.ts';
 import { type RouteFact, routesFact } from './routes.ts';
-import { sysctlPath, sysctlsIn } from './sysctls.ts';
+import { parseSysctls, toSysctlPath } from './sysctls.ts';
 import { type SystemFacts, systemFact } from './system.ts';
-import { type UnitFacts, type UnitQuestion, unitsFact } from './systemd-units.ts';
+import { type UnitFacts, type UnitQuery, unitsFact } from './systemd-units.ts';
 import { type TunnelFacts, tunnelsFact } from './tunnels.ts';
 
 export interface HostFacts {
@@ -26,7 +32,7 @@ export interface HostFacts {
   readonly modules: Readonly<Record<string, ModuleState>>;
   readonly sysctls: Readonly<Record<string, string>>;
   readonly files: Readonly<Record<string, FileFacts>>;
-  readonly placed: PlacedFacts;
+  readonly placed: RecordedNetwork;
   readonly originals: Readonly<Record<string, string | null>>;
   readonly network: NetworkFacts;
   readonly tunnels: TunnelFacts;
@@ -35,11 +41,11 @@ export interface HostFacts {
   readonly connectionTable: ConnectionTableFacts;
   readonly units: Readonly<Record<string, UnitFacts>>;
   readonly firewall: FirewallFacts;
-  readonly opened: readonly OpenedFacts[];
+  readonly opened: readonly RecordedAcceptRule[];
   /** Only on directors. */
-  readonly rivals: RivalFacts | null;
+  readonly rivals: ConflictFacts | null;
   /** Of programs that root is to run. */
-  readonly changeable: ChangeableParts;
+  readonly changeable: UnsafePathComponents;
   /** Only on directors. */
   readonly agent: AgentFacts | null;
   /** Only on directors. */
@@ -48,15 +54,15 @@ export interface HostFacts {
   readonly isLocked: boolean;
 }
 
-export interface HostQuestion {
+export interface HostQuery {
   readonly modules: readonly string[];
   readonly sysctls: readonly string[];
   readonly paths: readonly string[];
-  readonly marks: Marks;
-  readonly units: readonly UnitQuestion[];
+  readonly marks: FileMarkers;
+  readonly units: readonly UnitQuery[];
   readonly table: number;
   readonly destinations: readonly Address[];
-  readonly ipv6: NetworkQuestion['ipv6'];
+  readonly ipv6: NetworkQuery['ipv6'];
   readonly interfaces: readonly string[];
   readonly greDevice: string;
   readonly tunnelled: boolean;
@@ -73,31 +79,31 @@ export interface HostQuestion {
   } | null;
 }
 
-export function factSteps(question: HostQuestion): Step[] {
-  const step = <Question>(fact: Fact<Question, unknown>, asked: Question): Step => ({
+export function buildFactSteps(query: HostQuery): Step[] {
+  const step = <Query>(fact: Fact<Query, unknown>, factQuery: Query): Step => ({
     name: fact.name,
-    text: fact.script(asked),
+    text: fact.script(factQuery),
   });
-  const { agent } = question;
+  const { agent } = query;
   return [
     step(systemFact, { release: agent?.release ?? null }),
-    ...(question.modules.length > 0 ? [step(modulesFact, question.modules)] : []),
-    step(textsFact, [
-      ...question.sysctls.map(sysctlPath),
-      ...question.paths,
+    ...(query.modules.length > 0 ? [step(modulesFact, query.modules)] : []),
+    step(fileContentsFact, [
+      ...query.sysctls.map(toSysctlPath),
+      ...query.paths,
       ...CONNECTION_TABLE_PATHS,
       PASSWD,
-      LOCK_SHELL,
+      LOCK_SHELL_FILE,
     ]),
-    step(networkFact, question),
-    step(tunnelsFact, question),
-    step(routesFact, question),
-    step(unitsFact, question.units),
+    step(networkFact, query),
+    step(tunnelsFact, query),
+    step(routesFact, query),
+    step(unitsFact, query.units),
     step(firewallFact, null),
-    ...(question.rootPrograms.length > 0 ? [step(rootProgramsFact, question.rootPrograms)] : []),
+    ...(query.rootPrograms.length > 0 ? [step(rootProgramsFact, query.rootPrograms)] : []),
     ...(agent
       ? [
-          step(rivalsFact, { interfaces: question.interfaces, socket: agent.socket }),
+          step(conflictsFact, { interfaces: query.interfaces, socket: agent.socket }),
           step(agentFact, agent),
           step(clockFact, null),
         ]
@@ -109,30 +115,30 @@ export function factSteps(question: HostQuestion): Step[] {
 const PASSWD = '/etc/passwd';
 
 /** From the steps' results, in whatever order; a step that did not run counts as having printed nothing. */
-export function parseFacts(results: readonly StepResult[], { paths, marks, scriptUser }: HostQuestion): HostFacts {
+export function parseFacts(results: readonly StepResult[], { paths, marks, scriptUser }: HostQuery): HostFacts {
   const printed = new Map(results.map(({ name, stdout }) => [name, stdout]));
-  const read = <Answer>(fact: Fact<never, Answer>): Answer => fact.parse(printed.get(fact.name) ?? '');
-  const texts = read(textsFact);
-  const files = filesIn(texts, paths, marks);
-  const records = recordsIn(files, marks);
+  const read = <Result>(fact: Fact<never, Result>): Result => fact.parse(printed.get(fact.name) ?? '');
+  const texts = read(fileContentsFact);
+  const files = parseManagedFiles(texts, paths, marks);
+  const records = extractRecords(files, marks);
   return {
     system: { ...read(systemFact), scriptUser: `\n${texts[PASSWD] ?? ''}`.includes(`\n${scriptUser}:`) },
     modules: read(modulesFact),
-    sysctls: sysctlsIn(texts),
+    sysctls: parseSysctls(texts),
     files,
-    placed: parsePlaced(records),
-    originals: parseOriginals(records),
+    placed: parseNetworkRecords(records),
+    originals: parseOriginalSysctls(records),
     network: read(networkFact),
     tunnels: read(tunnelsFact),
     routes: read(routesFact),
-    connectionTable: connectionTableIn(texts),
+    connectionTable: parseConnectionTable(texts),
     units: read(unitsFact),
     firewall: read(firewallFact),
-    opened: parseOpened(records),
+    opened: parseFirewallRecords(records),
     changeable: read(rootProgramsFact),
-    rivals: printed.has(rivalsFact.name) ? read(rivalsFact) : null,
+    rivals: printed.has(conflictsFact.name) ? read(conflictsFact) : null,
     agent: printed.has(agentFact.name) ? read(agentFact) : null,
     clock: read(clockFact),
-    isLocked: texts[LOCK_SHELL] !== undefined,
+    isLocked: texts[LOCK_SHELL_FILE] !== undefined,
   };
 }

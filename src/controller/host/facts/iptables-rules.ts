@@ -1,16 +1,27 @@
 /** The filter table as `iptables -S` prints it (iptables(8)). Pure. */
 import type { Family } from '../../../model/address.ts';
-import { EVERYTHING, type FilterRule, type PacketFilter, type PortRange, protocolOf } from './packet-filter.ts';
+import { type FilterRule, MATCH_ALL, normalizeProtocol, type PacketFilter, type PortRange } from './packet-filter.ts';
 
 /** Targets after which the next rule is looked at, or the policy. */
-const UNDECIDED = new Set(['LOG', 'NFLOG', 'ULOG', 'MARK', 'CONNMARK', 'CT', 'SET', 'TCPMSS', 'AUDIT', 'TRACE']);
-const DROPPING = new Set(['DROP', 'REJECT', 'TARPIT']);
+const NON_TERMINATING_TARGETS = new Set([
+  'LOG',
+  'NFLOG',
+  'ULOG',
+  'MARK',
+  'CONNMARK',
+  'CT',
+  'SET',
+  'TCPMSS',
+  'AUDIT',
+  'TRACE',
+]);
+const DROP_TARGETS = new Set(['DROP', 'REJECT', 'TARPIT']);
 
 /** Matches that only name what their options are. */
-const NEUTRAL = new Set(['tcp', 'udp', 'sctp', 'icmp6', 'multiport', 'conntrack', 'state', 'comment']);
+const NEUTRAL_MATCHES = new Set(['tcp', 'udp', 'sctp', 'icmp6', 'multiport', 'conntrack', 'state', 'comment']);
 
 /** undefined: there is no such chain. @param program that printed it: `ip6tables` is that of IPv6 */
-export function iptablesFilter(
+export function parseIptablesFilter(
   program: string,
   lines: readonly string[],
   base: 'INPUT' | 'FORWARD' = 'INPUT',
@@ -21,7 +32,7 @@ export function iptablesFilter(
   for (const line of lines) {
     const [, chain, rest] = /^-[NA] (\S+)(.*)$/.exec(line) ?? [];
     if (chain === undefined) continue;
-    chains[chain] = [...(chains[chain] ?? []), ...(line.startsWith('-A') ? ruleOf(wordsOf(rest ?? '')) : [])];
+    chains[chain] = [...(chains[chain] ?? []), ...(line.startsWith('-A') ? parseRule(splitWords(rest ?? '')) : [])];
   }
   const families: readonly Family[] = [program.startsWith('ip6') ? 6 : 4];
   const hook = base === 'INPUT' ? 'input' : 'forward';
@@ -29,34 +40,34 @@ export function iptablesFilter(
 }
 
 /** Comments and prefixes stand in quotes. */
-function wordsOf(text: string): string[] {
+function splitWords(text: string): string[] {
   return text.match(/"(?:\\.|[^"\\])*"|\S+/g) ?? [];
 }
 
 /** None: it decides nothing. */
-function ruleOf(words: readonly string[]): FilterRule[] {
-  let asked: Asked = {};
-  for (const { option, values, isNegated } of optionsIn(words)) {
+function parseRule(words: readonly string[]): FilterRule[] {
+  let conditions: RuleConditions = {};
+  for (const { option, values, isNegated } of parseOptions(words)) {
     const [value = ''] = values;
     if (option === '-j' || option === '-g') {
-      const verdict = verdictOf(option, value);
-      return verdict === null ? [] : [{ ...EVERYTHING, ...asked, verdict }];
+      const verdict = parseVerdict(option, value);
+      return verdict === null ? [] : [{ ...MATCH_ALL, ...conditions, verdict }];
     }
     if (option === '-i' && value === 'lo' && !isNegated) return [];
-    asked = { ...asked, ...(isNegated ? NARROW : asksOf(option, value)) };
+    conditions = { ...conditions, ...(isNegated ? NARROW : parseCondition(option, value)) };
   }
   return [];
 }
 
-type Asked = Partial<Omit<FilterRule, 'verdict'>>;
-const NARROW: Asked = { isNarrow: true };
+type RuleConditions = Partial<Omit<FilterRule, 'verdict'>>;
+const NARROW: RuleConditions = { isNarrow: true };
 
-function asksOf(option: string, value: string): Asked {
-  if (option === '-p') return { protocols: [protocolOf(value)] };
+function parseCondition(option: string, value: string): RuleConditions {
+  if (option === '-p') return { protocols: [normalizeProtocol(value)] };
   if (option === '-i') return { ...NARROW, interface: value };
-  if (/^--dports?$|^--icmpv6-type$/.test(option)) return { ports: portsIn(value) };
+  if (/^--dports?$|^--icmpv6-type$/.test(option)) return { ports: parsePorts(value) };
   if (/^--(ct)?state$/.test(option)) return { states: value.toLowerCase().split(',') };
-  return option === '--comment' || (option === '-m' && NEUTRAL.has(value)) ? {} : NARROW;
+  return option === '--comment' || (option === '-m' && NEUTRAL_MATCHES.has(value)) ? {} : NARROW;
 }
 
 interface Option {
@@ -66,7 +77,7 @@ interface Option {
 }
 
 /** `! -s 10.0.0.0/8 -p tcp …` */
-function optionsIn(words: readonly string[]): Option[] {
+function parseOptions(words: readonly string[]): Option[] {
   const options: Option[] = [];
   let isNegated = false;
   for (const word of words) {
@@ -79,15 +90,15 @@ function optionsIn(words: readonly string[]): Option[] {
   return options;
 }
 
-function verdictOf(option: string, target: string): FilterRule['verdict'] | null {
-  if (UNDECIDED.has(target)) return null;
+function parseVerdict(option: string, target: string): FilterRule['verdict'] | null {
+  if (NON_TERMINATING_TARGETS.has(target)) return null;
   if (target === 'RETURN') return 'return';
-  if (DROPPING.has(target)) return 'drop';
+  if (DROP_TARGETS.has(target)) return 'drop';
   return target === 'ACCEPT' ? 'accept' : { to: target, returns: option === '-j' };
 }
 
 /** `80`, `22,80:90`; null where it is none of these. */
-function portsIn(text: string): readonly PortRange[] | null {
+function parsePorts(text: string): readonly PortRange[] | null {
   const ranges = text.split(',').map((range): PortRange => {
     const [first = Number.NaN, last = first] = range.split(':').map(Number);
     return [first, last];

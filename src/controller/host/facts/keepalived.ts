@@ -1,6 +1,6 @@
 /** keepalived on a director: whether it is installed, how it was started, and its configuration as it lies there. */
-import { type Fact, linesOf } from './fact.ts';
-import { textsFact } from './file-contents.ts';
+import { type Fact, splitNonEmptyLines } from './fact.ts';
+import { fileContentsFact } from './file-contents.ts';
 
 export interface KeepalivedFacts {
   readonly installed: boolean;
@@ -10,17 +10,17 @@ export interface KeepalivedFacts {
   readonly files: Readonly<Record<string, string>>;
 }
 
-export interface KeepalivedQuestion {
+export interface KeepalivedQuery {
   /** Before every path; for tests. */
   readonly root?: string;
 }
 
-const FOLDER = '/etc/keepalived';
-const LONGEST_BYTES = 1_048_576;
-const MARK = 'files';
+const CONFIG_FOLDER = '/etc/keepalived';
+const MAX_FILE_BYTES = 1_048_576;
+const FILES_MARKER = 'files';
 
 /** Asked only where a director is to change hands: a few forks. */
-export const keepalivedFact: Fact<KeepalivedQuestion, KeepalivedFacts> = {
+export const keepalivedFact: Fact<KeepalivedQuery, KeepalivedFacts> = {
   name: 'keepalived',
   script: ({
     root = '',
@@ -37,19 +37,19 @@ for f in ${root}/etc/default/keepalived ${root}/etc/sysconfig/keepalived; do
     case $v in DAEMON_ARGS=* | KEEPALIVED_OPTIONS=*) echo "defaults $v" ;; esac
   done <"$f"
 done
-echo ${MARK}
-find ${root}${FOLDER} -type f -name '*.conf' -exec head -v -c ${LONGEST_BYTES} {} + 2>/dev/null
+echo ${FILES_MARKER}
+find ${root}${CONFIG_FOLDER} -type f -name '*.conf' -exec head -v -c ${MAX_FILE_BYTES} {} + 2>/dev/null
 :`,
   parse(printed) {
-    const cut = `\n${printed}`.indexOf(`\n${MARK}\n`);
-    const lines = linesOf(cut < 0 ? printed : printed.slice(0, cut));
-    const said = (word: string): string | undefined =>
-      lines.find((line) => line.startsWith(`${word} `))?.slice(word.length + 1);
-    const options = said('arguments') ?? said('defaults') ?? '';
+    const cut = `\n${printed}`.indexOf(`\n${FILES_MARKER}\n`);
+    const lines = splitNonEmptyLines(cut < 0 ? printed : printed.slice(0, cut));
+    const findValue = (key: string): string | undefined =>
+      lines.find((line) => line.startsWith(`${key} `))?.slice(key.length + 1);
+    const options = findValue('arguments') ?? findValue('defaults') ?? '';
     return {
       installed: lines.includes('installed'),
-      config: / (?:-f ?|--use-file[= ])["']?([^\s"']+)/.exec(` ${options}`)?.[1] ?? `${FOLDER}/keepalived.conf`,
-      files: cut < 0 ? {} : textsFact.parse(printed.slice(cut + MARK.length + 1)),
+      config: / (?:-f ?|--use-file[= ])["']?([^\s"']+)/.exec(` ${options}`)?.[1] ?? `${CONFIG_FOLDER}/keepalived.conf`,
+      files: cut < 0 ? {} : fileContentsFact.parse(printed.slice(cut + FILES_MARKER.length + 1)),
     };
   },
 };

@@ -1,5 +1,5 @@
 /** Kernel modules: there, to be had, or not in this kernel at all. */
-import { type Fact, linesOf } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export type ModuleState = 'loaded' | 'available' | 'absent';
 
@@ -15,7 +15,7 @@ for m in ${names.map((name) => `'${name}'`).join(' ')}; do
 done`,
   parse: (printed) =>
     Object.fromEntries(
-      linesOf(printed).flatMap((line) => {
+      splitNonEmptyLines(printed).flatMap((line) => {
         const [name = '', state] = line.split(' ');
         return state === 'loaded' || state === 'available' || state === 'absent' ? [[name, state]] : [];
       }),

@@ -2,4 +2,4 @@
 export const LOCK_FOLDER = '/run/lvsctl.lock';
 
 /** Names the shell that has taken it. Read with the other small files, so knowing of a lock costs no round trip. */
-export const LOCK_SHELL = `${LOCK_FOLDER}/shell`;
+export const LOCK_SHELL_FILE = `${LOCK_FOLDER}/shell`;

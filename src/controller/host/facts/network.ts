@@ -2,7 +2,7 @@
 
 import { type Address, parseAddress } from '../../../model/address.ts';
 import { quote } from '../../transport/shell/quote.ts';
-import { type Fact, linesOf } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface HostAddress {
   readonly device: string;
@@ -17,7 +17,7 @@ export interface PolicyRule {
   readonly table: string;
 }
 
-export interface Way {
+export interface RouteLookup {
   readonly device: string;
   /** null: it is on-link. */
   readonly via: Address | null;
@@ -33,12 +33,12 @@ export interface NetworkFacts {
   /** The gateways of half of all addresses, which go before any default route; one a family at most. */
   readonly halfVias: readonly Address[];
   /** Destination → how it is reached; one that is not reached at all is missing. */
-  readonly ways: Readonly<Record<Address, Way>>;
+  readonly ways: Readonly<Record<Address, RouteLookup>>;
   /** Interfaces that are up (IFF_UP), of those asked for. */
   readonly up: readonly string[];
 }
 
-export interface NetworkQuestion {
+export interface NetworkQuery {
   /** A routing table of our own. */
   readonly table: number;
   readonly destinations: readonly Address[];
@@ -51,61 +51,65 @@ export interface NetworkQuestion {
  * `ip -batch` is one fork for all; busybox has no batches, and there each is asked alone. A table that does not exist and an
  * address that cannot be reached are errors to `ip`, which say what there is to know. A batch has one family for its rules.
  */
-export const networkFact: Fact<NetworkQuestion, NetworkFacts> = {
+export const networkFact: Fact<NetworkQuery, NetworkFacts> = {
   name: 'network',
   script({ table, destinations, interfaces, ipv6 }) {
-    const ofFamily = (half: string) => ['rule show', `route show table ${table}`, `route show ${half}`];
-    const asked = ['addr show', ...destinations.map((address) => `route get ${address}`), ...ofFamily('0.0.0.0/1')];
+    const familyCommands = (half: string) => ['rule show', `route show table ${table}`, `route show ${half}`];
+    const commands = [
+      'addr show',
+      ...destinations.map((address) => `route get ${address}`),
+      ...familyCommands('0.0.0.0/1'),
+    ];
     return `for i in ${interfaces.map((name) => `'${name}'`).join(' ')}; do
   if read -r v 2>/dev/null <"/sys/class/net/$i/flags" && [ $((v & 1)) -eq 1 ]; then echo "up $i"; fi
 done
 alone=
 for f in /usr/sbin/ip /usr/bin/ip /sbin/ip /bin/ip; do [ ! "$f" -ef /bin/busybox ] || alone=1; done
 if [ -z "$alone" ]; then ip -o -force -batch - 2>/dev/null <<ASKED
-${asked.join('\n')}
+${commands.join('\n')}
 ASKED
 else
-${asked.map((words) => `ip -o ${words} 2>/dev/null`).join('\n')}
+${commands.map((command) => `ip -o ${command} 2>/dev/null`).join('\n')}
 fi
 if ${typeof ipv6 === 'boolean' ? ipv6 : `[ -e ${quote(ipv6.ifThereIs)} ]`}; then
 if [ -z "$alone" ]; then ip -6 -o -force -batch - 2>/dev/null <<ASKED
-${ofFamily('::/1').join('\n')}
+${familyCommands('::/1').join('\n')}
 ASKED
 else
-${ofFamily('::/1')
-  .map((words) => `ip -6 -o ${words} 2>/dev/null`)
+${familyCommands('::/1')
+  .map((command) => `ip -6 -o ${command} 2>/dev/null`)
   .join('\n')}
 fi
 fi
 :`;
   },
   parse(printed) {
-    const lines = linesOf(printed);
+    const lines = splitNonEmptyLines(printed);
     return {
-      addresses: lines.flatMap(addressOf),
-      rules: lines.flatMap(ruleOf),
+      addresses: lines.flatMap(parseAddressLine),
+      rules: lines.flatMap(parseRuleLine),
       returnVias: lines.flatMap((line) => parseAddress(/^default via (\S+)/.exec(line)?.[1] ?? '') ?? []),
       halfVias: lines.flatMap((line) => parseAddress(/^(?:0\.0\.0\.0|::)\/1 via (\S+)/.exec(line)?.[1] ?? '') ?? []),
-      ways: Object.fromEntries(lines.flatMap(wayOf)),
+      ways: Object.fromEntries(lines.flatMap(parseRouteLookup)),
       up: lines.filter((line) => line.startsWith('up ')).map((line) => line.slice(3)),
     };
   },
 };
 
-function addressOf(line: string): HostAddress[] {
+function parseAddressLine(line: string): HostAddress[] {
   const [, device = '', text = '', bits] = /^\d+:\s+(\S+)\s+inet6?\s+([^\s/]+)(?:\/(\d+))?/.exec(line) ?? [];
   const address = parseAddress(text);
   if (address === undefined) return [];
   return [{ device, address, prefixLength: bits === undefined ? (text.includes(':') ? 128 : 32) : Number(bits) }];
 }
 
-function ruleOf(line: string): PolicyRule[] {
+function parseRuleLine(line: string): PolicyRule[] {
   const [, priority, from = '', to, table = ''] =
     /^(\d+):\s+from (\S+)(?: to (\S+))?.*? lookup (\S+)/.exec(line.replaceAll('\t', ' ')) ?? [];
   return priority === undefined ? [] : [{ priority: Number(priority), from, to: to ?? null, table }];
 }
 
-function wayOf(line: string): [Address, Way][] {
+function parseRouteLookup(line: string): [Address, RouteLookup][] {
   const [, to = '', via, device = ''] =
     /^(?:local )?([0-9a-f.:]+)(?: from \S+)?(?: via (\S+))? dev (\S+)/.exec(line) ?? [];
   const address = parseAddress(to);

@@ -38,7 +38,7 @@ export interface Jump {
   readonly returns: boolean;
 }
 
-export const EVERYTHING: Omit<FilterRule, 'verdict'> = {
+export const MATCH_ALL: Omit<FilterRule, 'verdict'> = {
   families: null,
   protocols: null,
   ports: null,
@@ -63,6 +63,6 @@ const PROTOCOLS: Readonly<Record<string, string>> = {
   carp: 'vrrp',
 };
 
-export function protocolOf(word: string | number): string {
-  return PROTOCOLS[word] ?? String(word);
+export function normalizeProtocol(protocol: string | number): string {
+  return PROTOCOLS[protocol] ?? String(protocol);
 }

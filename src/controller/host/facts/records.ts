@@ -1,7 +1,7 @@
 /** What earlier runs wrote down on the host: what was placed on a realserver, and sysctls as they were before. */
-import { type Address, familyOf, parseAddress } from '../../../model/address.ts';
+import { type Address, getFamily, parseAddress } from '../../../model/address.ts';
 
-export interface PlacedFacts {
+export interface RecordedNetwork {
   readonly vips: readonly {
     readonly device: 'lo' | 'tunl0' | 'lvs-gre';
     readonly address: Address;
@@ -19,20 +19,20 @@ export interface PlacedFacts {
   } | null;
 }
 
-export function parsePlaced(records: readonly string[]): PlacedFacts {
-  const route = records.map(routeOf).find((one) => one !== null) ?? null;
+export function parseNetworkRecords(records: readonly string[]): RecordedNetwork {
+  const route = records.map(parseRouteRecord).find((candidate) => candidate !== null) ?? null;
   const hostWide = records.includes('return of the whole host') ? { hostWide: true as const } : {};
   return {
-    vips: records.flatMap(vipOf),
+    vips: records.flatMap(parseVipRecord),
     tunnel: records.includes('tunnel tunl0'),
     tunnel6: records.includes('tunnel ip6tnl0'),
     guePorts: records.flatMap((record) => Number(/^tunnel gue (\d{1,5})$/.exec(record)?.[1] ?? 0) || []),
-    gre: records.map(greOf).find((device) => device !== null) ?? null,
+    gre: records.map(parseGreRecord).find((device) => device !== null) ?? null,
     returnRoute: route && { ...route, ...hostWide },
   };
 }
 
-export interface OpenedFacts {
+export interface RecordedAcceptRule {
   readonly program: string;
   readonly table: string;
   readonly base: string;
@@ -40,7 +40,7 @@ export interface OpenedFacts {
 }
 
 /** Rules of ours in the host's firewall, as they were put there. */
-export function parseOpened(records: readonly string[]): readonly OpenedFacts[] {
+export function parseFirewallRecords(records: readonly string[]): readonly RecordedAcceptRule[] {
   return records.flatMap((record) => {
     const [, program, table, base, rule] = /^opened ([^|]+)\|([^|]+)\|([^|]+)\|(.+)$/.exec(record) ?? [];
     return program && table && base && rule ? [{ program, table, base, rule }] : [];
@@ -48,7 +48,7 @@ export function parseOpened(records: readonly string[]): readonly OpenedFacts[] 
 }
 
 /** Key → value before; null where there was none. Keys that are not here were never set by lvsctl. */
-export function parseOriginals(records: readonly string[]): Readonly<Record<string, string | null>> {
+export function parseOriginalSysctls(records: readonly string[]): Readonly<Record<string, string | null>> {
   return Object.fromEntries(
     records.flatMap((record) => {
       const [word, key, ...value] = record.split(' ');
@@ -59,21 +59,21 @@ export function parseOriginals(records: readonly string[]): Readonly<Record<stri
 
 const DEVICES = ['lo', 'tunl0', 'lvs-gre'] as const;
 
-function vipOf(record: string): PlacedFacts['vips'][number][] {
+function parseVipRecord(record: string): RecordedNetwork['vips'][number][] {
   const [, word, text] = /^vip (\S+) (\S+)\/(?:32|128)$/.exec(record) ?? [];
   const device = DEVICES.find((name) => name === word);
   const address = text === undefined ? undefined : parseAddress(text);
   if (address === undefined || device === undefined) return [];
-  return [{ device, address, prefixLength: familyOf(address) === 4 ? 32 : 128 }];
+  return [{ device, address, prefixLength: getFamily(address) === 4 ? 32 : 128 }];
 }
 
-function greOf(record: string): PlacedFacts['gre'] {
+function parseGreRecord(record: string): RecordedNetwork['gre'] {
   const [, text = '', checksum] = /^tunnel gre (\S+)( checksum)?$/.exec(record) ?? [];
   const local = parseAddress(text);
   return local === undefined ? null : { local, checksum: checksum !== undefined };
 }
 
-function routeOf(record: string): PlacedFacts['returnRoute'] {
+function parseRouteRecord(record: string): RecordedNetwork['returnRoute'] {
   const [, from = '', to = '', rest = ''] = /^return (\S+) via (\S+)(?: direct (.*))?$/.exec(record) ?? [];
   const [rip, via] = [parseAddress(from), parseAddress(to)];
   if (rip === undefined || via === undefined) return null;

@@ -1,5 +1,5 @@
 /** What kind of host it is: processor, kernel, C library, whether systemd runs it, and who else manages its network. */
-import { type Fact, linesOf } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface SystemFacts {
   /** By the dynamic loader that is there, and the kernel's word for it: what a binary of ours needs. null: none of those we have. */
@@ -18,12 +18,12 @@ export interface SystemFacts {
   readonly scriptUser: boolean;
 }
 
-export interface SystemQuestion {
+export interface SystemQuery {
   /** Asks for the version of the C library, which costs a fork, if this release is not there yet. */
   readonly release: string | null;
 }
 
-export const systemFact: Fact<SystemQuestion, Omit<SystemFacts, 'scriptUser'>> = {
+export const systemFact: Fact<SystemQuery, Omit<SystemFacts, 'scriptUser'>> = {
   name: 'system',
   script: ({ release }) => `read -r v </proc/sys/kernel/osrelease && printf 'kernel %s\\n' "$v"
 [ ! -r /proc/sys/kernel/arch ] || { read -r v </proc/sys/kernel/arch && printf 'machine %s\\n' "$v"; }
@@ -34,23 +34,23 @@ export const systemFact: Fact<SystemQuestion, Omit<SystemFacts, 'scriptUser'>> =
 for f in /usr/lib/*/libstdc++.so.6 /usr/lib64/libstdc++.so.6 /usr/lib/libstdc++.so.6; do [ ! -e "$f" ] || echo libstdcxx; done
 ${release === null ? ':' : `[ -d '/opt/lvs-agent/releases/${release}' ] || getconf GNU_LIBC_VERSION 2>/dev/null || :`}`,
   parse(printed) {
-    const lines = linesOf(printed);
-    const after = (word: string) => lines.find((line) => line.startsWith(`${word} `))?.slice(word.length + 1);
-    const machine = after('machine') ?? null;
+    const lines = splitNonEmptyLines(printed);
+    const findValue = (word: string) => lines.find((line) => line.startsWith(`${word} `))?.slice(word.length + 1);
+    const machine = findValue('machine') ?? null;
     return {
-      architecture: architectureOf(machine, lines),
+      architecture: detectArchitecture(machine, lines),
       machine,
-      kernel: after('kernel') ?? '',
-      distribution: distributionOf(lines),
+      kernel: findValue('kernel') ?? '',
+      distribution: parseDistribution(lines),
       systemd: lines.includes('systemd'),
-      glibc: after('glibc') ?? null,
+      glibc: findValue('glibc') ?? null,
       libstdcxx: lines.includes('libstdcxx'),
     };
   },
 };
 
 /** ID before ID_LIKE, in whatever order and quotes they stand. */
-function distributionOf(lines: readonly string[]): string[] {
+function parseDistribution(lines: readonly string[]): string[] {
   const values = lines.filter((line) => line.startsWith('os ')).map((line) => line.slice(3).replace(/["']/g, ''));
   const words = values
     .toSorted((a, b) => a.split(' ').length - b.split(' ').length)
@@ -61,7 +61,7 @@ function distributionOf(lines: readonly string[]): string[] {
 const MACHINES = { x64: 'x86_64', arm64: 'aarch64' };
 
 /** A loader of another architecture may lie there too, for an emulator or a cross compiler: the kernel's word goes first. */
-function architectureOf(machine: string | null, lines: readonly string[]): SystemFacts['architecture'] {
+function detectArchitecture(machine: string | null, lines: readonly string[]): SystemFacts['architecture'] {
   const loaders = (['x64', 'arm64'] as const).filter((name) => lines.includes(`arch ${name}`));
   return loaders.find((name) => machine === null || MACHINES[name] === machine) ?? null;
 }

@@ -1,6 +1,6 @@
 /** What tunnelled packets come in by: GUE ports and the GRE device of ours. Asked only where there may be some. */
 import { type Address, parseAddress } from '../../../model/address.ts';
-import { type Fact, linesOf } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface TunnelFacts {
   readonly guePorts: readonly number[];
@@ -14,19 +14,22 @@ export const tunnelsFact: Fact<{ readonly greDevice: string }, TunnelFacts> = {
 [ ! -e '/sys/class/net/${greDevice}' ] || ip -o -d link show dev '${greDevice}' 2>/dev/null
 :`,
   parse(printed) {
-    const lines = linesOf(printed);
-    return { guePorts: lines.flatMap(guePortOf), gre: lines.map(greOf).find((device) => device !== null) ?? null };
+    const lines = splitNonEmptyLines(printed);
+    return {
+      guePorts: lines.flatMap(parseGuePort),
+      gre: lines.map(parseGreDevice).find((device) => device !== null) ?? null,
+    };
   },
 };
 
 /** `port 6080 gue`; one of IPv6 has `-6` or an address behind it. */
-function guePortOf(line: string): number[] {
+function parseGuePort(line: string): number[] {
   const [, port] = /^port (\d+) gue\s*$/.exec(line) ?? [];
   return port === undefined ? [] : [Number(port)];
 }
 
 /** `7: lvs-gre@NONE: <NOARP,UP,LOWER_UP> mtu …\    link/gre …\    gre remote any local 10.0.0.21 ttl inherit nopmtudisc icsum …` */
-function greOf(line: string): TunnelFacts['gre'] {
+function parseGreDevice(line: string): TunnelFacts['gre'] {
   const [, flags = '', text = '', options = ''] =
     /^\d+: \S+ <([^>]*)>.* gre remote any local (\S+) (.*)$/.exec(line) ?? [];
   const local = parseAddress(text);

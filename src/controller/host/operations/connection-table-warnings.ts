@@ -1,16 +1,16 @@
 /** A connection table of another size than is wanted: no command can change it while IPVS runs, so an operator must know of it. */
-import type { Wanted } from '../desired/desired-host.ts';
+import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
 /** Sentences without the host's name in front. */
-export function connectionTableWarnings({ director }: Wanted, { connectionTable }: HostFacts): string[] {
-  const wanted = director?.connectionTableBits ?? null;
+export function listConnectionTableWarnings({ director }: DesiredHost, { connectionTable }: HostFacts): string[] {
+  const desiredBits = director?.connectionTableBits ?? null;
   const { bits, builtIn } = connectionTable;
-  if (wanted === null || bits === null || bits === wanted) return [];
-  const how = builtIn
-    ? `ip_vs is built into this kernel, which takes the size from its command line only: add ip_vs.conn_tab_bits=${wanted} there, and reboot`
+  if (desiredBits === null || bits === null || bits === desiredBits) return [];
+  const remedy = builtIn
+    ? `ip_vs is built into this kernel, which takes the size from its command line only: add ip_vs.conn_tab_bits=${desiredBits} there, and reboot`
     : `the size is fixed while ip_vs is loaded, and the next boot brings the new one: reboot`;
   return [
-    `IPVS runs with a connection table of 2^${bits} buckets, and the topology asks for 2^${wanted}; ${how} this director once another one is MASTER (lvsctl failover); it serves as it is until then.`,
+    `IPVS runs with a connection table of 2^${bits} buckets, and the topology asks for 2^${desiredBits}; ${remedy} this director once another one is MASTER (lvsctl failover); it serves as it is until then.`,
   ];
 }

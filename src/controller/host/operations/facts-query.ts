@@ -1,71 +1,75 @@
 /** What has to be known of a host to decide on all operations. */
 
-import { familyOf } from '../../../model/address.ts';
-import { AGENT, AGENT_UNIT, SCRIPT_USER, VRRP_UNIT } from '../desired/agent-units.ts';
-import { RETURN_TABLE, type Wanted } from '../desired/desired-host.ts';
-import { FORWARDING } from '../desired/director-state.ts';
+import { getFamily } from '../../../model/address.ts';
+import { AGENT_PATHS, AGENT_UNIT, SCRIPT_USER, VRRP_UNIT } from '../desired/agent-units.ts';
+import { type DesiredHost, RETURN_TABLE } from '../desired/desired-host.ts';
+import { FORWARDING_SYSCTLS } from '../desired/director-state.ts';
 import { FIREWALL_UNIT } from '../desired/firewall-unit.ts';
-import { HEADER_MARK, PATHS, RECORD_MARK } from '../desired/managed-file.ts';
+import { HEADER_MARK, MANAGED_PATHS, RECORD_MARK } from '../desired/managed-file.ts';
 import { REALSERVER_UNIT } from '../desired/realserver-unit.ts';
-import { GRE_DEVICE, IPV6_DEVICE, tunnelOverhead } from '../desired/tunnels.ts';
-import type { HostQuestion } from '../facts/host-facts.ts';
-import { CLOUD_AGENTS } from './conflict-warnings.ts';
-import { ipv6Destinations, ipv6Sysctls } from './ipv6-preconditions.ts';
+import { GRE_DEVICE, getTunnelOverhead, IPV6_DEVICE } from '../desired/tunnels.ts';
+import type { HostQuery } from '../facts/host-facts.ts';
+import { CLOUD_AGENT_UNITS } from './conflict-warnings.ts';
+import { listIpv6Destinations, listIpv6SysctlKeys } from './ipv6-preconditions.ts';
 
 /** Sysctls that lvsctl may have set in an earlier run: asked for even if they are no longer wanted, to put them back. */
-const EVER_SET = [...['all', 'lo'].flatMap(arpSysctls), 'net.ipv4.conf.all.arp_filter'];
+const RESTORABLE_SYSCTLS = [...['all', 'lo'].flatMap(listArpSysctls), 'net.ipv4.conf.all.arp_filter'];
 
 /** Programs that balance by IPVS or move addresses themselves. */
-const RIVAL_UNITS = ['keepalived.service', 'ldirectord.service', ...CLOUD_AGENTS];
+const CONFLICTING_UNITS = ['keepalived.service', 'ldirectord.service', ...CLOUD_AGENT_UNITS];
 
 /** Where the agent is asked. */
-export const AGENT_QUESTION = {
-  root: AGENT.root,
-  socket: AGENT.controlSocket,
-  command: AGENT.command,
-  exchangeKey: AGENT.exchangeKey,
+export const AGENT_QUERY = {
+  root: AGENT_PATHS.root,
+  socket: AGENT_PATHS.controlSocket,
+  command: AGENT_PATHS.command,
+  exchangeKey: AGENT_PATHS.exchangeKey,
 } as const;
 
-function arpSysctls(name: string): string[] {
+function listArpSysctls(name: string): string[] {
   return [`net.ipv4.conf.${name}.arp_ignore`, `net.ipv4.conf.${name}.arp_announce`];
 }
 
-export function questionFor(wanted: Wanted, release: string | null): HostQuestion {
+export function buildHostQuery(desired: DesiredHost, release: string | null): HostQuery {
   return {
-    modules: wanted.modules.map(({ name }) => name),
+    modules: desired.modules.map(({ name }) => name),
     sysctls: [
       ...new Set([
-        ...Object.keys({ ...wanted.sysctls, ...wanted.director?.virtualSysctls }),
-        ...EVER_SET,
-        ...(wanted.director ? Object.values(FORWARDING) : []),
-        ...ipv6Sysctls(wanted),
-        ...(wanted.director?.interfaces ?? []).flatMap(({ name }) => arpSysctls(name.replaceAll('.', '/'))),
+        ...Object.keys({ ...desired.sysctls, ...desired.director?.virtualSysctls }),
+        ...RESTORABLE_SYSCTLS,
+        ...(desired.director ? Object.values(FORWARDING_SYSCTLS) : []),
+        ...listIpv6SysctlKeys(desired),
+        ...(desired.director?.interfaces ?? []).flatMap(({ name }) => listArpSysctls(name.replaceAll('.', '/'))),
       ]),
     ],
-    paths: Object.values(PATHS),
+    paths: Object.values(MANAGED_PATHS),
     marks: { header: HEADER_MARK, record: RECORD_MARK },
     units: [
-      ...[REALSERVER_UNIT, FIREWALL_UNIT, 'systemd-networkd.service', 'NetworkManager.service', ...RIVAL_UNITS].map(
-        (name) => ({
-          name,
-          socket: null,
-        }),
-      ),
-      { name: AGENT_UNIT, socket: AGENT.controlSocket },
-      { name: VRRP_UNIT, socket: AGENT.vrrpSocket },
-    ].slice(0, wanted.director ? undefined : -2),
+      ...[
+        REALSERVER_UNIT,
+        FIREWALL_UNIT,
+        'systemd-networkd.service',
+        'NetworkManager.service',
+        ...CONFLICTING_UNITS,
+      ].map((name) => ({
+        name,
+        socket: null,
+      })),
+      { name: AGENT_UNIT, socket: AGENT_PATHS.controlSocket },
+      { name: VRRP_UNIT, socket: AGENT_PATHS.vrrpSocket },
+    ].slice(0, desired.director ? undefined : -2),
     table: RETURN_TABLE,
-    destinations: [...wanted.onLink, ...ipv6Destinations(wanted)],
+    destinations: [...desired.onLink, ...listIpv6Destinations(desired)],
     ipv6:
-      wanted.placed.returnRoute && familyOf(wanted.placed.returnRoute.rip) === 6
+      desired.placed.returnRoute && getFamily(desired.placed.returnRoute.rip) === 6
         ? true
-        : { ifThereIs: PATHS.realserverScript },
-    interfaces: ['tunl0', IPV6_DEVICE, ...(wanted.director?.interfaces.map(({ name }) => name) ?? [])],
+        : { ifThereIs: MANAGED_PATHS.realserverScript },
+    interfaces: ['tunl0', IPV6_DEVICE, ...(desired.director?.interfaces.map(({ name }) => name) ?? [])],
     greDevice: GRE_DEVICE,
-    tunnelled: tunnelOverhead(wanted.placed) > 0,
+    tunnelled: getTunnelOverhead(desired.placed) > 0,
     tunnelDevices: ['tunl0', GRE_DEVICE],
     scriptUser: SCRIPT_USER,
-    rootPrograms: [...new Set(wanted.director?.rootScripts.flatMap(({ files }) => files))],
-    agent: wanted.director ? { ...AGENT_QUESTION, release: release ?? '' } : null,
+    rootPrograms: [...new Set(desired.director?.rootScripts.flatMap(({ files }) => files))],
+    agent: desired.director ? { ...AGENT_QUERY, release: release ?? '' } : null,
   };
 }

@@ -1,14 +1,14 @@
 /** Whether what packets to a host, or through it, meet lets in what LVS needs; judged from what the rules plainly say. Pure. */
-import type { Inbound } from '../desired/desired-host.ts';
+import type { InboundTraffic } from '../desired/desired-host.ts';
 import type { FilterRule, PacketFilter } from '../facts/packet-filter.ts';
 
 /** Who jumps deeper than that is not followed. */
-const DEEPEST = 16;
+const MAX_JUMP_DEPTH = 16;
 
-const NUMBERS: Readonly<Record<string, string>> = { vrrp: '112', ipip: '4', ipv6: '41', gre: '47' };
+const PROTOCOL_NUMBERS: Readonly<Record<string, string>> = { vrrp: '112', ipip: '4', ipv6: '41', gre: '47' };
 
-export interface Blocked {
-  readonly need: Inbound;
+export interface BlockedTraffic {
+  readonly need: InboundTraffic;
   /** What drops it is a rule for what connection tracking does not know. */
   readonly asInvalid: boolean;
 }
@@ -17,37 +17,43 @@ export interface Blocked {
  * The needs that a filter drops. A rule that accepts only from some source or interface is taken to accept, one that drops only
  * such is passed over, and so is what is not understood: no false alarm, at the price of missing some.
  */
-export function blockedBy(filter: PacketFilter, inbound: readonly Inbound[]): Blocked[] {
+export function findBlockedTraffic(filter: PacketFilter, inbound: readonly InboundTraffic[]): BlockedTraffic[] {
   return inbound
     .filter(
       ({ family, passing }) =>
         filter.families.includes(family) && (filter.hook === 'forward') === (passing !== undefined),
     )
-    .flatMap((need): Blocked[] => {
-      if (need.halfSeen && fateIn(filter, filter.base, need, 'invalid') === 'dropped')
+    .flatMap((need): BlockedTraffic[] => {
+      if (need.halfSeen && evaluateChain(filter, filter.base, need, 'invalid') === 'dropped')
         return [{ need, asInvalid: true }];
-      const fate = fateIn(filter, filter.base, need, 'new') ?? (filter.drops ? 'dropped' : 'accepted');
-      return fate === 'dropped' ? [{ need, asInvalid: false }] : [];
+      const result = evaluateChain(filter, filter.base, need, 'new') ?? (filter.drops ? 'dropped' : 'accepted');
+      return result === 'dropped' ? [{ need, asInvalid: false }] : [];
     });
 }
 
-type Fate = 'accepted' | 'dropped';
-const FATES = { accept: 'accepted', drop: 'dropped', return: null } as const;
+type PacketResult = 'accepted' | 'dropped';
+const VERDICT_RESULTS = { accept: 'accepted', drop: 'dropped', return: null } as const;
 
 /** What becomes of the first packet, or of one that is called INVALID, in a chain; null: it does not say. */
-function fateIn(filter: PacketFilter, chain: string, need: Inbound, state: 'new' | 'invalid', depth = 0): Fate | null {
+function evaluateChain(
+  filter: PacketFilter,
+  chain: string,
+  need: InboundTraffic,
+  state: 'new' | 'invalid',
+  depth = 0,
+): PacketResult | null {
   const rules = filter.chains[chain];
-  if (rules === undefined || depth > DEEPEST) return 'accepted';
-  const fateBy = ({ verdict }: FilterRule): Fate | null =>
-    typeof verdict === 'string' ? FATES[verdict] : fateIn(filter, verdict.to, need, state, depth + 1);
+  if (rules === undefined || depth > MAX_JUMP_DEPTH) return 'accepted';
+  const evaluateRule = ({ verdict }: FilterRule): PacketResult | null =>
+    typeof verdict === 'string' ? VERDICT_RESULTS[verdict] : evaluateChain(filter, verdict.to, need, state, depth + 1);
   // What some have returned before drops only the others.
-  let ofDrop: Fate | null = 'dropped';
-  for (const rule of rules.filter((one) => concerns(one, need, state))) {
-    const fate = fateBy(rule);
-    if (fate === 'accepted') return fate;
-    if (fate === 'dropped' && !rule.isNarrow && isMeant(rule, state)) return ofDrop;
+  let resultOnDrop: PacketResult | null = 'dropped';
+  for (const rule of rules.filter((ingress) => matchesTraffic(ingress, need, state))) {
+    const result = evaluateRule(rule);
+    if (result === 'accepted') return result;
+    if (result === 'dropped' && !rule.isNarrow && dropAppliesToState(rule, state)) return resultOnDrop;
     if (endsChain(rule)) return null;
-    if (rule.verdict === 'return') ofDrop = null;
+    if (rule.verdict === 'return') resultOnDrop = null;
   }
   return null;
 }
@@ -57,15 +63,15 @@ function endsChain({ verdict, isNarrow }: FilterRule): boolean {
 }
 
 /** What drops everything is judged by the first packet: only a rule for INVALID singles those out. */
-function isMeant({ verdict, states }: FilterRule, state: 'new' | 'invalid'): boolean {
+function dropAppliesToState({ verdict, states }: FilterRule, state: 'new' | 'invalid'): boolean {
   return state === 'new' || states !== null || verdict !== 'drop';
 }
 
-function concerns(rule: FilterRule, need: Inbound, state: string): boolean {
+function matchesTraffic(rule: FilterRule, need: InboundTraffic, state: string): boolean {
   const { families, protocols, ports, states } = rule;
   const { family, protocol, port, passing } = need;
   return (
-    comesBy(rule, need) &&
+    matchesInterface(rule, need) &&
     (families === null || families.includes(family)) &&
     (states === null || states.includes(state)) &&
     (protocols === null || protocols.includes(protocol)) &&
@@ -75,51 +81,58 @@ function concerns(rule: FilterRule, need: Inbound, state: string): boolean {
 }
 
 /** A rule for another interface than the one that it comes in by is none for it. */
-function comesBy({ interface: asked }: FilterRule, { interface: one, passing }: Inbound): boolean {
-  const on = passing?.interfaces ?? (one === undefined ? [] : [one]);
-  if (asked === null || on.length === 0) return true;
-  return on.some((name) => (/[+*]$/.test(asked) ? name.startsWith(asked.slice(0, -1)) : name === asked));
+function matchesInterface(
+  { interface: pattern }: FilterRule,
+  { interface: ingress, passing }: InboundTraffic,
+): boolean {
+  const interfaces = passing?.interfaces ?? (ingress === undefined ? [] : [ingress]);
+  if (pattern === null || interfaces.length === 0) return true;
+  return interfaces.some((name) => (/[+*]$/.test(pattern) ? name.startsWith(pattern.slice(0, -1)) : name === pattern));
 }
 
 /** The same as a person would open them. */
-export function blockedWords(blocked: readonly Blocked[]): string[] {
+export function describeBlockedTraffic(blocked: readonly BlockedTraffic[]): string[] {
   return unique(
     blocked.map(({ need, asInvalid }) =>
-      asInvalid ? `${wordsOf(need)} before the rule that drops INVALID` : wordsOf(need),
+      asInvalid ? `${describeTraffic(need)} before the rule that drops INVALID` : describeTraffic(need),
     ),
   );
 }
 
 /** The same as commands that a person may paste. At the head of the chain, so before whatever drops it. */
-export function openingCommands(filter: PacketFilter, blocked: readonly Blocked[]): string[] {
+export function buildAcceptCommands(filter: PacketFilter, blocked: readonly BlockedTraffic[]): string[] {
   const { program, table, base } = filter;
   const before = program === 'nft' ? `nft insert rule ${table} ${base}` : `${program} -I ${base}`;
-  return openingRules(filter, blocked).map((rule) => `${before} ${rule}`);
+  return buildAcceptRules(filter, blocked).map((rule) => `${before} ${rule}`);
 }
 
 /** The same as rules, in the words of the filter's program. */
-export function openingRules({ program }: PacketFilter, blocked: readonly Blocked[]): string[] {
+export function buildAcceptRules({ program }: PacketFilter, blocked: readonly BlockedTraffic[]): string[] {
   return unique(
-    blocked.map(({ need }) => (program === 'nft' ? `${nftMatch(need)} accept` : `${iptablesMatch(need)} -j ACCEPT`)),
+    blocked.map(({ need }) =>
+      program === 'nft' ? `${formatNftMatch(need)} accept` : `${formatIptablesMatch(need)} -j ACCEPT`,
+    ),
   );
 }
 
-function iptablesMatch({ protocol, port, lastPort, passing }: Inbound): string {
+function formatIptablesMatch({ protocol, port, lastPort, passing }: InboundTraffic): string {
   if (protocol === 'icmpv6') return `-p ipv6-icmp --icmpv6-type ${port}`;
   const [source, option] = passing ? [`-s ${passing.from} `, '--sport'] : ['', '--dport'];
-  const ports = port === null ? '' : ` ${option} ${rangeOf(port, lastPort, ':')}`;
-  return `${source}-p ${NUMBERS[protocol] ?? protocol}${ports}`;
+  const ports = port === null ? '' : ` ${option} ${formatRange(port, lastPort, ':')}`;
+  return `${source}-p ${PROTOCOL_NUMBERS[protocol] ?? protocol}${ports}`;
 }
 
-function nftMatch({ family, protocol, port, lastPort, passing }: Inbound): string {
+function formatNftMatch({ family, protocol, port, lastPort, passing }: InboundTraffic): string {
   if (protocol === 'icmpv6') return `icmpv6 type ${port}`;
   const [source, field] = passing ? [`${family === 6 ? 'ip6' : 'ip'} saddr ${passing.from} `, 'sport'] : ['', 'dport'];
   const what =
-    port === null ? `meta l4proto ${NUMBERS[protocol] ?? protocol}` : `${protocol} ${field} ${rangeOf(port, lastPort)}`;
+    port === null
+      ? `meta l4proto ${PROTOCOL_NUMBERS[protocol] ?? protocol}`
+      : `${protocol} ${field} ${formatRange(port, lastPort)}`;
   return `${source}${what}`;
 }
 
-function rangeOf(first: number, last = first, to = '-'): string {
+function formatRange(first: number, last = first, to = '-'): string {
   return first === last ? String(first) : `${first}${to}${last}`;
 }
 
@@ -127,11 +140,18 @@ function unique(lines: readonly string[]): string[] {
   return [...new Set(lines)];
 }
 
-function wordsOf({ protocol, port, lastPort, interface: on, passing, purpose }: Inbound): string {
+function describeTraffic({
+  protocol,
+  port,
+  lastPort,
+  interface: interfaces,
+  passing,
+  purpose,
+}: InboundTraffic): string {
   if (protocol === 'icmpv6') return `ICMPv6 type ${port} (${purpose})`;
-  const number = NUMBERS[protocol];
+  const number = PROTOCOL_NUMBERS[protocol];
   if (number !== undefined) return `protocol ${number} (${purpose})`;
-  const what = port === null ? protocol : `${protocol} port ${rangeOf(port, lastPort, '–')}`;
+  const what = port === null ? protocol : `${protocol} port ${formatRange(port, lastPort, '–')}`;
   if (passing) return `what ${passing.from} sends from ${what} through this host (${purpose})`;
-  return `${what}${on === undefined ? '' : ` by ${on}`} (${purpose})`;
+  return `${what}${interfaces === undefined ? '' : ` by ${interfaces}`} (${purpose})`;
 }

@@ -6,48 +6,48 @@
 
 import type { Command } from '../../transport/shell/command.ts';
 import type { Step } from '../../transport/shell/step.ts';
-import type { Wanted } from '../desired/desired-host.ts';
+import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
-import { release } from './agent-release.ts';
-import { agent } from './agent-service.ts';
-import { hostRoute } from './default-route.ts';
-import { firewall } from './firewall.ts';
-import { modules } from './kernel-modules.ts';
-import { files } from './managed-files.ts';
-import type { Change, Context, Operation } from './operation.ts';
-import { exchangeKey } from './peer-sync-key.ts';
-import { realserverUnit } from './realserver-unit.ts';
+import { agentReleaseOperation } from './agent-release.ts';
+import { agentOperation } from './agent-service.ts';
+import { hostRouteOperation } from './default-route.ts';
+import { firewallOperation } from './firewall.ts';
+import { kernelModulesOperation } from './kernel-modules.ts';
+import { managedFilesOperation } from './managed-files.ts';
+import type { Change, Operation, OperationContext } from './operation.ts';
+import { peerSyncKeyOperation } from './peer-sync-key.ts';
+import { realserverUnitOperation } from './realserver-unit.ts';
 import { addVips, removeVips } from './realserver-vips.ts';
 import { addReturnRoute, removeReturnRoute } from './return-route.ts';
-import { scriptUser } from './script-user.ts';
+import { scriptUserOperation } from './script-user.ts';
 import { restoreSysctls, setSysctls } from './sysctls.ts';
-import { segmentSize } from './tunnel-mss.ts';
+import { tunnelMssOperation } from './tunnel-mss.ts';
 import { addTunnels, removeTunnels } from './tunnels.ts';
-import { leftHolds } from './vrrp-holds.ts';
+import { staleHoldsOperation } from './vrrp-holds.ts';
 
 const OPERATIONS: readonly Operation[] = [
   removeVips,
   removeTunnels,
   removeReturnRoute,
-  hostRoute,
+  hostRouteOperation,
   restoreSysctls,
-  segmentSize,
-  files,
-  modules,
-  firewall,
+  tunnelMssOperation,
+  managedFilesOperation,
+  kernelModulesOperation,
+  firewallOperation,
   addTunnels,
   setSysctls,
   addVips,
   addReturnRoute,
-  realserverUnit,
-  scriptUser,
-  release,
-  exchangeKey,
-  agent,
-  leftHolds,
+  realserverUnitOperation,
+  scriptUserOperation,
+  agentReleaseOperation,
+  peerSyncKeyOperation,
+  agentOperation,
+  staleHoldsOperation,
 ];
 
-export interface Decision {
+export interface HostChanges {
   readonly changes: readonly Change[];
   /** One a operation that has commands. */
   readonly steps: readonly Step[];
@@ -56,22 +56,22 @@ export interface Decision {
 }
 
 /** What one operation would do. */
-export interface Difference {
+export interface OperationDiff {
   readonly name: string;
   readonly changes: readonly Change[];
   readonly commands: readonly Command[];
 }
 
 /** Operation by operation: those that have something to do. */
-export function differencesOf(wanted: Wanted, facts: HostFacts, context: Context): Difference[] {
-  return OPERATIONS.flatMap(({ name, decide: outcomeOf }) => {
-    const outcome = outcomeOf(wanted, facts, context);
+export function listOperationDiffs(desired: DesiredHost, facts: HostFacts, context: OperationContext): OperationDiff[] {
+  return OPERATIONS.flatMap(({ name, decide: decideOperation }) => {
+    const outcome = decideOperation(desired, facts, context);
     return 'changes' in outcome && outcome.changes.length > 0 ? [{ name, ...outcome }] : [];
   });
 }
 
-export function decide(wanted: Wanted, facts: HostFacts, context: Context): Decision {
-  const outcomes = OPERATIONS.map((operation) => [operation.name, operation.decide(wanted, facts, context)] as const);
+export function planHostChanges(desired: DesiredHost, facts: HostFacts, context: OperationContext): HostChanges {
+  const outcomes = OPERATIONS.map((operation) => [operation.name, operation.decide(desired, facts, context)] as const);
   return {
     changes: outcomes.flatMap(([, outcome]) => ('changes' in outcome ? outcome.changes : [])),
     steps: outcomes.flatMap(([name, outcome]) =>

@@ -1,13 +1,13 @@
-import { type Operation, outcome, run } from './operation.ts';
+import { type Operation, runCommand, toOperationResult } from './operation.ts';
 
 /** Loads what is missing; the file in modules-load.d does it at the next boot. Required ones that are absent are a precondition. */
-export const modules: Operation = {
+export const kernelModulesOperation: Operation = {
   name: 'kernel modules',
-  decide(wanted, facts) {
-    const missing = wanted.modules.map(({ name }) => name).filter((name) => facts.modules[name] === 'available');
-    return outcome(
+  decide(desired, facts) {
+    const missing = desired.modules.map(({ name }) => name).filter((name) => facts.modules[name] === 'available');
+    return toOperationResult(
       missing.map((name) => ({ sign: '+', what: `module ${name}`, why: 'not loaded' })),
-      missing.length === 0 ? [] : [run('modprobe', '-a', ...missing)],
+      missing.length === 0 ? [] : [runCommand('modprobe', '-a', ...missing)],
       'every module is loaded',
     );
   },

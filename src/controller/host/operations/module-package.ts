@@ -1,7 +1,7 @@
 /** Where a kernel module comes from, by distribution: the sentence's second half, with the command. Pure. */
 import type { SystemFacts } from '../facts/system.ts';
 
-interface Source {
+interface ModulePackage {
   /** As os-release(5) names it, or what it is like. */
   readonly distribution: string;
   /** @param kernel - as uname -r says it */
@@ -9,7 +9,7 @@ interface Source {
 }
 
 /** The first that fits; Ubuntu says that it is like Debian, and splits its kernel otherwise. */
-const SOURCES: readonly Source[] = [
+const MODULE_PACKAGES: readonly ModulePackage[] = [
   { distribution: 'ubuntu', command: (kernel) => `apt-get install linux-modules-extra-${kernel}` },
   {
     distribution: 'debian',
@@ -28,8 +28,8 @@ const SOURCES: readonly Source[] = [
 ];
 
 /** `install it: dnf install …`. */
-export function moduleRemedy({ distribution, kernel }: Pick<SystemFacts, 'distribution' | 'kernel'>): string {
-  const source = SOURCES.find((one) => distribution.includes(one.distribution));
+export function suggestModulePackage({ distribution, kernel }: Pick<SystemFacts, 'distribution' | 'kernel'>): string {
+  const source = MODULE_PACKAGES.find((candidate) => distribution.includes(candidate.distribution));
   return source === undefined || kernel === ''
     ? "install the kernel's extra modules or another kernel"
     : `install it: ${source.command(kernel)}`;

@@ -4,7 +4,7 @@
  */
 
 import type { Command, Secret } from '../../transport/shell/command.ts';
-import type { Wanted } from '../desired/desired-host.ts';
+import type { DesiredHost } from '../desired/desired-host.ts';
 import type { Digest } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
@@ -17,11 +17,11 @@ export interface Change {
   readonly why: string;
 }
 
-export type Outcome =
+export type OperationResult =
   | { readonly changes: readonly Change[]; readonly commands: readonly Command[] }
   | { readonly nothing: string };
 
-export interface Context {
+export interface OperationContext {
   readonly digest: Digest;
   /** Hash of the release that directors shall run; null on hosts without an agent. */
   readonly release: string | null;
@@ -41,14 +41,18 @@ export interface Context {
 
 export interface Operation {
   readonly name: string;
-  decide(wanted: Wanted, facts: HostFacts, context: Context): Outcome;
+  decide(desired: DesiredHost, facts: HostFacts, context: OperationContext): OperationResult;
 }
 
 /** Changes with commands, or the reason for nothing where there are neither. */
-export function outcome(changes: readonly Change[], commands: readonly Command[], nothing: string): Outcome {
+export function toOperationResult(
+  changes: readonly Change[],
+  commands: readonly Command[],
+  nothing: string,
+): OperationResult {
   return changes.length === 0 && commands.length === 0 ? { nothing } : { changes, commands };
 }
 
-export function run(...argv: readonly string[]): Command {
+export function runCommand(...argv: readonly string[]): Command {
   return { kind: 'run', argv };
 }

@@ -1,54 +1,58 @@
 /** What must hold on a host before anything is changed there: each problem is one sentence with cause and next step. */
 
 import { isLinkLocal } from '../../../model/address.ts';
-import type { DirectorWanted, Inbound, Wanted } from '../desired/desired-host.ts';
+import type { DesiredDirector, DesiredHost, InboundTraffic } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import type { HostAddress } from '../facts/network.ts';
 import type { PacketFilter } from '../facts/packet-filter.ts';
-import { openingsOf, withoutOurs } from './firewall-accept-rules.ts';
-import { blockedBy, blockedWords, openingCommands } from './firewall-analysis.ts';
-import { ipv6Problems } from './ipv6-preconditions.ts';
+import { listAcceptRules, removeManagedRules } from './firewall-accept-rules.ts';
+import { buildAcceptCommands, describeBlockedTraffic, findBlockedTraffic } from './firewall-analysis.ts';
+import { findIpv6Problems } from './ipv6-preconditions.ts';
 import { KEEPALIVED_UNIT } from './keepalived-service.ts';
-import { kernelProblems } from './kernel-version.ts';
-import { moduleRemedy } from './module-package.ts';
+import { checkKernelVersion } from './kernel-version.ts';
+import { suggestModulePackage } from './module-package.ts';
 
 /** Sentences without the host's name in front, some with commands in lines of their own behind; empty: go on. */
-export function problemsOf(wanted: Wanted, facts: HostFacts, firewall: 'manage' | 'check' | 'ignore'): string[] {
+export function checkPreconditions(
+  desired: DesiredHost,
+  facts: HostFacts,
+  firewall: 'manage' | 'check' | 'ignore',
+): string[] {
   return [
-    ...(wanted.director ? directorProblems(wanted, facts) : []),
-    ...(wanted.director ? kernelProblems(wanted.director.kernelNeeds, facts.system) : []),
-    ...(wanted.director ? speechlessInstances(wanted.director, facts.network) : []),
-    ...(wanted.placed.vips.length > 0 || wanted.placed.returnRoute || openingsOf(wanted, facts).length > 0
-      ? systemdProblems(facts)
+    ...(desired.director ? checkDirector(desired, facts) : []),
+    ...(desired.director ? checkKernelVersion(desired.director.kernelNeeds, facts.system) : []),
+    ...(desired.director ? checkLinkLocalAddresses(desired.director, facts.network) : []),
+    ...(desired.placed.vips.length > 0 || desired.placed.returnRoute || listAcceptRules(desired, facts).length > 0
+      ? checkSystemd(facts)
       : []),
-    ...wanted.modules
+    ...desired.modules
       .filter(({ name, required }) => required && facts.modules[name] === 'absent')
-      .map(({ name }) => absentModule(name, facts)),
-    ...ipv6Problems(wanted, facts),
-    ...wanted.onLink.flatMap((address) => onLinkProblem(address, facts)),
-    ...(firewall === 'check' ? firewallProblems(wanted.inbound, facts) : []),
+      .map(({ name }) => describeMissingModule(name, facts)),
+    ...findIpv6Problems(desired, facts),
+    ...desired.onLink.flatMap((address) => checkOnLink(address, facts)),
+    ...(firewall === 'check' ? checkFirewall(desired.inbound, facts) : []),
   ];
 }
 
-function directorProblems(wanted: Wanted, { system, units, network, agent, changeable }: HostFacts): string[] {
+function checkDirector(desired: DesiredHost, { system, units, network, agent, changeable }: HostFacts): string[] {
   const glibc = system.glibc?.split('.').map(Number) ?? null;
   const tooOld = glibc !== null && ((glibc[0] ?? 0) < 2 || ((glibc[0] ?? 0) === 2 && (glibc[1] ?? 0) < 28));
   return [
     ...(system.systemd
       ? []
       : ['the agent runs under systemd, and systemd does not run here; choose another host as director.']),
-    ...(system.architecture === null ? [foreignMachine(system.machine)] : []),
+    ...(system.architecture === null ? [describeUnsupportedMachine(system.machine)] : []),
     ...(tooOld ? [`the agent needs glibc 2.28 and this is ${system.glibc}; upgrade the system.`] : []),
     ...(system.libstdcxx || agent?.state
       ? []
       : ['the agent needs libstdc++.so.6; install the package libstdc++6 (Debian) or libstdc++.']),
-    ...rivalProblems(wanted, units),
-    ...(wanted.director?.interfaces ?? []).flatMap(({ name, address }) =>
-      network.addresses.some((one) => one.device === name && one.address === address)
+    ...checkConflictingServices(desired, units),
+    ...(desired.director?.interfaces ?? []).flatMap(({ name, address }) =>
+      network.addresses.some((hostAddress) => hostAddress.device === name && hostAddress.address === address)
         ? []
         : [`the topology gives it ${address} on ${name}, and that address is not there; correct dip or the interface.`],
     ),
-    ...(wanted.director?.rootScripts ?? []).flatMap(({ name, files }) =>
+    ...(desired.director?.rootScripts ?? []).flatMap(({ name, files }) =>
       files.flatMap((file) => {
         const part = changeable[file];
         return part === undefined
@@ -61,7 +65,7 @@ function directorProblems(wanted: Wanted, { system, units, network, agent, chang
   ];
 }
 
-function rivalProblems({ host }: Wanted, units: HostFacts['units']): string[] {
+function checkConflictingServices({ host }: DesiredHost, units: HostFacts['units']): string[] {
   return [
     ...(units[KEEPALIVED_UNIT]?.active
       ? [
@@ -75,24 +79,27 @@ function rivalProblems({ host }: Wanted, units: HostFacts['units']): string[] {
 }
 
 /** IPv6 over multicast is sent from the interface's link-local address, which the topology does not name. */
-function speechlessInstances({ instances, vips }: DirectorWanted, { addresses }: HostFacts['network']): string[] {
+function checkLinkLocalAddresses({ instances, vips }: DesiredDirector, { addresses }: HostFacts['network']): string[] {
   const isOwn = ({ address }: HostAddress): boolean =>
     isLinkLocal(address) && !vips.some((vip) => vip.address === address);
   return instances
-    .filter(({ source, interface: on }) => source === null && !addresses.some((one) => one.device === on && isOwn(one)))
+    .filter(
+      ({ source, interface: device }) =>
+        source === null && !addresses.some((address) => address.device === device && isOwn(address)),
+    )
     .map(
-      ({ name, interface: on }) =>
-        `instance ${name} speaks IPv6 from the link-local address of ${on}, and it has none; enable IPv6 there (sysctl net.ipv6.conf.${on}.disable_ipv6=0) or set \`transport: unicast\`.`,
+      ({ name, interface: device }) =>
+        `instance ${name} speaks IPv6 from the link-local address of ${device}, and it has none; enable IPv6 there (sysctl net.ipv6.conf.${device}.disable_ipv6=0) or set \`transport: unicast\`.`,
     );
 }
 
-function foreignMachine(machine: string | null): string {
+function describeUnsupportedMachine(machine: string | null): string {
   const known = machine === null || machine === 'x86_64' || machine === 'aarch64';
   const what = known ? 'has the loader of neither' : `is ${machine}`;
   return `the agent runs on x86_64 and aarch64 with glibc, and this host ${what}; choose another host as director.`;
 }
 
-function systemdProblems({ system }: HostFacts): string[] {
+function checkSystemd({ system }: HostFacts): string[] {
   return system.systemd
     ? []
     : [
@@ -100,32 +107,35 @@ function systemdProblems({ system }: HostFacts): string[] {
       ];
 }
 
-function absentModule(name: string, { system }: HostFacts): string {
-  return `the kernel has no module ${name}; ${moduleRemedy(system)}.`;
+function describeMissingModule(name: string, { system }: HostFacts): string {
+  return `the kernel has no module ${name}; ${suggestModulePackage(system)}.`;
 }
 
-function onLinkProblem(address: Wanted['onLink'][number], { network }: HostFacts): string[] {
-  const way = network.ways[address];
-  if (way === undefined) return [`realserver ${address} cannot be reached from here; direct routing needs it on-link.`];
-  return way.via === null
+function checkOnLink(address: DesiredHost['onLink'][number], { network }: HostFacts): string[] {
+  const route = network.ways[address];
+  if (route === undefined)
+    return [`realserver ${address} cannot be reached from here; direct routing needs it on-link.`];
+  return route.via === null
     ? []
-    : [`realserver ${address} is behind the router ${way.via}; direct routing needs it on-link: use mode tun or nat.`];
+    : [
+        `realserver ${address} is behind the router ${route.via}; direct routing needs it on-link: use mode tun or nat.`,
+      ];
 }
 
-function firewallProblems(inbound: readonly Inbound[], { firewall }: HostFacts): string[] {
+function checkFirewall(inbound: readonly InboundTraffic[], { firewall }: HostFacts): string[] {
   return firewall.filters.flatMap((filter) => {
-    const blocked = blockedBy(withoutOurs(filter), inbound);
+    const blocked = findBlockedTraffic(removeManagedRules(filter), inbound);
     if (blocked.length === 0) return [];
-    const open = blockedWords(blocked).join(', ');
+    const open = describeBlockedTraffic(blocked).join(', ');
     return [
       [
-        `its firewall (${filterName(filter)}) drops what it needs; open ${open}, also where it is kept for the next boot, set \`firewall: manage\` to have it done, or \`firewall: ignore\` if something else accepts it.`,
-        ...openingCommands(filter, blocked),
+        `its firewall (${formatFilterName(filter)}) drops what it needs; open ${open}, also where it is kept for the next boot, set \`firewall: manage\` to have it done, or \`firewall: ignore\` if something else accepts it.`,
+        ...buildAcceptCommands(filter, blocked),
       ].join('\n    '),
     ];
   });
 }
 
-function filterName({ program, table, base }: PacketFilter): string {
+function formatFilterName({ program, table, base }: PacketFilter): string {
   return program === 'nft' ? `nftables, table ${table}, chain ${base}` : `${program}, chain ${base}`;
 }

@@ -1,22 +1,22 @@
-import type { Wanted } from '../desired/desired-host.ts';
+import type { DesiredHost } from '../desired/desired-host.ts';
 import { GRE_DEVICE } from '../desired/tunnels.ts';
-import { silently } from '../desired/vip-address-options.ts';
+import { getVipAddressOptions } from '../desired/vip-address-options.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
-import { type Change, type Operation, outcome, run } from './operation.ts';
-import { isGreRebuilt } from './tunnels.ts';
+import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
+import { needsGreRebuild } from './tunnels.ts';
 
-type PlacedVip = Wanted['placed']['vips'][number];
+type PlacedVip = DesiredHost['placed']['vips'][number];
 
 /** VIPs of a realserver that are missing. */
 export const addVips: Operation = {
   name: 'VIPs',
   decide({ placed }, facts) {
-    const missing = placed.vips.filter((vip) => !isThere(vip, facts) || isOnRebuilt(vip, placed, facts));
-    const changes = missing.map((vip): Change => ({ sign: '+', what: wordsOf(vip), why: 'not there' }));
+    const missing = placed.vips.filter((vip) => !isAssigned(vip, facts) || isOnRebuiltDevice(vip, placed, facts));
+    const changes = missing.map((vip): Change => ({ sign: '+', what: formatVip(vip), why: 'not there' }));
     const commands = missing.map(({ address, prefixLength, device }) =>
-      run('ip', 'addr', 'add', `${address}/${prefixLength}`, 'dev', device, ...silently(address)),
+      runCommand('ip', 'addr', 'add', `${address}/${prefixLength}`, 'dev', device, ...getVipAddressOptions(address)),
     );
-    return outcome(changes, commands, placed.vips.length === 0 ? 'holds no VIP' : 'every VIP is there');
+    return toOperationResult(changes, commands, placed.vips.length === 0 ? 'holds no VIP' : 'every VIP is there');
   },
 };
 
@@ -24,13 +24,13 @@ export const addVips: Operation = {
 export const removeVips: Operation = {
   name: 'former VIPs',
   decide({ placed }, facts) {
-    const former = facts.placed.vips.filter(
-      (vip) => isThere(vip, facts) && !placed.vips.some((wanted) => wordsOf(wanted) === wordsOf(vip)),
+    const obsolete = facts.placed.vips.filter(
+      (vip) => isAssigned(vip, facts) && !placed.vips.some((desired) => formatVip(desired) === formatVip(vip)),
     );
-    return outcome(
-      former.map((vip): Change => ({ sign: '-', what: wordsOf(vip), why: 'no longer wanted' })),
-      former.map(({ address, prefixLength, device }) =>
-        run('ip', 'addr', 'del', `${address}/${prefixLength}`, 'dev', device),
+    return toOperationResult(
+      obsolete.map((vip): Change => ({ sign: '-', what: formatVip(vip), why: 'no longer wanted' })),
+      obsolete.map(({ address, prefixLength, device }) =>
+        runCommand('ip', 'addr', 'del', `${address}/${prefixLength}`, 'dev', device),
       ),
       'no former VIP is left',
     );
@@ -38,17 +38,17 @@ export const removeVips: Operation = {
 };
 
 /** Its address goes with the device. */
-function isOnRebuilt({ device }: PlacedVip, placed: Wanted['placed'], facts: HostFacts): boolean {
-  return device === GRE_DEVICE && isGreRebuilt(placed, facts);
+function isOnRebuiltDevice({ device }: PlacedVip, placed: DesiredHost['placed'], facts: HostFacts): boolean {
+  return device === GRE_DEVICE && needsGreRebuild(placed, facts);
 }
 
-function isThere(vip: PlacedVip, { network }: HostFacts): boolean {
+function isAssigned(vip: PlacedVip, { network }: HostFacts): boolean {
   return network.addresses.some(
     ({ device, address, prefixLength }) =>
       device === vip.device && address === vip.address && prefixLength === vip.prefixLength,
   );
 }
 
-function wordsOf({ address, prefixLength, device }: PlacedVip): string {
+function formatVip({ address, prefixLength, device }: PlacedVip): string {
   return `VIP ${address}/${prefixLength} on ${device}`;
 }

@@ -1,12 +1,12 @@
-import { type Address, type Family, familyOf } from '../../../model/address.ts';
+import { type Address, type Family, getFamily } from '../../../model/address.ts';
 import type { Command } from '../../transport/shell/command.ts';
 import { RETURN_TABLE, type ReturnRoute } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
-import { type Change, type Operation, outcome, run } from './operation.ts';
+import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
 const TABLE = String(RETURN_TABLE);
 
-interface RuleWords {
+interface RoutingRule {
   readonly priority: number;
   readonly from: string;
   readonly to: string | null;
@@ -18,9 +18,9 @@ export const addReturnRoute: Operation = {
   name: 'return route',
   decide({ placed: { returnRoute } }, facts) {
     if (returnRoute === null) return { nothing: 'no NAT service uses this host' };
-    const rules = rulesOf(returnRoute).filter((rule) => !has(facts, rule));
-    const family = familyOf(returnRoute.rip);
-    const via = viaOf(facts, family);
+    const rules = buildRules(returnRoute).filter((rule) => !hasRule(facts, rule));
+    const family = getFamily(returnRoute.rip);
+    const via = findReturnGateway(facts, family);
     const routeDiffers = via !== returnRoute.via;
     const changes: Change[] = [
       ...(routeDiffers
@@ -32,13 +32,15 @@ export const addReturnRoute: Operation = {
             } as const,
           ]
         : []),
-      ...rules.map((rule): Change => ({ sign: '+', what: `rule ${wordsOf(rule)}`, why: 'not there' })),
+      ...rules.map((rule): Change => ({ sign: '+', what: `rule ${formatRule(rule)}`, why: 'not there' })),
     ];
     const commands: Command[] = [
-      ...(routeDiffers ? [ip(family, 'route', 'replace', 'default', 'via', returnRoute.via, 'table', TABLE)] : []),
-      ...rules.map((rule) => ip(family, 'rule', 'add', ...argumentsOf(rule))),
+      ...(routeDiffers
+        ? [ipCommand(family, 'route', 'replace', 'default', 'via', returnRoute.via, 'table', TABLE)]
+        : []),
+      ...rules.map((rule) => ipCommand(family, 'rule', 'add', ...toRuleArguments(rule))),
     ];
-    return outcome(changes, commands, 'rule and route are there');
+    return toOperationResult(changes, commands, 'rule and route are there');
   },
 };
 
@@ -48,16 +50,17 @@ export const removeReturnRoute: Operation = {
   decide({ placed: { returnRoute } }, facts) {
     const { network, placed } = facts;
     if (placed.returnRoute === null) return { nothing: 'none was placed' };
-    const wanted = returnRoute === null ? [] : rulesOf(returnRoute).map(wordsOf);
-    const former = network.rules
+    const desired = returnRoute === null ? [] : buildRules(returnRoute).map(formatRule);
+    const obsolete = network.rules
       .filter(({ priority }) => priority === RETURN_TABLE || priority === RETURN_TABLE - 1)
-      .filter((rule) => !wanted.includes(wordsOf(rule)));
+      .filter((rule) => !desired.includes(formatRule(rule)));
     const emptied = ([4, 6] satisfies Family[]).filter(
-      (family) => viaOf(facts, family) !== null && (returnRoute === null || familyOf(returnRoute.rip) !== family),
+      (family) =>
+        findReturnGateway(facts, family) !== null && (returnRoute === null || getFamily(returnRoute.rip) !== family),
     );
-    return outcome(
+    return toOperationResult(
       [
-        ...former.map((rule): Change => ({ sign: '-', what: `rule ${wordsOf(rule)}`, why: 'no longer wanted' })),
+        ...obsolete.map((rule): Change => ({ sign: '-', what: `rule ${formatRule(rule)}`, why: 'no longer wanted' })),
         ...emptied.map(
           (family): Change => ({
             sign: '-',
@@ -67,39 +70,39 @@ export const removeReturnRoute: Operation = {
         ),
       ],
       [
-        ...former.map((rule) => ip(familyOf(rule.from as Address), 'rule', 'del', ...argumentsOf(rule))),
-        ...emptied.map((family) => ip(family, 'route', 'flush', 'table', TABLE)),
+        ...obsolete.map((rule) => ipCommand(getFamily(rule.from as Address), 'rule', 'del', ...toRuleArguments(rule))),
+        ...emptied.map((family) => ipCommand(family, 'route', 'flush', 'table', TABLE)),
       ],
       'no former rule is left',
     );
   },
 };
 
-function viaOf({ network }: HostFacts, family: Family): Address | null {
-  return network.returnVias.find((via) => familyOf(via) === family) ?? null;
+function findReturnGateway({ network }: HostFacts, family: Family): Address | null {
+  return network.returnVias.find((via) => getFamily(via) === family) ?? null;
 }
 
 /** Rules and tables are a family's own; `ip` means IPv4 unless it is told. */
-function ip(family: Family, ...words: readonly string[]): Command {
-  return run('ip', ...(family === 6 ? ['-6'] : []), ...words);
+function ipCommand(family: Family, ...args: readonly string[]): Command {
+  return runCommand('ip', ...(family === 6 ? ['-6'] : []), ...args);
 }
 
 /** Answers to the directors' own probes are not for the table: they go straight back to whoever asked. */
-function rulesOf({ rip, direct }: ReturnRoute): RuleWords[] {
+function buildRules({ rip, direct }: ReturnRoute): RoutingRule[] {
   return [
     ...direct.map((to) => ({ priority: RETURN_TABLE - 1, from: rip, to, table: 'main' })),
     { priority: RETURN_TABLE, from: rip, to: null, table: TABLE },
   ];
 }
 
-function has({ network }: HostFacts, rule: RuleWords): boolean {
-  return network.rules.some((other) => wordsOf(other) === wordsOf(rule));
+function hasRule({ network }: HostFacts, rule: RoutingRule): boolean {
+  return network.rules.some((other) => formatRule(other) === formatRule(rule));
 }
 
-function wordsOf({ priority, from, to, table }: RuleWords): string {
+function formatRule({ priority, from, to, table }: RoutingRule): string {
   return `${priority}: from ${from}${to === null ? '' : ` to ${to}`} lookup ${table}`;
 }
 
-function argumentsOf({ priority, from, to, table }: RuleWords): string[] {
+function toRuleArguments({ priority, from, to, table }: RoutingRule): string[] {
   return ['from', from, ...(to === null ? [] : ['to', to]), 'lookup', table, 'priority', String(priority)];
 }

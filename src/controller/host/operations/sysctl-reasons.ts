@@ -33,11 +33,11 @@ const REASONS: readonly (readonly [key: string, value: string | null, reason: st
 ];
 
 /** `; ` and the reason, or nothing. */
-export function reasonOf(key: string, value: string): string {
-  for (const [pattern, wanted, reason] of REASONS) {
+export function explainSysctl(key: string, value: string): string {
+  for (const [pattern, expectedValue, reason] of REASONS) {
     const [start = '', end] = pattern.split('*');
-    const fits = end === undefined ? key === pattern : key.startsWith(start) && key.endsWith(end);
-    if (!fits || (wanted !== null && wanted !== value)) continue;
+    const matches = end === undefined ? key === pattern : key.startsWith(start) && key.endsWith(end);
+    if (!matches || (expectedValue !== null && expectedValue !== value)) continue;
     return `; ${reason.replace('*', key.slice(start.length, end === undefined ? undefined : -end.length))}`;
   }
   return '';

@@ -1,16 +1,16 @@
 import type { Command } from '../../transport/shell/command.ts';
-import { AGENT } from '../desired/agent-units.ts';
+import { AGENT_PATHS } from '../desired/agent-units.ts';
 import type { AgentFacts } from '../facts/agent-status.ts';
-import { agentRequest } from './agent-service.ts';
-import { type Operation, outcome } from './operation.ts';
+import { buildAgentRequest } from './agent-service.ts';
+import { type Operation, toOperationResult } from './operation.ts';
 
 /** As whom an apply holds instances: it lets go of what it held itself, and of nothing else. */
-const HOLDER = 'lvsctl apply';
+const HOLD_OWNER = 'lvsctl apply';
 
 /** As the agent does when it is not told for how long. */
-const HOLD_MS = 600_000;
+const HOLD_DURATION_MS = 600_000;
 
-export interface Held {
+export interface InstanceHold {
   readonly instance: string;
   /** What its directors do not understand of each other meanwhile. */
   readonly why: readonly string[];
@@ -22,43 +22,45 @@ export interface Held {
  * Keeps an instance that a director runs, or will run with its next configuration, from becoming MASTER there: as long as
  * another one says that it is, and for ten minutes where none can say.
  */
-export function holdCommand({ instance, why, vips }: Held): Command {
-  const body = { instance, owner: HOLDER, reason: why.join(', '), whileServed: vips, comes: true };
-  return agentRequest('POST', '/v1/hold', `${JSON.stringify(body)}\n`);
+export function buildHoldCommand({ instance, why, vips }: InstanceHold): Command {
+  const body = { instance, owner: HOLD_OWNER, reason: why.join(', '), whileServed: vips, comes: true };
+  return buildAgentRequest('POST', '/v1/hold', `${JSON.stringify(body)}\n`);
 }
 
 /** The same for a director whose agent does not run yet: it reads this when it starts (src/agent/failover/hold-store.ts). */
-export function holdsFile(held: readonly Held[], now: Date): Command {
+export function buildHoldsFileCommand(held: readonly InstanceHold[], now: Date): Command {
   const since = now.getTime();
   const holds = held.map(({ instance, why, vips }) => ({
     instance,
-    owner: HOLDER,
+    owner: HOLD_OWNER,
     reason: why.join(', '),
     whileServed: vips,
     since,
-    until: since + HOLD_MS,
+    until: since + HOLD_DURATION_MS,
   }));
-  return { kind: 'write', path: AGENT.holds, mode: 0o600, content: `${JSON.stringify(holds)}\n` };
+  return { kind: 'write', path: AGENT_PATHS.holds, mode: 0o600, content: `${JSON.stringify(holds)}\n` };
 }
 
-export function releaseCommand(): Command {
-  return agentRequest('POST', '/v1/release', `${JSON.stringify({ owner: HOLDER })}\n`);
+export function buildReleaseHoldsCommand(): Command {
+  return buildAgentRequest('POST', '/v1/release', `${JSON.stringify({ owner: HOLD_OWNER })}\n`);
 }
 
 /** Instances that an apply holds there. */
-export function heldInstances(agent: AgentFacts | null): string[] {
-  return (agent?.state?.holds ?? []).flatMap(({ owner, instance }) => (owner === HOLDER && instance ? [instance] : []));
+export function listHeldInstances(agent: AgentFacts | null): string[] {
+  return (agent?.state?.holds ?? []).flatMap(({ owner, instance }) =>
+    owner === HOLD_OWNER && instance ? [instance] : [],
+  );
 }
 
 /** Lets go of what an apply that ended early has left held. */
-export const leftHolds: Operation = {
+export const staleHoldsOperation: Operation = {
   name: 'holds',
-  decide(_wanted, { agent }, { pinned }) {
-    const held = heldInstances(agent);
+  decide(_desired, { agent }, { pinned }) {
+    const held = listHeldInstances(agent);
     if (held.length === 0 || pinned) return { nothing: held.length === 0 ? 'nothing is held' : 'still needed' };
-    return outcome(
-      held.map((what) => ({ sign: '-', what: `hold of ${what}`, why: 'left by an apply that ended early' })),
-      [releaseCommand()],
+    return toOperationResult(
+      held.map((instance) => ({ sign: '-', what: `hold of ${instance}`, why: 'left by an apply that ended early' })),
+      [buildReleaseHoldsCommand()],
       '',
     );
   },

@@ -1,18 +1,16 @@
 /** What playbooks may do to the cluster of a topology; whoever runs a playbook brings it along. */
+import type { ApplyPhase } from '../../cluster/apply/phases.ts';
 import type { ModuleResult } from './module.ts';
 
 /** One a host. */
-export type Results = ReadonlyMap<string, ModuleResult>;
+export type ResultsByHost = ReadonlyMap<string, ModuleResult>;
 
-/** The parts of an apply, in the order in which it does them. */
-export type Part = 'realservers' | 'agents' | 'directors' | 'rest';
-
-interface Checked {
+interface CheckModeOption {
   /** Change nothing, and tell what would change. */
   readonly check: boolean;
 }
 
-export interface DrainWish extends Checked {
+export interface DrainTaskOptions extends CheckModeOption {
   /** null: all. */
   readonly services: readonly string[] | null;
   /** Until they are empty. */
@@ -24,14 +22,14 @@ export interface DrainWish extends Checked {
   readonly force: boolean;
 }
 
-export interface UndrainWish extends Checked {
+export interface UndrainTaskOptions extends CheckModeOption {
   /** null: all. */
   readonly services: readonly string[] | null;
   /** Only what was drained for it; null: whatever for. */
   readonly reason: string | null;
 }
 
-export interface FailoverWish extends Checked {
+export interface FailoverTaskOptions extends CheckModeOption {
   /** null: every role that it has. */
   readonly instance: string | null;
   readonly to: string | null;
@@ -40,14 +38,19 @@ export interface FailoverWish extends Checked {
   readonly waitMs: number;
 }
 
-export interface Cluster {
+export interface ClusterOperations {
   /** @param removals as `--allow-removals` */
-  readonly apply: (part: Part, hosts: readonly string[], check: boolean, removals?: number) => Promise<Results>;
+  readonly apply: (
+    part: ApplyPhase,
+    hosts: readonly string[],
+    check: boolean,
+    removals?: number,
+  ) => Promise<ResultsByHost>;
   /** What apply did there goes, while the others go on serving. */
-  readonly undo: (hosts: readonly string[], check: boolean) => Promise<Results>;
-  readonly drain: (realservers: readonly string[], wish: DrainWish) => Promise<Results>;
-  readonly undrain: (realservers: readonly string[], wish: UndrainWish) => Promise<Results>;
-  readonly failover: (director: string, wish: FailoverWish) => Promise<ModuleResult>;
+  readonly undo: (hosts: readonly string[], check: boolean) => Promise<ResultsByHost>;
+  readonly drain: (realservers: readonly string[], options: DrainTaskOptions) => Promise<ResultsByHost>;
+  readonly undrain: (realservers: readonly string[], options: UndrainTaskOptions) => Promise<ResultsByHost>;
+  readonly failover: (director: string, options: FailoverTaskOptions) => Promise<ModuleResult>;
   /** @returns host → why it is not well, for those that are not by then */
-  readonly untilHealthy: (hosts: readonly string[], timeoutMs: number) => Promise<ReadonlyMap<string, string>>;
+  readonly waitUntilHealthy: (hosts: readonly string[], timeoutMs: number) => Promise<ReadonlyMap<string, string>>;
 }

@@ -1,50 +1,50 @@
 /** A value → the type that a module wants, as Ansible converts it: `"yes"` is true, `"8080"` a number, `a,b` a list. */
 
 import { repr } from '../jinja/python-values.ts';
-import type { Argument } from './module-argument.ts';
-import { posixRegex } from './posix-regex.ts';
+import type { ModuleArgument } from './module-argument.ts';
+import { toPosixRegex } from './posix-regex.ts';
 
 export type Coerced = { readonly value: unknown } | { readonly expected: string };
 
-export function coerce(argument: Argument, value: unknown): Coerced {
+export function coerceArgument(argument: ModuleArgument, value: unknown): Coerced {
   const { choices } = argument;
-  const result = ofType(argument.type, value);
+  const result = coerceToType(argument.type, value);
   if ('expected' in result || choices === undefined) return result;
   return choices.includes(String(result.value)) ? result : { expected: `one of ${choices.join(', ')}` };
 }
 
-function ofType(type: Argument['type'], value: unknown): Coerced {
-  return TYPES[type](value);
+function coerceToType(type: ModuleArgument['type'], value: unknown): Coerced {
+  return COERCERS[type](value);
 }
 
-const TYPES: Readonly<Record<Argument['type'], (value: unknown) => Coerced>> = {
-  str: (value) => (typeof value === 'object' && value !== null ? { expected: 'a text' } : { value: textOf(value) }),
-  bool: flag,
-  int: (value) => number(value, Number.isInteger, 'a whole number'),
-  float: (value) => number(value, Number.isFinite, 'a number'),
+const COERCERS: Readonly<Record<ModuleArgument['type'], (value: unknown) => Coerced>> = {
+  str: (value) => (typeof value === 'object' && value !== null ? { expected: 'a text' } : { value: toText(value) }),
+  bool: coerceBoolean,
+  int: (value) => coerceNumber(value, Number.isInteger, 'a whole number'),
+  float: (value) => coerceNumber(value, Number.isFinite, 'a number'),
   list(value) {
-    if (typeof value === 'string') return { value: value === '' ? [] : value.split(',').map((one) => one.trim()) };
-    return { value: (Array.isArray(value) ? value : [value]).map(textOf) };
+    if (typeof value === 'string') return { value: value === '' ? [] : value.split(',').map((item) => item.trim()) };
+    return { value: (Array.isArray(value) ? value : [value]).map(toText) };
   },
   dict: (value) =>
     typeof value === 'object' && value !== null && !Array.isArray(value) ? { value } : { expected: 'a mapping' },
-  mode,
-  copiedMode: (value) => (value === 'preserve' ? { value } : mode(value)),
-  regex,
-  expressions: (value) => ({ value: (Array.isArray(value) ? value : [value]).map(textOf) }),
+  mode: coerceMode,
+  copiedMode: (value) => (value === 'preserve' ? { value } : coerceMode(value)),
+  regex: coerceRegex,
+  expressions: (value) => ({ value: (Array.isArray(value) ? value : [value]).map(toText) }),
   raw: (value) => ({ value }),
 };
 
-function number(value: unknown, fits: (value: unknown) => boolean, expected: string): Coerced {
+function coerceNumber(value: unknown, isValid: (value: unknown) => boolean, expected: string): Coerced {
   const result = typeof value === 'string' && value.trim() !== '' ? Number(value) : value;
-  return fits(result) ? { value: result } : { expected };
+  return isValid(result) ? { value: result } : { expected };
 }
 
-function textOf(value: unknown): string {
+function toText(value: unknown): string {
   return typeof value === 'string' ? value : value === null ? '' : repr(value);
 }
 
-function flag(value: unknown): Coerced {
+function coerceBoolean(value: unknown): Coerced {
   if (typeof value === 'boolean') return { value };
   const text = String(value).toLowerCase();
   if (['yes', 'on', 'true', '1', 'y', 't'].includes(text)) return { value: true };
@@ -52,16 +52,16 @@ function flag(value: unknown): Coerced {
   return { expected: 'true or false' };
 }
 
-function regex(value: unknown): Coerced {
+function coerceRegex(value: unknown): Coerced {
   if (typeof value === 'object' && value !== null) return { expected: 'a regular expression' };
-  const read = posixRegex(textOf(value));
-  return typeof read === 'string'
-    ? { expected: `a regular expression that grep knows, too: ${read}` }
-    : { value: textOf(value) };
+  const translated = toPosixRegex(toText(value));
+  return typeof translated === 'string'
+    ? { expected: `a regular expression that grep knows, too: ${translated}` }
+    : { value: toText(value) };
 }
 
 /** YAML has made a number of `0644` already, which is octal there; of `644` it has made what nobody means. */
-function mode(value: unknown): Coerced {
+function coerceMode(value: unknown): Coerced {
   const expected = "a mode such as '0644' or u=rw,g=r";
   if (typeof value === 'number') {
     return Number.isInteger(value) && value >= 0 && value <= 0o7777
@@ -74,6 +74,6 @@ function mode(value: unknown): Coerced {
 }
 
 /** `644`: decimal, and nobody means that. */
-export function isSuspiciousMode(source: string): boolean {
+export function isDecimalMode(source: string): boolean {
   return /^[1-7][0-7]{2}$/.test(source);
 }

@@ -1,7 +1,7 @@
 /** What a module's arguments are declared by: validation, did-you-mean, defaults and their types come of the same table. */
 
 /** What the value is to the module, after `{{ }}` has been replaced. */
-interface Values {
+interface ArgumentTypes {
   str: string;
   bool: boolean;
   int: number;
@@ -21,24 +21,26 @@ interface Values {
   expressions: readonly string[];
 }
 
-export interface Argument {
-  readonly type: keyof Values;
+export interface ModuleArgument {
+  readonly type: keyof ArgumentTypes;
   readonly required?: true;
-  readonly default?: Values[keyof Values];
+  readonly default?: ArgumentTypes[keyof ArgumentTypes];
   readonly choices?: readonly string[];
   /** Other names by which Ansible knows it. */
   readonly aliases?: readonly string[];
 }
 
-export type ArgumentTable = Readonly<Record<string, Argument>>;
+export type ArgumentTable = Readonly<Record<string, ModuleArgument>>;
 
-type ValueOf<One extends Argument> = One extends { readonly choices: readonly (infer Choice)[] }
+type ArgumentValue<Declaration extends ModuleArgument> = Declaration extends {
+  readonly choices: readonly (infer Choice)[];
+}
   ? Choice
-  : Values[One['type']];
+  : ArgumentTypes[Declaration['type']];
 
 /** The values that a module gets for its table: what is neither required nor has a default may be undefined. */
-export type ArgumentsOf<Table extends ArgumentTable> = {
+export type ArgumentValues<Table extends ArgumentTable> = {
   readonly [Name in keyof Table]: Table[Name] extends { readonly required: true } | { readonly default: unknown }
-    ? ValueOf<Table[Name]>
-    : ValueOf<Table[Name]> | undefined;
+    ? ArgumentValue<Table[Name]>
+    : ArgumentValue<Table[Name]> | undefined;
 };

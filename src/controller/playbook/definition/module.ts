@@ -13,8 +13,8 @@
 import type { ShellText } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
 import type { TemplateOptions } from '../jinja/template-lexer.ts';
-import type { Cluster } from './cluster-operations.ts';
-import type { ArgumentsOf, ArgumentTable } from './module-argument.ts';
+import type { ClusterOperations } from './cluster-operations.ts';
+import type { ArgumentTable, ArgumentValues } from './module-argument.ts';
 
 /** What `register` keeps; beside these whatever Ansible's module returns, by its names. */
 export interface ModuleResult {
@@ -27,22 +27,22 @@ export interface ModuleResult {
   readonly shown?: unknown;
   readonly rc?: number;
   /** Of modules for the cluster: what the command of that name would have ended with. */
-  readonly exit_code?: OwnCode;
+  readonly exit_code?: ModuleExitCode;
   /** The engine adds `stdout_lines` and `stderr_lines`. */
   readonly stdout?: string;
   readonly stderr?: string;
   /** Shown by --diff. */
-  readonly diff?: Difference;
+  readonly diff?: FileDiff;
   /** Variables that the host has from now on. */
   readonly ansible_facts?: Readonly<Record<string, unknown>>;
   readonly [key: string]: unknown;
 }
 
 /** Policy, unreachable, bad input, lock, refused login. */
-export const OWN_CODES = [3, 4, 5, 6, 7] as const;
-export type OwnCode = (typeof OWN_CODES)[number];
+export const MODULE_EXIT_CODES = [3, 4, 5, 6, 7] as const;
+export type ModuleExitCode = (typeof MODULE_EXIT_CODES)[number];
 
-export interface Difference {
+export interface FileDiff {
   readonly before: string;
   readonly after: string;
   /** What it is about: a path. */
@@ -57,10 +57,10 @@ export interface LocalFile {
   readonly base64: string;
   readonly mode: number;
   /** Of a folder, which is no text: all that is in it by its path from there, folders before what is in them. */
-  readonly below?: ReadonlyMap<string, LocalFile>;
+  readonly entries?: ReadonlyMap<string, LocalFile>;
 }
 
-interface Declared<Table extends ArgumentTable> {
+interface ModuleDeclaration<Table extends ArgumentTable> {
   /** Ansible's short name; `ansible.builtin.NAME` is known by itself. */
   readonly name: string;
   /** Further names, with their collections: `ansible.posix.sysctl`. */
@@ -71,7 +71,7 @@ interface Declared<Table extends ArgumentTable> {
   /** The argument that names a template of this machine: it is checked before anything runs. */
   readonly template?: keyof Table & string;
   /** Whether arguments that are not in the table are taken, too (set_fact): `others` of the context. */
-  readonly open?: true;
+  readonly acceptsAnyArgument?: true;
   /** Done for the first host, and so for all. */
   readonly once?: true;
   /** What arguments cannot be together, as a sentence, from the names of those that were written; null: all is well. */
@@ -96,28 +96,28 @@ export interface HostContext extends TaskContext {
   readonly file: (name: string) => LocalFile;
 }
 
-export interface HostModule<Table extends ArgumentTable = ArgumentTable> extends Declared<Table> {
+export interface HostModule<Table extends ArgumentTable = ArgumentTable> extends ModuleDeclaration<Table> {
   readonly kind: 'host';
   /** Files of this machine that the step needs; looked for beside the playbook, in `folder` (files, templates) first. */
-  readonly files?: (args: ArgumentsOf<Table>) => readonly { readonly name: string; readonly folder: string }[];
+  readonly files?: (args: ArgumentValues<Table>) => readonly { readonly name: string; readonly folder: string }[];
   /**
    * What it does is seen on its own host alone (a file, a setting): other hosts are not waited for before and after it, and
    * several such tasks share a round trip. Where it fails, its exit code must not be 0.
    */
-  readonly apart?: true;
+  readonly hostLocal?: true;
   /**
    * Runs in a subshell of its own as the task's user, with nothing on stdin: may `exit`, `cd` and `set`. The functions of
    * host-functions.ts are there. Its exit code is no failure by itself: `result` decides.
    * A string instead: the task has failed with this sentence, and nothing is run.
    */
-  readonly step: (args: ArgumentsOf<Table>, context: HostContext) => ShellText | string;
-  readonly result: (printed: StepResult, args: ArgumentsOf<Table>, context: HostContext) => ModuleResult;
+  readonly step: (args: ArgumentValues<Table>, context: HostContext) => ShellText | string;
+  readonly result: (output: StepResult, args: ArgumentValues<Table>, context: HostContext) => ModuleResult;
   /** How long the step may take. @default 30 minutes */
-  readonly timeoutMs?: (args: ArgumentsOf<Table>) => number;
+  readonly timeoutMs?: (args: ArgumentValues<Table>) => number;
 }
 
 /** The connection of one host, for modules that end it or wait for it. */
-export interface HostAccess extends TaskContext {
+export interface ConnectionContext extends TaskContext {
   /** Runs a text as root, with the functions of host-functions.ts. @throws when the connection is lost */
   readonly run: (text: ShellText, options?: { readonly timeoutMs?: number }) => Promise<StepResult>;
   /** Gives the connection up and makes a new one; one attempt. @throws when the host does not answer within the time. */
@@ -126,12 +126,12 @@ export interface HostAccess extends TaskContext {
   /** A clock that only goes forward. */
   readonly nowMs: () => number;
   /** A line that people see while it lasts. */
-  readonly say: (text: string) => void;
+  readonly reportProgress: (text: string) => void;
 }
 
-export interface AccessModule<Table extends ArgumentTable = ArgumentTable> extends Declared<Table> {
+export interface ConnectionModule<Table extends ArgumentTable = ArgumentTable> extends ModuleDeclaration<Table> {
   readonly kind: 'access';
-  readonly run: (args: ArgumentsOf<Table>, host: HostAccess) => Promise<ModuleResult>;
+  readonly run: (args: ArgumentValues<Table>, host: ConnectionContext) => Promise<ModuleResult>;
 }
 
 export interface ControllerContext extends TaskContext {
@@ -146,39 +146,43 @@ export interface ControllerContext extends TaskContext {
   readonly pause: (ms: number) => Promise<void>;
 }
 
-export interface ControllerModule<Table extends ArgumentTable = ArgumentTable> extends Declared<Table> {
+export interface ControllerModule<Table extends ArgumentTable = ArgumentTable> extends ModuleDeclaration<Table> {
   readonly kind: 'controller';
-  readonly run: (args: ArgumentsOf<Table>, context: ControllerContext) => ModuleResult | Promise<ModuleResult>;
+  readonly run: (args: ArgumentValues<Table>, context: ControllerContext) => ModuleResult | Promise<ModuleResult>;
 }
 
 /** What the modules of lvsctl itself work with: the cluster that the topology describes. All hosts of the task at once. */
 export interface ClusterContext extends TaskContext {
   readonly hosts: readonly string[];
-  readonly cluster: Cluster;
+  readonly cluster: ClusterOperations;
 }
 
-export interface ClusterModule<Table extends ArgumentTable = ArgumentTable> extends Declared<Table> {
+export interface ClusterModule<Table extends ArgumentTable = ArgumentTable> extends ModuleDeclaration<Table> {
   readonly kind: 'cluster';
   /** One result a host. */
-  readonly run: (args: ArgumentsOf<Table>, context: ClusterContext) => Promise<ReadonlyMap<string, ModuleResult>>;
+  readonly run: (args: ArgumentValues<Table>, context: ClusterContext) => Promise<ReadonlyMap<string, ModuleResult>>;
 }
 
-export type Module = HostModule | AccessModule | ControllerModule | ClusterModule;
+export type Module = HostModule | ConnectionModule | ControllerModule | ClusterModule;
 
 /** These only lend the argument table's types to the functions beside it. */
-export function hostModule<const Table extends ArgumentTable>(module: Omit<HostModule<Table>, 'kind'>): Module {
+export function defineHostModule<const Table extends ArgumentTable>(module: Omit<HostModule<Table>, 'kind'>): Module {
   return { kind: 'host', ...module } as unknown as Module;
 }
 
-export function accessModule<const Table extends ArgumentTable>(module: Omit<AccessModule<Table>, 'kind'>): Module {
+export function defineConnectionModule<const Table extends ArgumentTable>(
+  module: Omit<ConnectionModule<Table>, 'kind'>,
+): Module {
   return { kind: 'access', ...module } as unknown as Module;
 }
 
-export function clusterModule<const Table extends ArgumentTable>(module: Omit<ClusterModule<Table>, 'kind'>): Module {
+export function defineClusterModule<const Table extends ArgumentTable>(
+  module: Omit<ClusterModule<Table>, 'kind'>,
+): Module {
   return { kind: 'cluster', ...module } as unknown as Module;
 }
 
-export function controllerModule<const Table extends ArgumentTable>(
+export function defineControllerModule<const Table extends ArgumentTable>(
   module: Omit<ControllerModule<Table>, 'kind'>,
 ): Module {
   return { kind: 'controller', ...module } as unknown as Module;

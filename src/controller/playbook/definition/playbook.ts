@@ -2,7 +2,7 @@
 import type { Position } from '../../../model/config/problem.ts';
 import type { Module } from './module.ts';
 
-export interface Place extends Position {
+export interface SourcePosition extends Position {
   readonly file: string;
 }
 
@@ -11,14 +11,14 @@ export type Variables = Readonly<Record<string, unknown>>;
 /** An expression, or a truth that needs none. */
 export interface Condition {
   readonly expression: string;
-  readonly place: Place;
+  readonly place: SourcePosition;
 }
 
 /** A keyword's value that may hold `{{ }}`. */
 export type Templated = unknown;
 
 /** What a task has from itself, its blocks, its imports and its play; the innermost wins, lists add up. */
-export interface Settings {
+export interface TaskSettings {
   readonly when: readonly Condition[];
   readonly tags: readonly string[];
   /** Outermost first. */
@@ -44,16 +44,16 @@ export interface Loop {
   readonly indexVariable: string | null;
   readonly label: Templated;
   readonly pauseSeconds: Templated;
-  readonly place: Place;
+  readonly place: SourcePosition;
 }
 
-interface Placed {
-  readonly place: Place;
+interface PlayItemBase {
+  readonly place: SourcePosition;
   readonly name: string | null;
-  readonly settings: Settings;
+  readonly settings: TaskSettings;
 }
 
-export interface Task extends Placed {
+export interface Task extends PlayItemBase {
   readonly kind: 'task';
   /** As written. */
   readonly moduleName: string;
@@ -73,67 +73,67 @@ export interface Task extends Placed {
 
 export interface WrittenArgument {
   readonly value: unknown;
-  readonly place: Place;
+  readonly place: SourcePosition;
 }
 
-export interface Block extends Placed {
+export interface Block extends PlayItemBase {
   readonly kind: 'block';
-  readonly block: readonly Item[];
-  readonly rescue: readonly Item[];
-  readonly always: readonly Item[];
+  readonly block: readonly PlayItem[];
+  readonly rescue: readonly PlayItem[];
+  readonly always: readonly PlayItem[];
 }
 
 /** include_tasks; import_tasks is resolved while reading. */
-export interface Include extends Placed {
+export interface Include extends PlayItemBase {
   readonly kind: 'include';
   readonly file: Templated;
   /** By path: every file that `file` may come to. */
-  readonly files: ReadonlyMap<string, readonly Item[]>;
+  readonly files: ReadonlyMap<string, readonly PlayItem[]>;
   readonly loop: Loop | null;
 }
 
 /** What speaks to the engine itself. */
-export interface Meta extends Placed {
+export interface Meta extends PlayItemBase {
   readonly kind: 'meta';
   readonly action: 'flush_handlers' | 'end_host' | 'end_play' | 'clear_host_errors' | 'noop' | 'reset_connection';
 }
 
-export type Item = Task | Block | Include | Meta;
+export type PlayItem = Task | Block | Include | Meta;
 
 /** How many hosts at a time: a number, or a share of all. */
-export type Batch = { readonly hosts: number } | { readonly share: number };
+export type BatchSize = { readonly hosts: number } | { readonly share: number };
 
 export interface Play {
-  readonly place: Place;
+  readonly place: SourcePosition;
   readonly name: string | null;
   /** A pattern, with `{{ }}` still in it. */
   readonly hosts: string;
-  readonly hostsPlace: Place;
+  readonly hostsPlace: SourcePosition;
   readonly gatherFacts: Templated;
   readonly vars: Variables;
   readonly varsFiles: readonly VarsFile[];
   readonly prompts: readonly Prompt[];
   /** All hosts at once where it is empty; a text has `{{ }}` in it. */
-  readonly serial: readonly (Batch | string)[];
+  readonly serial: readonly (BatchSize | string)[];
   readonly maxFailPercentage: number | null;
   readonly forceHandlers: boolean;
   /** pre_tasks, tasks, post_tasks: handlers run behind each. */
-  readonly sections: readonly (readonly Item[])[];
-  readonly handlers: readonly Item[];
+  readonly sections: readonly (readonly PlayItem[])[];
+  readonly handlers: readonly PlayItem[];
   readonly tags: readonly string[];
 }
 
 export interface VarsFile {
   readonly file: Templated;
   readonly files: ReadonlyMap<string, Variables>;
-  readonly place: Place;
+  readonly place: SourcePosition;
 }
 
 export interface Prompt {
   readonly name: string;
   readonly question: string;
   readonly isPrivate: boolean;
-  readonly otherwise: string | null;
+  readonly defaultAnswer: string | null;
 }
 
 export interface Playbook {

@@ -27,24 +27,24 @@ const CLASSES: Readonly<Record<string, string>> = {
   Z: '$',
   t: '\t',
 };
-const INSIDE: Readonly<Record<string, string>> = { d: '0-9', s: '[:space:]', w: '[:alnum:]_', t: '\t' };
+const BRACKET_CLASSES: Readonly<Record<string, string>> = { d: '0-9', s: '[:space:]', w: '[:alnum:]_', t: '\t' };
 
 /** A string instead: why it cannot be used. */
-export function posixRegex(python: string): PosixRegex | string {
+export function toPosixRegex(python: string): PosixRegex | string {
   const [, flags = '', body = ''] = /^(?:\(\?([ims]+)\))?([\s\S]*)$/.exec(python) ?? [];
-  if (regexProblem(body)) return 'this is no regular expression';
+  if (isInvalidRegex(body)) return 'this is no regular expression';
   const groups = new Map<string, number>();
   const state = { own: 0, python: 0, isLazy: false };
   let pattern = '';
   for (const token of body.matchAll(TOKEN)) {
-    const part = partOf(token, groups, state);
+    const part = translateToken(token, groups, state);
     if (part === null) return `'${token[0]}' in a regular expression is not known to the hosts`;
     pattern += part;
   }
   return { pattern, ignoresCase: flags.includes('i'), groups, isLazy: state.isLazy };
 }
 
-function regexProblem(body: string): boolean {
+function isInvalidRegex(body: string): boolean {
   try {
     new RegExp(body.replaceAll('(?P<', '(?<'));
     return false;
@@ -53,72 +53,75 @@ function regexProblem(body: string): boolean {
   }
 }
 
-interface Counted {
+interface GroupCounters {
   own: number;
   python: number;
   isLazy: boolean;
 }
 
-function partOf(token: RegExpExecArray, groups: Map<string, number>, counted: Counted): string | null {
-  const [whole, escaped, isNot, inside, name, plainGroup, group, count, lazy] = token;
-  if (escaped !== undefined) return escapedPart(escaped, groups);
-  if (inside !== undefined) return bracket(isNot === '^', inside);
+function translateToken(token: RegExpExecArray, groups: Map<string, number>, counters: GroupCounters): string | null {
+  const [whole, escaped, isNegated, inside, name, plainGroup, group, count, lazy] = token;
+  if (escaped !== undefined) return translateEscape(escaped, groups);
+  if (inside !== undefined) return translateBracket(isNegated === '^', inside);
   if (name !== undefined || plainGroup !== undefined || group === '(') {
-    counted.own += 1;
-    if (plainGroup === undefined) groups.set(String(++counted.python), counted.own);
-    if (name !== undefined) groups.set(name, counted.own);
+    counters.own += 1;
+    if (plainGroup === undefined) groups.set(String(++counters.python), counters.own);
+    if (name !== undefined) groups.set(name, counters.own);
     return '(';
   }
   if (group !== undefined) return null;
   if (count !== undefined) {
-    if (lazy !== '') counted.isLazy = true;
+    if (lazy !== '') counters.isLazy = true;
     return count.replace('{,', '{0,');
   }
   return whole === '{' ? '\\{' : whole;
 }
 
-function escapedPart(one: string, groups: ReadonlyMap<string, number>): string | null {
-  if (/[1-9]/.test(one)) return groups.has(one) ? `\\${groups.get(one)}` : null;
-  if (/\w/.test(one)) return CLASSES[one] ?? null;
-  return /[.[\]()*+?{}|^$\\]/.test(one) ? `\\${one}` : one;
+function translateEscape(item: string, groups: ReadonlyMap<string, number>): string | null {
+  if (/[1-9]/.test(item)) return groups.has(item) ? `\\${groups.get(item)}` : null;
+  if (/\w/.test(item)) return CLASSES[item] ?? null;
+  return /[.[\]()*+?{}|^$\\]/.test(item) ? `\\${item}` : item;
 }
 
 /** `]` comes first there, `^` not first, `-` last, and a backslash is only itself. */
-function bracket(isNot: boolean, inside: string): string | null {
+function translateBracket(isNegated: boolean, inside: string): string | null {
   const parts = [...inside.matchAll(/\\([\s\S])|[\s\S]/g)].map(([whole, escaped]) =>
-    insidePart(escaped ?? whole, escaped),
+    translateBracketItem(escaped ?? whole, escaped),
   );
   if (parts.includes(null)) return null;
   const text = parts.filter((part) => part !== ']' && part !== DASH).join('');
   const [, carets = '', middle = '', dash = ''] = /^(\^*)([\s\S]*?)(-?)$/.exec(text) ?? [];
   const first = parts.includes(']') ? ']' : '';
   const last = dash !== '' || parts.includes(DASH) ? '-' : '';
-  if (!isNot && carets !== '' && first + middle + last === '') return '\\^';
-  return `[${isNot ? '^' : ''}${first}${middle}${carets}${last}]`;
+  if (!isNegated && carets !== '' && first + middle + last === '') return '\\^';
+  return `[${isNegated ? '^' : ''}${first}${middle}${carets}${last}]`;
 }
 
 /** One that was escaped, and so is no range. */
 const DASH = '\\-';
 
-function insidePart(one: string, escaped: string | undefined): string | null {
+function translateBracketItem(item: string, escaped: string | undefined): string | null {
   if (escaped === '-') return DASH;
-  return escaped !== undefined && /\w/.test(escaped) ? (INSIDE[escaped] ?? null) : one;
+  return escaped !== undefined && /\w/.test(escaped) ? (BRACKET_CLASSES[escaped] ?? null) : item;
 }
 
 /** grep's options beside -E, and its pattern. What was not checked before (`{{ }}`) matches as it is. */
-export function grepped(python: string): readonly [options: string, pattern: string] {
-  const regex = posixRegex(python);
+export function toGrepArguments(python: string): readonly [options: string, pattern: string] {
+  const regex = toPosixRegex(python);
   return typeof regex === 'string' ? ['', python] : [regex.ignoresCase ? 'i' : '', regex.pattern];
 }
 
 /** No pattern and no line holds it. */
-const BORDER = '\u0001';
+const SED_DELIMITER = '\u0001';
 
 /**
  * A command for sed that puts `template` between two newlines in place of what `python` matches; `\1` and `\g<name>` are groups.
  */
-export function replacement(python: string, template: string): { readonly sed: string } | { readonly problem: string } {
-  const regex = posixRegex(python);
+export function toSedReplacement(
+  python: string,
+  template: string,
+): { readonly sed: string } | { readonly problem: string } {
+  const regex = toPosixRegex(python);
   if (typeof regex === 'string') return { problem: regex };
   if (regex.isLazy) return { problem: `'${python}' has groups of the least length (*?), which sed does not know` };
   let missing: string | null = null;
@@ -130,5 +133,7 @@ export function replacement(python: string, template: string): { readonly sed: s
     return `\\${group}`;
   });
   if (missing !== null) return { problem: `'${missing}' is no group of '${python}', or none that sed knows` };
-  return { sed: `s${BORDER}${regex.pattern}${BORDER}\\n${text}\\n${BORDER}${regex.ignoresCase ? 'I' : ''}` };
+  return {
+    sed: `s${SED_DELIMITER}${regex.pattern}${SED_DELIMITER}\\n${text}\\n${SED_DELIMITER}${regex.ignoresCase ? 'I' : ''}`,
+  };
 }

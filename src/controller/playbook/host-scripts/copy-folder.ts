@@ -1,53 +1,54 @@
 /** Folders, as `copy` puts them on a host: file by file, each only where it differs; what else is there stays. */
-import { lines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
+import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
 import type { LocalFile, ModuleResult } from '../definition/module.ts';
-import { said } from './shell-functions.ts';
+import { parseStepOutput } from './shell-functions.ts';
 import {
-  contentOf,
+  assignVariables,
   type FileArguments,
   type FolderArguments,
-  failure,
-  howToPut,
-  octal,
-  variables,
+  formatOctalMode,
+  parseFailure,
+  printContent,
+  setWriteOptions,
 } from './write-file.ts';
 
 /** `$from` is a folder of the host with all this in it, until the step ends. */
 export function unpackFolder(below: ReadonlyMap<string, LocalFile>): ShellText {
   const entries = [...below].map(([name, file]) => ({ path: sh`"$from"/${name}`, file }));
-  const folders = entries.filter(({ file }) => file.below !== undefined);
-  const programs = entries.filter(({ file }) => file.below === undefined);
-  return lines(
+  const folders = entries.filter(({ file }) => file.entries !== undefined);
+  const files = entries.filter(({ file }) => file.entries === undefined);
+  return joinShellLines(
     sh`from=$(mktemp -d) || exit`,
     sh`trap 'rm -rf -- "$from_sent"' EXIT; from_sent=$from`,
     ...folders.map(({ path }) => sh`mkdir -- ${path} || exit`),
-    ...programs.map(({ path, file }) => sh`{ ${contentOf(file)}; } >${path} || exit`),
-    ...[...Map.groupBy(programs, ({ file }) => file.mode)].map(
-      ([mode, alike]) => sh`chmod ${octal(mode)} ${{ shell: alike.map(({ path }) => path.shell).join(' ') }} || exit`,
+    ...files.map(({ path, file }) => sh`{ ${printContent(file)}; } >${path} || exit`),
+    ...[...Map.groupBy(files, ({ file }) => file.mode)].map(
+      ([mode, sameMode]) =>
+        sh`chmod ${formatOctalMode(mode)} ${{ shell: sameMode.map(({ path }) => path.shell).join(' ') }} || exit`,
     ),
   );
 }
 
-type Wanted = Omit<FileArguments, 'mode'> &
+type CopyFolderOptions = Omit<FileArguments, 'mode'> &
   FolderArguments & {
     readonly mode?: string | undefined;
     /** Modes and links are as in the source: so Ansible does with folders of the host itself. */
-    readonly keeps?: true;
+    readonly preserve?: true;
   };
 
 /** Brings what is in the folder `$from` to `$dest`: below its own name, or with a slash at the end of `src` right into it. */
-export function copyFolder(src: string, { keeps, ...args }: Wanted): ShellText {
-  const { mode = keeps ? 'preserve' : '', directory_mode, owner, group, force } = args;
+export function copyFolder(src: string, { preserve, ...args }: CopyFolderOptions): ShellText {
+  const { mode = preserve ? 'preserve' : '', directory_mode, owner, group, force } = args;
   const name = src.endsWith('/') ? '' : (src.split('/').at(-1) ?? '');
-  return lines(
-    variables({ name, mode, directory_mode, owner, group, force: force ?? true, keeps: keeps ?? false }),
-    howToPut(args),
-    COPY,
+  return joinShellLines(
+    assignVariables({ name, mode, directory_mode, owner, group, force: force ?? true, keeps: preserve ?? false }),
+    setWriteOptions(args),
+    COPY_SCRIPT,
   );
 }
 
-const COPY: ShellText = {
+const COPY_SCRIPT: ShellText = {
   shell: `
 # copy_below FROM TO
 copy_below() {
@@ -94,16 +95,16 @@ printf '%s' "$names"`,
 };
 
 /** What {@link copyFolder} has done; null: it was no folder. For the difference there are the names of the files that are new. */
-export function wroteBelow(printed: StepResult): ModuleResult | null {
-  const facts = said(printed.stdout);
-  const dest = facts.get('below');
+export function toFolderResult(output: StepResult): ModuleResult | null {
+  const fields = parseStepOutput(output.stdout);
+  const dest = fields.get('below');
   if (dest === undefined) return null;
-  const names = facts.get('wrote') ?? '';
+  const names = fields.get('wrote') ?? '';
   return {
-    changed: facts.has('changed'),
+    changed: fields.has('changed'),
     dest,
     path: dest,
-    ...failure(printed),
+    ...parseFailure(output),
     ...(names === '' ? {} : { diff: { before: '', after: names, name: dest } }),
   };
 }

@@ -135,7 +135,7 @@ spoilt() {
 `;
 
 /** What a step said, by key; a key that was said twice has its last value. */
-export function said(stdout: string): ReadonlyMap<string, string> {
+export function parseStepOutput(stdout: string): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
   let key = '';
   let text: string[] = [];

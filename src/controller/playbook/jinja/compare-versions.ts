@@ -1,7 +1,7 @@
 /** Versions part by part: numbers as numbers, and a number after a word (1.0rc1 is before 1.0). */
 export function compareVersions(left: string, right: string): number {
-  const partsOf = (version: string): readonly string[] => version.replace(/^v/, '').match(/\d+|[a-z]+/gi) ?? [];
-  const [a, b] = [partsOf(left), partsOf(right)];
+  const splitVersion = (version: string): readonly string[] => version.replace(/^v/, '').match(/\d+|[a-z]+/gi) ?? [];
+  const [a, b] = [splitVersion(left), splitVersion(right)];
   for (let at = 0; at < Math.max(a.length, b.length); at += 1) {
     const order = comparePart(a[at], b[at]);
     if (order !== 0) return order;

@@ -2,121 +2,126 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { type Filters, passed, passedText } from './filter-arguments.ts';
+import { type Filters, getArgument, getTextArgument } from './filter-arguments.ts';
 import {
   compare,
   type Dict,
-  entriesOf,
+  getEntries,
+  getItem,
   isDict,
   isEqual,
-  itemOf,
-  itemsOf,
+  isTruthy,
   repr,
-  textOf,
-  truth,
+  toItems,
+  toText,
   Undefined,
 } from './python-values.ts';
 import { TemplateError } from './template-error.ts';
 
 export const DATA_FILTERS: Filters = {
-  default: (value, from) => {
-    const isMissing = value instanceof Undefined || (truth(passed(from, 1, 'boolean', false)) && !truth(value));
-    return isMissing ? passed(from, 0, 'default_value', '') : value;
+  default: (value, call) => {
+    const isMissing =
+      value instanceof Undefined || (isTruthy(getArgument(call, 1, 'boolean', false)) && !isTruthy(value));
+    return isMissing ? getArgument(call, 0, 'default_value', '') : value;
   },
-  mandatory: (value, from) => {
-    if (value instanceof Undefined) throw new TemplateError(passedText(from, 0, 'msg', `${value.name} is not defined`));
+  mandatory: (value, call) => {
+    if (value instanceof Undefined)
+      throw new TemplateError(getTextArgument(call, 0, 'msg', `${value.name} is not defined`));
     return value;
   },
-  ternary: (value, from) =>
-    value === null && from.args.length > 2 ? from.args[2] : truth(value) ? from.args[0] : from.args[1],
+  ternary: (value, call) =>
+    value === null && call.args.length > 2 ? call.args[2] : isTruthy(value) ? call.args[0] : call.args[1],
   bool: (value) => (typeof value === 'string' ? /^(?:yes|on|1|true)$/i.test(value) : value === true || value === 1),
-  type_debug: (value) => typeName(value),
-  dict2items: (value, from) => {
-    const [key, name] = [passedText(from, 0, 'key_name', 'key'), passedText(from, 1, 'value_name', 'value')];
-    return dictOf(value).map(([one, item]) => ({ [key]: one, [name]: item }));
+  type_debug: (value) => getTypeName(value),
+  dict2items: (value, call) => {
+    const [key, name] = [getTextArgument(call, 0, 'key_name', 'key'), getTextArgument(call, 1, 'value_name', 'value')];
+    return requireDictEntries(value).map(([one, item]) => ({ [key]: one, [name]: item }));
   },
-  items2dict: (value, from) => {
-    const [key, name] = [passedText(from, 0, 'key_name', 'key'), passedText(from, 1, 'value_name', 'value')];
-    return Object.fromEntries(itemsOf(value).map((one) => [textOf(itemOf(one, key)), itemOf(one, name)]));
+  items2dict: (value, call) => {
+    const [key, name] = [getTextArgument(call, 0, 'key_name', 'key'), getTextArgument(call, 1, 'value_name', 'value')];
+    return Object.fromEntries(toItems(value).map((item) => [toText(getItem(item, key)), getItem(item, name)]));
   },
-  dictsort: (value) => dictOf(value).sort(([left], [right]) => compare(left.toLowerCase(), right.toLowerCase())),
-  items: dictOf,
+  dictsort: (value) =>
+    requireDictEntries(value).sort(([left], [right]) => compare(left.toLowerCase(), right.toLowerCase())),
+  items: requireDictEntries,
   combine: (value, { args, named }) => {
-    const isDeep = truth(named['recursive'] ?? false);
-    return args.flat().reduce<Dict>((whole, one) => merged(whole, Object.fromEntries(dictOf(one)), isDeep), {
-      ...Object.fromEntries(dictOf(value)),
-    });
+    const isDeep = isTruthy(named['recursive'] ?? false);
+    return args
+      .flat()
+      .reduce<Dict>((result, item) => mergeDicts(result, Object.fromEntries(requireDictEntries(item)), isDeep), {
+        ...Object.fromEntries(requireDictEntries(value)),
+      });
   },
-  extract: (value, { args }) => args.slice(1).flat().reduce(itemOf, itemOf(args[0], value)),
-  to_json: (value) => json(value),
-  to_nice_json: (value, from) => nice(value, Number(passed(from, 0, 'indent', 4)), ''),
-  tojson: (value) => json(value),
-  from_json: (value) => parsed(() => JSON.parse(textOf(value)), 'JSON'),
+  extract: (value, { args }) => args.slice(1).flat().reduce(getItem, getItem(args[0], value)),
+  to_json: (value) => toPythonJson(value),
+  to_nice_json: (value, call) => toNiceJson(value, Number(getArgument(call, 0, 'indent', 4)), ''),
+  tojson: (value) => toPythonJson(value),
+  from_json: (value) => parseOrThrow(() => JSON.parse(toText(value)), 'JSON'),
   to_yaml: (value) => stringify(value, { collectionStyle: 'any', lineWidth: 0 }),
-  to_nice_yaml: (value, from) =>
-    stringify(value, { indent: Number(passed(from, 0, 'indent', 4)), indentSeq: false, lineWidth: 0 }),
-  from_yaml: (value) => parsed(() => parse(textOf(value)), 'YAML'),
-  b64encode: (value) => Buffer.from(textOf(value)).toString('base64'),
-  b64decode: (value) => Buffer.from(textOf(value), 'base64').toString(),
-  hash: (value, from) => digest(textOf(value), passedText(from, 0, 'hashtype', 'sha1')),
-  md5: (value) => digest(textOf(value), 'md5'),
-  sha1: (value) => digest(textOf(value), 'sha1'),
-  checksum: (value) => digest(textOf(value), 'sha1'),
-  urlencode: (value) => encodeURIComponent(textOf(value)).replaceAll('%2F', '/'),
-  basename: (value) => textOf(value).split('/').at(-1),
-  dirname: (value) => textOf(value).replace(/\/?[^/]*$/, '') || (textOf(value).startsWith('/') ? '/' : ''),
+  to_nice_yaml: (value, call) =>
+    stringify(value, { indent: Number(getArgument(call, 0, 'indent', 4)), indentSeq: false, lineWidth: 0 }),
+  from_yaml: (value) => parseOrThrow(() => parse(toText(value)), 'YAML'),
+  b64encode: (value) => Buffer.from(toText(value)).toString('base64'),
+  b64decode: (value) => Buffer.from(toText(value), 'base64').toString(),
+  hash: (value, call) => digest(toText(value), getTextArgument(call, 0, 'hashtype', 'sha1')),
+  md5: (value) => digest(toText(value), 'md5'),
+  sha1: (value) => digest(toText(value), 'sha1'),
+  checksum: (value) => digest(toText(value), 'sha1'),
+  urlencode: (value) => encodeURIComponent(toText(value)).replaceAll('%2F', '/'),
+  basename: (value) => toText(value).split('/').at(-1),
+  dirname: (value) => toText(value).replace(/\/?[^/]*$/, '') || (toText(value).startsWith('/') ? '/' : ''),
   splitext: (value) => {
-    const { length } = posix.extname(textOf(value));
-    return [textOf(value).slice(0, textOf(value).length - length), textOf(value).slice(textOf(value).length - length)];
+    const { length } = posix.extname(toText(value));
+    return [toText(value).slice(0, toText(value).length - length), toText(value).slice(toText(value).length - length)];
   },
 };
 
-function dictOf(value: unknown): [string, unknown][] {
+function requireDictEntries(value: unknown): [string, unknown][] {
   if (value instanceof Undefined) throw new TemplateError(`${value.name} is not defined`);
   if (!isDict(value)) throw new TemplateError(`${repr(value)} is no mapping`);
-  return entriesOf(value);
+  return getEntries(value);
 }
 
-function merged(left: Dict, right: Dict, isDeep: boolean): Dict {
-  const whole: Record<string, unknown> = { ...left };
+function mergeDicts(left: Dict, right: Dict, isDeep: boolean): Dict {
+  const result: Record<string, unknown> = { ...left };
   for (const [key, value] of Object.entries(right)) {
-    const before = Object.hasOwn(whole, key) ? whole[key] : undefined;
-    whole[key] =
-      isDeep && isDict(before) && isDict(value) && !isEqual(before, value) ? merged(before, value, true) : value;
+    const before = Object.hasOwn(result, key) ? result[key] : undefined;
+    result[key] =
+      isDeep && isDict(before) && isDict(value) && !isEqual(before, value) ? mergeDicts(before, value, true) : value;
   }
-  return whole;
+  return result;
 }
 
 /** Python's spacing: `{"a": [1, 2]}`. */
-export function json(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(json).join(', ')}]`;
+export function toPythonJson(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(toPythonJson).join(', ')}]`;
   if (value instanceof Undefined) throw new TemplateError(`${value.name} is not defined`);
-  if (!isDict(value)) return ascii(JSON.stringify(value));
-  return `{${entriesOf(value)
-    .map(([key, one]) => `${ascii(JSON.stringify(key))}: ${json(one)}`)
+  if (!isDict(value)) return escapeNonAscii(JSON.stringify(value));
+  return `{${getEntries(value)
+    .map(([key, one]) => `${escapeNonAscii(JSON.stringify(key))}: ${toPythonJson(one)}`)
     .join(', ')}}`;
 }
 
 /** Keys in order, as Ansible has it there. */
-function nice(value: unknown, indent: number, margin: string): string {
+function toNiceJson(value: unknown, indent: number, margin: string): string {
   const inner = margin + ' '.repeat(indent);
   const lines = Array.isArray(value)
-    ? value.map((one) => inner + nice(one, indent, inner))
+    ? value.map((item) => inner + toNiceJson(item, indent, inner))
     : isDict(value)
-      ? entriesOf(value)
+      ? getEntries(value)
           .sort(([left], [right]) => compare(left, right))
-          .map(([key, one]) => `${inner}${ascii(JSON.stringify(key))}: ${nice(one, indent, inner)}`)
+          .map(([key, one]) => `${inner}${escapeNonAscii(JSON.stringify(key))}: ${toNiceJson(one, indent, inner)}`)
       : [];
-  if (lines.length === 0) return json(value);
+  if (lines.length === 0) return toPythonJson(value);
   const [open, close] = Array.isArray(value) ? '[]' : '{}';
   return `${open}\n${lines.join(',\n')}\n${margin}${close}`;
 }
 
-function ascii(text: string): string {
-  return text.replace(/[\u0080-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+function escapeNonAscii(text: string): string {
+  return text.replace(/[\u0080-\uffff]/g, (item) => `\\u${item.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
-function parsed(read: () => unknown, format: string): unknown {
+function parseOrThrow(read: () => unknown, format: string): unknown {
   try {
     return read();
   } catch (error) {
@@ -131,7 +136,7 @@ function digest(text: string, kind: string): string {
   return createHash(kind).update(text).digest('hex');
 }
 
-function typeName(value: unknown): string {
+function getTypeName(value: unknown): string {
   if (value === null) return 'NoneType';
   if (typeof value === 'boolean') return 'bool';
   if (typeof value === 'number') return Number.isInteger(value) ? 'int' : 'float';

@@ -12,36 +12,36 @@ const TOKEN =
   /\s+|([A-Za-z_]\w*)|(\d+(?:_\d+)*(?:\.\d+(?:[eE][+-]?\d+)?|[eE][+-]?\d+)?)|'((?:[^'\\]|\\[\s\S])*)'|"((?:[^"\\]|\\[\s\S])*)"|(\*\*|\/\/|[=!<>]=|[-+*/%~|.,:()[\]{}<>=])/y;
 
 /** @param from where `text` begins in the template: offsets count from there */
-export function tokensOf(text: string, from = 0): Token[] {
+export function tokenizeExpression(text: string, from = 0): Token[] {
   const tokens: Token[] = [];
   TOKEN.lastIndex = 0;
   while (TOKEN.lastIndex < text.length) {
     const at = TOKEN.lastIndex;
     const match = TOKEN.exec(text);
-    if (match === null) throw new TemplateError(complaint(text[at] ?? ''), from + at);
+    if (match === null) throw new TemplateError(describeBadCharacter(text[at] ?? ''), from + at);
     const offset = from + at;
     const [, name, number, single, double, sign] = match;
     const quoted = single ?? double;
     if (name !== undefined) tokens.push({ kind: 'name', text: name, offset });
     else if (number !== undefined) tokens.push({ kind: 'number', text: number.replaceAll('_', ''), offset });
-    else if (quoted !== undefined) tokens.push({ kind: 'string', text: unescaped(quoted), offset });
+    else if (quoted !== undefined) tokens.push({ kind: 'string', text: unescapeString(quoted), offset });
     else if (sign !== undefined) tokens.push({ kind: 'sign', text: sign, offset });
   }
   return [...tokens, { kind: 'end', text: '', offset: from + text.length }];
 }
 
-function complaint(character: string): string {
+function describeBadCharacter(character: string): string {
   return /['"]/.test(character) ? 'a quote is not closed' : `'${character}' has no meaning in an expression`;
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', '0': '\0', a: '\x07', b: '\b', f: '\f' };
 
 /** As Python reads them; `\d` and what else it does not know stays as it is, which regular expressions live by. */
-function unescaped(text: string): string {
-  return text.replace(/\\(?:x([\da-fA-F]{2})|u([\da-fA-F]{4})|([\s\S]))/g, (all, hex, unicode, one) => {
+function unescapeString(text: string): string {
+  return text.replace(/\\(?:x([\da-fA-F]{2})|u([\da-fA-F]{4})|([\s\S]))/g, (all, hex, unicode, item) => {
     const code: string | undefined = hex ?? unicode;
     if (code !== undefined) return String.fromCharCode(Number.parseInt(code, 16));
-    if (one === '\n') return '';
-    return '\\\'"'.includes(one) ? one : (ESCAPES[one] ?? all);
+    if (item === '\n') return '';
+    return '\\\'"'.includes(item) ? item : (ESCAPES[item] ?? all);
   });
 }

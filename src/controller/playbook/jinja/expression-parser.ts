@@ -11,7 +11,7 @@ export interface Call {
   readonly named: readonly (readonly [string, Expression])[];
 }
 
-type Kinds =
+type ExpressionNode =
   | { readonly kind: 'value'; readonly value: string | number | boolean | null }
   | { readonly kind: 'name'; readonly name: string }
   | { readonly kind: 'list'; readonly items: readonly Expression[] }
@@ -25,10 +25,10 @@ type Kinds =
   | ({ readonly kind: 'filter' | 'test'; readonly name: string; readonly of: Expression } & Call);
 
 /** `offset` is where it begins in the template. */
-export type Expression = Kinds & { readonly offset: number };
+export type Expression = ExpressionNode & { readonly offset: number };
 
-const LEVELS: readonly (readonly string[])[] = [['or'], ['and']];
-const SUMS: readonly (readonly string[])[] = [['+', '-'], ['~'], ['*', '/', '//', '%']];
+const LOGICAL_OPERATORS: readonly (readonly string[])[] = [['or'], ['and']];
+const ARITHMETIC_OPERATORS: readonly (readonly string[])[] = [['+', '-'], ['~'], ['*', '/', '//', '%']];
 const COMPARISONS = ['==', '!=', '<', '>', '<=', '>=', 'in'];
 const CONSTANTS: Readonly<Record<string, boolean | null>> = {
   true: true,
@@ -40,11 +40,11 @@ const CONSTANTS: Readonly<Record<string, boolean | null>> = {
   null: null,
 };
 /** Deeper than anybody writes; keeps recursion far from the stack's end. */
-const DEEPEST = 100;
+const MAX_DEPTH = 100;
 
 export class ExpressionParser {
   readonly #tokens: readonly Token[];
-  #at = 0;
+  #position = 0;
   #depth = 0;
 
   constructor(tokens: readonly Token[]) {
@@ -52,14 +52,14 @@ export class ExpressionParser {
   }
 
   get next(): Token {
-    return this.#tokens[Math.min(this.#at, this.#tokens.length - 1)] as Token;
+    return this.#tokens[Math.min(this.#position, this.#tokens.length - 1)] as Token;
   }
 
   /** Takes the next token if it is this sign or word. */
   take(text: string): boolean {
     const { kind, text: found } = this.next;
     if (found !== text || kind === 'string' || kind === 'end') return false;
-    this.#at += 1;
+    this.#position += 1;
     return true;
   }
 
@@ -70,7 +70,7 @@ export class ExpressionParser {
   name(): string {
     const { kind, text } = this.next;
     if (kind !== 'name') this.#unexpected('a name');
-    this.#at += 1;
+    this.#position += 1;
     return text;
   }
 
@@ -90,11 +90,11 @@ export class ExpressionParser {
 
   expression(): Expression {
     this.#depth += 1;
-    if (this.#depth > DEEPEST) throw new TemplateError('the expression is nested too deeply', this.next.offset);
+    if (this.#depth > MAX_DEPTH) throw new TemplateError('the expression is nested too deeply', this.next.offset);
     const { offset } = this.next;
-    let left = this.#level(0);
+    let left = this.#logical(0);
     while (this.take('if')) {
-      const when = this.#level(0);
+      const when = this.#logical(0);
       left = { kind: 'if', when, yes: left, otherwise: this.take('else') ? this.expression() : null, offset };
     }
     this.#depth -= 1;
@@ -103,20 +103,20 @@ export class ExpressionParser {
 
   /** Without `if`, which belongs to the loop: `for x in y if z`. */
   withoutCondition(): Expression {
-    return this.#level(0);
+    return this.#logical(0);
   }
 
-  #level(level: number): Expression {
-    const words = LEVELS[level];
+  #logical(level: number): Expression {
+    const words = LOGICAL_OPERATORS[level];
     if (words === undefined) return this.#not();
-    return this.#joined(words, () => this.#level(level + 1));
+    return this.#leftAssociative(words, () => this.#logical(level + 1));
   }
 
-  #joined(signs: readonly string[], part: () => Expression): Expression {
+  #leftAssociative(operators: readonly string[], part: () => Expression): Expression {
     const { offset } = this.next;
     let left = part();
     for (;;) {
-      const sign = signs.find((one) => this.take(one));
+      const sign = operators.find((candidate) => this.take(candidate));
       if (sign === undefined) return left;
       left = { kind: 'binary', sign, left, right: part(), offset };
     }
@@ -131,32 +131,32 @@ export class ExpressionParser {
   /** `a < b < c` is `a < b and b < c`. */
   #comparison(): Expression {
     const { offset } = this.next;
-    let left = this.#sum(0);
+    let left = this.#arithmetic(0);
     let whole: Expression | null = null;
     for (;;) {
-      const isNot = this.next.text === 'not' && this.#tokens[this.#at + 1]?.text === 'in' && this.take('not');
-      const sign = COMPARISONS.find((one) => this.take(one));
+      const isNegated = this.next.text === 'not' && this.#tokens[this.#position + 1]?.text === 'in' && this.take('not');
+      const sign = COMPARISONS.find((comparison) => this.take(comparison));
       if (sign === undefined) return whole ?? left;
-      const right = this.#sum(0);
+      const right = this.#arithmetic(0);
       const plain: Expression = { kind: 'binary', sign, left, right, offset };
-      const one: Expression = isNot ? { kind: 'not', of: plain, offset } : plain;
+      const one: Expression = isNegated ? { kind: 'not', of: plain, offset } : plain;
       whole = whole === null ? one : { kind: 'binary', sign: 'and', left: whole, right: one, offset };
       left = right;
     }
   }
 
-  #sum(level: number): Expression {
-    const signs = SUMS[level];
-    if (signs === undefined) return this.#signed();
-    return this.#joined(signs, () => this.#sum(level + 1));
+  #arithmetic(level: number): Expression {
+    const operators = ARITHMETIC_OPERATORS[level];
+    if (operators === undefined) return this.#unary();
+    return this.#leftAssociative(operators, () => this.#arithmetic(level + 1));
   }
 
-  #signed(): Expression {
+  #unary(): Expression {
     const { offset } = this.next;
-    if (this.take('-')) return { kind: 'minus', of: this.#signed(), offset };
-    if (this.take('+')) return this.#signed();
+    if (this.take('-')) return { kind: 'minus', of: this.#unary(), offset };
+    if (this.take('+')) return this.#unary();
     const base = this.#postfix(this.#primary());
-    return this.take('**') ? { kind: 'binary', sign: '**', left: base, right: this.#signed(), offset } : base;
+    return this.take('**') ? { kind: 'binary', sign: '**', left: base, right: this.#unary(), offset } : base;
   }
 
   #primary(): Expression {
@@ -179,7 +179,7 @@ export class ExpressionParser {
   }
 
   #constant(value: string | number | boolean | null, offset: number): Expression {
-    this.#at += 1;
+    this.#position += 1;
     return { kind: 'value', value, offset };
   }
 
@@ -187,7 +187,7 @@ export class ExpressionParser {
   #strings(): Expression {
     const { offset } = this.next;
     let value = '';
-    for (; this.next.kind === 'string'; this.#at += 1) value += this.next.text;
+    for (; this.next.kind === 'string'; this.#position += 1) value += this.next.text;
     return { kind: 'value', value, offset };
   }
 
@@ -218,7 +218,7 @@ export class ExpressionParser {
       if (this.take('.')) of = { kind: 'item', of, key: this.#attribute(), offset };
       else if (this.take('[')) of = this.#subscript(of, offset);
       else if (this.take('(')) of = { kind: 'call', of, ...this.#call(), offset };
-      else if (this.take('|')) of = { kind: 'filter', name: this.#dotted(), of, ...this.#callIfAny(), offset };
+      else if (this.take('|')) of = { kind: 'filter', name: this.#dottedName(), of, ...this.#callIfAny(), offset };
       else if (this.take('is')) of = this.#test(of, offset);
       else return of;
     }
@@ -232,7 +232,7 @@ export class ExpressionParser {
   }
 
   /** Filters and tests are known by the names of their collections, too: `ansible.builtin.b64encode`. */
-  #dotted(): string {
+  #dottedName(): string {
     let name = this.name();
     while (this.take('.')) name += `.${this.name()}`;
     return name.replace(/^ansible\.builtin\./, '');
@@ -254,7 +254,7 @@ export class ExpressionParser {
     const args: Expression[] = [];
     const named: [string, Expression][] = [];
     while (!this.take(')')) {
-      const after = this.#tokens[this.#at + 1];
+      const after = this.#tokens[this.#position + 1];
       if (this.next.kind === 'name' && after?.text === '=' && after.kind === 'sign') {
         const name = this.name();
         this.expect('=');
@@ -271,8 +271,8 @@ export class ExpressionParser {
 
   /** `x is divisibleby 3` and `x is in y` take one value without brackets. */
   #test(of: Expression, offset: number): Expression {
-    const isNot = this.take('not');
-    const name = this.#dotted();
+    const isNegated = this.take('not');
+    const name = this.#dottedName();
     const { kind, text } = this.next;
     const isBare =
       (kind === 'name' && !['else', 'or', 'and', 'is', 'if', 'in', 'not'].includes(text)) ||
@@ -280,7 +280,7 @@ export class ExpressionParser {
       (kind === 'sign' && ['[', '{'].includes(text));
     const call = isBare ? { args: [this.#postfixOnly()], named: [] } : this.#callIfAny();
     const test: Expression = { kind: 'test', name, of, ...call, offset };
-    return isNot ? { kind: 'not', of: test, offset } : test;
+    return isNegated ? { kind: 'not', of: test, offset } : test;
   }
 
   #postfixOnly(): Expression {

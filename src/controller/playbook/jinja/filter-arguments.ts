@@ -1,22 +1,27 @@
 /** What filters and tests are: functions of a value and what stands in their brackets. */
-import { textOf } from './python-values.ts';
+import { toText } from './python-values.ts';
 
 /** What stands in the brackets. */
-export interface Passed {
+export interface CallArguments {
   readonly args: readonly unknown[];
   readonly named: Readonly<Record<string, unknown>>;
 }
 
-export type Filter = (value: unknown, passed: Passed) => unknown;
+export type Filter = (value: unknown, args: CallArguments) => unknown;
 export type Filters = Readonly<Record<string, Filter>>;
 
 /** The argument by its place or its name. */
-export function passed({ args, named }: Passed, index: number, name: string, otherwise: unknown = undefined): unknown {
+export function getArgument(
+  { args, named }: CallArguments,
+  index: number,
+  name: string,
+  fallback: unknown = undefined,
+): unknown {
   if (index < args.length) return args[index];
-  return Object.hasOwn(named, name) ? named[name] : otherwise;
+  return Object.hasOwn(named, name) ? named[name] : fallback;
 }
 
-export function passedText(from: Passed, index: number, name: string, otherwise = ''): string {
-  const value = passed(from, index, name);
-  return value === undefined ? otherwise : textOf(value);
+export function getTextArgument(call: CallArguments, index: number, name: string, fallback = ''): string {
+  const value = getArgument(call, index, name);
+  return value === undefined ? fallback : toText(value);
 }

@@ -14,7 +14,7 @@ export class Undefined {
 }
 
 /** A mapping whose values are made when they are asked for: hostvars. */
-export interface Lazy {
+export interface LazyDict {
   readonly lazyKeys: () => readonly string[];
   readonly lazyGet: (key: string) => unknown;
 }
@@ -25,12 +25,12 @@ export function isDict(value: unknown): value is Dict {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Undefined);
 }
 
-export function isLazy(value: unknown): value is Lazy {
+export function isLazy(value: unknown): value is LazyDict {
   return isDict(value) && typeof value['lazyGet'] === 'function';
 }
 
 /** @throws TemplateError for what is not there */
-export function given(value: unknown): unknown {
+export function requireDefined(value: unknown): unknown {
   if (value instanceof Undefined) throw new TemplateError(`${value.name} is not defined`);
   return value;
 }
@@ -39,59 +39,59 @@ export function isBlank(value: unknown): boolean {
   return value instanceof Undefined && value.isBlank;
 }
 
-export function truth(value: unknown): boolean {
+export function isTruthy(value: unknown): boolean {
   if (isBlank(value)) return false;
-  given(value);
+  requireDefined(value);
   if (Array.isArray(value)) return value.length > 0;
   if (isLazy(value)) return value.lazyKeys().length > 0;
   return isDict(value) ? Object.keys(value).length > 0 : Boolean(value);
 }
 
 /** `str()`: what stands in the text where a value is printed; nothing for none, as in Ansible. */
-export function textOf(value: unknown): string {
+export function toText(value: unknown): string {
   if (value === null || isBlank(value)) return '';
-  given(value);
+  requireDefined(value);
   return typeof value === 'string' ? value : repr(value);
 }
 
 /** `repr()`: how a value reads inside of a list. */
 export function repr(value: unknown): string {
-  given(value);
+  requireDefined(value);
   if (value === null) return 'None';
   if (typeof value === 'boolean') return value ? 'True' : 'False';
-  if (typeof value === 'string') return quoted(value);
+  if (typeof value === 'string') return quoteString(value);
   if (Array.isArray(value)) return `[${value.map(repr).join(', ')}]`;
   if (isDict(value)) {
-    return `{${entriesOf(value)
-      .map(([key, one]) => `${quoted(key)}: ${repr(one)}`)
+    return `{${getEntries(value)
+      .map(([key, one]) => `${quoteString(key)}: ${repr(one)}`)
       .join(', ')}}`;
   }
   return String(value);
 }
 
-function quoted(text: string): string {
+function quoteString(text: string): string {
   const mark = text.includes("'") && !text.includes('"') ? '"' : "'";
   const escaped = text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('\t', '\\t').replaceAll('\r', '\\r');
   return `${mark}${mark === "'" ? escaped.replaceAll("'", "\\'") : escaped}${mark}`;
 }
 
-export function entriesOf(value: Dict | Lazy): [string, unknown][] {
+export function getEntries(value: Dict | LazyDict): [string, unknown][] {
   return isLazy(value) ? value.lazyKeys().map((key) => [key, value.lazyGet(key)]) : Object.entries(value);
 }
 
 /** What a loop goes through, and what `in`, `list` and `length` see. */
-export function itemsOf(value: unknown): readonly unknown[] {
-  given(value);
+export function toItems(value: unknown): readonly unknown[] {
+  requireDefined(value);
   if (Array.isArray(value)) return value;
   if (typeof value === 'string') return [...value];
-  if (isDict(value)) return entriesOf(value).map(([key]) => key);
+  if (isDict(value)) return getEntries(value).map(([key]) => key);
   throw new TemplateError(`${repr(value)} is no list`);
 }
 
 export function isEqual(left: unknown, right: unknown): boolean {
   if (left === right) return true;
   if (Array.isArray(left) && Array.isArray(right)) {
-    return left.length === right.length && left.every((one, index) => isEqual(one, right[index]));
+    return left.length === right.length && left.every((item, index) => isEqual(item, right[index]));
   }
   if (isDict(left) && isDict(right)) {
     const keys = Object.keys(left);
@@ -105,9 +105,9 @@ export function isEqual(left: unknown, right: unknown): boolean {
 }
 
 /** `in`: of a list, of the keys of a mapping, or a part of a text. */
-export function isIn(item: unknown, whole: unknown): boolean {
-  if (typeof whole === 'string') return whole.includes(textOf(item));
-  return itemsOf(whole).some((one) => isEqual(one, item));
+export function isIn(item: unknown, container: unknown): boolean {
+  if (typeof container === 'string') return container.includes(toText(item));
+  return toItems(container).some((candidate) => isEqual(candidate, item));
 }
 
 function isNumeric(value: unknown): boolean {
@@ -116,12 +116,12 @@ function isNumeric(value: unknown): boolean {
 
 /** Negative, zero or positive; texts with texts, numbers with numbers, lists item by item. */
 export function compare(left: unknown, right: unknown): number {
-  given(left);
-  given(right);
+  requireDefined(left);
+  requireDefined(right);
   if (isNumeric(left) && isNumeric(right)) return Number(left) - Number(right);
   if (typeof left === 'string' && typeof right === 'string') return left < right ? -1 : left > right ? 1 : 0;
   if (Array.isArray(left) && Array.isArray(right)) {
-    const at = left.findIndex((one, index) => index >= right.length || !isEqual(one, right[index]));
+    const at = left.findIndex((candidate, index) => index >= right.length || !isEqual(candidate, right[index]));
     if (at === -1) return left.length - right.length;
     return at >= right.length ? 1 : compare(left[at], right[at]);
   }
@@ -129,19 +129,19 @@ export function compare(left: unknown, right: unknown): number {
 }
 
 /** One key of a mapping, one item of a list, one character of a text; {@link Undefined} where there is none. */
-export function itemOf(value: unknown, key: unknown): unknown {
+export function getItem(value: unknown, key: unknown): unknown {
   // What lies in something that is not there is not there either, so that `a.b.c | default(…)` works, as in Ansible.
   if (value instanceof Undefined) return value;
   if (Array.isArray(value) || typeof value === 'string') {
     const index = typeof key === 'number' ? key : /^-?\d+$/.test(String(key)) ? Number(key) : Number.NaN;
-    return (typeof value === 'string' ? [...value] : value).at(index) ?? missing(value, key, index);
+    return (typeof value === 'string' ? [...value] : value).at(index) ?? nullOrUndefined(value, key, index);
   }
   if (isLazy(value)) return value.lazyGet(String(key)) ?? new Undefined(`'${key}'`);
   const name = String(key);
   return isDict(value) && Object.hasOwn(value, name) ? value[name] : new Undefined(`'${name}'`);
 }
 
-function missing(value: string | readonly unknown[], key: unknown, index: number): unknown {
-  const isThere = Array.isArray(value) && Number.isInteger(index) && index < value.length && index >= -value.length;
-  return isThere ? null : new Undefined(`item ${repr(key)}`);
+function nullOrUndefined(value: string | readonly unknown[], key: unknown, index: number): unknown {
+  const isInRange = Array.isArray(value) && Number.isInteger(index) && index < value.length && index >= -value.length;
+  return isInRange ? null : new Undefined(`item ${repr(key)}`);
 }

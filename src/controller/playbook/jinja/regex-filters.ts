@@ -1,25 +1,25 @@
 /** Filters of regular expressions, which are Python's. */
 
-import { type Filters, type Passed, passed, passedText } from './filter-arguments.ts';
-import { textOf, truth } from './python-values.ts';
+import { type CallArguments, type Filters, getArgument, getTextArgument } from './filter-arguments.ts';
+import { isTruthy, toText } from './python-values.ts';
 import { TemplateError } from './template-error.ts';
 
 export const REGEX_FILTERS: Filters = {
-  regex_replace(value, from) {
-    const most = Number(passed(from, 4, 'count', 0)) || Number.POSITIVE_INFINITY;
-    const by = replacementOf(passedText(from, 1, 'replacement'));
+  regex_replace(value, call) {
+    const maxCount = Number(getArgument(call, 4, 'count', 0)) || Number.POSITIVE_INFINITY;
+    const by = compileReplacement(getTextArgument(call, 1, 'replacement'));
     let count = 0;
-    const pattern = regexOf(passedText(from, 0, 'pattern'), flagsOf(from, 2));
-    return textOf(value).replace(pattern, (all, ...groups) => {
+    const pattern = compilePythonRegex(getTextArgument(call, 0, 'pattern'), getRegexFlags(call, 2));
+    return toText(value).replace(pattern, (all, ...groups) => {
       count += 1;
-      return count > most ? all : by([all, ...groups]);
+      return count > maxCount ? all : by([all, ...groups]);
     });
   },
-  regex_search(value, from) {
-    const { args, named } = from;
-    const pattern = regexOf(textOf(args[0]), flagsOf({ args: [], named }, 9));
-    const match = pattern.exec(textOf(value));
-    const wanted = args.slice(1).map(textOf);
+  regex_search(value, call) {
+    const { args, named } = call;
+    const pattern = compilePythonRegex(toText(args[0]), getRegexFlags({ args: [], named }, 9));
+    const match = pattern.exec(toText(value));
+    const wanted = args.slice(1).map(toText);
     if (match === null) return null;
     if (wanted.length === 0) return match[0];
     return wanted.map((group) => {
@@ -27,28 +27,28 @@ export const REGEX_FILTERS: Filters = {
       return (index === undefined ? match.groups?.[name ?? ''] : match[Number(index)]) ?? null;
     });
   },
-  regex_findall: (value, from) =>
-    [...textOf(value).matchAll(regexOf(passedText(from, 0, 'regex'), flagsOf(from, 1)))].map((match) =>
-      match.length > 2 ? match.slice(1) : (match.at(-1) ?? ''),
+  regex_findall: (value, call) =>
+    [...toText(value).matchAll(compilePythonRegex(getTextArgument(call, 0, 'regex'), getRegexFlags(call, 1)))].map(
+      (match) => (match.length > 2 ? match.slice(1) : (match.at(-1) ?? '')),
     ),
-  regex_escape: (value) => textOf(value).replace(/[\\^$.*+?()[\]{}|\-#&~\s]/g, '\\$&'),
+  regex_escape: (value) => toText(value).replace(/[\\^$.*+?()[\]{}|\-#&~\s]/g, '\\$&'),
 };
 
-function flagsOf(from: Passed, index: number): string {
-  const isMulti = truth(passed(from, index + 1, 'multiline', false));
-  return `g${isMulti ? 'm' : ''}${truth(passed(from, index, 'ignorecase', false)) ? 'i' : ''}`;
+function getRegexFlags(call: CallArguments, index: number): string {
+  const isMulti = isTruthy(getArgument(call, index + 1, 'multiline', false));
+  return `g${isMulti ? 'm' : ''}${isTruthy(getArgument(call, index, 'ignorecase', false)) ? 'i' : ''}`;
 }
 
 /** Python's syntax where it differs: names of groups, both ends of a text, and flags at the beginning. */
-export function regexOf(pattern: string, flags: string): RegExp {
-  const [, own = '', rest = ''] = /^(?:\(\?([ims]+)\))?([\s\S]*)$/.exec(pattern) ?? [];
+export function compilePythonRegex(pattern: string, flags: string): RegExp {
+  const [, inlineFlags = '', rest = ''] = /^(?:\(\?([ims]+)\))?([\s\S]*)$/.exec(pattern) ?? [];
   const source = rest
     .replaceAll('(?P<', '(?<')
     .replace(/\(\?P=(\w+)\)/g, '\\k<$1>')
     .replace(/\\A/g, '(?<![\\s\\S])')
     .replace(/\\Z/g, '(?![\\s\\S])');
   try {
-    return new RegExp(source, [...new Set(flags + own)].join(''));
+    return new RegExp(source, [...new Set(flags + inlineFlags)].join(''));
   } catch {
     throw new TemplateError(`'${pattern}' is no regular expression`);
   }
@@ -57,7 +57,7 @@ export function regexOf(pattern: string, flags: string): RegExp {
 const ESCAPED: Readonly<Record<string, string>> = { n: '\n', t: '\t', '\\': '\\' };
 
 /** `\1` and `\g<name>` stand for groups. */
-function replacementOf(text: string): (match: readonly unknown[]) => string {
+function compileReplacement(text: string): (match: readonly unknown[]) => string {
   return (match) => {
     const named = match.at(-1);
     const groups = typeof named === 'object' && named !== null ? (named as Readonly<Record<string, unknown>>) : {};

@@ -2,73 +2,73 @@
 
 import { type Callable, evaluate, type Scope } from './evaluate.ts';
 import type { Expression } from './expression-parser.ts';
-import type { Passed } from './filter-arguments.ts';
-import { given, isDict, itemsOf, textOf, truth } from './python-values.ts';
+import type { CallArguments } from './filter-arguments.ts';
+import { isDict, isTruthy, requireDefined, toItems, toText } from './python-values.ts';
 import { TemplateError } from './template-error.ts';
-import type { Node } from './template-parser.ts';
+import type { TemplateNode } from './template-parser.ts';
 
 /** Beyond this nobody has meant it. */
-const LONGEST = 5_000_000;
+const MAX_OUTPUT_LENGTH = 5_000_000;
 
 interface Frame {
   readonly scope: Scope;
-  readonly own: Map<string, unknown>;
+  readonly locals: Map<string, unknown>;
   /** Characters so far, in all frames. */
   readonly spent: { characters: number };
 }
 
 /** @throws TemplateError */
-export function renderNodes(nodes: readonly Node[], scope: Scope): string {
-  return render(nodes, inner(scope, [], { characters: 0 }));
+export function renderNodes(nodes: readonly TemplateNode[], scope: Scope): string {
+  return render(nodes, createFrame(scope, [], { characters: 0 }));
 }
 
-function inner(outer: Scope, entries: readonly (readonly [string, unknown])[], spent: Frame['spent']): Frame {
-  const own = new Map<string, unknown>(entries);
-  return { own, spent, scope: (name) => (own.has(name) ? own.get(name) : outer(name)) };
+function createFrame(outer: Scope, entries: readonly (readonly [string, unknown])[], spent: Frame['spent']): Frame {
+  const locals = new Map<string, unknown>(entries);
+  return { locals, spent, scope: (name) => (locals.has(name) ? locals.get(name) : outer(name)) };
 }
 
-function render(nodes: readonly Node[], frame: Frame): string {
+function render(nodes: readonly TemplateNode[], frame: Frame): string {
   return nodes
     .map((node) => {
-      const text = one(node, frame);
+      const text = renderNode(node, frame);
       if (node.kind === 'text' || node.kind === 'output') frame.spent.characters += text.length + 10;
-      if (frame.spent.characters > LONGEST) throw new TemplateError('the text would be too long');
+      if (frame.spent.characters > MAX_OUTPUT_LENGTH) throw new TemplateError('the text would be too long');
       return text;
     })
     .join('');
 }
 
-function one(node: Node, frame: Frame): string {
+function renderNode(node: TemplateNode, frame: Frame): string {
   switch (node.kind) {
     case 'text':
       return node.text;
     case 'output':
-      return printed(node.expression, frame.scope);
+      return renderExpression(node.expression, frame.scope);
     case 'if': {
-      const way = node.ways.find(({ when }) => when === null || isTrue(when, frame.scope));
-      return way === undefined ? '' : render(way.body, frame);
+      const branch = node.branches.find(({ when }) => when === null || isTrue(when, frame.scope));
+      return branch === undefined ? '' : render(branch.body, frame);
     }
     case 'for':
-      return looped(node, frame);
+      return renderLoop(node, frame);
     case 'set':
       assign(node, frame);
       return '';
     case 'macro':
-      frame.own.set(node.name, macroOf(node, frame));
+      frame.locals.set(node.name, createMacro(node, frame));
       return '';
   }
 }
 
-function printed(expression: Expression, scope: Scope): string {
-  return placed(expression, () => textOf(evaluate(expression, scope)));
+function renderExpression(expression: Expression, scope: Scope): string {
+  return withErrorOffset(expression, () => toText(evaluate(expression, scope)));
 }
 
 function isTrue(expression: Expression, scope: Scope): boolean {
-  return placed(expression, () => truth(evaluate(expression, scope)));
+  return withErrorOffset(expression, () => isTruthy(evaluate(expression, scope)));
 }
 
 /** An error that came up in a value happened where the expression stands. */
-function placed<Result>({ offset }: Expression, work: () => Result): Result {
+function withErrorOffset<Result>({ offset }: Expression, work: () => Result): Result {
   try {
     return work();
   } catch (error) {
@@ -77,27 +77,29 @@ function placed<Result>({ offset }: Expression, work: () => Result): Result {
   }
 }
 
-type Of<Kind> = Extract<Node, { readonly kind: Kind }>;
+type NodeOfKind<Kind> = Extract<TemplateNode, { readonly kind: Kind }>;
 
-function looped({ names, of, when, body, otherwise }: Of<'for'>, frame: Frame): string {
+function renderLoop({ names, of, when, body, otherwise }: NodeOfKind<'for'>, frame: Frame): string {
   const bound = (item: unknown): (readonly [string, unknown])[] => {
     if (names.length === 1) return [[names[0] ?? '', item]];
-    const parts = itemsOf(item);
+    const parts = toItems(item);
     if (parts.length !== names.length)
       throw new TemplateError(`an item has ${parts.length} parts, and ${names.length} names wait for them`, of.offset);
     return names.map((name, index) => [name, parts[index]]);
   };
-  const all = placed(of, () => itemsOf(evaluate(of, frame.scope)));
-  const items = all.filter((item) => when === null || isTrue(when, inner(frame.scope, bound(item), frame.spent).scope));
+  const all = withErrorOffset(of, () => toItems(evaluate(of, frame.scope)));
+  const items = all.filter(
+    (item) => when === null || isTrue(when, createFrame(frame.scope, bound(item), frame.spent).scope),
+  );
   if (items.length === 0) return render(otherwise, frame);
   return items
     .map((item, index) =>
-      render(body, inner(frame.scope, [...bound(item), ['loop', loopOf(items, index)]], frame.spent)),
+      render(body, createFrame(frame.scope, [...bound(item), ['loop', buildLoopVariable(items, index)]], frame.spent)),
     )
     .join('');
 }
 
-function loopOf(items: readonly unknown[], index: number): object {
+function buildLoopVariable(items: readonly unknown[], index: number): object {
   const { length } = items;
   return {
     index: index + 1,
@@ -112,12 +114,12 @@ function loopOf(items: readonly unknown[], index: number): object {
   };
 }
 
-function assign({ names, value }: Of<'set'>, frame: Frame): void {
-  const result = 'kind' in value ? given(evaluate(value, frame.scope)) : render(value, frame);
-  const parts = names.length === 1 ? [result] : itemsOf(result);
+function assign({ names, value }: NodeOfKind<'set'>, frame: Frame): void {
+  const result = 'kind' in value ? requireDefined(evaluate(value, frame.scope)) : render(value, frame);
+  const parts = names.length === 1 ? [result] : toItems(result);
   for (const [index, name] of names.entries()) {
     const [space = '', key] = name.split('.');
-    if (key === undefined) frame.own.set(name, parts[index]);
+    if (key === undefined) frame.locals.set(name, parts[index]);
     else {
       const owner = frame.scope(space);
       if (!isDict(owner)) throw new TemplateError(`${space} is no namespace`);
@@ -126,15 +128,15 @@ function assign({ names, value }: Of<'set'>, frame: Frame): void {
   }
 }
 
-function macroOf({ parameters, body }: Of<'macro'>, frame: Frame): Callable {
+function createMacro({ parameters, body }: NodeOfKind<'macro'>, frame: Frame): Callable {
   return {
-    call({ args, named }: Passed) {
+    call({ args, named }: CallArguments) {
       const bound = parameters.map(([name, otherwise], index) => {
         const passed = args[index] ?? (Object.hasOwn(named, name) ? named[name] : undefined);
         return [name, passed ?? (otherwise === null ? undefined : evaluate(otherwise, frame.scope))] as const;
       });
       frame.spent.characters += 1;
-      return render(body, inner(frame.scope, bound, frame.spent));
+      return render(body, createFrame(frame.scope, bound, frame.spent));
     },
   };
 }

@@ -11,7 +11,7 @@ export interface TemplateOptions {
   readonly lstripBlocks?: boolean;
 }
 
-export interface Piece {
+export interface TemplateToken {
   readonly kind: 'text' | 'output' | 'statement';
   readonly text: string;
   readonly offset: number;
@@ -21,13 +21,13 @@ const OPEN = /\{\{|\{%|\{#/g;
 const CLOSE: Readonly<Record<string, string>> = { '{{': '}}', '{%': '%}', '{#': '#}' };
 
 /** Where `close` stands; in an expression not inside of a text or a mapping. -1: nowhere. */
-function closeOf(text: string, from: number, close: string): number {
+function findClosingDelimiter(text: string, from: number, close: string): number {
   if (close === '#}') return text.indexOf(close, from);
   let depth = 0;
   for (let at = from; at < text.length; at += 1) {
     const one = text[at];
     if (one === "'" || one === '"') {
-      at = endOfText(text, at, one);
+      at = findClosingQuote(text, at, one);
       if (at === -1) return -1;
     } else if (one === '{') depth += 1;
     else if (one === '}' && depth > 0) depth -= 1;
@@ -36,7 +36,7 @@ function closeOf(text: string, from: number, close: string): number {
   return -1;
 }
 
-function endOfText(text: string, from: number, quote: string): number {
+function findClosingQuote(text: string, from: number, quote: string): number {
   for (let at = from + 1; at < text.length; at += 1) {
     if (text[at] === '\\') at += 1;
     else if (text[at] === quote) return at;
@@ -45,7 +45,7 @@ function endOfText(text: string, from: number, quote: string): number {
 }
 
 /** One `{{ }}`, `{% %}` or `{# #}`. */
-interface Mark {
+interface Tag {
   readonly kind: string;
   /** `-` or `+` behind the opening and before the closing sign; empty: none. */
   readonly before: string;
@@ -56,7 +56,7 @@ interface Mark {
   readonly to: number;
 }
 
-function nextMark(text: string, at: number): Mark | null {
+function findNextTag(text: string, at: number): Tag | null {
   OPEN.lastIndex = at;
   const open = OPEN.exec(text);
   if (open === null) return null;
@@ -65,7 +65,7 @@ function nextMark(text: string, at: number): Mark | null {
   const start = open.index + 2;
   const before = signs.includes(text[start] ?? ' ') ? (text[start] ?? '') : '';
   const bodyFrom = start + before.length;
-  const close = closeOf(text, bodyFrom, CLOSE[kind] ?? '');
+  const close = findClosingDelimiter(text, bodyFrom, CLOSE[kind] ?? '');
   if (close === -1) throw new TemplateError(`'${kind}' is not closed`, open.index);
   const last = text[close - 1] ?? ' ';
   const after = close > bodyFrom && signs.includes(last) ? last : '';
@@ -74,38 +74,41 @@ function nextMark(text: string, at: number): Mark | null {
 }
 
 /** @throws TemplateError */
-export function piecesOf(text: string, { trimBlocks = true, lstripBlocks = false }: TemplateOptions): Piece[] {
-  const pieces: Piece[] = [];
+export function tokenizeTemplate(
+  text: string,
+  { trimBlocks = true, lstripBlocks = false }: TemplateOptions,
+): TemplateToken[] {
+  const tokens: TemplateToken[] = [];
   const push = (from: number, until: number, sign: string, isBlock: boolean): void => {
     const part = text.slice(from, until);
     const line = text.slice(text.lastIndexOf('\n', until - 1) + 1, until);
     const isAlone = lstripBlocks && isBlock && sign !== '+' && /^[ \t]*$/.test(line);
     const kept = sign === '-' ? part.trimEnd() : isAlone ? part.replace(/[ \t]*$/, '') : part;
-    if (kept !== '') pieces.push({ kind: 'text', text: kept, offset: from });
+    if (kept !== '') tokens.push({ kind: 'text', text: kept, offset: from });
   };
-  const behind = (to: number, sign: string, isBlock: boolean): number => {
+  const skipAfterTag = (to: number, sign: string, isBlock: boolean): number => {
     if (sign === '-') return to + (text.length - to - text.slice(to).trimStart().length);
     return isBlock && trimBlocks && sign !== '+' && text[to] === '\n' ? to + 1 : to;
   };
   let at = 0;
   let isRaw = false;
-  let mark = nextMark(text, at);
-  for (let from = 0; mark !== null; mark = isRaw ? rawEnd(text, from) : nextMark(text, from)) {
-    const isBlock = mark.kind !== '{{';
-    push(at, mark.from, mark.before, isBlock);
-    from = at = behind(mark.to, mark.after, isBlock);
-    const word = mark.kind === '{%' ? mark.body.trim() : '';
+  let tag = findNextTag(text, at);
+  for (let from = 0; tag !== null; tag = isRaw ? findRawEnd(text, from) : findNextTag(text, from)) {
+    const isBlock = tag.kind !== '{{';
+    push(at, tag.from, tag.before, isBlock);
+    from = at = skipAfterTag(tag.to, tag.after, isBlock);
+    const word = tag.kind === '{%' ? tag.body.trim() : '';
     if (word === 'raw' || isRaw) isRaw = !isRaw;
-    else if (mark.kind !== '{#')
-      pieces.push({ kind: isBlock ? 'statement' : 'output', text: mark.body, offset: mark.bodyFrom });
+    else if (tag.kind !== '{#')
+      tokens.push({ kind: isBlock ? 'statement' : 'output', text: tag.body, offset: tag.bodyFrom });
   }
   push(at, text.length, '', false);
-  return pieces;
+  return tokens;
 }
 
 const RAW_END = /\{%([-+]?)\s*endraw\s*([-+]?)%\}/g;
 
-function rawEnd(text: string, from: number): Mark {
+function findRawEnd(text: string, from: number): Tag {
   RAW_END.lastIndex = from;
   const end = RAW_END.exec(text);
   if (end === null) throw new TemplateError('{% raw %} is not closed', from);

@@ -1,70 +1,74 @@
 /** A template's text → nodes: text, `{{ }}`, and the statements if, for, set and macro. */
 
-import { tokensOf } from './expression-lexer.ts';
+import { tokenizeExpression } from './expression-lexer.ts';
 import { type Expression, ExpressionParser } from './expression-parser.ts';
 import { TemplateError } from './template-error.ts';
-import { type Piece, piecesOf, type TemplateOptions } from './template-lexer.ts';
+import { type TemplateOptions, type TemplateToken, tokenizeTemplate } from './template-lexer.ts';
 
-export type Node =
+export type TemplateNode =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'output'; readonly expression: Expression }
   | {
       readonly kind: 'if';
-      readonly ways: readonly { readonly when: Expression | null; readonly body: readonly Node[] }[];
+      readonly branches: readonly { readonly when: Expression | null; readonly body: readonly TemplateNode[] }[];
     }
   | {
       readonly kind: 'for';
       readonly names: readonly string[];
       readonly of: Expression;
       readonly when: Expression | null;
-      readonly body: readonly Node[];
-      readonly otherwise: readonly Node[];
+      readonly body: readonly TemplateNode[];
+      readonly otherwise: readonly TemplateNode[];
     }
-  | { readonly kind: 'set'; readonly names: readonly string[]; readonly value: Expression | readonly Node[] }
+  | { readonly kind: 'set'; readonly names: readonly string[]; readonly value: Expression | readonly TemplateNode[] }
   | {
       readonly kind: 'macro';
       readonly name: string;
       readonly parameters: readonly (readonly [string, Expression | null])[];
-      readonly body: readonly Node[];
+      readonly body: readonly TemplateNode[];
     };
 
 /** @throws TemplateError */
-export function parseTemplate(text: string, options: TemplateOptions = {}): Node[] {
-  const reader = { pieces: piecesOf(text, options), at: 0, depth: 0 };
-  return nodesUntil(reader, []).nodes;
+export function parseTemplate(text: string, options: TemplateOptions = {}): TemplateNode[] {
+  const reader = { pieces: tokenizeTemplate(text, options), at: 0, depth: 0 };
+  return parseNodesUntil(reader, []).nodes;
 }
 
 /** @throws TemplateError */
 export function parseExpression(text: string): Expression {
-  const parser = new ExpressionParser(tokensOf(text));
+  const parser = new ExpressionParser(tokenizeExpression(text));
   const expression = parser.tuple();
   parser.end();
   return expression;
 }
 
 interface Reader {
-  readonly pieces: readonly Piece[];
+  readonly pieces: readonly TemplateToken[];
   at: number;
   depth: number;
 }
 
-interface End {
+interface EndTag {
   readonly word: string;
   readonly parser: ExpressionParser;
   readonly offset: number;
 }
 
-const ENDINGS = ['elif', 'else', 'endif', 'endfor', 'endset', 'endmacro'];
-const DEEPEST = 50;
+const END_TAGS = ['elif', 'else', 'endif', 'endfor', 'endset', 'endmacro'];
+const MAX_DEPTH = 50;
 
 /** Nodes up to the statement that ends them, which is one of `ends`. */
-function nodesUntil(reader: Reader, ends: readonly string[], opened = 0): { nodes: Node[]; end: End | null } {
-  const nodes: Node[] = [];
+function parseNodesUntil(
+  reader: Reader,
+  ends: readonly string[],
+  opened = 0,
+): { nodes: TemplateNode[]; end: EndTag | null } {
+  const nodes: TemplateNode[] = [];
   reader.depth += 1;
-  if (reader.depth > DEEPEST) throw new TemplateError('the statements are nested too deeply', opened);
+  if (reader.depth > MAX_DEPTH) throw new TemplateError('the statements are nested too deeply', opened);
   for (let piece = reader.pieces[reader.at]; piece !== undefined; piece = reader.pieces[reader.at]) {
     reader.at += 1;
-    const found = nodeOf(reader, piece);
+    const found = parseNode(reader, piece);
     if ('kind' in found) nodes.push(found);
     else if (ends.includes(found.word)) {
       reader.depth -= 1;
@@ -75,52 +79,52 @@ function nodesUntil(reader: Reader, ends: readonly string[], opened = 0): { node
   return { nodes, end: null };
 }
 
-function nodeOf(reader: Reader, { kind, text, offset }: Piece): Node | End {
+function parseNode(reader: Reader, { kind, text, offset }: TemplateToken): TemplateNode | EndTag {
   if (kind === 'text') return { kind: 'text', text };
-  const parser = new ExpressionParser(tokensOf(text, offset));
+  const parser = new ExpressionParser(tokenizeExpression(text, offset));
   if (kind === 'output') {
     const expression = parser.tuple();
     parser.end();
     return { kind: 'output', expression };
   }
   const word = parser.name();
-  return ENDINGS.includes(word) ? { word, parser, offset } : statement(word, parser, reader, offset);
+  return END_TAGS.includes(word) ? { word, parser, offset } : parseStatement(word, parser, reader, offset);
 }
 
-function statement(word: string, parser: ExpressionParser, reader: Reader, offset: number): Node {
-  if (word === 'if') return conditional(parser, reader, offset);
-  if (word === 'for') return loop(parser, reader, offset);
-  if (word === 'set') return assignment(parser, reader, offset);
-  if (word === 'macro') return macro(parser, reader, offset);
+function parseStatement(word: string, parser: ExpressionParser, reader: Reader, offset: number): TemplateNode {
+  if (word === 'if') return parseIf(parser, reader, offset);
+  if (word === 'for') return parseFor(parser, reader, offset);
+  if (word === 'set') return parseSet(parser, reader, offset);
+  if (word === 'macro') return parseMacro(parser, reader, offset);
   throw new TemplateError(`{% ${word} %} is not known here (if, for, set, macro and raw are)`, offset);
 }
 
-function conditional(parser: ExpressionParser, reader: Reader, offset: number): Node {
-  const ways: { when: Expression | null; body: Node[] }[] = [];
+function parseIf(parser: ExpressionParser, reader: Reader, offset: number): TemplateNode {
+  const branches: { when: Expression | null; body: TemplateNode[] }[] = [];
   let when: Expression | null = parser.tuple();
   parser.end();
   for (;;) {
     const ends: readonly string[] = when === null ? ['endif'] : ['elif', 'else', 'endif'];
-    const { nodes, end } = nodesUntil(reader, ends, offset);
-    ways.push({ when, body: nodes });
-    if (end === null || end.word === 'endif') return { kind: 'if', ways };
+    const { nodes, end } = parseNodesUntil(reader, ends, offset);
+    branches.push({ when, body: nodes });
+    if (end === null || end.word === 'endif') return { kind: 'if', branches };
     when = end.word === 'elif' ? end.parser.tuple() : null;
     end.parser.end();
   }
 }
 
-function loop(parser: ExpressionParser, reader: Reader, offset: number): Node {
-  const names = namesOf(parser);
+function parseFor(parser: ExpressionParser, reader: Reader, offset: number): TemplateNode {
+  const names = parseNames(parser);
   parser.expect('in');
   const of = parser.withoutCondition();
   const when = parser.take('if') ? parser.expression() : null;
   parser.end();
-  const { nodes: body, end } = nodesUntil(reader, ['else', 'endfor'], offset);
-  const otherwise = end?.word === 'else' ? nodesUntil(reader, ['endfor'], offset).nodes : [];
+  const { nodes: body, end } = parseNodesUntil(reader, ['else', 'endfor'], offset);
+  const otherwise = end?.word === 'else' ? parseNodesUntil(reader, ['endfor'], offset).nodes : [];
   return { kind: 'for', names, of, when, body, otherwise };
 }
 
-function namesOf(parser: ExpressionParser): string[] {
+function parseNames(parser: ExpressionParser): string[] {
   const isBracketed = parser.take('(');
   const names = [parser.name()];
   while (parser.take(',')) names.push(parser.name());
@@ -129,19 +133,19 @@ function namesOf(parser: ExpressionParser): string[] {
 }
 
 /** `{% set x = 1 %}`, `{% set space.x = 1 %}` (a namespace), `{% set x %}…{% endset %}`. */
-function assignment(parser: ExpressionParser, reader: Reader, offset: number): Node {
-  const [first = '', ...more] = namesOf(parser);
+function parseSet(parser: ExpressionParser, reader: Reader, offset: number): TemplateNode {
+  const [first = '', ...more] = parseNames(parser);
   const names = [parser.take('.') ? `${first}.${parser.name()}` : first, ...more];
   if (!parser.take('=')) {
     parser.end();
-    return { kind: 'set', names, value: nodesUntil(reader, ['endset'], offset).nodes };
+    return { kind: 'set', names, value: parseNodesUntil(reader, ['endset'], offset).nodes };
   }
   const value = parser.tuple();
   parser.end();
   return { kind: 'set', names, value };
 }
 
-function macro(parser: ExpressionParser, reader: Reader, offset: number): Node {
+function parseMacro(parser: ExpressionParser, reader: Reader, offset: number): TemplateNode {
   const name = parser.name();
   const parameters: [string, Expression | null][] = [];
   parser.expect('(');
@@ -151,5 +155,5 @@ function macro(parser: ExpressionParser, reader: Reader, offset: number): Node {
     if (!parser.take(',') && parser.next.text !== ')') parser.expect(')');
   }
   parser.end();
-  return { kind: 'macro', name, parameters, body: nodesUntil(reader, ['endmacro'], offset).nodes };
+  return { kind: 'macro', name, parameters, body: parseNodesUntil(reader, ['endmacro'], offset).nodes };
 }

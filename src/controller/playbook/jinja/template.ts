@@ -8,32 +8,32 @@
  */
 import { evaluate, type Scope } from './evaluate.ts';
 import type { Expression } from './expression-parser.ts';
-import { isBlank, isDict, truth, Undefined } from './python-values.ts';
+import { isBlank, isDict, isTruthy, Undefined } from './python-values.ts';
 import { renderNodes } from './render.ts';
 import type { TemplateOptions } from './template-lexer.ts';
-import { type Node, parseExpression, parseTemplate } from './template-parser.ts';
+import { parseExpression, parseTemplate, type TemplateNode } from './template-parser.ts';
 
-const templates = new Map<string, readonly Node[]>();
+const templates = new Map<string, readonly TemplateNode[]>();
 const expressions = new Map<string, Expression>();
 
-function remembered<Value>(memory: Map<string, Value>, text: string, make: (text: string) => Value): Value {
-  const known = memory.get(text);
-  if (known !== undefined) return known;
+function getCached<Value>(cache: Map<string, Value>, text: string, make: (text: string) => Value): Value {
+  const cached = cache.get(text);
+  if (cached !== undefined) return cached;
   const made = make(text);
-  memory.set(text, made);
+  cache.set(text, made);
   return made;
 }
 
 /** @throws TemplateError. May be {@link Undefined}, which is an error only where it is used. */
-export function templated(value: unknown, scope: Scope): unknown {
-  if (typeof value === 'string') return /\{[{%#]/.test(value) ? textTemplated(value, scope) : value;
-  if (Array.isArray(value)) return value.map((one) => templated(one, scope));
+export function expandTemplates(value: unknown, scope: Scope): unknown {
+  if (typeof value === 'string') return /\{[{%#]/.test(value) ? expandString(value, scope) : value;
+  if (Array.isArray(value)) return value.map((item) => expandTemplates(item, scope));
   if (!isDict(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, templated(one, scope)]));
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, expandTemplates(one, scope)]));
 }
 
-function textTemplated(text: string, scope: Scope): unknown {
-  const nodes = remembered(templates, text, parseTemplate);
+function expandString(text: string, scope: Scope): unknown {
+  const nodes = getCached(templates, text, parseTemplate);
   const [only, ...others] = nodes;
   if (only?.kind !== 'output' || others.length > 0) return renderNodes(nodes, scope);
   const value = evaluate(only.expression, scope);
@@ -41,25 +41,25 @@ function textTemplated(text: string, scope: Scope): unknown {
 }
 
 /** A whole file as a template. */
-export function rendered(text: string, scope: Scope, options: TemplateOptions): string {
+export function renderTemplate(text: string, scope: Scope, options: TemplateOptions): string {
   return renderNodes(parseTemplate(text, options), scope);
 }
 
-export function evaluated(expression: string, scope: Scope): unknown {
-  return evaluate(remembered(expressions, expression, parseExpression), scope);
+export function evaluateExpression(expression: string, scope: Scope): unknown {
+  return evaluate(getCached(expressions, expression, parseExpression), scope);
 }
 
 /** Whether a condition holds. @throws TemplateError, also for what is not there */
-export function holds(expression: string, scope: Scope): boolean {
-  return truth(evaluated(expression, scope));
+export function evaluateCondition(expression: string, scope: Scope): boolean {
+  return isTruthy(evaluateExpression(expression, scope));
 }
 
-export function isMissing(value: unknown): value is Undefined {
+export function isUndefined(value: unknown): value is Undefined {
   return value instanceof Undefined;
 }
 
 /** Of a keyword that is true or false, or comes to it. @throws TemplateError */
-export function flagOf(value: unknown, scope: Scope): boolean {
-  const result = templated(value, scope);
-  return typeof result === 'string' ? /^(?:yes|true|on|1)$/i.test(result.trim()) : truth(result);
+export function evaluateFlag(value: unknown, scope: Scope): boolean {
+  const result = expandTemplates(value, scope);
+  return typeof result === 'string' ? /^(?:yes|true|on|1)$/i.test(result.trim()) : isTruthy(result);
 }

@@ -1,39 +1,43 @@
 /** Filters and tests that a template or expression wants and that are not here, known without running it. */
-import { closest } from '../../../model/config/suggest-name.ts';
+import { suggestName } from '../../../model/config/suggest-name.ts';
 import type { Expression } from './expression-parser.ts';
 import { FILTERS } from './filter-registry.ts';
 import { TESTS } from './is-tests.ts';
 import { TemplateError } from './template-error.ts';
-import type { Node } from './template-parser.ts';
+import type { TemplateNode } from './template-parser.ts';
 
-export function expressionsIn(nodes: readonly Node[]): Expression[] {
-  return nodes.flatMap(expressionsOf);
+export function collectExpressions(nodes: readonly TemplateNode[]): Expression[] {
+  return nodes.flatMap(getNodeExpressions);
 }
 
-function expressionsOf(node: Node): Expression[] {
+function getNodeExpressions(node: TemplateNode): Expression[] {
   switch (node.kind) {
     case 'text':
       return [];
     case 'output':
       return [node.expression];
     case 'if':
-      return node.ways.flatMap(({ when, body }) => [...(when === null ? [] : [when]), ...expressionsIn(body)]);
+      return node.branches.flatMap(({ when, body }) => [...(when === null ? [] : [when]), ...collectExpressions(body)]);
     case 'for':
-      return [node.of, ...(node.when === null ? [] : [node.when]), ...expressionsIn([...node.body, ...node.otherwise])];
+      return [
+        node.of,
+        ...(node.when === null ? [] : [node.when]),
+        ...collectExpressions([...node.body, ...node.otherwise]),
+      ];
     case 'set':
-      return 'kind' in node.value ? [node.value] : expressionsIn(node.value);
+      return 'kind' in node.value ? [node.value] : collectExpressions(node.value);
     case 'macro':
-      return [...node.parameters.flatMap(([, value]) => value ?? []), ...expressionsIn(node.body)];
+      return [...node.parameters.flatMap(([, value]) => value ?? []), ...collectExpressions(node.body)];
   }
 }
 
 /** The expression and everything in it. */
-function* within(expression: Expression): Generator<Expression> {
+function* walkExpression(expression: Expression): Generator<Expression> {
   yield expression;
-  for (const part of partsOf(expression)) yield* within(part);
+  for (const part of getOperands(expression)) yield* walkExpression(part);
 }
 
-function partsOf(expression: Expression): readonly Expression[] {
+function getOperands(expression: Expression): readonly Expression[] {
   switch (expression.kind) {
     case 'value':
     case 'name':
@@ -59,14 +63,14 @@ function partsOf(expression: Expression): readonly Expression[] {
 }
 
 /** The first filter or test that is not known here. */
-export function unknownIn(expressions: readonly Expression[]): TemplateError | null {
-  for (const one of expressions.flatMap((expression) => [...within(expression)])) {
-    if (one.kind !== 'filter' && one.kind !== 'test') continue;
-    const table = one.kind === 'filter' ? FILTERS : TESTS;
-    if (Object.hasOwn(table, one.name)) continue;
-    const suggestion = closest(one.name, Object.keys(table));
+export function findUnknownFilter(expressions: readonly Expression[]): TemplateError | null {
+  for (const expression of expressions.flatMap((expression) => [...walkExpression(expression)])) {
+    if (expression.kind !== 'filter' && expression.kind !== 'test') continue;
+    const table = expression.kind === 'filter' ? FILTERS : TESTS;
+    if (Object.hasOwn(table, expression.name)) continue;
+    const suggestion = suggestName(expression.name, Object.keys(table));
     const hint = suggestion === null ? '' : `; did you mean '${suggestion}'?`;
-    return new TemplateError(`there is no ${one.kind} '${one.name}' here${hint}`, one.offset);
+    return new TemplateError(`there is no ${expression.kind} '${expression.name}' here${hint}`, expression.offset);
   }
   return null;
 }

@@ -1,7 +1,7 @@
 /** Sends directors the release of lvs-agent that this lvsctl has; `director` makes them use it. */
-import { clusterModule } from '../definition/module.ts';
+import { defineClusterModule } from '../definition/module.ts';
 
-export const agent = clusterModule({
+export const agent = defineClusterModule({
   name: 'agent',
   arguments: {},
   run: (_args, { check, hosts, cluster }) => cluster.apply('agents', hosts, check),

@@ -1,9 +1,9 @@
 /** Fails unless every expression holds. */
 
-import { controllerModule } from '../definition/module.ts';
-import { truth } from '../jinja/python-values.ts';
+import { defineControllerModule } from '../definition/module.ts';
+import { isTruthy } from '../jinja/python-values.ts';
 
-export const assert = controllerModule({
+export const assert = defineControllerModule({
   name: 'assert',
   arguments: {
     that: { type: 'expressions', required: true },
@@ -12,7 +12,7 @@ export const assert = controllerModule({
     quiet: { type: 'bool', default: false },
   },
   run({ that, fail_msg, success_msg }, { judge }) {
-    const assertion = that.find((expression) => !truth(judge(expression)));
+    const assertion = that.find((expression) => !isTruthy(judge(expression)));
     if (assertion === undefined) return { changed: false, msg: success_msg };
     const msg = fail_msg ?? `Assertion failed: ${assertion}`;
     return { changed: false, failed: true, assertion, evaluated_to: false, msg };

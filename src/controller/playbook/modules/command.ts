@@ -1,11 +1,11 @@
 /** Runs a program without a shell. */
-import { renderForWire } from '../../transport/shell/render-command.ts';
-import { lines } from '../../transport/shell/sh-template.ts';
-import { hostModule } from '../definition/module.ts';
-import { splitWords } from '../definition/split-command-line.ts';
-import { commandResult, guard, inFolder, WOULD_RUN } from '../host-scripts/run-command.ts';
+import { renderForShell } from '../../transport/shell/render-command.ts';
+import { joinShellLines } from '../../transport/shell/sh-template.ts';
+import { defineHostModule } from '../definition/module.ts';
+import { splitCommandLine } from '../definition/split-command-line.ts';
+import { changeDirectory, EXIT_IN_CHECK_MODE, skipIfDone, toCommandResult } from '../host-scripts/run-command.ts';
 
-export const command = hostModule({
+export const command = defineHostModule({
   name: 'command',
   freeForm: 'cmd',
   arguments: {
@@ -20,12 +20,12 @@ export const command = hostModule({
   conflict: (written) =>
     written.has('cmd') === written.has('argv') ? 'takes either a command line (cmd) or its words (argv)' : null,
   step(args, { check }) {
-    const argv = args.argv ?? splitWords(args.cmd ?? '');
+    const argv = args.argv ?? splitCommandLine(args.cmd ?? '');
     if (argv === null) return 'a quote in the command line is not closed';
     if (argv.length === 0) return 'there is no command to run';
     const input = args.stdin === undefined ? undefined : `${args.stdin}${args.stdin_add_newline ? '\n' : ''}`;
-    const run = { shell: renderForWire({ kind: 'run', argv, ...(input === undefined ? {} : { stdin: input }) }) };
-    return lines(inFolder(args), guard(args), check ? WOULD_RUN : null, run);
+    const run = { shell: renderForShell({ kind: 'run', argv, ...(input === undefined ? {} : { stdin: input }) }) };
+    return joinShellLines(changeDirectory(args), skipIfDone(args), check ? EXIT_IN_CHECK_MODE : null, run);
   },
-  result: commandResult,
+  result: toCommandResult,
 });

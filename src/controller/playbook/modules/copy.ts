@@ -1,12 +1,19 @@
 /** Puts a file, a folder or a text on the host. */
-import { lines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
-import { hostModule } from '../definition/module.ts';
-import { copyFolder, unpackFolder, wroteBelow } from '../host-scripts/copy-folder.ts';
-import { contentOf, fileResult, hostPath, intoFolder, octal, putFile } from '../host-scripts/write-file.ts';
+import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
+import { defineHostModule } from '../definition/module.ts';
+import { copyFolder, toFolderResult, unpackFolder } from '../host-scripts/copy-folder.ts';
+import {
+  formatOctalMode,
+  printContent,
+  quoteHostPath,
+  resolveDestInFolder,
+  toFileResult,
+  writeFileScript,
+} from '../host-scripts/write-file.ts';
 
-export const copy = hostModule({
+export const copy = defineHostModule({
   name: 'copy',
-  apart: true,
+  hostLocal: true,
   arguments: {
     src: { type: 'str' },
     content: { type: 'raw' },
@@ -24,34 +31,38 @@ export const copy = hostModule({
   files: ({ src, remote_src }) => (src === undefined || remote_src ? [] : [{ name: src, folder: 'files' }]),
   step(args, { file }) {
     const { src } = args;
-    const dest = sh`dest=${hostPath(args.dest)}`;
+    const dest = sh`dest=${quoteHostPath(args.dest)}`;
     if (src === undefined) {
       return args.mode === 'preserve'
         ? 'mode: preserve is for files that are copied'
-        : lines(dest, putFile(contentOf(args.content), args));
+        : joinShellLines(dest, writeFileScript(printContent(args.content), args));
     }
-    const put = (content: ShellText, own: ShellText) =>
-      lines(intoFolder(src, args), putFile(content, args.mode === 'preserve' ? { ...args, mode: own } : args));
+    const put = (content: ShellText, sourceMode: ShellText) =>
+      joinShellLines(
+        resolveDestInFolder(src, args),
+        writeFileScript(content, args.mode === 'preserve' ? { ...args, mode: sourceMode } : args),
+      );
     if (args.remote_src) {
-      const from = hostPath(src);
-      return lines(
+      const from = quoteHostPath(src);
+      return joinShellLines(
         dest,
         sh`[ -r ${from} ] || fail ${`${src} is not there, or cannot be read`}`,
         sh`if [ -d ${from} ]; then from=${from}`,
-        copyFolder(src, { ...args, keeps: true }),
+        copyFolder(src, { ...args, preserve: true }),
         sh`else`,
         put(sh`cat -- ${from}`, sh`"$(stat -Lc %a -- ${from})"`),
         sh`fi`,
       );
     }
-    const sent = file(src);
-    if (sent.below === undefined) return lines(dest, put(contentOf(sent), sh`${octal(sent.mode)}`));
-    return lines(dest, unpackFolder(sent.below), copyFolder(src, args));
+    const source = file(src);
+    if (source.entries === undefined)
+      return joinShellLines(dest, put(printContent(source), sh`${formatOctalMode(source.mode)}`));
+    return joinShellLines(dest, unpackFolder(source.entries), copyFolder(src, args));
   },
-  result(printed, args, { diff, file }) {
-    const below = wroteBelow(printed);
-    if (below !== null) return below;
+  result(output, args, { diff, file }) {
+    const folderResult = toFolderResult(output);
+    if (folderResult !== null) return folderResult;
     const after = args.src === undefined ? args.content : args.remote_src || !diff ? null : file(args.src).text;
-    return fileResult(printed, typeof after === 'string' ? after : null);
+    return toFileResult(output, typeof after === 'string' ? after : null);
   },
 });

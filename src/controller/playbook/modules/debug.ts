@@ -1,7 +1,7 @@
 /** Shows a text or a value. */
-import { controllerModule } from '../definition/module.ts';
+import { defineControllerModule } from '../definition/module.ts';
 
-export const debug = controllerModule({
+export const debug = defineControllerModule({
   name: 'debug',
   arguments: {
     msg: { type: 'raw' },

@@ -1,7 +1,7 @@
 /** Makes directors what the topology says, one after another, each verified: the directors' part of an apply. */
-import { clusterModule } from '../definition/module.ts';
+import { defineClusterModule } from '../definition/module.ts';
 
-export const director = clusterModule({
+export const director = defineClusterModule({
   name: 'director',
   arguments: {
     /** As `--allow-removals` of apply. */

@@ -1,7 +1,7 @@
 /** Takes realservers out at every director and waits until they are empty, as `lvsctl drain --wait`. */
-import { clusterModule } from '../definition/module.ts';
+import { defineClusterModule } from '../definition/module.ts';
 
-export const drain = clusterModule({
+export const drain = defineClusterModule({
   name: 'drain',
   arguments: {
     wait: { type: 'bool', default: true },

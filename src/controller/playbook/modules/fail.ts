@@ -1,7 +1,7 @@
 /** Fails with a sentence. */
-import { controllerModule } from '../definition/module.ts';
+import { defineControllerModule } from '../definition/module.ts';
 
-export const fail = controllerModule({
+export const fail = defineControllerModule({
   name: 'fail',
   arguments: { msg: { type: 'str', default: 'Failed as requested from task' } },
   run: ({ msg }) => ({ changed: false, failed: true, msg }),

@@ -1,7 +1,7 @@
 /** Hands every role of a director over to another one, make before break, as `lvsctl failover`; or gives roles back. */
-import { clusterModule, type ModuleResult } from '../definition/module.ts';
+import { defineClusterModule, type ModuleResult } from '../definition/module.ts';
 
-export const failover = clusterModule({
+export const failover = defineClusterModule({
   name: 'failover',
   arguments: {
     instance: { type: 'str' },
@@ -14,9 +14,9 @@ export const failover = clusterModule({
   conflict: (written) => (written.has('to') && written.has('back') ? 'takes to or back, not both' : null),
   async run({ instance, to, back, timeout }, { check, hosts, cluster }) {
     const results = new Map<string, ModuleResult>();
-    const wish = { instance: instance ?? null, to: to ?? null, back, waitMs: timeout * 1000, check };
+    const options = { instance: instance ?? null, to: to ?? null, back, waitMs: timeout * 1000, check };
     // One after another: what one gives away the next may get.
-    for (const host of hosts) results.set(host, await cluster.failover(host, wish));
+    for (const host of hosts) results.set(host, await cluster.failover(host, options));
     return results;
   },
 });

@@ -1,12 +1,12 @@
 /** Makes folders, links and empty files, takes them away, and sets modes and owners. */
-import { lines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
-import { hostModule } from '../definition/module.ts';
-import { said } from '../host-scripts/shell-functions.ts';
-import { failure, hostPath, variables } from '../host-scripts/write-file.ts';
+import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
+import { defineHostModule } from '../definition/module.ts';
+import { parseStepOutput } from '../host-scripts/shell-functions.ts';
+import { assignVariables, parseFailure, quoteHostPath } from '../host-scripts/write-file.ts';
 
-export const file = hostModule({
+export const file = defineHostModule({
   name: 'file',
-  apart: true,
+  hostLocal: true,
   arguments: {
     path: { type: 'str', required: true, aliases: ['dest', 'name'] },
     /** Absent: what is there gets its mode and owner. */
@@ -24,7 +24,7 @@ export const file = hostModule({
   step({ path, src, state = 'any', ...args }) {
     if ((state === 'link' || state === 'hard') && src === undefined) return `state: ${state} needs src`;
     if (args.recurse && state !== 'directory' && state !== 'any') return 'recurse is for state: directory';
-    const keeps = [args.modification_time, args.access_time].map((time) => time === 'preserve');
+    const preserved = [args.modification_time, args.access_time].map((time) => time === 'preserve');
     const values = {
       src,
       state: args.recurse ? 'directory' : state,
@@ -34,18 +34,18 @@ export const file = hostModule({
       force: args.force,
       follow: args.follow,
       recurse: args.recurse,
-      touch: keeps[0] ? (keeps[1] ? 'keep' : '-a') : keeps[1] ? '-m' : '-c',
+      touch: preserved[0] ? (preserved[1] ? 'keep' : '-a') : preserved[1] ? '-m' : '-c',
     };
-    return lines(variables(values), sh`dest=${hostPath(path)}`, WORK);
+    return joinShellLines(assignVariables(values), sh`dest=${quoteHostPath(path)}`, SCRIPT);
   },
-  result(printed, { state }) {
-    const facts = said(printed.stdout);
-    const dest = facts.get('dest') ?? '';
-    return { changed: facts.has('changed'), path: dest, dest, state: state ?? 'file', ...failure(printed) };
+  result(output, { state }) {
+    const fields = parseStepOutput(output.stdout);
+    const dest = fields.get('dest') ?? '';
+    return { changed: fields.has('changed'), path: dest, dest, state: state ?? 'file', ...parseFailure(output) };
   },
 });
 
-const WORK: ShellText = {
+const SCRIPT: ShellText = {
   shell: `
 case $dest in ?*/) dest=\${dest%/} ;; esac
 say dest "$dest"

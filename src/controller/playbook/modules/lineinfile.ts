@@ -1,13 +1,13 @@
 /** Sees to one line of a file. It is found as Ansible finds it: by a regular expression or a text, the last match unless told otherwise. */
-import { lines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
-import { hostModule } from '../definition/module.ts';
-import { grepped, replacement } from '../definition/posix-regex.ts';
-import { said } from '../host-scripts/shell-functions.ts';
-import { fileResult, hostPath, putFile, variables } from '../host-scripts/write-file.ts';
+import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
+import { defineHostModule } from '../definition/module.ts';
+import { toGrepArguments, toSedReplacement } from '../definition/posix-regex.ts';
+import { parseStepOutput } from '../host-scripts/shell-functions.ts';
+import { assignVariables, quoteHostPath, toFileResult, writeFileScript } from '../host-scripts/write-file.ts';
 
-export const lineinfile = hostModule({
+export const lineinfile = defineHostModule({
   name: 'lineinfile',
-  apart: true,
+  hostLocal: true,
   arguments: {
     path: { type: 'str', required: true, aliases: ['dest', 'destfile', 'name'] },
     regexp: { type: 'regex', aliases: ['regex'] },
@@ -35,15 +35,15 @@ export const lineinfile = hostModule({
   },
   step({ path, regexp, search_string, line, insertafter, insertbefore, ...args }) {
     if (args.state === 'present' && line === undefined) return 'state: present needs line';
-    const [options = '', pattern = ''] = regexp === undefined ? [] : grepped(regexp);
-    const beside = insertbefore ?? insertafter ?? 'EOF';
-    const [besideOptions, besidePattern] = grepped(beside);
-    const by = args.backrefs && regexp !== undefined ? replacement(regexp, line ?? '') : { sed: '' };
-    if ('problem' in by) return by.problem;
+    const [options = '', pattern = ''] = regexp === undefined ? [] : toGrepArguments(regexp);
+    const anchor = insertbefore ?? insertafter ?? 'EOF';
+    const [besideOptions, besidePattern] = toGrepArguments(anchor);
+    const substitution = args.backrefs && regexp !== undefined ? toSedReplacement(regexp, line ?? '') : { sed: '' };
+    if ('problem' in substitution) return substitution.problem;
     const side =
-      beside === 'BOF' ? 'begin' : beside === 'EOF' ? 'end' : insertbefore === undefined ? 'after' : 'before';
-    return lines(
-      variables({
+      anchor === 'BOF' ? 'begin' : anchor === 'EOF' ? 'end' : insertbefore === undefined ? 'after' : 'before';
+    return joinShellLines(
+      assignVariables({
         options,
         pattern,
         search: search_string,
@@ -51,24 +51,24 @@ export const lineinfile = hostModule({
         side,
         besideOptions,
         besidePattern,
-        sed: by.sed,
+        sed: substitution.sed,
         state: args.state,
         firstmatch: args.firstmatch,
         create: args.create,
       }),
-      sh`dest=${hostPath(path)}`,
-      WORK,
-      putFile(sh`edited`, args),
+      sh`dest=${quoteHostPath(path)}`,
+      SCRIPT,
+      writeFileScript(sh`edited`, args),
     );
   },
-  result(printed) {
-    const facts = said(printed.stdout);
-    const result = fileResult(printed, facts.get('after') ?? null);
-    return result.changed && !result.failed ? { ...result, msg: facts.get('did') ?? '' } : result;
+  result(output) {
+    const fields = parseStepOutput(output.stdout);
+    const result = toFileResult(output, fields.get('after') ?? null);
+    return result.changed && !result.failed ? { ...result, msg: fields.get('did') ?? '' } : result;
   },
 });
 
-const WORK: ShellText = {
+const SCRIPT: ShellText = {
   shell: `
 from=$dest
 if ! [ -e "$dest" ]; then

@@ -1,13 +1,13 @@
 /** Loads modules of the kernel, now and at every boot. */
-import { lines, type ShellText } from '../../transport/shell/sh-template.ts';
-import { hostModule } from '../definition/module.ts';
-import { said } from '../host-scripts/shell-functions.ts';
-import { failure, variables } from '../host-scripts/write-file.ts';
+import { joinShellLines, type ShellText } from '../../transport/shell/sh-template.ts';
+import { defineHostModule } from '../definition/module.ts';
+import { parseStepOutput } from '../host-scripts/shell-functions.ts';
+import { assignVariables, parseFailure } from '../host-scripts/write-file.ts';
 
-export const modprobe = hostModule({
+export const modprobe = defineHostModule({
   name: 'modprobe',
   aliases: ['community.general.modprobe'],
-  apart: true,
+  hostLocal: true,
   arguments: {
     name: { type: 'str', required: true },
     state: { type: 'str', choices: ['present', 'absent'], default: 'present' },
@@ -15,16 +15,19 @@ export const modprobe = hostModule({
     persistent: { type: 'str', choices: ['disabled', 'present', 'absent'], default: 'disabled' },
   },
   step: ({ name, state, params, persistent }) =>
-    lines(variables({ name, state, params, persistent, loaded: `/sys/module/${name.replaceAll('-', '_')}` }), WORK),
-  result: (printed, { name, state }) => ({
-    changed: said(printed.stdout).has('changed'),
+    joinShellLines(
+      assignVariables({ name, state, params, persistent, loaded: `/sys/module/${name.replaceAll('-', '_')}` }),
+      SCRIPT,
+    ),
+  result: (output, { name, state }) => ({
+    changed: parseStepOutput(output.stdout).has('changed'),
     name,
     state,
-    ...failure(printed),
+    ...parseFailure(output),
   }),
 });
 
-const WORK: ShellText = {
+const SCRIPT: ShellText = {
   shell: `
 if [ "$state" = present ] && ! [ -d "$loaded" ]; then
   changed

@@ -1,10 +1,10 @@
 /** Packages, by whichever package manager the host has. */
-import { lines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
-import { hostModule } from '../definition/module.ts';
-import { said } from '../host-scripts/shell-functions.ts';
-import { failure, variables } from '../host-scripts/write-file.ts';
+import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
+import { defineHostModule } from '../definition/module.ts';
+import { parseStepOutput } from '../host-scripts/shell-functions.ts';
+import { assignVariables, parseFailure } from '../host-scripts/write-file.ts';
 
-export const packages = hostModule({
+export const packages = defineHostModule({
   name: 'package',
   arguments: {
     name: { type: 'list', required: true, aliases: ['pkg'] },
@@ -13,12 +13,12 @@ export const packages = hostModule({
   },
   step({ name, state, update_cache }) {
     const wanted = { installed: 'present', removed: 'absent' }[String(state)] ?? state;
-    return lines(variables({ state: wanted, update_cache }), sh`set -- ${name}`, WORK);
+    return joinShellLines(assignVariables({ state: wanted, update_cache }), sh`set -- ${name}`, SCRIPT);
   },
-  result: (printed) => ({ changed: said(printed.stdout).has('changed'), ...failure(printed) }),
+  result: (output) => ({ changed: parseStepOutput(output.stdout).has('changed'), ...parseFailure(output) }),
 });
 
-const WORK: ShellText = {
+const SCRIPT: ShellText = {
   shell: `
 for lvs_manager in apt-get dnf yum zypper apk pacman none; do command -v "$lvs_manager" >/dev/null && break; done
 export DEBIAN_FRONTEND=noninteractive

@@ -1,7 +1,7 @@
 /** Waits for some time, or until somebody has answered: once for all hosts. */
-import { controllerModule } from '../definition/module.ts';
+import { defineControllerModule } from '../definition/module.ts';
 
-export const pause = controllerModule({
+export const pause = defineControllerModule({
   name: 'pause',
   once: true,
   arguments: {

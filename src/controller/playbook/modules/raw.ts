@@ -1,12 +1,13 @@
 /** Runs a text by the login's shell, and nothing around it. */
-import { lines } from '../../transport/shell/sh-template.ts';
-import { hostModule } from '../definition/module.ts';
-import { commandResult, shellRun, WOULD_RUN } from '../host-scripts/run-command.ts';
+import { joinShellLines } from '../../transport/shell/sh-template.ts';
+import { defineHostModule } from '../definition/module.ts';
+import { EXIT_IN_CHECK_MODE, runInShell, toCommandResult } from '../host-scripts/run-command.ts';
 
-export const raw = hostModule({
+export const raw = defineHostModule({
   name: 'raw',
   freeForm: 'cmd',
   arguments: { cmd: { type: 'str', required: true }, executable: { type: 'str', default: '/bin/sh' } },
-  step: ({ cmd, executable }, { check }) => lines(check ? WOULD_RUN : null, shellRun(cmd, executable)),
-  result: commandResult,
+  step: ({ cmd, executable }, { check }) =>
+    joinShellLines(check ? EXIT_IN_CHECK_MODE : null, runInShell(cmd, executable)),
+  result: toCommandResult,
 });

@@ -1,7 +1,7 @@
 /** Makes realservers what the topology says: the realservers' part of an apply; or what they were before the first one. */
-import { clusterModule } from '../definition/module.ts';
+import { defineClusterModule } from '../definition/module.ts';
 
-export const realserver = clusterModule({
+export const realserver = defineClusterModule({
   name: 'realserver',
   arguments: {
     /**

@@ -1,8 +1,8 @@
 /** Reboots the host and waits until it is back: until it says another boot id, not only until it answers. */
 import { sh } from '../../transport/shell/sh-template.ts';
-import { accessModule, type HostAccess } from '../definition/module.ts';
+import { type ConnectionContext, defineConnectionModule } from '../definition/module.ts';
 
-export const reboot = accessModule({
+export const reboot = defineConnectionModule({
   name: 'reboot',
   arguments: {
     connect_timeout: { type: 'int', default: 5 },
@@ -15,24 +15,24 @@ export const reboot = accessModule({
   },
   async run(args, host) {
     if (host.check) return { changed: true, rebooted: true, elapsed: 0 };
-    const before = await bootId(host);
-    const from = host.nowMs();
-    const elapsed = () => Math.floor((host.nowMs() - from) / 1000);
+    const before = await readBootId(host);
+    const startMs = host.nowMs();
+    const elapsed = () => Math.floor((host.nowMs() - startMs) / 1000);
     // Behind our back, so that this shell ends in peace.
-    const work = `sleep ${1 + args.pre_reboot_delay}; ${args.reboot_command}`;
-    await host.run(sh`setsid sh -c ${work} >/dev/null 2>&1 </dev/null &`);
-    host.say('reboots');
+    const command = `sleep ${1 + args.pre_reboot_delay}; ${args.reboot_command}`;
+    await host.run(sh`setsid sh -c ${command} >/dev/null 2>&1 </dev/null &`);
+    host.reportProgress('reboots');
     await host.pause((2 + args.pre_reboot_delay) * 1000);
-    for (let last = ''; ; await host.pause(1000)) {
+    for (let lastError = ''; ; await host.pause(1000)) {
       try {
         await host.reconnect({ timeoutMs: args.connect_timeout * 1000 });
-        last = 'it has not gone down yet';
-        if ((await bootId(host)) !== before) break;
+        lastError = 'it has not gone down yet';
+        if ((await readBootId(host)) !== before) break;
       } catch (error) {
-        last = error instanceof Error ? error.message : String(error);
+        lastError = error instanceof Error ? error.message : String(error);
       }
       if (elapsed() > args.reboot_timeout)
-        return { changed: true, failed: true, elapsed: elapsed(), msg: `not back after ${elapsed()} s: ${last}` };
+        return { changed: true, failed: true, elapsed: elapsed(), msg: `not back after ${elapsed()} s: ${lastError}` };
     }
     await host.pause(args.post_reboot_delay * 1000);
     const { exitCode, stderr } = await host.run(sh`sh -c ${args.test_command}`);
@@ -43,6 +43,6 @@ export const reboot = accessModule({
   },
 });
 
-async function bootId({ run }: HostAccess): Promise<string> {
+async function readBootId({ run }: ConnectionContext): Promise<string> {
   return (await run(sh`cat /proc/sys/kernel/random/boot_id`, { timeoutMs: 15_000 })).stdout.trim();
 }

@@ -1,13 +1,13 @@
 /** Services of systemd: whether they run now, and whether they do after a boot. */
-import { lines, type ShellText } from '../../transport/shell/sh-template.ts';
+import { joinShellLines, type ShellText } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
-import { hostModule, type ModuleResult } from '../definition/module.ts';
-import { said } from '../host-scripts/shell-functions.ts';
-import { failure, variables } from '../host-scripts/write-file.ts';
+import { defineHostModule, type ModuleResult } from '../definition/module.ts';
+import { parseStepOutput } from '../host-scripts/shell-functions.ts';
+import { assignVariables, parseFailure } from '../host-scripts/write-file.ts';
 
 const STATES = ['started', 'stopped', 'restarted', 'reloaded'] as const;
 
-export const service = hostModule({
+export const service = defineHostModule({
   name: 'service',
   arguments: {
     name: { type: 'str', required: true },
@@ -16,11 +16,11 @@ export const service = hostModule({
   },
   conflict: (written) => (written.has('state') || written.has('enabled') ? null : 'needs state or enabled'),
   step: ({ name, state, enabled }) =>
-    lines(variables({ name, state, enabled, masked: '', daemon_reload: false, wait: true }), WORK),
-  result: serviceResult,
+    joinShellLines(assignVariables({ name, state, enabled, masked: '', daemon_reload: false, wait: true }), SCRIPT),
+  result: toServiceResult,
 });
 
-export const systemd = hostModule({
+export const systemd = defineHostModule({
   name: 'systemd',
   aliases: ['systemd_service', 'ansible.builtin.systemd_service'],
   arguments: {
@@ -36,28 +36,28 @@ export const systemd = hostModule({
     return ['state', 'enabled', 'masked'].some((key) => written.has(key)) ? 'needs name' : null;
   },
   step: ({ name, state, enabled, masked, daemon_reload, no_block }) =>
-    lines(variables({ name, state, enabled, masked, daemon_reload, wait: !no_block }), WORK),
-  result: serviceResult,
+    joinShellLines(assignVariables({ name, state, enabled, masked, daemon_reload, wait: !no_block }), SCRIPT),
+  result: toServiceResult,
 });
 
-interface Asked {
+interface ServiceArguments {
   readonly name: string | undefined;
   readonly state: string | undefined;
   readonly enabled: boolean | undefined;
 }
 
-function serviceResult(printed: StepResult, { name, state, enabled }: Asked): ModuleResult {
-  const is = state === 'stopped' ? 'stopped' : 'started';
+function toServiceResult(output: StepResult, { name, state, enabled }: ServiceArguments): ModuleResult {
+  const finalState = state === 'stopped' ? 'stopped' : 'started';
   return {
-    changed: said(printed.stdout).has('changed'),
+    changed: parseStepOutput(output.stdout).has('changed'),
     ...(name === undefined ? {} : { name }),
-    ...(state === undefined ? {} : { state: is }),
+    ...(state === undefined ? {} : { state: finalState }),
     ...(enabled === undefined ? {} : { enabled }),
-    ...failure(printed),
+    ...parseFailure(output),
   };
 }
 
-const WORK: ShellText = {
+const SCRIPT: ShellText = {
   shell: `
 command -v systemctl >/dev/null || fail 'there is no systemd here'
 if [ "$daemon_reload" = 1 ] && ! checking; then systemctl daemon-reload >&2 || fail 'systemd does not read its units again'; fi

@@ -1,9 +1,15 @@
 /** Runs a text by a shell of the host. */
-import { lines, sh } from '../../transport/shell/sh-template.ts';
-import { hostModule } from '../definition/module.ts';
-import { commandResult, guard, inFolder, shellRun, WOULD_RUN } from '../host-scripts/run-command.ts';
+import { joinShellLines, sh } from '../../transport/shell/sh-template.ts';
+import { defineHostModule } from '../definition/module.ts';
+import {
+  changeDirectory,
+  EXIT_IN_CHECK_MODE,
+  runInShell,
+  skipIfDone,
+  toCommandResult,
+} from '../host-scripts/run-command.ts';
 
-export const shell = hostModule({
+export const shell = defineHostModule({
   name: 'shell',
   freeForm: 'cmd',
   arguments: {
@@ -17,7 +23,12 @@ export const shell = hostModule({
   },
   step({ cmd, stdin, stdin_add_newline, executable, ...args }, { check }) {
     const input = stdin === undefined ? null : sh`printf %s ${`${stdin}${stdin_add_newline ? '\n' : ''}`} | `;
-    return lines(inFolder(args), guard(args), check ? WOULD_RUN : null, sh`${input}${shellRun(cmd, executable)}`);
+    return joinShellLines(
+      changeDirectory(args),
+      skipIfDone(args),
+      check ? EXIT_IN_CHECK_MODE : null,
+      sh`${input}${runInShell(cmd, executable)}`,
+    );
   },
-  result: commandResult,
+  result: toCommandResult,
 });

@@ -1,26 +1,31 @@
 /** What there is at a path of the host. */
-import { lines, sh } from '../../transport/shell/sh-template.ts';
+import { joinShellLines, sh } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
-import { hostModule } from '../definition/module.ts';
-import { said } from '../host-scripts/shell-functions.ts';
-import { hostPath } from '../host-scripts/write-file.ts';
+import { defineHostModule } from '../definition/module.ts';
+import { parseStepOutput } from '../host-scripts/shell-functions.ts';
+import { quoteHostPath } from '../host-scripts/write-file.ts';
 
-const SUMS = ['md5', 'sha1', 'sha224', 'sha256', 'sha384', 'sha512'] as const;
+const CHECKSUM_ALGORITHMS = ['md5', 'sha1', 'sha224', 'sha256', 'sha384', 'sha512'] as const;
 
-export const stat = hostModule({
+export const stat = defineHostModule({
   name: 'stat',
-  apart: true,
+  hostLocal: true,
   arguments: {
     path: { type: 'str', required: true, aliases: ['dest', 'name'] },
     follow: { type: 'bool', default: false },
     get_checksum: { type: 'bool', default: true },
-    checksum_algorithm: { type: 'str', choices: SUMS, default: 'sha1', aliases: ['checksum', 'checksum_algo'] },
+    checksum_algorithm: {
+      type: 'str',
+      choices: CHECKSUM_ALGORITHMS,
+      default: 'sha1',
+      aliases: ['checksum', 'checksum_algo'],
+    },
     get_attributes: { type: 'bool', default: true },
     get_mime: { type: 'bool', default: true },
   },
   step: ({ path, follow, get_checksum, checksum_algorithm }) =>
-    lines(
-      sh`at=${hostPath(path)}
+    joinShellLines(
+      sh`at=${quoteHostPath(path)}
 [ -e "$at" ] || [ -L "$at" ] || exit 0`,
       sh`say stat "$(stat ${follow ? '-L' : null} -c '%f %u %g %s %i %h %X %Y %Z %U %G' -- "$at")" || fail "$at cannot be looked at"
 [ -r "$at" ] && say readable 1
@@ -34,10 +39,10 @@ export const stat = hostModule({
         : null,
       sh`:`,
     ),
-  result: (printed, { path }) => ({ changed: false, stat: statOf(printed, path) }),
+  result: (output, { path }) => ({ changed: false, stat: parseStat(output, path) }),
 });
 
-const KINDS: Readonly<Record<number, string>> = {
+const FILE_TYPES: Readonly<Record<number, string>> = {
   1: 'isfifo',
   2: 'ischr',
   4: 'isdir',
@@ -46,11 +51,11 @@ const KINDS: Readonly<Record<number, string>> = {
   10: 'islnk',
   12: 'issock',
 };
-const RIGHTS = ['rusr', 'wusr', 'xusr', 'rgrp', 'wgrp', 'xgrp', 'roth', 'woth', 'xoth'];
+const PERMISSION_BITS = ['rusr', 'wusr', 'xusr', 'rgrp', 'wgrp', 'xgrp', 'roth', 'woth', 'xoth'];
 
-function statOf({ stdout }: StepResult, path: string): Readonly<Record<string, unknown>> {
-  const facts = said(stdout);
-  const [raw, uid, gid, size, inode, nlink, atime, mtime, ctime, user, group] = (facts.get('stat') ?? '').split(' ');
+function parseStat({ stdout }: StepResult, path: string): Readonly<Record<string, unknown>> {
+  const fields = parseStepOutput(stdout);
+  const [raw, uid, gid, size, inode, nlink, atime, mtime, ctime, user, group] = (fields.get('stat') ?? '').split(' ');
   if (raw === undefined || raw === '') return { exists: false };
   const bits = Number.parseInt(raw, 16);
   const numbers = { uid, gid, size, inode, nlink, atime, mtime, ctime };
@@ -61,11 +66,11 @@ function statOf({ stdout }: StepResult, path: string): Readonly<Record<string, u
     pw_name: user,
     gr_name: group,
     ...Object.fromEntries(Object.entries(numbers).map(([key, value]) => [key, Number(value)])),
-    ...Object.fromEntries(Object.entries(KINDS).map(([kind, name]) => [name, bits >> 12 === Number(kind)])),
-    ...Object.fromEntries(RIGHTS.map((name, at) => [name, (bits & (0o400 >> at)) !== 0])),
+    ...Object.fromEntries(Object.entries(FILE_TYPES).map(([kind, name]) => [name, bits >> 12 === Number(kind)])),
+    ...Object.fromEntries(PERMISSION_BITS.map((name, at) => [name, (bits & (0o400 >> at)) !== 0])),
     isuid: (bits & 0o4000) !== 0,
     isgid: (bits & 0o2000) !== 0,
-    ...Object.fromEntries(['readable', 'writeable', 'executable'].map((key) => [key, facts.has(key)])),
-    ...Object.fromEntries([...facts].filter(([key]) => /^(?:lnk_|checksum)/.test(key))),
+    ...Object.fromEntries(['readable', 'writeable', 'executable'].map((key) => [key, fields.has(key)])),
+    ...Object.fromEntries([...fields].filter(([key]) => /^(?:lnk_|checksum)/.test(key))),
   };
 }

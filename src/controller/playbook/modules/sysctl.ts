@@ -1,13 +1,13 @@
 /** Settings of the kernel, in a file for every boot and in the running kernel. */
-import { lines, type ShellText } from '../../transport/shell/sh-template.ts';
-import { hostModule } from '../definition/module.ts';
-import { said } from '../host-scripts/shell-functions.ts';
-import { failure, variables } from '../host-scripts/write-file.ts';
+import { joinShellLines, type ShellText } from '../../transport/shell/sh-template.ts';
+import { defineHostModule } from '../definition/module.ts';
+import { parseStepOutput } from '../host-scripts/shell-functions.ts';
+import { assignVariables, parseFailure } from '../host-scripts/write-file.ts';
 
-export const sysctl = hostModule({
+export const sysctl = defineHostModule({
   name: 'sysctl',
   aliases: ['ansible.posix.sysctl'],
-  apart: true,
+  hostLocal: true,
   arguments: {
     name: { type: 'str', required: true, aliases: ['key'] },
     value: { type: 'str', aliases: ['val'] },
@@ -20,34 +20,34 @@ export const sysctl = hostModule({
   step({ name, value, sysctl_file, ...args }) {
     if (args.state === 'present' && value === undefined) return 'state: present needs value';
     const flags = { sysctl_set: args.sysctl_set, reload: args.reload, ignoreerrors: args.ignoreerrors };
-    return lines(
-      variables({
+    return joinShellLines(
+      assignVariables({
         name,
-        value: setting(value ?? ''),
+        value: normalizeValue(value ?? ''),
         state: args.state,
         file: sysctl_file,
         ...flags,
-        live: live(name),
+        live: toProcPath(name),
       }),
-      WORK,
+      SCRIPT,
     );
   },
-  result: (printed) => ({ changed: said(printed.stdout).has('changed'), ...failure(printed) }),
+  result: (output) => ({ changed: parseStepOutput(output.stdout).has('changed'), ...parseFailure(output) }),
 });
 
-function setting(value: string): string {
+function normalizeValue(value: string): string {
   if (/^(?:true|yes|on)$/i.test(value)) return '1';
   return /^(?:false|no|off)$/i.test(value) ? '0' : value.trim();
 }
 
 /** `net.ipv4.ip_forward`, or with slashes where a name of a network interface has a point. */
-function live(name: string): string {
-  const swapped = name.replace(/[./]/g, (one) => (one === '.' ? '/' : '.'));
+function toProcPath(name: string): string {
+  const swapped = name.replace(/[./]/g, (item) => (item === '.' ? '/' : '.'));
   return `/proc/sys/${/^[^./]*\//.test(name) ? name : swapped}`;
 }
 
 /** The file comes out as Ansible writes it: \`key=value\`, other lines as they are. */
-const WORK: ShellText = {
+const SCRIPT: ShellText = {
   shell: `
 each_line() {
   name=$name value=$value state=$state awk -v show="$1" '

@@ -1,19 +1,26 @@
 /** Puts a file on the host that is made of a template here. */
-import { lines, sh } from '../../transport/shell/sh-template.ts';
-import { type HostContext, hostModule } from '../definition/module.ts';
-import { contentOf, fileResult, hostPath, intoFolder, octal, putFile } from '../host-scripts/write-file.ts';
-import { placeIn } from '../jinja/line-column.ts';
+import { joinShellLines, sh } from '../../transport/shell/sh-template.ts';
+import { defineHostModule, type HostContext } from '../definition/module.ts';
+import {
+  formatOctalMode,
+  printContent,
+  quoteHostPath,
+  resolveDestInFolder,
+  toFileResult,
+  writeFileScript,
+} from '../host-scripts/write-file.ts';
+import { toLineColumn } from '../jinja/line-column.ts';
 import { TemplateError } from '../jinja/template-error.ts';
 
-interface Wanted {
+interface TemplateArguments {
   readonly src: string;
   readonly trim_blocks: boolean;
   readonly lstrip_blocks: boolean;
 }
 
-export const template = hostModule({
+export const template = defineHostModule({
   name: 'template',
-  apart: true,
+  hostLocal: true,
   template: 'src',
   arguments: {
     src: { type: 'str', required: true },
@@ -29,22 +36,25 @@ export const template = hostModule({
   },
   files: ({ src }) => [{ name: src, folder: 'templates' }],
   step(args, context) {
-    const text = made(args, context);
+    const text = renderSource(args, context);
     if ('problem' in text) return text.problem;
-    return lines(
-      sh`dest=${hostPath(args.dest)}`,
-      intoFolder(args.src, args),
-      putFile(contentOf(text.text), args.mode === 'preserve' ? { ...args, mode: octal(text.mode) } : args),
+    return joinShellLines(
+      sh`dest=${quoteHostPath(args.dest)}`,
+      resolveDestInFolder(args.src, args),
+      writeFileScript(
+        printContent(text.text),
+        args.mode === 'preserve' ? { ...args, mode: formatOctalMode(text.mode) } : args,
+      ),
     );
   },
-  result(printed, args, context) {
-    const text = context.diff ? made(args, context) : null;
-    return fileResult(printed, text !== null && 'text' in text ? text.text : null);
+  result(output, args, context) {
+    const text = context.diff ? renderSource(args, context) : null;
+    return toFileResult(output, text !== null && 'text' in text ? text.text : null);
   },
 });
 
-function made(
-  { src, trim_blocks, lstrip_blocks }: Wanted,
+function renderSource(
+  { src, trim_blocks, lstrip_blocks }: TemplateArguments,
   { file, render }: HostContext,
 ): { readonly text: string; readonly mode: number } | { readonly problem: string } {
   const { text, path, mode } = file(src);
@@ -53,7 +63,7 @@ function made(
     return { text: render(text, { trimBlocks: trim_blocks, lstripBlocks: lstrip_blocks }), mode };
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
-    const { line, column } = placeIn(text, error.offset ?? 0);
+    const { line, column } = toLineColumn(text, error.offset ?? 0);
     return { problem: `${path}:${line}:${column}: ${error.message}` };
   }
 }

@@ -1,7 +1,7 @@
 /** Gives realservers their weight back at every director, as `lvsctl undrain`. */
-import { clusterModule } from '../definition/module.ts';
+import { defineClusterModule } from '../definition/module.ts';
 
-export const undrain = clusterModule({
+export const undrain = defineClusterModule({
   name: 'undrain',
   arguments: {
     services: { type: 'list' },

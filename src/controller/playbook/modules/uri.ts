@@ -1,12 +1,12 @@
 /** Asks a web server from the host, by curl; what is sent goes in by stdin, since argv can be read by everybody there. */
-import { lines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
+import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
-import { hostModule } from '../definition/module.ts';
-import { said } from '../host-scripts/shell-functions.ts';
-import { failure, hostPath, variables } from '../host-scripts/write-file.ts';
-import { textOf } from '../jinja/python-values.ts';
+import { defineHostModule } from '../definition/module.ts';
+import { parseStepOutput } from '../host-scripts/shell-functions.ts';
+import { assignVariables, parseFailure, quoteHostPath } from '../host-scripts/write-file.ts';
+import { toText } from '../jinja/python-values.ts';
 
-export const uri = hostModule({
+export const uri = defineHostModule({
   name: 'uri',
   arguments: {
     url: { type: 'str', required: true },
@@ -27,13 +27,13 @@ export const uri = hostModule({
   },
   step(args, { check }) {
     if (check) return { shell: ':' };
-    return lines(
-      variables({ status_code: ` ${args.status_code.join(' ')} `, config: configOf(args) }),
-      sh`dest=${args.dest === undefined ? '' : hostPath(args.dest)}`,
-      WORK,
+    return joinShellLines(
+      assignVariables({ status_code: ` ${args.status_code.join(' ')} `, config: buildCurlConfig(args) }),
+      sh`dest=${args.dest === undefined ? '' : quoteHostPath(args.dest)}`,
+      SCRIPT,
     );
   },
-  result: (printed, { return_content, status_code }) => answerOf(printed, return_content, status_code),
+  result: (output, { return_content, status_code }) => parseResponse(output, return_content, status_code),
   timeoutMs: ({ timeout }) => (timeout + 60) * 1000,
 });
 
@@ -52,16 +52,16 @@ interface Request {
 }
 
 /** Lines of `curl --config`. */
-function configOf(request: Request): string {
+function buildCurlConfig(request: Request): string {
   const { method, headers, follow_redirects, url_username, url_password, unix_socket } = request;
   const follows = /all|yes/.test(follow_redirects) || (follow_redirects === 'safe' && /^(?:GET|HEAD)$/i.test(method));
-  const [body, type] = bodyOf(request);
+  const [body, type] = encodeBody(request);
   const hasType = Object.keys(headers).some((name) => name.toLowerCase() === 'content-type');
   const options: [string, string | number][] = [
     ['url', request.url],
     ...(/^head$/i.test(method) ? [['head', ''] as [string, string]] : [['request', method] as [string, string]]),
     ['max-time', request.timeout],
-    ...Object.entries(headers).map(([name, value]): [string, string] => ['header', `${name}: ${textOf(value)}`]),
+    ...Object.entries(headers).map(([name, value]): [string, string] => ['header', `${name}: ${toText(value)}`]),
     ...(type === null || hasType ? [] : [['header', `Content-Type: ${type}`] as [string, string]]),
     ...(body === null ? [] : [['data-raw', body] as [string, string]]),
     ...(url_username === undefined ? [] : [['user', `${url_username}:${url_password ?? ''}`] as [string, string]]),
@@ -69,22 +69,24 @@ function configOf(request: Request): string {
     ...(follows ? [['location', ''] as [string, string]] : []),
     ...(request.validate_certs ? [] : [['insecure', ''] as [string, string]]),
   ];
-  return options.map(([name, value]) => (value === '' ? name : `${name} = "${escaped(String(value))}"`)).join('\n');
+  return options
+    .map(([name, value]) => (value === '' ? name : `${name} = "${escapeCurlValue(String(value))}"`))
+    .join('\n');
 }
 
-function escaped(text: string): string {
+function escapeCurlValue(text: string): string {
   return text.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r').replaceAll('\t', '\\t');
 }
 
-function bodyOf({ body, body_format }: Request): readonly [string | null, string | null] {
+function encodeBody({ body, body_format }: Request): readonly [string | null, string | null] {
   if (body === undefined || body === null) return [null, null];
   if (body_format === 'json') return [typeof body === 'string' ? body : JSON.stringify(body), 'application/json'];
-  if (body_format === 'raw' || typeof body !== 'object') return [textOf(body), null];
-  const pairs = Object.entries(body).map(([name, value]): [string, string] => [name, textOf(value)]);
+  if (body_format === 'raw' || typeof body !== 'object') return [toText(body), null];
+  const pairs = Object.entries(body).map(([name, value]): [string, string] => [name, toText(value)]);
   return [new URLSearchParams(pairs).toString(), 'application/x-www-form-urlencoded'];
 }
 
-const WORK: ShellText = {
+const SCRIPT: ShellText = {
   shell: `
 command -v curl >/dev/null || fail 'uri needs curl on the host'
 folder=$(mktemp -d) || exit
@@ -105,11 +107,11 @@ case $status_code in *" $status "*) ;; *) exit 1 ;; esac
 [ -z "$dest" ] || put_file "$dest" <"$folder/body"`,
 };
 
-function answerOf(printed: StepResult, isWanted: boolean, expected: readonly string[]) {
-  const facts = said(printed.stdout);
-  const status = Number(facts.get('status') ?? -1);
-  const content = facts.get('content') ?? '';
-  const last = (facts.get('head') ?? '').split(/\n\n(?=HTTP\/)/).at(-1) ?? '';
+function parseResponse(output: StepResult, returnsContent: boolean, expected: readonly string[]) {
+  const fields = parseStepOutput(output.stdout);
+  const status = Number(fields.get('status') ?? -1);
+  const content = fields.get('content') ?? '';
+  const last = (fields.get('head') ?? '').split(/\n\n(?=HTTP\/)/).at(-1) ?? '';
   const headers = Object.fromEntries(
     [...last.matchAll(/^([\w-]+): *(.*)$/gm)].map(([, name = '', value]) => [
       name.toLowerCase().replaceAll('-', '_'),
@@ -117,22 +119,23 @@ function answerOf(printed: StepResult, isWanted: boolean, expected: readonly str
     ]),
   );
   const isJson = /\bjson\b/.test(headers['content_type'] ?? '');
-  const why = status === -1 ? failure(printed).msg : `Status code was ${status} and not [${expected.join(', ')}]`;
+  const failureMessage =
+    status === -1 ? parseFailure(output).msg : `Status code was ${status} and not [${expected.join(', ')}]`;
   return {
     ...headers,
-    changed: facts.has('changed'),
+    changed: fields.has('changed'),
     status,
-    url: facts.get('url') ?? '',
-    redirected: (facts.get('redirects') ?? '0') !== '0',
-    ...(isWanted || printed.exitCode !== 0 ? { content } : {}),
-    ...(isJson ? { json: parsed(content) } : {}),
-    ...(printed.exitCode === 0
+    url: fields.get('url') ?? '',
+    redirected: (fields.get('redirects') ?? '0') !== '0',
+    ...(returnsContent || output.exitCode !== 0 ? { content } : {}),
+    ...(isJson ? { json: parseJsonOrNull(content) } : {}),
+    ...(output.exitCode === 0
       ? { msg: `OK (${headers['content_length'] ?? 'unknown'} bytes)` }
-      : { failed: true, msg: why }),
+      : { failed: true, msg: failureMessage }),
   };
 }
 
-function parsed(text: string): unknown {
+function parseJsonOrNull(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

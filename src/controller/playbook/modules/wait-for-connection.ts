@@ -1,7 +1,7 @@
 /** Waits until the host lets us in again. */
-import { accessModule } from '../definition/module.ts';
+import { defineConnectionModule } from '../definition/module.ts';
 
-export const waitForConnection = accessModule({
+export const waitForConnection = defineConnectionModule({
   name: 'wait_for_connection',
   arguments: {
     connect_timeout: { type: 'int', default: 5 },
@@ -11,8 +11,8 @@ export const waitForConnection = accessModule({
   },
   async run(args, { check, nowMs, pause, reconnect }) {
     if (check) return { changed: false, elapsed: 0 };
-    const from = nowMs();
-    const elapsed = () => Math.floor((nowMs() - from) / 1000);
+    const startMs = nowMs();
+    const elapsed = () => Math.floor((nowMs() - startMs) / 1000);
     await pause(args.delay * 1000);
     for (;;) {
       try {

@@ -1,11 +1,11 @@
 /** Waits on the host until a port answers, a file is there or says something, or until that is over; or until nobody is connected. */
-import { lines, type ShellText } from '../../transport/shell/sh-template.ts';
-import { hostModule } from '../definition/module.ts';
-import { grepped } from '../definition/posix-regex.ts';
-import { said } from '../host-scripts/shell-functions.ts';
-import { failure, variables } from '../host-scripts/write-file.ts';
+import { joinShellLines, type ShellText } from '../../transport/shell/sh-template.ts';
+import { defineHostModule } from '../definition/module.ts';
+import { toGrepArguments } from '../definition/posix-regex.ts';
+import { parseStepOutput } from '../host-scripts/shell-functions.ts';
+import { assignVariables, parseFailure } from '../host-scripts/write-file.ts';
 
-export const waitFor = hostModule({
+export const waitFor = defineHostModule({
   name: 'wait_for',
   arguments: {
     host: { type: 'str', default: '127.0.0.1' },
@@ -27,25 +27,25 @@ export const waitFor = hostModule({
   },
   step({ search_regex, msg, ...args }, { check }) {
     if (check) return { shell: 'say elapsed 0' };
-    const [options = '', pattern = ''] = search_regex === undefined ? [] : grepped(search_regex);
-    const what = args.path ?? `${args.host}:${args.port}`;
+    const [options = '', pattern = ''] = search_regex === undefined ? [] : toGrepArguments(search_regex);
+    const target = args.path ?? `${args.host}:${args.port}`;
     if (args.state === 'drained' && args.port === undefined) return 'state: drained needs port';
     const isGone = args.state === 'stopped' || args.state === 'absent' || args.state === 'drained';
-    const text = msg ?? `Timeout when waiting for ${what}${isGone ? ' to be gone' : ''}`;
-    return lines(variables({ ...args, isgone: isGone, options, pattern, msg: text }), WORK);
+    const text = msg ?? `Timeout when waiting for ${target}${isGone ? ' to be gone' : ''}`;
+    return joinShellLines(assignVariables({ ...args, isgone: isGone, options, pattern, msg: text }), SCRIPT);
   },
-  result: (printed, { state, port, path }) => ({
+  result: (output, { state, port, path }) => ({
     changed: false,
-    elapsed: Number(said(printed.stdout).get('elapsed') ?? 0),
+    elapsed: Number(parseStepOutput(output.stdout).get('elapsed') ?? 0),
     state,
     port: port ?? null,
     path: path ?? null,
-    ...failure(printed),
+    ...parseFailure(output),
   }),
   timeoutMs: ({ delay, timeout, connect_timeout }) => (delay + timeout + connect_timeout + 60) * 1000,
 });
 
-const WORK: ShellText = {
+const SCRIPT: ShellText = {
   shell: `
 if [ -z "$port$path" ]; then
   sleep "$((delay + timeout))"

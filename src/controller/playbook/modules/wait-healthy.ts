@@ -1,18 +1,18 @@
 /** Waits until the directors find the hosts well: realservers by their checks, directors as able to serve. */
-import { clusterModule } from '../definition/module.ts';
+import { defineClusterModule } from '../definition/module.ts';
 
-export const waitHealthy = clusterModule({
+export const waitHealthy = defineClusterModule({
   name: 'wait_healthy',
   arguments: { timeout: { type: 'int', default: 300 } },
   async run({ timeout }, { check, hosts, cluster }) {
-    const found = check ? new Map() : await cluster.untilHealthy(hosts, timeout * 1000);
+    const problems = check ? new Map() : await cluster.waitUntilHealthy(hosts, timeout * 1000);
     return new Map(
       hosts.map((host) => {
-        const why = found.get(host) ?? null;
+        const problem = problems.get(host) ?? null;
         const result =
-          why === null
+          problem === null
             ? { changed: false }
-            : { changed: false, failed: true, msg: `not well after ${timeout} s: ${why}` };
+            : { changed: false, failed: true, msg: `not well after ${timeout} s: ${problem}` };
         return [host, result] as const;
       }),
     );

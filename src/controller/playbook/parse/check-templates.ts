@@ -1,67 +1,80 @@
 /** Templates and expressions of a playbook, judged before anything runs: syntax, and filters that are not here. */
 import { dirname, isAbsolute, join } from 'node:path';
 import type { Raw } from '../../../model/config/parser/raw-tree.ts';
-import { placeIn } from '../jinja/line-column.ts';
+import { toLineColumn } from '../jinja/line-column.ts';
 import { TemplateError } from '../jinja/template-error.ts';
 import { parseExpression, parseTemplate } from '../jinja/template-parser.ts';
-import { expressionsIn, unknownIn } from '../jinja/unknown-filters.ts';
-import { complain, type Source } from './source-file.ts';
+import { collectExpressions, findUnknownFilter } from '../jinja/unknown-filters.ts';
+import { reportError, type SourceFile } from './source-file.ts';
 
 /** Every text in it. */
-export function checkTemplates(source: Source, raw: Raw): void {
+export function checkTemplates(source: SourceFile, raw: Raw): void {
   if (raw.kind === 'list') for (const item of raw.items) checkTemplates(source, item);
   else if (raw.kind === 'map') for (const item of raw.entries.values()) checkTemplates(source, item);
   else if (typeof raw.value === 'string' && /\{[{%#]/.test(raw.value)) {
     const text = raw.value;
-    judge(source, raw, text, () => expressionsIn(parseTemplate(text)));
+    checkSyntax(source, raw, text, () => collectExpressions(parseTemplate(text)));
   }
 }
 
 /** Where the engine finds it later. One that is not there is told when it is wanted: the task may be skipped. */
-export function checkTemplateFile({ book }: Source, name: string): void {
-  const [main] = book.sources;
+export function checkTemplateFile({ context }: SourceFile, name: string): void {
+  const [main] = context.sources;
   if (main === undefined) return;
   for (const folder of ['templates', '.']) {
     const path = isAbsolute(name) ? name : join(dirname(main.path), folder, name);
-    const text = book.files.read(path);
+    const text = context.files.read(path);
     if (text === null) continue;
     const file = isAbsolute(name) ? name : join(dirname(main.file), folder, name);
-    const source: Source = { path, file, findings: [], book, above: [] };
-    book.sources.push(source);
-    book.texts.push(text);
-    judgeFile(source, text);
+    const source: SourceFile = { path, file, findings: [], context, includeChain: [] };
+    context.sources.push(source);
+    context.texts.push(text);
+    checkFileSyntax(source, text);
     return;
   }
 }
 
-function judgeFile(source: Source, text: string): void {
+function checkFileSyntax(source: SourceFile, text: string): void {
   try {
-    const unknown = unknownIn(expressionsIn(parseTemplate(text)));
+    const unknown = findUnknownFilter(collectExpressions(parseTemplate(text)));
     if (unknown !== null) throw unknown;
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
-    const position = placeIn(text, error.offset ?? 0);
-    complain(source, { kind: 'scalar', value: '', source: '', path: '', position, keyPosition: null }, error.message);
+    const position = toLineColumn(text, error.offset ?? 0);
+    reportError(
+      source,
+      { kind: 'scalar', value: '', source: '', path: '', position, keyPosition: null },
+      error.message,
+    );
   }
 }
 
-export function checkExpression(source: Source, raw: Raw, expression: string): void {
-  judge(source, raw, expression, () => [parseExpression(expression)]);
+export function checkExpression(source: SourceFile, raw: Raw, expression: string): void {
+  checkSyntax(source, raw, expression, () => [parseExpression(expression)]);
 }
 
-function judge(source: Source, raw: Raw, text: string, parse: () => Parameters<typeof unknownIn>[0]): void {
+function checkSyntax(
+  source: SourceFile,
+  raw: Raw,
+  text: string,
+  parse: () => Parameters<typeof findUnknownFilter>[0],
+): void {
   try {
-    const unknown = unknownIn(parse());
+    const unknown = findUnknownFilter(parse());
     if (unknown !== null) throw unknown;
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
     const { offset } = error;
-    complain(source, placed(raw, text, offset), `${error.message} (in ${excerpt(text, offset ?? 0)})`);
+    reportError(
+      source,
+      withErrorColumn(raw, text, offset),
+      `${error.message} (in ${formatExcerpt(text, offset ?? 0)})`,
+    );
   }
 }
 
 /** The exact column where the text stands on one line as it is written; else where it begins. */
-function placed(raw: Raw, text: string, offset: number | null): Raw {
+function withErrorColumn(raw: Raw, text: string, offset: number | null): Raw {
   if (offset === null || text.includes('\n') || raw.kind !== 'scalar') return raw;
   const { line, column } = raw.position;
   // Whether it is quoted is not known any more; what begins like this must be.
@@ -69,7 +82,7 @@ function placed(raw: Raw, text: string, offset: number | null): Raw {
   return { ...raw, position: { line, column: column + quote + offset } };
 }
 
-function excerpt(text: string, offset: number): string {
+function formatExcerpt(text: string, offset: number): string {
   const line = text.slice(text.lastIndexOf('\n', offset - 1) + 1).split('\n')[0] ?? '';
   return `'${line.length > 60 ? `${line.slice(0, 60)}…` : line}'`;
 }

@@ -1,19 +1,19 @@
 /** Values of keywords: each is taken out of its mapping by its kind, and complained of where it does not fit. */
-import { type Raw, type RawMap, shown } from '../../../model/config/parser/raw-tree.ts';
+import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/raw-tree.ts';
 import type { Condition, Templated, Variables } from '../definition/playbook.ts';
 import { checkExpression, checkTemplates } from './check-templates.ts';
-import { complain, placeOf, plain, type Source } from './source-file.ts';
+import { getPosition, reportError, type SourceFile, toPlainValue } from './source-file.ts';
 
 /** Whether `{{ }}` in it is still to be replaced. */
 export function isTemplated(value: unknown): value is string {
   return typeof value === 'string' && /\{\{|\{%/.test(value);
 }
 
-export class Fields {
-  readonly source: Source;
+export class KeywordReader {
+  readonly source: SourceFile;
   readonly #entries: ReadonlyMap<string, Raw>;
 
-  constructor(source: Source, raw: RawMap) {
+  constructor(source: SourceFile, raw: RawMap) {
     this.source = source;
     this.#entries = raw.entries;
   }
@@ -27,7 +27,7 @@ export class Fields {
     const raw = this.raw(key);
     if (raw === undefined) return undefined;
     checkTemplates(this.source, raw);
-    return plain(raw);
+    return toPlainValue(raw);
   }
 
   text(key: string): string | null {
@@ -35,7 +35,7 @@ export class Fields {
     if (raw === undefined || (raw.kind === 'scalar' && raw.value === null)) return null;
     checkTemplates(this.source, raw);
     if (raw.kind === 'scalar') return raw.source;
-    complain(this.source, raw, `${shown(raw)} does not fit here`, 'a text');
+    reportError(this.source, raw, `${describeNode(raw)} does not fit here`, 'a text');
     return null;
   }
 
@@ -45,7 +45,7 @@ export class Fields {
     const value = this.value(key);
     if (raw === undefined || typeof value === 'boolean' || isTemplated(value)) return value;
     if (typeof value === 'string' && /^(?:true|yes|on|false|no|off)$/i.test(value)) return /^(?:t|y|on)/i.test(value);
-    complain(this.source, raw, `${shown(raw)} does not fit here`, 'true or false');
+    reportError(this.source, raw, `${describeNode(raw)} does not fit here`, 'true or false');
     return undefined;
   }
 
@@ -55,7 +55,7 @@ export class Fields {
     if (raw === undefined || isTemplated(value)) return value;
     const number = typeof value === 'string' && value.trim() !== '' ? Number(value) : value;
     if (typeof number === 'number' && number >= 0 && Number.isFinite(number)) return number;
-    complain(this.source, raw, `${shown(raw)} does not fit here`, 'a number');
+    reportError(this.source, raw, `${describeNode(raw)} does not fit here`, 'a number');
     return undefined;
   }
 
@@ -65,8 +65,8 @@ export class Fields {
     if (raw === undefined || (raw.kind === 'scalar' && raw.value === null)) return [];
     checkTemplates(this.source, raw);
     if (raw.kind === 'scalar') return raw.source.split(',').map((part) => part.trim());
-    if (raw.kind === 'list' && raw.items.every(({ kind }) => kind === 'scalar')) return raw.items.map(sourceOf);
-    complain(this.source, raw, `${shown(raw)} does not fit here`, 'a text or a list of texts');
+    if (raw.kind === 'list' && raw.items.every(({ kind }) => kind === 'scalar')) return raw.items.map(getSourceText);
+    reportError(this.source, raw, `${describeNode(raw)} does not fit here`, 'a text or a list of texts');
     return [];
   }
 
@@ -77,48 +77,48 @@ export class Fields {
     const items = raw.kind === 'list' ? raw.items : [raw];
     return items.flatMap((item): Condition[] => {
       if (item.kind !== 'scalar') {
-        complain(this.source, item, `${shown(item)} does not fit here`, 'an expression, or a list of them');
+        reportError(this.source, item, `${describeNode(item)} does not fit here`, 'an expression, or a list of them');
         return [];
       }
-      const expression = conditionText(item.source);
+      const expression = stripBraces(item.source);
       checkExpression(this.source, item, expression);
-      return [{ expression, place: placeOf(this.source, item) }];
+      return [{ expression, place: getPosition(this.source, item) }];
     });
   }
 
   variables(key: string): Variables {
     const raw = this.raw(key);
     if (raw === undefined || (raw.kind === 'scalar' && raw.value === null)) return {};
-    return variablesOf(this.source, raw);
+    return parseVariables(this.source, raw);
   }
 }
 
-function sourceOf(raw: Raw): string {
+function getSourceText(raw: Raw): string {
   return raw.kind === 'scalar' ? raw.source : '';
 }
 
 /** `when: "{{ x }}"` is written often, though braces are not wanted there. */
-function conditionText(source: string): string {
+function stripBraces(source: string): string {
   const [, inside] = /^\s*\{\{((?:(?!\}\}|\{\{)[\s\S])*)\}\}\s*$/.exec(source) ?? [];
   return inside ?? source;
 }
 
-const NAME = /^[A-Za-z_]\w*$/;
+const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
 
-export function variablesOf(source: Source, raw: Raw): Variables {
+export function parseVariables(source: SourceFile, raw: Raw): Variables {
   if (raw.kind !== 'map') {
-    complain(source, raw, `${shown(raw)} does not fit here`, 'a mapping from names to values');
+    reportError(source, raw, `${describeNode(raw)} does not fit here`, 'a mapping from names to values');
     return {};
   }
   checkTemplates(source, raw);
   for (const [name, value] of raw.entries) {
-    if (!NAME.test(name))
-      complain(
+    if (!VARIABLE_NAME.test(name))
+      reportError(
         source,
         { ...value, position: value.keyPosition ?? value.position },
         `'${name}' is no name for a variable`,
         'letters, digits and _',
       );
   }
-  return plain(raw) as Variables;
+  return toPlainValue(raw) as Variables;
 }

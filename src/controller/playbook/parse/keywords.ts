@@ -1,7 +1,7 @@
 /** Which keywords there are, and for those of Ansible that are not here: why, and what to write instead. */
 
 /** Of tasks, blocks, includes and plays alike; what a block has, its tasks have. */
-export const SHARED = [
+export const SHARED_KEYWORDS = [
   'name',
   'when',
   'tags',
@@ -20,10 +20,10 @@ export const SHARED = [
   'any_errors_fatal',
 ];
 
-export const BLOCK = ['block', 'rescue', 'always'];
+export const BLOCK_KEYWORDS = ['block', 'rescue', 'always'];
 
-export const TASK = [
-  ...SHARED,
+export const TASK_KEYWORDS = [
+  ...SHARED_KEYWORDS,
   'args',
   'loop',
   'loop_control',
@@ -40,8 +40,8 @@ export const TASK = [
   'listen',
 ];
 
-export const PLAY = [
-  ...SHARED.filter((name) => !['when', 'delegate_to', 'run_once'].includes(name)),
+export const PLAY_KEYWORDS = [
+  ...SHARED_KEYWORDS.filter((name) => !['when', 'delegate_to', 'run_once'].includes(name)),
   'hosts',
   'gather_facts',
   'vars_files',
@@ -56,13 +56,13 @@ export const PLAY = [
   'strategy',
 ];
 
-export const LOOP_CONTROL = ['loop_var', 'index_var', 'label', 'pause'];
+export const LOOP_CONTROL_KEYWORDS = ['loop_var', 'index_var', 'label', 'pause'];
 
-const BECOME = 'how to become root stands in the inventory (ansible_become_method)';
-const WITH = 'write it as loop: with a filter (loop: "{{ … }}")';
+const BECOME_HINT = 'how to become root stands in the inventory (ansible_become_method)';
+const LOOP_HINT = 'write it as loop: with a filter (loop: "{{ … }}")';
 
 /** Modules of Ansible, and what does the same here. */
-const MODULES: Readonly<Record<string, readonly string[]>> = {
+const UNSUPPORTED_MODULES: Readonly<Record<string, readonly string[]>> = {
   'use package': ['apt', 'dnf', 'yum', 'apk', 'zypper', 'pacman', 'pip'],
   'use service': ['sysvinit', 'openrc'],
   'use lineinfile, copy or template': ['blockinfile', 'replace', 'assemble', 'ini_file'],
@@ -99,8 +99,10 @@ const MODULES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Why, by keyword. */
-export const REFUSED: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(Object.entries(MODULES).flatMap(([why, names]) => names.map((name) => [name, why]))),
+export const UNSUPPORTED_HINTS: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(
+    Object.entries(UNSUPPORTED_MODULES).flatMap(([hint, names]) => names.map((name) => [name, hint])),
+  ),
   roles: 'roles are not read: import their task files by import_tasks, and their variables by vars_files',
   include_role: 'roles are not read: import their task files by import_tasks',
   import_role: 'roles are not read: import their task files by import_tasks',
@@ -112,8 +114,8 @@ export const REFUSED: Readonly<Record<string, string>> = {
   connection: 'how a host is reached stands in the inventory (ansible_connection)',
   remote_user: 'the user stands in the inventory (ansible_user)',
   port: 'the port stands in the inventory (ansible_port)',
-  become_exe: BECOME,
-  become_flags: BECOME,
+  become_exe: BECOME_HINT,
+  become_flags: BECOME_HINT,
   collections: 'modules are known by their names here',
   module_defaults: 'write the arguments at the tasks, or in a YAML anchor',
   throttle: 'use serial',
@@ -127,6 +129,6 @@ export const REFUSED: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
     ['with_nested', 'with_fileglob', 'with_sequence', 'with_subelements', 'with_together', 'with_indexed_items']
       .concat(['with_random_choice', 'with_lines', 'with_first_found', 'with_flattened', 'with_file', 'with_cartesian'])
-      .map((name) => [name, WITH]),
+      .map((name) => [name, LOOP_HINT]),
   ),
 };

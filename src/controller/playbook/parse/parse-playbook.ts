@@ -1,175 +1,187 @@
 /** Plays, and the playbook as a whole. */
 import { dirname, join, resolve } from 'node:path';
-import { type Raw, type RawMap, shown } from '../../../model/config/parser/raw-tree.ts';
+import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/raw-tree.ts';
 import type { Problem } from '../../../model/config/problem.ts';
 import type { Play, Playbook, Prompt, Variables, VarsFile } from '../definition/playbook.ts';
-import { BATCH, batchIn } from '../run/serial.ts';
+import { BATCH_SIZE_SYNTAX, parseBatchSize } from '../run/serial.ts';
 import { checkTemplates } from './check-templates.ts';
-import { candidates } from './includes.ts';
-import { Fields, isTemplated, variablesOf } from './keyword-reader.ts';
-import { PLAY } from './keywords.ts';
-import { checkKeys, NO_SETTINGS, readItems, settingsOf } from './parse-tasks.ts';
+import { findMatchingFiles } from './includes.ts';
+import { isTemplated, KeywordReader, parseVariables } from './keyword-reader.ts';
+import { PLAY_KEYWORDS } from './keywords.ts';
+import { checkKeys, DEFAULT_SETTINGS, parseItems, parseSettings } from './parse-tasks.ts';
 import {
-  type BookReading,
-  complain,
-  complainOfKey,
-  type Files,
+  collectProblems,
+  type FileReader,
+  getPosition,
   openSource,
-  placeOf,
-  problemsIn,
-  type Source,
+  type ParseContext,
+  reportError,
+  reportErrorAtKey,
+  type SourceFile,
 } from './source-file.ts';
 
 /** @param file as people named it; everything else is found beside it */
-export function readPlaybook(
+export function parsePlaybook(
   file: string,
-  files: Files,
+  files: FileReader,
 ): { readonly playbook: Playbook } | { readonly problems: readonly Problem[] } {
-  const book: BookReading = { files, sources: [], texts: [] };
-  const opened = openSource(book, resolve(file), file, []);
+  const context: ParseContext = { files, sources: [], texts: [] };
+  const opened = openSource(context, resolve(file), file, []);
   if ('problem' in opened) {
-    const nowhere = { line: 1, column: 1, path: '', expected: null, suggestion: null, severity: 'error' as const };
-    return { problems: [{ file, message: opened.problem, ...nowhere }] };
+    const fileStart = { line: 1, column: 1, path: '', expected: null, suggestion: null, severity: 'error' as const };
+    return { problems: [{ file, message: opened.problem, ...fileStart }] };
   }
-  const plays = opened.root === null ? [] : readPlays(opened.source, opened.root);
-  const problems = problemsIn(book);
+  const plays = opened.root === null ? [] : parsePlays(opened.source, opened.root);
+  const problems = collectProblems(context);
   if (problems.some(({ severity }) => severity === 'error')) return { problems };
-  return { playbook: { file, plays, texts: book.texts } };
+  return { playbook: { file, plays, texts: context.texts } };
 }
 
-function readPlays(source: Source, raw: Raw): Play[] {
+function parsePlays(source: SourceFile, raw: Raw): Play[] {
   if (raw.kind !== 'list') {
-    complain(source, raw, `${shown(raw)} is no playbook`, 'a list of plays');
+    reportError(source, raw, `${describeNode(raw)} is no playbook`, 'a list of plays');
     return [];
   }
   return raw.items.flatMap((item): Play[] => {
     if (item.kind !== 'map') {
-      complain(source, item, `${shown(item)} is no play`, 'a mapping with hosts and tasks');
+      reportError(source, item, `${describeNode(item)} is no play`, 'a mapping with hosts and tasks');
       return [];
     }
     const imported = item.entries.get('import_playbook') ?? item.entries.get('ansible.builtin.import_playbook');
-    return imported === undefined ? [readPlay(source, item)] : importedPlays(source, item, imported);
+    return imported === undefined ? [parsePlay(source, item)] : parseImportedPlays(source, item, imported);
   });
 }
 
-function importedPlays(source: Source, raw: RawMap, named: Raw): Play[] {
+function parseImportedPlays(source: SourceFile, raw: RawMap, fileName: Raw): Play[] {
   checkKeys(source, raw, ['import_playbook', 'ansible.builtin.import_playbook', 'name', 'tags', 'vars']);
-  if (named.kind !== 'scalar' || typeof named.value !== 'string' || isTemplated(named.value)) {
-    complain(source, named, `${shown(named)} does not fit here`, 'the name of a playbook, without {{ }}');
+  if (fileName.kind !== 'scalar' || typeof fileName.value !== 'string' || isTemplated(fileName.value)) {
+    reportError(
+      source,
+      fileName,
+      `${describeNode(fileName)} does not fit here`,
+      'the name of a playbook, without {{ }}',
+    );
     return [];
   }
   const opened = openSource(
-    source.book,
-    resolve(dirname(source.path), named.value),
-    join(dirname(source.file), named.value),
-    source.above,
+    source.context,
+    resolve(dirname(source.path), fileName.value),
+    join(dirname(source.file), fileName.value),
+    source.includeChain,
   );
-  if ('problem' in opened) complain(source, named, opened.problem);
+  if ('problem' in opened) reportError(source, fileName, opened.problem);
   if ('problem' in opened || opened.root === null) return [];
-  const fields = new Fields(source, raw);
+  const fields = new KeywordReader(source, raw);
   const [tags, vars] = [fields.texts('tags'), fields.variables('vars')];
-  return readPlays(opened.source, opened.root).map((play) => ({
+  return parsePlays(opened.source, opened.root).map((play) => ({
     ...play,
     vars: { ...play.vars, ...vars },
     tags: [...new Set([...tags, ...play.tags])],
   }));
 }
 
-function readPlay(source: Source, raw: RawMap): Play {
-  checkKeys(source, raw, PLAY);
-  const fields = new Fields(source, raw);
+function parsePlay(source: SourceFile, raw: RawMap): Play {
+  checkKeys(source, raw, PLAY_KEYWORDS);
+  const fields = new KeywordReader(source, raw);
   const vars = fields.variables('vars');
   // The play's own variables are below all others; what else it says is its tasks'.
-  const settings = { ...settingsOf(fields, NO_SETTINGS), vars: [] };
+  const settings = { ...parseSettings(fields, DEFAULT_SETTINGS), vars: [] };
   const hosts = raw.entries.get('hosts');
-  if (hosts === undefined) complain(source, raw, "'hosts' is missing", 'a group, a host, or a pattern of them');
-  const sections = ['pre_tasks', 'tasks', 'post_tasks'].map((key) => readItems(source, fields.raw(key), settings));
+  if (hosts === undefined) reportError(source, raw, "'hosts' is missing", 'a group, a host, or a pattern of them');
+  const sections = ['pre_tasks', 'tasks', 'post_tasks'].map((key) => parseItems(source, fields.raw(key), settings));
   const strategy = fields.text('strategy');
   if (strategy !== null && !/^(?:ansible\.builtin\.)?linear$/.test(strategy))
-    complain(source, fields.raw('strategy') as Raw, `the strategy '${strategy}' is not supported`, 'linear');
+    reportError(source, fields.raw('strategy') as Raw, `the strategy '${strategy}' is not supported`, 'linear');
   return {
-    place: placeOf(source, raw),
+    place: getPosition(source, raw),
     name: fields.text('name'),
     hosts: fields.texts('hosts').join(','),
-    hostsPlace: placeOf(source, hosts ?? raw),
+    hostsPlace: getPosition(source, hosts ?? raw),
     gatherFacts: fields.flag('gather_facts') ?? true,
     vars,
-    varsFiles: varsFilesOf(source, fields),
-    prompts: promptsOf(source, fields),
-    serial: serialOf(source, fields),
-    maxFailPercentage: percentageOf(source, fields),
+    varsFiles: parseVarsFiles(source, fields),
+    prompts: parsePrompts(source, fields),
+    serial: parseSerial(source, fields),
+    maxFailPercentage: parseMaxFailPercentage(source, fields),
     forceHandlers: fields.flag('force_handlers') === true,
     sections,
-    handlers: readItems(source, fields.raw('handlers'), settings),
+    handlers: parseItems(source, fields.raw('handlers'), settings),
     tags: settings.tags,
   };
 }
 
-function percentageOf(source: Source, fields: Fields): number | null {
+function parseMaxFailPercentage(source: SourceFile, fields: KeywordReader): number | null {
   const value = fields.number('max_fail_percentage');
   if (value === undefined) return null;
   if (typeof value === 'number' && value <= 100) return value;
-  complain(source, fields.raw('max_fail_percentage') as Raw, `${value} does not fit here`, 'a number from 0 to 100');
+  reportError(source, fields.raw('max_fail_percentage') as Raw, `${value} does not fit here`, 'a number from 0 to 100');
   return null;
 }
 
 /** `2`, `25%`, `[1, 5, 50%]`, `{{ batch }}`. */
-function serialOf(source: Source, fields: Fields): Play['serial'] {
+function parseSerial(source: SourceFile, fields: KeywordReader): Play['serial'] {
   const raw = fields.raw('serial');
   if (raw === undefined) return [];
   checkTemplates(source, raw);
   return (raw.kind === 'list' ? raw.items : [raw]).flatMap((item): Play['serial'] => {
     const text = item.kind === 'scalar' ? item.source : '';
     if (isTemplated(text)) return [text];
-    const batch = batchIn(text);
-    if (batch === null) complain(source, item, `${shown(item)} does not fit here`, BATCH);
+    const batch = parseBatchSize(text);
+    if (batch === null) reportError(source, item, `${describeNode(item)} does not fit here`, BATCH_SIZE_SYNTAX);
     return batch === null ? [] : [batch];
   });
 }
 
-function varsFilesOf(source: Source, fields: Fields): VarsFile[] {
+function parseVarsFiles(source: SourceFile, fields: KeywordReader): VarsFile[] {
   const raw = fields.raw('vars_files');
   if (raw === undefined) return [];
   return (raw.kind === 'list' ? raw.items : [raw]).flatMap((item): VarsFile[] => {
     if (item.kind !== 'scalar' || typeof item.value !== 'string') {
-      complain(source, item, `${shown(item)} does not fit here`, 'the name of a file');
+      reportError(source, item, `${describeNode(item)} does not fit here`, 'the name of a file');
       return [];
     }
-    const names = isTemplated(item.value) ? candidates(source, item.value) : [item.value];
-    if (names.length === 0) complain(source, item, `no file is called like '${item.value}'`);
+    const names = isTemplated(item.value) ? findMatchingFiles(source, item.value) : [item.value];
+    if (names.length === 0) reportError(source, item, `no file is called like '${item.value}'`);
     const files = new Map(
-      names.map((name) => [join(dirname(source.path), name), variablesIn(source, item, name)] as const),
+      names.map((name) => [join(dirname(source.path), name), parseVarsFile(source, item, name)] as const),
     );
-    return [{ file: item.value, files, place: placeOf(source, item) }];
+    return [{ file: item.value, files, place: getPosition(source, item) }];
   });
 }
 
-function variablesIn(source: Source, raw: Raw, name: string): Variables {
+function parseVarsFile(source: SourceFile, raw: Raw, name: string): Variables {
   const opened = openSource(
-    source.book,
+    source.context,
     resolve(dirname(source.path), name),
     join(dirname(source.file), name),
-    source.above,
+    source.includeChain,
   );
-  if ('problem' in opened) complain(source, raw, opened.problem);
+  if ('problem' in opened) reportError(source, raw, opened.problem);
   if ('problem' in opened || opened.root === null) return {};
-  return variablesOf(opened.source, opened.root);
+  return parseVariables(opened.source, opened.root);
 }
 
-function promptsOf(source: Source, fields: Fields): Prompt[] {
+function parsePrompts(source: SourceFile, fields: KeywordReader): Prompt[] {
   const raw = fields.raw('vars_prompt');
   if (raw === undefined) return [];
-  if (raw.kind !== 'list') complain(source, raw, `${shown(raw)} does not fit here`, 'a list of questions');
+  if (raw.kind !== 'list') reportError(source, raw, `${describeNode(raw)} does not fit here`, 'a list of questions');
   return (raw.kind === 'list' ? raw.items : []).flatMap((item): Prompt[] => {
     if (item.kind !== 'map') {
-      complain(source, item, `${shown(item)} does not fit here`, 'a mapping with name and prompt');
+      reportError(source, item, `${describeNode(item)} does not fit here`, 'a mapping with name and prompt');
       return [];
     }
     checkKeys(source, item, ['name', 'prompt', 'private', 'default']);
-    const own = new Fields(source, item);
-    const name = own.text('name');
-    if (name === null) complainOfKey(source, item, "'name' is missing", 'the variable that the answer is for');
-    const question = own.text('prompt') ?? name ?? '';
-    return [{ name: name ?? '', question, isPrivate: own.flag('private') !== false, otherwise: own.text('default') }];
+    const promptFields = new KeywordReader(source, item);
+    const name = promptFields.text('name');
+    if (name === null) reportErrorAtKey(source, item, "'name' is missing", 'the variable that the answer is for');
+    const question = promptFields.text('prompt') ?? name ?? '';
+    return [
+      {
+        name: name ?? '',
+        question,
+        isPrivate: promptFields.flag('private') !== false,
+        defaultAnswer: promptFields.text('default'),
+      },
+    ];
   });
 }

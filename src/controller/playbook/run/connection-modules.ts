@@ -1,36 +1,40 @@
 /** Modules that have the connection itself in hand: reboot, wait_for_connection. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { AccessModule, HostAccess, ModuleResult } from '../definition/module.ts';
-import { taskStep } from '../host-scripts/task-step.ts';
+import type { ConnectionContext, ConnectionModule, ModuleResult } from '../definition/module.ts';
+import { buildTaskStep } from '../host-scripts/task-step.ts';
 import type { HostState } from './host-state.ts';
-import type { Piece } from './prepare-task.ts';
+import type { Invocation } from './prepare-task.ts';
 import type { PlayOptions } from './run-context.ts';
-import { hangUp, send } from './send-steps.ts';
+import { disconnect, sendSteps } from './send-steps.ts';
 
-export function accessResult(options: PlayOptions, state: HostState, piece: Piece): Promise<ModuleResult> {
+export function runConnectionModule(
+  options: PlayOptions,
+  state: HostState,
+  invocation: Invocation,
+): Promise<ModuleResult> {
   const { connect, signal, emit } = options;
-  const name = piece.task.name ?? piece.task.moduleName;
-  const access: HostAccess = {
-    ...piece.context,
+  const name = invocation.task.name ?? invocation.task.moduleName;
+  const context: ConnectionContext = {
+    ...invocation.context,
     nowMs: () => performance.now(),
     pause: async (ms) => void (await pause(ms, undefined, { signal })),
-    say: (what) => emit({ type: 'doing', host: state.host.name, what }),
+    reportProgress: (what) => emit({ type: 'doing', host: state.host.name, what }),
     async run(text, { timeoutMs } = {}) {
-      const setting = { name, check: piece.checks, diff: false, environment: {}, user: null };
-      const [printed] = await send(
+      const setting = { name, check: invocation.isCheckMode, diff: false, environment: {}, user: null };
+      const [output] = await sendSteps(
         options,
         state,
-        [taskStep(text, setting)],
+        [buildTaskStep(text, setting)],
         timeoutMs === undefined ? {} : { timeoutMs },
       );
-      if (printed === undefined) throw new Error('the host did not answer');
-      return printed;
+      if (output === undefined) throw new Error('the host did not answer');
+      return output;
     },
     async reconnect({ timeoutMs }) {
-      await hangUp(state);
+      await disconnect(state);
       const connection = await connect(state.host.connection, { signal, connectTimeoutMs: timeoutMs });
       state.connection = Promise.resolve(connection);
     },
   };
-  return (piece.task.module as AccessModule).run(piece.args as never, access);
+  return (invocation.task.module as ConnectionModule).run(invocation.args as never, context);
 }

@@ -1,38 +1,44 @@
 /** Where a task is done, and as whom. */
 
-import type { Settings, Task } from '../definition/playbook.ts';
+import type { Task, TaskSettings } from '../definition/playbook.ts';
 import type { Scope } from '../jinja/evaluate.ts';
-import { textOf } from '../jinja/python-values.ts';
-import { flagOf, templated } from '../jinja/template.ts';
+import { toText } from '../jinja/python-values.ts';
+import { evaluateFlag, expandTemplates } from '../jinja/template.ts';
 import type { HostState } from './host-state.ts';
-import type { Stage } from './run-context.ts';
-import { placed, TaskError } from './task-error.ts';
+import type { PlayBatch } from './run-context.ts';
+import { TaskError, withPosition } from './task-error.ts';
 import { OMIT } from './template-functions.ts';
 
 /** @throws TaskError: there is no such host */
-export function placeOf(
-  { run: { hosts } }: Stage,
+export function resolveDelegate(
+  { run: { hosts } }: PlayBatch,
   state: HostState,
   { settings, place }: Task,
   scope: Scope,
 ): HostState {
   if (settings.delegateTo === undefined) return state;
-  const value = templated(settings.delegateTo, scope);
+  const value = expandTemplates(settings.delegateTo, scope);
   if (value === OMIT) return state;
-  const name = textOf(value);
+  const name = toText(value);
   const found = hosts.get(name);
   if (found !== undefined) return found;
   throw new TaskError(
-    placed(place, `there is no host '${name}' to delegate to; there are ${[...hosts.keys()].join(', ')}`),
+    withPosition(place, `there is no host '${name}' to delegate to; there are ${[...hosts.keys()].join(', ')}`),
   );
 }
 
 /** The user that the task runs as; null: as the connection's shell. Without `become` it is whoever logs in, as in Ansible. */
-export function userOf({ become, becomeUser }: Settings, { host }: HostState, scope: Scope): string | null {
-  const { user: login, become: way } = host.connection;
-  const isOther = become === undefined ? isTrue(host.vars['ansible_become']) : flagOf(become, scope);
-  const user = isOther ? textOf(templated(becomeUser ?? host.vars['ansible_become_user'] ?? 'root', scope)) : login;
-  if (login === 'root' || way !== 'none') return user === 'root' ? null : user;
+export function resolveTaskUser(
+  { become, becomeUser }: TaskSettings,
+  { host }: HostState,
+  scope: Scope,
+): string | null {
+  const { user: login, become: becomeMethod } = host.connection;
+  const usesBecome = become === undefined ? isTrue(host.vars['ansible_become']) : evaluateFlag(become, scope);
+  const user = usesBecome
+    ? toText(expandTemplates(becomeUser ?? host.vars['ansible_become_user'] ?? 'root', scope))
+    : login;
+  if (login === 'root' || becomeMethod !== 'none') return user === 'root' ? null : user;
   if (user === login) return null;
   throw new TaskError(`on ${host.name} tasks run as ${login}, who cannot become ${user}: say become: false`);
 }

@@ -1,20 +1,23 @@
 /** Ansible's facts that playbooks use, in one look without Python; only where they are spoken of. */
 
-import { failureOf } from '../../cluster/failure.ts';
+import { toHostFailure } from '../../cluster/failure.ts';
 import { sh } from '../../transport/shell/sh-template.ts';
 import type { Playbook, Variables } from '../definition/playbook.ts';
 import type { HostState, PlayHost } from './host-state.ts';
-import type { Stage } from './run-context.ts';
-import { hangUp, send } from './send-steps.ts';
+import type { PlayBatch } from './run-context.ts';
+import { disconnect, sendSteps } from './send-steps.ts';
 
-const SPOKEN =
+const FACT_REFERENCE =
   /ansible_facts|hostvars|src:.*\{\{|\bansible_(?:hostname|nodename|fqdn|domain|os_family|distribution|kernel|architecture|machine|system|processor|memtotal|default_ipv|all_ipv|interfaces|pkg_mgr|service_mgr|date_time|user_id)/;
 
-export function speaksOfFacts({ texts }: Pick<Playbook, 'texts'>, hosts: readonly PlayHost[]): boolean {
-  return texts.some((text) => SPOKEN.test(text)) || SPOKEN.test(JSON.stringify(hosts.map(({ vars }) => vars)));
+export function referencesFacts({ texts }: Pick<Playbook, 'texts'>, hosts: readonly PlayHost[]): boolean {
+  return (
+    texts.some((text) => FACT_REFERENCE.test(text)) ||
+    FACT_REFERENCE.test(JSON.stringify(hosts.map(({ vars }) => vars)))
+  );
 }
 
-const FACTS = sh`
+const FACTS_SCRIPT = sh`
 uname -snrm
 hostname -f 2>/dev/null || hostname
 nproc 2>/dev/null || echo 1
@@ -31,7 +34,7 @@ echo ==addresses
 ip -o addr show 2>/dev/null
 :`;
 
-export async function gatherFacts(stage: Stage, hosts: readonly HostState[]): Promise<void> {
+export async function gatherFacts(stage: PlayBatch, hosts: readonly HostState[]): Promise<void> {
   const { options } = stage.run;
   const missing = hosts.filter(({ facts, status }) => facts === null && status === 'ok');
   if (missing.length === 0) return;
@@ -41,30 +44,30 @@ export async function gatherFacts(stage: Stage, hosts: readonly HostState[]): Pr
     handler: false,
     place: `${stage.play.place.file}:${stage.play.place.line}`,
   });
-  await Promise.all(missing.map((state) => gather(stage, state)));
+  await Promise.all(missing.map((state) => gatherHostFacts(stage, state)));
 }
 
-async function gather({ run: { options } }: Stage, state: HostState): Promise<void> {
-  const told = { type: 'result' as const, host: state.host.name, task: 'Gathering Facts' };
+async function gatherHostFacts({ run: { options } }: PlayBatch, state: HostState): Promise<void> {
+  const event = { type: 'result' as const, host: state.host.name, task: 'Gathering Facts' };
   try {
-    const [printed] = await send(options, state, [{ name: 'facts', text: FACTS.shell, isolated: true }]);
-    state.facts = parseFacts(printed?.stdout ?? '');
+    const [output] = await sendSteps(options, state, [{ name: 'facts', text: FACTS_SCRIPT.shell, isolated: true }]);
+    state.facts = parseFacts(output?.stdout ?? '');
     state.counts.ok += 1;
-    options.emit({ ...told, status: 'ok', result: { changed: false } });
+    options.emit({ ...event, status: 'ok', result: { changed: false } });
   } catch (error) {
-    const cause = failureOf(state.host.name, error);
+    const cause = toHostFailure(state.host.name, error);
     const result = { changed: false, failed: true, unreachable: true, msg: [cause.message, ...cause.hints].join('. ') };
     state.counts.unreachable += 1;
     Object.assign(state, {
       status: 'unreachable',
       failure: { task: 'Gathering Facts', result, cause },
     });
-    await hangUp(state);
-    if (!options.signal.aborted) options.emit({ ...told, status: 'unreachable', result });
+    await disconnect(state);
+    if (!options.signal.aborted) options.emit({ ...event, status: 'unreachable', result });
   }
 }
 
-const FAMILIES: readonly (readonly [RegExp, string])[] = [
+const OS_FAMILIES: readonly (readonly [RegExp, string])[] = [
   [/debian|ubuntu/, 'Debian'],
   [/rhel|fedora|centos/, 'RedHat'],
   [/suse/, 'Suse'],
@@ -72,7 +75,7 @@ const FAMILIES: readonly (readonly [RegExp, string])[] = [
   [/arch/, 'Archlinux'],
 ];
 
-const NAMES: Readonly<Record<string, string>> = {
+const DISTRIBUTION_NAMES: Readonly<Record<string, string>> = {
   debian: 'Debian',
   ubuntu: 'Ubuntu',
   fedora: 'Fedora',
@@ -86,8 +89,8 @@ const NAMES: Readonly<Record<string, string>> = {
   'opensuse-leap': 'openSUSE Leap',
 };
 
-export function parseFacts(printed: string): Variables {
-  const [head = '', os = '', route = '', addresses = ''] = printed.split(/^==\w+\n/m);
+export function parseFacts(output: string): Variables {
+  const [head = '', os = '', route = '', addresses = ''] = output.split(/^==\w+\n/m);
   const [names = '', fqdn = '', processors, memory, date = '', packages = '', services] = head.trim().split('\n');
   const [system, nodename = '', kernel, machine] = names.split(' ');
   const [iso = '', epoch = ''] = date.split(' ');
@@ -107,44 +110,44 @@ export function parseFacts(printed: string): Variables {
     ansible_service_mgr: services,
     ansible_user_id: 'root',
     ansible_date_time: { date: iso.slice(0, 10), time: iso.slice(11, 19), epoch, iso8601: iso, year: iso.slice(0, 4) },
-    ...distributionOf(os),
-    ...networkOf(route, addresses),
+    ...parseDistribution(os),
+    ...parseNetwork(route, addresses),
   };
 }
 
-function distributionOf(text: string): Variables {
+function parseDistribution(text: string): Variables {
   const os = new Map([...text.matchAll(/^(\w+)="?([^"\n]*)"?$/gm)].map(([, key = '', value = '']) => [key, value]));
   const id = os.get('ID') ?? '';
   const version = os.get('VERSION_ID') ?? '';
   const all = `${id} ${os.get('ID_LIKE') ?? ''}`;
   return {
-    ansible_distribution: NAMES[id] ?? os.get('NAME') ?? 'Linux',
+    ansible_distribution: DISTRIBUTION_NAMES[id] ?? os.get('NAME') ?? 'Linux',
     ansible_distribution_version: version,
     ansible_distribution_major_version: version.split('.')[0],
     ansible_distribution_release: os.get('VERSION_CODENAME') ?? 'NA',
-    ansible_os_family: FAMILIES.find(([pattern]) => pattern.test(all))?.[1] ?? NAMES[id] ?? id,
+    ansible_os_family: OS_FAMILIES.find(([pattern]) => pattern.test(all))?.[1] ?? DISTRIBUTION_NAMES[id] ?? id,
   };
 }
 
-function networkOf(route: string, text: string): Variables {
+function parseNetwork(route: string, text: string): Variables {
   const addresses = [...text.matchAll(/^\d+: (\S+?)(?:@\S+)? +(inet6?) ([\da-f.:]+)\/(\d+)/gm)].map(
     ([, name = '', family, address = '', length]) => ({ name, family, address, prefix: Number(length) }),
   );
-  const four = addresses.filter(({ family, address }) => family === 'inet' && !address.startsWith('127.'));
+  const ipv4Addresses = addresses.filter(({ family, address }) => family === 'inet' && !address.startsWith('127.'));
   const [, gateway, name] = /^default(?: via (\S+))?.*? dev (\S+)/m.exec(route) ?? [];
-  const main = four.find((one) => one.name === name);
-  const interfaces = [...new Set(addresses.map((one) => one.name))];
-  const own = interfaces.map((device) => {
-    const first = addresses.find((one) => one.name === device && one.family === 'inet');
+  const main = ipv4Addresses.find((candidate) => candidate.name === name);
+  const interfaces = [...new Set(addresses.map((address) => address.name))];
+  const interfaceFacts = interfaces.map((device) => {
+    const first = addresses.find((address) => address.name === device && address.family === 'inet');
     const ipv4 = first === undefined ? {} : { ipv4: { address: first.address, prefix: String(first.prefix) } };
     return [`ansible_${device.replaceAll(/[-.:]/g, '_')}`, { device, ...ipv4 }] as const;
   });
   return {
-    ...Object.fromEntries(own),
+    ...Object.fromEntries(interfaceFacts),
     ansible_interfaces: interfaces,
-    ansible_all_ipv4_addresses: four.map(({ address }) => address),
-    ansible_all_ipv6_addresses: addresses.flatMap((one) =>
-      one.family === 'inet6' && one.address !== '::1' ? one.address : [],
+    ansible_all_ipv4_addresses: ipv4Addresses.map(({ address }) => address),
+    ansible_all_ipv6_addresses: addresses.flatMap((address) =>
+      address.family === 'inet6' && address.address !== '::1' ? address.address : [],
     ),
     ansible_default_ipv4:
       main === undefined ? {} : { address: main.address, interface: name, gateway, prefix: String(main.prefix) },

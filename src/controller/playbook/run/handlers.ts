@@ -2,43 +2,45 @@
  * Handlers run in the order in which they stand, once a host, behind each section of a play. What was notified and could not run
  * is written down on the host (notes.ts), and runs with the next play that has it.
  */
-import type { Item, Task } from '../definition/playbook.ts';
-import { type HostState, isIn } from './host-state.ts';
-import { forgetStep } from './pending-handlers.ts';
-import type { Stage } from './run-context.ts';
-import { send } from './send-steps.ts';
-import { runAlone } from './standalone-tasks.ts';
-import { nameFor } from './task-names.ts';
-import { isAlone, runSegment } from './task-segments.ts';
+import type { PlayItem, Task } from '../definition/playbook.ts';
+import { type HostState, isActive } from './host-state.ts';
+import { buildClearHandlersStep } from './pending-handlers.ts';
+import type { PlayBatch } from './run-context.ts';
+import { sendSteps } from './send-steps.ts';
+import { runStandaloneTask } from './standalone-tasks.ts';
+import { resolveTaskName } from './task-names.ts';
+import { isStandalone, runSegment } from './task-segments.ts';
 
-export async function flushHandlers(stage: Stage, hosts: readonly HostState[]): Promise<void> {
+export async function flushHandlers(stage: PlayBatch, hosts: readonly HostState[]): Promise<void> {
   const { play, run } = stage;
-  const handlers = play.handlers.flatMap(tasksIn);
+  const handlers = play.handlers.flatMap(collectTasks);
   const called = new Map<HostState, Set<string>>();
   for (const handler of handlers) {
-    const names = (state: HostState) => [nameFor(stage, state, handler), ...handler.listen];
-    const meant = hosts.filter(
-      (state) => isIn(state) && names(state).some((name) => state.notified.has(name) || state.leftover.has(name)),
+    const names = (state: HostState) => [resolveTaskName(stage, state, handler), ...handler.listen];
+    const notifiedHosts = hosts.filter(
+      (state) =>
+        isActive(state) && names(state).some((name) => state.notified.has(name) || state.pendingHandlers.has(name)),
     );
-    if (meant.length === 0 || run.options.stopping()) continue;
-    if (isAlone(handler)) await runAlone(stage, meant, handler, true);
-    else await runSegment(stage, meant, [handler], true);
-    for (const state of meant.filter(isIn)) called.set(state, new Set([...(called.get(state) ?? []), ...names(state)]));
+    if (notifiedHosts.length === 0 || run.options.stopping()) continue;
+    if (isStandalone(handler)) await runStandaloneTask(stage, notifiedHosts, handler, true);
+    else await runSegment(stage, notifiedHosts, [handler], true);
+    for (const state of notifiedHosts.filter(isActive))
+      called.set(state, new Set([...(called.get(state) ?? []), ...names(state)]));
   }
-  await Promise.all([...called].map(([state, names]) => forget(stage, state, names)));
+  await Promise.all([...called].map(([state, names]) => clearNotifications(stage, state, names)));
 }
 
-async function forget({ run }: Stage, state: HostState, names: ReadonlySet<string>): Promise<void> {
-  const done = [...names].filter((name) => state.notified.has(name) || state.leftover.has(name));
+async function clearNotifications({ run }: PlayBatch, state: HostState, names: ReadonlySet<string>): Promise<void> {
+  const done = [...names].filter((name) => state.notified.has(name) || state.pendingHandlers.has(name));
   for (const name of done) {
     state.notified.delete(name);
-    state.leftover.delete(name);
+    state.pendingHandlers.delete(name);
   }
   // A note that stays only makes the handler run once more.
-  if (!run.options.check) await send(run.options, state, [forgetStep(done)]).catch(() => undefined);
+  if (!run.options.check) await sendSteps(run.options, state, [buildClearHandlersStep(done)]).catch(() => undefined);
 }
 
-function tasksIn(item: Item): Task[] {
+function collectTasks(item: PlayItem): Task[] {
   if (item.kind === 'task') return [item];
-  return item.kind === 'block' ? item.block.flatMap(tasksIn) : [];
+  return item.kind === 'block' ? item.block.flatMap(collectTasks) : [];
 }

@@ -4,7 +4,7 @@ import type { HostFailure } from '../../cluster/failure.ts';
 import type { Connection, HostConnection } from '../../transport/ssh/connection.ts';
 import type { ModuleResult } from '../definition/module.ts';
 import type { Variables } from '../definition/playbook.ts';
-import type { Counts } from './play-events.ts';
+import type { RecapCounts } from './play-events.ts';
 
 /** As inventory or topology describe it. */
 export interface PlayHost {
@@ -21,9 +21,9 @@ export interface HostState {
   /** null: not gathered. */
   facts: Variables | null;
   /** Of set_fact and register: never taken for templates. */
-  readonly known: Map<string, unknown>;
+  readonly registered: Map<string, unknown>;
   /** Variables that dynamic includes have given, innermost last. */
-  readonly frames: Variables[];
+  readonly includeVars: Variables[];
   /** Names of results that are on their way. */
   readonly pending: Set<string>;
   /** failed and unreachable are out of the run; ended: out of this play, by meta. */
@@ -41,31 +41,31 @@ export interface HostState {
   } | null;
   readonly notified: Set<string>;
   /** Handlers that an earlier run was to call there, and did not. */
-  readonly leftover: Set<string>;
-  readonly counts: Counts;
+  readonly pendingHandlers: Set<string>;
+  readonly counts: RecapCounts;
 }
 
-export function hostState(host: PlayHost): HostState {
+export function createHostState(host: PlayHost): HostState {
   return {
     host,
     connection: null,
     facts: null,
-    known: new Map(),
-    frames: [],
+    registered: new Map(),
+    includeVars: [],
     pending: new Set(),
     status: 'ok',
     isHalted: false,
     failure: null,
     notified: new Set(),
-    leftover: new Set(),
+    pendingHandlers: new Set(),
     counts: { ok: 0, changed: 0, unreachable: 0, failed: 0, skipped: 0, rescued: 0, ignored: 0 },
   };
 }
 
-export function isIn({ status }: HostState): boolean {
+export function isActive({ status }: HostState): boolean {
   return status === 'ok';
 }
 
-export function isOut({ status }: HostState): boolean {
+export function hasFailed({ status }: HostState): boolean {
   return status === 'failed' || status === 'unreachable';
 }

@@ -2,60 +2,60 @@
  * Tells results in the order of the tasks although hosts run ahead of each other: what belongs to a later task is held back until
  * every host is past the earlier one.
  */
-import type { Place } from '../definition/playbook.ts';
+import type { SourcePosition } from '../definition/playbook.ts';
 import type { PlayEvent } from './play-events.ts';
 
-export interface Headline {
+export interface TaskHeader {
   readonly name: string;
   readonly handler: boolean;
-  readonly place: Place;
+  readonly place: SourcePosition;
 }
 
-export class Board {
-  readonly #headlines: readonly Headline[];
+export class OrderedReporter {
+  readonly #headers: readonly TaskHeader[];
   readonly #emit: (event: PlayEvent) => void;
-  readonly #held: PlayEvent[][];
+  readonly #buffered: PlayEvent[][];
   /** Host → the task that it is at. */
   readonly #positions: Map<string, number>;
-  #now = -1;
+  #current = -1;
 
-  constructor(headlines: readonly Headline[], hosts: readonly string[], emit: (event: PlayEvent) => void) {
-    this.#headlines = headlines;
+  constructor(headers: readonly TaskHeader[], hosts: readonly string[], emit: (event: PlayEvent) => void) {
+    this.#headers = headers;
     this.#emit = emit;
-    this.#held = headlines.map(() => []);
+    this.#buffered = headers.map(() => []);
     this.#positions = new Map(hosts.map((host) => [host, 0]));
-    this.#advance();
+    this.#flush();
   }
 
-  nameOf(task: number): string {
-    return this.#headlines[task]?.name ?? '';
+  getTaskName(task: number): string {
+    return this.#headers[task]?.name ?? '';
   }
 
-  tell(task: number, event: PlayEvent): void {
-    if (task <= this.#now) this.#emit(event);
-    else this.#held[task]?.push(event);
+  report(task: number, event: PlayEvent): void {
+    if (task <= this.#current) this.#emit(event);
+    else this.#buffered[task]?.push(event);
   }
 
   /** The host is done with the tasks before this one. */
-  pass(host: string, task: number): void {
+  advanceHost(host: string, task: number): void {
     this.#positions.set(host, task);
-    this.#advance();
+    this.#flush();
   }
 
   /** The host goes no further. */
-  leave(host: string): void {
-    this.pass(host, this.#headlines.length);
+  finishHost(host: string): void {
+    this.advanceHost(host, this.#headers.length);
   }
 
-  #advance(): void {
-    const slowest = Math.min(...this.#positions.values(), this.#headlines.length - 1);
-    while (this.#now < slowest) {
-      this.#now += 1;
-      const headline = this.#headlines[this.#now];
-      if (headline === undefined) return;
-      const { name, handler, place } = headline;
+  #flush(): void {
+    const slowest = Math.min(...this.#positions.values(), this.#headers.length - 1);
+    while (this.#current < slowest) {
+      this.#current += 1;
+      const header = this.#headers[this.#current];
+      if (header === undefined) return;
+      const { name, handler, place } = header;
       this.#emit({ type: 'task', name, handler, place: `${place.file}:${place.line}` });
-      for (const event of this.#held[this.#now] ?? []) this.#emit(event);
+      for (const event of this.#buffered[this.#current] ?? []) this.#emit(event);
     }
   }
 }

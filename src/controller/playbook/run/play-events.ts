@@ -2,7 +2,7 @@
 import type { ModuleResult } from '../definition/module.ts';
 
 /** ignored: failed, and the playbook says to go on. */
-export type Status = 'ok' | 'changed' | 'skipped' | 'failed' | 'ignored' | 'unreachable';
+export type TaskStatus = 'ok' | 'changed' | 'skipped' | 'failed' | 'ignored' | 'unreachable';
 
 export type PlayEvent =
   | { readonly type: 'play'; readonly name: string; readonly hosts: readonly string[] }
@@ -11,7 +11,7 @@ export type PlayEvent =
       readonly type: 'result';
       readonly host: string;
       readonly task: string;
-      readonly status: Status;
+      readonly status: TaskStatus;
       /** Of a loop: one item's result; the whole task's has none. */
       readonly item?: string;
       /** null: the task says no_log. */
@@ -23,7 +23,7 @@ export type PlayEvent =
   | { readonly type: 'note'; readonly text: string };
 
 /** What is counted for PLAY RECAP. */
-export interface Counts {
+export interface RecapCounts {
   ok: number;
   changed: number;
   unreachable: number;

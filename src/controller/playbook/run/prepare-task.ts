@@ -3,34 +3,41 @@
  * ({@link NotYet}) is prepared again later.
  */
 import type { Step } from '../../transport/shell/step.ts';
-import { coerce } from '../definition/coerce-argument.ts';
+import { coerceArgument } from '../definition/coerce-argument.ts';
 import type { HostModule, ModuleResult, TaskContext } from '../definition/module.ts';
-import type { Argument } from '../definition/module-argument.ts';
-import type { Condition, Loop, Place, Task, Variables } from '../definition/playbook.ts';
-import { taskStep } from '../host-scripts/task-step.ts';
+import type { ModuleArgument } from '../definition/module-argument.ts';
+import type { Condition, Loop, SourcePosition, Task, Variables } from '../definition/playbook.ts';
+import { buildTaskStep } from '../host-scripts/task-step.ts';
 import type { Scope } from '../jinja/evaluate.ts';
-import { isDict, repr, textOf } from '../jinja/python-values.ts';
-import { evaluated, flagOf, holds, isMissing, rendered, templated } from '../jinja/template.ts';
+import { isDict, repr, toText } from '../jinja/python-values.ts';
+import {
+  evaluateCondition,
+  evaluateExpression,
+  evaluateFlag,
+  expandTemplates,
+  isUndefined,
+  renderTemplate,
+} from '../jinja/template.ts';
 import { TemplateError } from '../jinja/template-error.ts';
-import { placeOf, userOf } from './execution-target.ts';
+import { resolveDelegate, resolveTaskUser } from './execution-target.ts';
 import type { HostState } from './host-state.ts';
-import { noteText } from './pending-handlers.ts';
-import type { Stage } from './run-context.ts';
-import { placed, TaskError } from './task-error.ts';
+import { recordPendingHandlers } from './pending-handlers.ts';
+import type { PlayBatch } from './run-context.ts';
+import { TaskError, withPosition } from './task-error.ts';
 import { OMIT } from './template-functions.ts';
-import { scopeFor } from './variable-scope.ts';
+import { createScope } from './variable-scope.ts';
 
 /** One item of a task's loop, or the task itself. */
-export interface Piece {
+export interface Invocation {
   readonly task: Task;
   /** undefined: there is no loop. */
   readonly item?: unknown;
   readonly label: string | null;
-  readonly own: Variables;
+  readonly loopVars: Variables;
   /** Whose connection is used: another's with delegate_to. */
-  readonly at: HostState;
+  readonly executor: HostState;
   readonly scope: Scope;
-  readonly checks: boolean;
+  readonly isCheckMode: boolean;
   readonly context: TaskContext;
   readonly args: Readonly<Record<string, unknown>>;
   /** Known without doing anything: skipped, or wrong already. */
@@ -40,195 +47,213 @@ export interface Piece {
 }
 
 export interface PrepareOptions {
-  readonly isTogether: boolean;
+  readonly areHostsInSync: boolean;
 }
 
 /** @throws NotYet */
-export function preparePieces(stage: Stage, state: HostState, task: Task, { isTogether }: PrepareOptions): Piece[] {
-  const scope = scopeFor(stage, state, { vars: task.settings.vars, isTogether });
-  if (task.loop === null) return [preparePiece(stage, state, task, {}, { isTogether, label: null })];
+export function prepareInvocations(
+  stage: PlayBatch,
+  state: HostState,
+  task: Task,
+  { areHostsInSync }: PrepareOptions,
+): Invocation[] {
+  const scope = createScope(stage, state, { vars: task.settings.vars, areHostsInSync });
+  if (task.loop === null) return [prepareInvocation(stage, state, task, {}, { areHostsInSync, label: null })];
   try {
     // A loop over what is only there if the condition holds: the condition is looked at first, as far as it speaks of no item.
-    const items = itemsOf(task.loop, scope);
+    const items = resolveLoopItems(task.loop, scope);
     return items.map((item, index) => {
-      const own = loopVariables(task.loop as Loop, item, index);
-      return { ...preparePiece(stage, state, task, own, { isTogether, label: undefined }), item };
+      const loopVars = buildLoopVariables(task.loop as Loop, item, index);
+      return { ...prepareInvocation(stage, state, task, loopVars, { areHostsInSync, label: undefined }), item };
     });
   } catch (error) {
     if (!(error instanceof TemplateError || error instanceof TaskError)) throw error;
-    const none = emptyPiece(stage, state, task, { scope, own: {}, label: null });
-    if (isSkippedAnyway(task, scope)) return [{ ...none, result: SKIPPED }];
-    return [{ ...none, result: failed(placed(task.loop.place, error.message)) }];
+    const none = createInvocation(stage, state, task, { scope, loopVars: {}, label: null });
+    if (isSkippedWithoutItem(task, scope)) return [{ ...none, result: SKIPPED }];
+    return [{ ...none, result: failedResult(withPosition(task.loop.place, error.message)) }];
   }
 }
 
 export const SKIPPED: ModuleResult = { changed: false, skipped: true, skip_reason: 'Conditional result was False' };
 
-function isSkippedAnyway({ settings }: Task, scope: Scope): boolean {
+function isSkippedWithoutItem({ settings }: Task, scope: Scope): boolean {
   try {
-    return settings.when.some(({ expression }) => !holds(expression, scope));
+    return settings.when.some(({ expression }) => !evaluateCondition(expression, scope));
   } catch {
     return false;
   }
 }
 
-export function loopVariables({ variable, indexVariable }: Loop, item: unknown, index: number): Variables {
-  const own = { [variable]: item, ansible_loop_var: variable, ansible_index_var: indexVariable };
-  return indexVariable === null ? own : { ...own, [indexVariable]: index };
+export function buildLoopVariables({ variable, indexVariable }: Loop, item: unknown, index: number): Variables {
+  const loopVars = { [variable]: item, ansible_loop_var: variable, ansible_index_var: indexVariable };
+  return indexVariable === null ? loopVars : { ...loopVars, [indexVariable]: index };
 }
 
 /** @throws TemplateError, TaskError */
-export function itemsOf({ over, flat }: Loop, scope: Scope): readonly unknown[] {
-  const value = templated(over, scope);
-  if (isMissing(value)) throw new TaskError(`${value.name} is not defined`);
+export function resolveLoopItems({ over, flat }: Loop, scope: Scope): readonly unknown[] {
+  const value = expandTemplates(over, scope);
+  if (isUndefined(value)) throw new TaskError(`${value.name} is not defined`);
   const items = flat && !Array.isArray(value) ? [value] : value;
   if (isDict(items)) return Object.entries(items).map(([key, one]) => ({ key, value: one }));
   if (!Array.isArray(items)) throw new TaskError(`a loop goes over a list, and this is ${repr(items)}`);
-  const missing = items.find(isMissing);
+  const missing = items.find(isUndefined);
   if (missing !== undefined) throw new TaskError(`${missing.name} is not defined`);
   return flat ? items.flat() : items;
 }
 
-function preparePiece(
-  stage: Stage,
+function prepareInvocation(
+  stage: PlayBatch,
   state: HostState,
   task: Task,
-  own: Variables,
-  { isTogether, label }: { isTogether: boolean; label: null | undefined },
-): Piece {
-  const scope = scopeFor(stage, state, { vars: task.settings.vars, own, isTogether });
-  const named = label === null ? null : labelOf(task.loop, own, scope);
-  const unplaced = emptyPiece(stage, state, task, { scope, own, label: named });
-  let empty = unplaced;
+  loopVars: Variables,
+  { areHostsInSync, label }: { areHostsInSync: boolean; label: null | undefined },
+): Invocation {
+  const scope = createScope(stage, state, { vars: task.settings.vars, loopVars, areHostsInSync });
+  const named = label === null ? null : formatItemLabel(task.loop, loopVars, scope);
+  const initial = createInvocation(stage, state, task, { scope, loopVars, label: named });
+  let invocation = initial;
   try {
-    if (!areMet(task.settings.when, scope)) return { ...unplaced, result: SKIPPED };
-    empty = { ...unplaced, at: placeOf(stage, state, task, scope) };
-    const { args, others } = argumentsOf(task, scope);
-    const context = { ...empty.context, others };
-    if (task.module.kind !== 'host') return { ...empty, args, context };
-    return { ...empty, args, context, ...stepOf(stage, task, args, { ...empty, context }) };
+    if (!areConditionsMet(task.settings.when, scope)) return { ...initial, result: SKIPPED };
+    invocation = { ...initial, executor: resolveDelegate(stage, state, task, scope) };
+    const { args, others } = resolveArguments(task, scope);
+    const context = { ...invocation.context, others };
+    if (task.module.kind !== 'host') return { ...invocation, args, context };
+    return { ...invocation, args, context, ...buildStep(stage, task, args, { ...invocation, context }) };
   } catch (error) {
-    if (error instanceof TemplateError) return { ...empty, result: failed(placed(task.place, error.message)) };
-    if (error instanceof TaskError) return { ...empty, result: failed(error.message) };
+    if (error instanceof TemplateError)
+      return { ...invocation, result: failedResult(withPosition(task.place, error.message)) };
+    if (error instanceof TaskError) return { ...invocation, result: failedResult(error.message) };
     throw error;
   }
 }
 
-type Bound = Pick<Piece, 'scope' | 'own' | 'label'>;
+type LoopBinding = Pick<Invocation, 'scope' | 'loopVars' | 'label'>;
 
-function emptyPiece(stage: Stage, at: HostState, task: Task, { scope, own, label }: Bound): Piece {
+function createInvocation(
+  stage: PlayBatch,
+  at: HostState,
+  task: Task,
+  { scope, loopVars, label }: LoopBinding,
+): Invocation {
   const { settings } = task;
   const { options } = stage.run;
-  const checks = settings.checkMode === undefined ? options.check : flagOf(settings.checkMode, scope);
-  const diff = settings.diff === undefined ? options.diff : flagOf(settings.diff, scope);
+  const isCheckMode = settings.checkMode === undefined ? options.check : evaluateFlag(settings.checkMode, scope);
+  const diff = settings.diff === undefined ? options.diff : evaluateFlag(settings.diff, scope);
   const context: TaskContext = {
-    check: checks,
+    check: isCheckMode,
     diff,
     others: {},
     evaluate: (expression) => {
-      const value = evaluated(expression, scope);
-      return isMissing(value) ? 'VARIABLE IS NOT DEFINED!' : value;
+      const value = evaluateExpression(expression, scope);
+      return isUndefined(value) ? 'VARIABLE IS NOT DEFINED!' : value;
     },
-    render: (template, how) =>
-      how === undefined ? textOf(templated(template, scope)) : rendered(template, scope, how),
+    render: (template, renderOptions) =>
+      renderOptions === undefined
+        ? toText(expandTemplates(template, scope))
+        : renderTemplate(template, scope, renderOptions),
   };
-  return { task, label, own, at, scope, checks, context, args: {}, result: null, step: null };
+  return { task, label, loopVars, executor: at, scope, isCheckMode, context, args: {}, result: null, step: null };
 }
 
-function labelOf(loop: Loop | null, own: Variables, scope: Scope): string {
-  const item = loop === null ? null : own[loop.variable];
+function formatItemLabel(loop: Loop | null, loopVars: Variables, scope: Scope): string {
+  const item = loop === null ? null : loopVars[loop.variable];
   try {
-    return textOf(loop?.label === undefined ? item : templated(loop.label, scope));
+    return toText(loop?.label === undefined ? item : expandTemplates(loop.label, scope));
   } catch {
-    return textOf(item);
+    return toText(item);
   }
 }
 
-export function areMet(conditions: readonly Condition[], scope: Scope): boolean {
+export function areConditionsMet(conditions: readonly Condition[], scope: Scope): boolean {
   return conditions.every(({ expression, place }) => {
     try {
-      return holds(expression, scope);
+      return evaluateCondition(expression, scope);
     } catch (error) {
-      if (error instanceof TemplateError) throw new TaskError(placed(place, `${error.message} (in '${expression}')`));
+      if (error instanceof TemplateError)
+        throw new TaskError(withPosition(place, `${error.message} (in '${expression}')`));
       throw error;
     }
   });
 }
 
-export function failed(msg: string): ModuleResult {
+export function failedResult(msg: string): ModuleResult {
   return { changed: false, failed: true, msg };
 }
 
 /** The arguments as the module's table types them, and what is beside it. */
-function argumentsOf({ module, args }: Task, scope: Scope) {
+function resolveArguments({ module, args }: Task, scope: Scope) {
   const values: Record<string, unknown> = {};
   const others: Record<string, unknown> = {};
   for (const [name, argument] of Object.entries(module.arguments)) values[name] = argument.default;
   for (const [name, written] of args) {
     const argument = Object.hasOwn(module.arguments, name) ? module.arguments[name] : undefined;
-    const value = argument?.type === 'expressions' ? written.value : argumentValue(written.value, written.place, scope);
+    const value =
+      argument?.type === 'expressions' ? written.value : expandArgument(written.value, written.place, scope);
     if (value === OMIT || (value === null && argument?.type !== 'raw')) continue;
     if (argument === undefined) others[name] = value;
-    else values[name] = typed(name, argument, value, written.place);
+    else values[name] = coerceOrThrow(name, argument, value, written.place);
   }
   return { args: values, others };
 }
 
-function typed(name: string, argument: Argument, value: unknown, place: Place): unknown {
-  const coerced = coerce(argument, value);
+function coerceOrThrow(name: string, argument: ModuleArgument, value: unknown, place: SourcePosition): unknown {
+  const coerced = coerceArgument(argument, value);
   if ('value' in coerced) return coerced.value;
-  throw new TaskError(placed(place, `${name} is ${repr(value)}; expected ${coerced.expected}`));
+  throw new TaskError(withPosition(place, `${name} is ${repr(value)}; expected ${coerced.expected}`));
 }
 
-function argumentValue(value: unknown, place: Place, scope: Scope): unknown {
+function expandArgument(value: unknown, place: SourcePosition, scope: Scope): unknown {
   try {
-    const result = templated(value, scope);
-    if (isMissing(result)) throw new TemplateError(`${result.name} is not defined`);
+    const result = expandTemplates(value, scope);
+    if (isUndefined(result)) throw new TemplateError(`${result.name} is not defined`);
     return result;
   } catch (error) {
-    if (error instanceof TemplateError) throw new TaskError(placed(place, error.message));
+    if (error instanceof TemplateError) throw new TaskError(withPosition(place, error.message));
     throw error;
   }
 }
 
-function stepOf(
-  stage: Stage,
+function buildStep(
+  stage: PlayBatch,
   task: Task,
   args: Readonly<Record<string, unknown>>,
-  { at, scope, checks, context }: Pick<Piece, 'at' | 'scope' | 'checks' | 'context'>,
-): Pick<Piece, 'step' | 'result'> {
+  { executor, scope, isCheckMode, context }: Pick<Invocation, 'executor' | 'scope' | 'isCheckMode' | 'context'>,
+): Pick<Invocation, 'step' | 'result'> {
   const module = task.module as HostModule;
-  const text = module.step(args as never, hostContext(stage, module, args, context));
-  if (typeof text === 'string') return { step: null, result: failed(text) };
-  const environment = task.settings.environment.map((one) => templated(one, scope)).filter(isDict);
-  const odd = environment.flatMap((one) => Object.keys(one)).find((name) => !/^[A-Za-z_]\w*$/.test(name));
-  if (odd !== undefined) throw new TaskError(placed(task.place, `environment: '${odd}' is no name of a variable`));
+  const text = module.step(args as never, createHostContext(stage, module, args, context));
+  if (typeof text === 'string') return { step: null, result: failedResult(text) };
+  const environment = task.settings.environment.map((item) => expandTemplates(item, scope)).filter(isDict);
+  const invalidName = environment.flatMap((item) => Object.keys(item)).find((name) => !/^[A-Za-z_]\w*$/.test(name));
+  if (invalidName !== undefined)
+    throw new TaskError(withPosition(task.place, `environment: '${invalidName}' is no name of a variable`));
   const setting = {
     name: task.name ?? task.moduleName,
-    check: checks,
+    check: isCheckMode,
     diff: context.diff,
-    user: userOf(task.settings, at, scope),
+    user: resolveTaskUser(task.settings, executor, scope),
     // It would call the handler there.
-    note: task.settings.delegateTo === undefined ? noteOf(task, scope) : null,
+    note: task.settings.delegateTo === undefined ? buildHandlerRecord(task, scope) : null,
     environment: Object.fromEntries(
-      environment.flatMap((one) => Object.entries(one).map(([key, value]) => [key, textOf(value)])),
+      environment.flatMap((item) => Object.entries(item).map(([key, value]) => [key, toText(value)])),
     ),
   };
-  return { step: taskStep(text, setting), result: null };
+  return { step: buildTaskStep(text, setting), result: null };
 }
 
 /** What is no command of the playbook's own says by itself when it changes something. */
-function noteOf(task: Task, scope: Scope) {
-  const names = task.notify.map((one) => textOf(templated(one, scope)));
-  return names.length === 0 ? null : { text: noteText(names), isEarly: (task.module as HostModule).apart !== true };
+function buildHandlerRecord(task: Task, scope: Scope) {
+  const names = task.notify.map((item) => toText(expandTemplates(item, scope)));
+  return names.length === 0
+    ? null
+    : { text: recordPendingHandlers(names), isEarly: (task.module as HostModule).hostLocal !== true };
 }
 
-export function hostContext(stage: Stage, module: HostModule, args: unknown, context: TaskContext) {
+export function createHostContext(stage: PlayBatch, module: HostModule, args: unknown, context: TaskContext) {
   const wanted = module.files?.(args as never) ?? [];
   return {
     ...context,
     file: (name: string) => {
-      const folders = wanted.filter((one) => one.name === name).map(({ folder }) => folder);
+      const folders = wanted.filter((candidate) => candidate.name === name).map(({ folder }) => folder);
       try {
         return stage.run.options.localFile(name, folders);
       } catch (error) {

@@ -1,6 +1,6 @@
 /** What all parts of a run share. */
 import type { Connect } from '../../transport/ssh/connection.ts';
-import type { Cluster } from '../definition/cluster-operations.ts';
+import type { ClusterOperations } from '../definition/cluster-operations.ts';
 import type { LocalFile } from '../definition/module.ts';
 import type { Play, Playbook, Variables } from '../definition/playbook.ts';
 import type { HostState } from './host-state.ts';
@@ -22,7 +22,7 @@ export interface PlayOptions {
   /** Nothing new is begun. */
   readonly stopping: () => boolean;
   /** null: there is no topology. */
-  readonly cluster: Cluster | null;
+  readonly cluster: ClusterOperations | null;
   /** A file beside the playbook. @throws Error in one sentence */
   readonly localFile: (name: string, folders: readonly string[]) => LocalFile;
   /** Answers of vars_prompt. */
@@ -30,7 +30,7 @@ export interface PlayOptions {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-export interface Run {
+export interface PlaybookRun {
   readonly options: PlayOptions;
   readonly playbook: Playbook;
   /** All hosts that there are, in order. */
@@ -41,8 +41,8 @@ export interface Run {
 }
 
 /** One play, for one batch of its hosts. */
-export interface Stage {
-  readonly run: Run;
+export interface PlayBatch {
+  readonly run: PlaybookRun;
   readonly play: Play;
   /** Below the tasks' own and vars_files: answers and vars. */
   readonly vars: readonly Variables[];

@@ -3,16 +3,16 @@ import type { Step, StepResult } from '../../transport/shell/step.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 import { FUNCTIONS_STEP } from '../host-scripts/task-step.ts';
 import type { HostState } from './host-state.ts';
-import { NOTES_STEP } from './pending-handlers.ts';
+import { READ_PENDING_HANDLERS_STEP } from './pending-handlers.ts';
 import type { PlayOptions } from './run-context.ts';
 
 /** For a package upgrade over a slow line; a connection that is lost is noticed by itself, after 25 s. */
 export const STEP_TIMEOUT_MS = 1_800_000;
-const OPENING = [FUNCTIONS_STEP, NOTES_STEP];
+const SETUP_STEPS = [FUNCTIONS_STEP, READ_PENDING_HANDLERS_STEP];
 
-const opened = new WeakSet<Connection>();
+const initialized = new WeakSet<Connection>();
 
-type Needs = Pick<PlayOptions, 'connect' | 'signal'>;
+type ConnectOptions = Pick<PlayOptions, 'connect' | 'signal'>;
 
 export interface SendOptions {
   readonly timeoutMs?: number;
@@ -20,34 +20,35 @@ export interface SendOptions {
 }
 
 /** Steps in one round trip, up to the first that fails. @throws ConnectionFailure */
-export async function send(
-  { connect, signal }: Needs,
+export async function sendSteps(
+  { connect, signal }: ConnectOptions,
   state: HostState,
   steps: readonly Step[],
   { timeoutMs = STEP_TIMEOUT_MS, onStep }: SendOptions = {},
 ): Promise<readonly StepResult[]> {
   state.connection ??= connect(state.host.connection, { signal });
   const connection = await state.connection;
-  const before = opened.has(connection) ? [] : OPENING;
-  opened.add(connection);
+  const before = initialized.has(connection) ? [] : SETUP_STEPS;
+  initialized.add(connection);
   const { steps: results } = await connection.runScript([...before, ...steps], {
     signal,
     timeoutMs,
     onStep: (result, index) => {
       if (index >= before.length) onStep?.(result, index - before.length);
-      else if (before[index] === NOTES_STEP) for (const name of linesOf(result.stdout)) state.leftover.add(name);
+      else if (before[index] === READ_PENDING_HANDLERS_STEP)
+        for (const name of splitLines(result.stdout)) state.pendingHandlers.add(name);
     },
   });
   return results.slice(before.length);
 }
 
-function linesOf(text: string): string[] {
+function splitLines(text: string): string[] {
   return text.split('\n').filter((line) => line !== '');
 }
 
 /** Ends the connection; the next script makes a new one. */
-export async function hangUp(state: HostState): Promise<void> {
+export async function disconnect(state: HostState): Promise<void> {
   const { connection } = state;
   state.connection = null;
-  await connection?.then((one) => one.close()).catch(() => undefined);
+  await connection?.then((item) => item.close()).catch(() => undefined);
 }

@@ -1,18 +1,18 @@
 /** Tasks that are not each host's own: run_once, delegate_to, and the modules that work on the whole cluster. */
-import { failureOf } from '../../cluster/failure.ts';
-import { type ClusterModule, type ModuleResult, OWN_CODES } from '../definition/module.ts';
+import { toHostFailure } from '../../cluster/failure.ts';
+import { type ClusterModule, MODULE_EXIT_CODES, type ModuleResult } from '../definition/module.ts';
 import type { Task } from '../definition/playbook.ts';
-import { flagOf } from '../jinja/template.ts';
-import { type Prepared, perform, type Tell } from './execute-tasks.ts';
+import { evaluateFlag } from '../jinja/template.ts';
+import { executeTasks, type PreparedTask, type ReportResult } from './execute-tasks.ts';
 import type { HostState } from './host-state.ts';
-import { Board } from './ordered-reporter.ts';
-import { failed, type Piece, preparePieces } from './prepare-task.ts';
-import type { Stage } from './run-context.ts';
-import { shownName } from './task-names.ts';
-import { scopeFor } from './variable-scope.ts';
+import { OrderedReporter } from './ordered-reporter.ts';
+import { failedResult, type Invocation, prepareInvocations } from './prepare-task.ts';
+import type { PlayBatch } from './run-context.ts';
+import { getDisplayName } from './task-names.ts';
+import { createScope } from './variable-scope.ts';
 
-export async function runAlone(
-  stage: Stage,
+export async function runStandaloneTask(
+  stage: PlayBatch,
   hosts: readonly HostState[],
   task: Task,
   isHandler = false,
@@ -20,78 +20,83 @@ export async function runAlone(
   const [first] = hosts;
   if (first === undefined) return;
   const isOnce =
-    task.module.once ?? flagOf(task.settings.runOnce, scopeFor(stage, first, { vars: task.settings.vars }));
-  const own = isOnce ? [first] : hosts;
+    task.module.once ?? evaluateFlag(task.settings.runOnce, createScope(stage, first, { vars: task.settings.vars }));
+  const runners = isOnce ? [first] : hosts;
   const { emit } = stage.run.options;
-  const name = shownName(stage, hosts, task);
-  const board = new Board(
+  const name = getDisplayName(stage, hosts, task);
+  const reporter = new OrderedReporter(
     [{ name, handler: isHandler, place: task.place }],
-    own.map(({ host }) => host.name),
+    runners.map(({ host }) => host.name),
     emit,
   );
-  const tellOf =
-    ({ host }: HostState): Tell =>
+  const createReporter =
+    ({ host }: HostState): ReportResult =>
     (_task, status, result, item) => {
-      const told = { type: 'result' as const, host: host.name, task: name, status, result };
-      board.tell(0, item === undefined ? told : { ...told, item });
+      const event = { type: 'result' as const, host: host.name, task: name, status, result };
+      reporter.report(0, item === undefined ? event : { ...event, item });
     };
-  if (task.module.kind === 'cluster') await runForCluster(stage, own, task, tellOf);
-  else await Promise.all(own.map((state) => runFor(stage, state, task, tellOf(state))));
-  if (isOnce) share(first, hosts, task);
+  if (task.module.kind === 'cluster') await runForCluster(stage, runners, task, createReporter);
+  else await Promise.all(runners.map((state) => runForHost(stage, state, task, createReporter(state))));
+  if (isOnce) shareResult(first, hosts, task);
 }
 
 /** What one host has found out is known to all; what it failed by, too. */
-function share(first: HostState, hosts: readonly HostState[], { register, module, args }: Task): void {
+function shareResult(first: HostState, hosts: readonly HostState[], { register, module, args }: Task): void {
   const names = [...(register === null ? [] : [register]), ...(module.name === 'set_fact' ? args.keys() : [])];
   for (const state of hosts) {
     if (state === first) continue;
-    for (const name of names) if (first.known.has(name)) state.known.set(name, first.known.get(name));
+    for (const name of names) if (first.registered.has(name)) state.registered.set(name, first.registered.get(name));
     if (first.status !== 'ok') Object.assign(state, { status: first.status, failure: first.failure });
   }
 }
 
-async function runFor(stage: Stage, state: HostState, task: Task, tell: Tell): Promise<void> {
-  const pieces = preparePieces(stage, state, task, { isTogether: true });
-  await perform(stage, state, [{ task, pieces }], { tell });
+async function runForHost(stage: PlayBatch, state: HostState, task: Task, report: ReportResult): Promise<void> {
+  const invocations = prepareInvocations(stage, state, task, { areHostsInSync: true });
+  await executeTasks(stage, state, [{ task, invocations }], { report });
 }
 
 /** All hosts whose condition holds at once, as far as their arguments are the same. */
 async function runForCluster(
-  stage: Stage,
+  stage: PlayBatch,
   hosts: readonly HostState[],
   task: Task,
-  tellOf: (state: HostState) => Tell,
+  createReporter: (state: HostState) => ReportResult,
 ): Promise<void> {
-  const prepared = hosts.map((state) => ({ state, pieces: preparePieces(stage, state, task, { isTogether: true }) }));
-  const asked = prepared.flatMap(({ state, pieces }) =>
-    pieces[0]?.result === null ? [{ state, piece: pieces[0] }] : [],
+  const prepared = hosts.map((state) => ({
+    state,
+    pieces: prepareInvocations(stage, state, task, { areHostsInSync: true }),
+  }));
+  const pending = prepared.flatMap(({ state, pieces: invocations }) =>
+    invocations[0]?.result === null ? [{ state, piece: invocations[0] }] : [],
   );
   const results = new Map<string, ModuleResult>();
-  for (const alike of Map.groupBy(asked, ({ piece }) => JSON.stringify(piece.args)).values())
-    for (const [host, result] of await clusterResults(stage, task, alike)) results.set(host, result);
+  for (const sameArguments of Map.groupBy(pending, ({ piece: invocation }) => JSON.stringify(invocation.args)).values())
+    for (const [host, result] of await runClusterModule(stage, task, sameArguments)) results.set(host, result);
   await Promise.all(
-    prepared.map(({ state, pieces }) => {
-      const missing = failed('nothing was said of this host');
-      const done = pieces
+    prepared.map(({ state, pieces: invocations }) => {
+      const missing = failedResult('nothing was said of this host');
+      const done = invocations
         .slice(0, 1)
-        .map((piece) => ({ ...piece, result: piece.result ?? results.get(state.host.name) ?? missing }));
-      return perform(stage, state, [{ task, pieces: done } satisfies Prepared], { tell: tellOf(state) });
+        .map((invocation) => ({ ...invocation, result: invocation.result ?? results.get(state.host.name) ?? missing }));
+      return executeTasks(stage, state, [{ task, invocations: done } satisfies PreparedTask], {
+        report: createReporter(state),
+      });
     }),
   );
 }
 
-async function clusterResults(
-  stage: Stage,
+async function runClusterModule(
+  stage: PlayBatch,
   { module, loop }: Task,
-  asked: readonly { readonly state: HostState; readonly piece: Piece }[],
+  pending: readonly { readonly state: HostState; readonly piece: Invocation }[],
 ): Promise<ReadonlyMap<string, ModuleResult>> {
-  const [first] = asked;
-  const names = asked.map(({ state }) => state.host.name);
+  const [first] = pending;
+  const names = pending.map(({ state }) => state.host.name);
   const all = (result: ModuleResult) => new Map(names.map((name) => [name, result]));
   const { cluster } = stage.run.options;
   if (first === undefined) return new Map();
-  if (loop !== null) return all(failed(`${module.name} is for all hosts at once and takes no loop`));
-  if (cluster === null) return all(failed(`${module.name} needs the topology: give it by -t`));
+  if (loop !== null) return all(failedResult(`${module.name} is for all hosts at once and takes no loop`));
+  if (cluster === null) return all(failedResult(`${module.name} needs the topology: give it by -t`));
   try {
     return await (module as ClusterModule).run(first.piece.args as never, {
       ...first.piece.context,
@@ -99,8 +104,8 @@ async function clusterResults(
       cluster,
     });
   } catch (error) {
-    const { message, hints } = failureOf(names.join(', '), error);
-    const code = OWN_CODES.find((one) => one === (error as { readonly code?: unknown }).code);
-    return all({ ...failed([message, ...hints].join('. ')), ...(code ? { exit_code: code } : {}) });
+    const { message, hints } = toHostFailure(names.join(', '), error);
+    const code = MODULE_EXIT_CODES.find((candidate) => candidate === (error as { readonly code?: unknown }).code);
+    return all({ ...failedResult([message, ...hints].join('. ')), ...(code ? { exit_code: code } : {}) });
   }
 }

@@ -2,15 +2,15 @@
 import type { PlayOptions } from './run-context.ts';
 
 /** `always` runs unless it is skipped by name; `never` only when one of its tags is asked for. */
-export function isWanted(
+export function isSelectedByTags(
   tags: readonly string[],
-  { tags: asked, skipTags }: Pick<PlayOptions, 'tags' | 'skipTags'>,
+  { tags: requested, skipTags }: Pick<PlayOptions, 'tags' | 'skipTags'>,
 ): boolean {
   const has = (tag: string): boolean =>
     tags.includes(tag) || (tag === 'tagged' && tags.length > 0) || (tag === 'untagged' && tags.length === 0);
   if (skipTags.some((tag) => has(tag) || (tag === 'all' && !tags.includes('always')))) return false;
   if (tags.includes('always') && !tags.includes('never')) return true;
-  const isNamed = (asked ?? []).some((tag) => tag !== 'all' && has(tag));
+  const isNamed = (requested ?? []).some((tag) => tag !== 'all' && has(tag));
   if (tags.includes('never')) return isNamed;
-  return asked === null || asked.includes('all') || isNamed;
+  return requested === null || requested.includes('all') || isNamed;
 }

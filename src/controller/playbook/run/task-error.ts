@@ -1,8 +1,8 @@
-import type { Place } from '../definition/playbook.ts';
+import type { SourcePosition } from '../definition/playbook.ts';
 
 /** Something in the playbook that turned out to be wrong while it ran. */
 export class TaskError extends Error {}
 
-export function placed({ file, line, column }: Place, message: string): string {
+export function withPosition({ file, line, column }: SourcePosition, message: string): string {
   return `${file}:${line}:${column}: ${message}`;
 }

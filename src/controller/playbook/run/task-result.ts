@@ -1,18 +1,22 @@
 /** A module's result → the task's: with changed_when, failed_when, and what `register` keeps. Pure. */
 import type { ModuleResult } from '../definition/module.ts';
 import type { Task } from '../definition/playbook.ts';
-import { areMet, failed, type Piece } from './prepare-task.ts';
+import { areConditionsMet, failedResult, type Invocation } from './prepare-task.ts';
 import { TaskError } from './task-error.ts';
 
 /** @throws nothing: a condition that cannot be judged is a failure of the task. */
-export function judged({ task, scope }: Pick<Piece, 'task' | 'scope'>, raw: ModuleResult): ModuleResult {
-  const result = withLines(raw);
+export function applyResultConditions(
+  { task, scope }: Pick<Invocation, 'task' | 'scope'>,
+  raw: ModuleResult,
+): ModuleResult {
+  const result = addOutputLines(raw);
   if (result.skipped) return result;
   const name = task.register;
-  const own = (key: string): unknown => (key === name || (name === null && key === 'result') ? result : scope(key));
+  const resultScope = (key: string): unknown =>
+    key === name || (name === null && key === 'result') ? result : scope(key);
   try {
-    const hasFailed = task.failedWhen === null ? result.failed : areMet(task.failedWhen, own);
-    const changed = task.changedWhen === null ? result.changed : areMet(task.changedWhen, own);
+    const hasFailed = task.failedWhen === null ? result.failed : areConditionsMet(task.failedWhen, resultScope);
+    const changed = task.changedWhen === null ? result.changed : areConditionsMet(task.changedWhen, resultScope);
     return {
       ...result,
       changed,
@@ -20,23 +24,23 @@ export function judged({ task, scope }: Pick<Piece, 'task' | 'scope'>, raw: Modu
       ...(task.failedWhen ? { failed_when_result: hasFailed } : {}),
     };
   } catch (error) {
-    if (error instanceof TaskError) return { ...result, ...failed(error.message) };
+    if (error instanceof TaskError) return { ...result, ...failedResult(error.message) };
     throw error;
   }
 }
 
-export function isDone({ task, scope }: Pick<Piece, 'task' | 'scope'>, result: ModuleResult): boolean {
+export function isUntilMet({ task, scope }: Pick<Invocation, 'task' | 'scope'>, result: ModuleResult): boolean {
   if (task.until === null || result.skipped) return true;
-  const own = (key: string): unknown => (key === task.register ? result : scope(key));
+  const resultScope = (key: string): unknown => (key === task.register ? result : scope(key));
   try {
-    return areMet(task.until, own);
+    return areConditionsMet(task.until, resultScope);
   } catch (error) {
     if (error instanceof TaskError) return false;
     throw error;
   }
 }
 
-function withLines(result: ModuleResult): ModuleResult {
+function addOutputLines(result: ModuleResult): ModuleResult {
   const lines = (text: unknown) => (typeof text !== 'string' ? undefined : text === '' ? [] : text.split('\n'));
   const [out, err] = [lines(result.stdout), lines(result.stderr)];
   return {
@@ -48,25 +52,28 @@ function withLines(result: ModuleResult): ModuleResult {
 }
 
 /** What a loop's task comes to. */
-export function wholeOf(task: Task, results: readonly (readonly [Piece, ModuleResult])[]): ModuleResult {
+export function combineLoopResults(
+  task: Task,
+  results: readonly (readonly [Invocation, ModuleResult])[],
+): ModuleResult {
   const all = results.map(([, result]) => result);
   if (task.loop === null && all[0] !== undefined) return all[0];
-  const isFailed = all.some((one) => one.failed);
+  const isFailed = all.some((moduleResult) => moduleResult.failed);
   const variable = task.loop?.variable ?? 'item';
   return {
-    changed: all.some((one) => one.changed),
+    changed: all.some((moduleResult) => moduleResult.changed),
     failed: isFailed,
-    ...(all.every((one) => one.skipped) ? { skipped: true } : {}),
+    ...(all.every((moduleResult) => moduleResult.skipped) ? { skipped: true } : {}),
     msg: isFailed ? 'One or more items failed' : all.length === 0 ? 'No items in the list' : 'All items completed',
-    results: results.map(([piece, result]) => ({
-      ...registered(result),
-      [variable]: piece.item,
+    results: results.map(([invocation, result]) => ({
+      ...toRegisteredResult(result),
+      [variable]: invocation.item,
       ansible_loop_var: variable,
     })),
   };
 }
 
 /** Without what is only for people's eyes. */
-export function registered({ shown: _shown, ...result }: ModuleResult): ModuleResult {
+export function toRegisteredResult({ shown: _shown, ...result }: ModuleResult): ModuleResult {
   return result;
 }

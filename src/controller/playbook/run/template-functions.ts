@@ -1,16 +1,16 @@
 /** Functions that expressions may call. */
 
 import type { Callable } from '../jinja/evaluate.ts';
-import { textOf } from '../jinja/python-values.ts';
+import { toText } from '../jinja/python-values.ts';
 import { TemplateError } from '../jinja/template-error.ts';
 import type { PlayOptions } from './run-context.ts';
 
 /** An argument with this value is as good as not written: `default(omit)`. */
 export const OMIT = '__omit_this_argument__';
 
-type Needs = Pick<PlayOptions, 'environment' | 'localFile'>;
+type LookupOptions = Pick<PlayOptions, 'environment' | 'localFile'>;
 
-export const FUNCTIONS: Readonly<Record<string, (needs: Needs) => Callable>> = {
+export const TEMPLATE_FUNCTIONS: Readonly<Record<string, (options: LookupOptions) => Callable>> = {
   range: () => ({
     call({ args }) {
       const [first = 0, last, step = 1] = args.map(Number);
@@ -22,19 +22,19 @@ export const FUNCTIONS: Readonly<Record<string, (needs: Needs) => Callable>> = {
   }),
   dict: () => ({ call: ({ named }) => ({ ...named }) }),
   namespace: () => ({ call: ({ named }) => ({ ...named }) }),
-  lookup: (needs) => ({ call: ({ args }) => looked(needs, args).join(',') }),
-  query: (needs) => ({ call: ({ args }) => looked(needs, args) }),
-  q: (needs) => ({ call: ({ args }) => looked(needs, args) }),
+  lookup: (options) => ({ call: ({ args }) => runLookup(options, args).join(',') }),
+  query: (options) => ({ call: ({ args }) => runLookup(options, args) }),
+  q: (options) => ({ call: ({ args }) => runLookup(options, args) }),
 };
 
-function looked({ environment, localFile }: Needs, [plugin, ...terms]: readonly unknown[]): string[] {
-  const kind = textOf(plugin).replace(/^ansible\.builtin\./, '');
-  if (kind === 'env') return terms.map((term) => environment[textOf(term)] ?? '');
-  if (kind === 'file') return terms.map((term) => fileText(localFile, textOf(term)));
+function runLookup({ environment, localFile }: LookupOptions, [plugin, ...terms]: readonly unknown[]): string[] {
+  const kind = toText(plugin).replace(/^ansible\.builtin\./, '');
+  if (kind === 'env') return terms.map((term) => environment[toText(term)] ?? '');
+  if (kind === 'file') return terms.map((term) => readLookupFile(localFile, toText(term)));
   throw new TemplateError(`there is no lookup '${kind}' here, but env and file`);
 }
 
-function fileText(localFile: Needs['localFile'], name: string): string {
+function readLookupFile(localFile: LookupOptions['localFile'], name: string): string {
   try {
     const { text } = localFile(name, ['files']);
     if (text === null) throw new Error(`${name} is no text`);

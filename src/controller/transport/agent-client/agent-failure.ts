@@ -1,6 +1,6 @@
 /** An agent that could be reached but did not answer as an agent does. */
 
-export type AgentReason =
+export type AgentFailureReason =
   | { readonly kind: 'not-running'; readonly why: string }
   | { readonly kind: 'not-installed' }
   | { readonly kind: 'timeout'; readonly afterMs: number }
@@ -12,21 +12,21 @@ export type AgentReason =
 /** Exit code 2: the host failed; 130: interrupted. */
 export class AgentFailure extends Error {
   readonly director: string;
-  readonly reason: AgentReason;
+  readonly reason: AgentFailureReason;
   readonly code: 2 | 130;
   readonly hints: readonly string[];
 
-  constructor(director: string, reason: AgentReason, options?: ErrorOptions) {
-    super(`${director}: ${sentenceFor(reason)}`, options);
+  constructor(director: string, reason: AgentFailureReason, options?: ErrorOptions) {
+    super(`${director}: ${formatReason(reason)}`, options);
     this.name = 'AgentFailure';
     this.director = director;
     this.reason = reason;
     this.code = reason.kind === 'aborted' ? 130 : 2;
-    this.hints = hintsFor(director, reason);
+    this.hints = getHints(director, reason);
   }
 }
 
-function sentenceFor(reason: AgentReason): string {
+function formatReason(reason: AgentFailureReason): string {
   switch (reason.kind) {
     case 'not-running':
       return `the agent does not run${reason.why ? ` (${reason.why})` : ''}`;
@@ -45,7 +45,7 @@ function sentenceFor(reason: AgentReason): string {
   }
 }
 
-function hintsFor(director: string, { kind }: AgentReason): readonly string[] {
+function getHints(director: string, { kind }: AgentFailureReason): readonly string[] {
   if (kind === 'not-installed') return ['Run `lvsctl apply`.'];
   if (kind === 'not-running') return [`On ${director}: systemctl status lvs-agent; journalctl -u lvs-agent`];
   return kind === 'malformed' ? ['Agent and lvsctl may be of different versions: run `lvsctl apply`.'] : [];

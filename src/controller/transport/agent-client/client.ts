@@ -2,9 +2,9 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type AgentState, agentState } from '../../../model/status/agent-state.ts';
-import { AgentFailure, type AgentReason } from './agent-failure.ts';
-import { begin, bodyOf, failureFrom } from './http-request.ts';
-import { linesOf } from './ndjson.ts';
+import { AgentFailure, type AgentFailureReason } from './agent-failure.ts';
+import { readBody, sendRequest, toAgentFailure } from './http-request.ts';
+import { splitLines } from './ndjson.ts';
 
 export interface RequestOptions {
   readonly signal?: AbortSignal;
@@ -12,7 +12,7 @@ export interface RequestOptions {
   readonly timeoutMs?: number;
 }
 
-export interface Answer {
+export interface AgentResponse {
   readonly status: number;
   /** The parsed body; undefined if it was empty. */
   readonly json: unknown;
@@ -27,7 +27,7 @@ export interface AgentClient {
     path: string,
     body?: unknown,
     options?: RequestOptions,
-  ): Promise<Answer>;
+  ): Promise<AgentResponse>;
   /** The state, parsed with its schema. @throws AgentFailure also when the status is not 200 or the schema does not fit. */
   state(options?: RequestOptions): Promise<AgentState>;
   /** The lines of an NDJSON stream, parsed, until it ends or the signal fires. @throws AgentFailure */
@@ -38,47 +38,48 @@ export interface AgentClient {
 export type Dial = (options: { readonly signal?: AbortSignal }) => Promise<Duplex>;
 
 /** What a Connection of src/controller/transport/ssh has. */
-interface Opens {
+interface StreamOpener {
   open(argv: readonly string[], options?: { readonly signal?: AbortSignal }): Promise<Duplex>;
 }
 
 /** A small C program that copies: starting Node costs a second on a small host. */
-const STDIO = ['/opt/lvs-agent/current/stdio', '/run/lvs-agent/control.sock'];
+const STDIO_BRIDGE_ARGV = ['/opt/lvs-agent/current/stdio', '/run/lvs-agent/control.sock'];
 
-export function dialThrough(connection: Opens): Dial {
-  return (options) => connection.open(STDIO, options);
+export function createDialer(connection: StreamOpener): Dial {
+  return (options) => connection.open(STDIO_BRIDGE_ARGV, options);
 }
 
-const TIMEOUT_MS = 15_000;
+const REQUEST_TIMEOUT_MS = 15_000;
 /** The state of 1,000 services with 10 realservers and their checks is about 6 MB. */
-const LIMIT_BYTES = 64 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 
 export function createAgentClient(director: string, dial: Dial): AgentClient {
   const open = async (method: string, path: string, body: unknown, signal: AbortSignal): Promise<IncomingMessage> => {
     const stream = await dial({ signal }).catch((error: unknown) => {
-      throw failureFrom(director, error);
+      throw toAgentFailure(director, error);
     });
-    return begin({ director, stream, method, path, body, signal });
+    return sendRequest({ director, stream, method, path, body, signal });
   };
   const client: AgentClient = {
     director,
-    async request(method, path, body, { signal, timeoutMs = TIMEOUT_MS } = {}) {
-      const limit = AbortSignal.timeout(timeoutMs);
-      const either = signal ? AbortSignal.any([signal, limit]) : limit;
+    async request(method, path, body, { signal, timeoutMs = REQUEST_TIMEOUT_MS } = {}) {
+      const timeoutSignal = AbortSignal.timeout(timeoutMs);
+      const combinedSignal = signal ? AbortSignal.any([signal, timeoutSignal]) : timeoutSignal;
       try {
-        const response = await open(method, path, body, either);
-        const bytes = await bodyOf(director, response, LIMIT_BYTES);
-        return { status: response.statusCode ?? 0, json: parsed(director, bytes) };
+        const response = await open(method, path, body, combinedSignal);
+        const bytes = await readBody(director, response, MAX_RESPONSE_BYTES);
+        return { status: response.statusCode ?? 0, json: parseJsonBody(director, bytes) };
       } catch (error) {
-        if (!either.aborted) throw error;
-        const why: AgentReason = signal?.aborted ? { kind: 'aborted' } : { kind: 'timeout', afterMs: timeoutMs };
+        if (!combinedSignal.aborted) throw error;
+        const why: AgentFailureReason = signal?.aborted ? { kind: 'aborted' } : { kind: 'timeout', afterMs: timeoutMs };
         throw new AgentFailure(director, why, { cause: error });
       }
     },
     async state(options) {
-      const answer = await client.request('GET', '/v1/state', undefined, options);
-      if (answer.status !== 200) throw new AgentFailure(director, { kind: 'refused', ...refusalOf(answer) });
-      const state = agentState.safeParse(answer.json);
+      const response = await client.request('GET', '/v1/state', undefined, options);
+      if (response.status !== 200)
+        throw new AgentFailure(director, { kind: 'refused', ...parseErrorResponse(response) });
+      const state = agentState.safeParse(response.json);
       if (state.success) return state.data;
       const [issue] = state.error.issues;
       const why = issue ? `${issue.path.join('.')}: ${issue.message}` : 'not a state';
@@ -87,15 +88,15 @@ export function createAgentClient(director: string, dial: Dial): AgentClient {
     async *stream(path, { signal = new AbortController().signal } = {}) {
       const response = await open('GET', path, undefined, signal);
       if (response.statusCode !== 200) {
-        const bytes = await bodyOf(director, response, LIMIT_BYTES);
-        const answer = { status: response.statusCode ?? 0, json: parsed(director, bytes) };
-        throw new AgentFailure(director, { kind: 'refused', ...refusalOf(answer) });
+        const bytes = await readBody(director, response, MAX_RESPONSE_BYTES);
+        const answer = { status: response.statusCode ?? 0, json: parseJsonBody(director, bytes) };
+        throw new AgentFailure(director, { kind: 'refused', ...parseErrorResponse(answer) });
       }
       try {
-        for await (const line of linesOf(response)) yield parsed(director, Buffer.from(line));
+        for await (const line of splitLines(response)) yield parseJsonBody(director, Buffer.from(line));
       } catch (error) {
         if (signal.aborted) return;
-        throw failureFrom(director, error);
+        throw toAgentFailure(director, error);
       } finally {
         response.destroy();
       }
@@ -105,13 +106,13 @@ export function createAgentClient(director: string, dial: Dial): AgentClient {
 }
 
 /** What an error answer says: `{"error": "…"}`. */
-export function refusalOf({ status, json }: Answer): { readonly status: number; readonly why: string } {
+export function parseErrorResponse({ status, json }: AgentResponse): { readonly status: number; readonly why: string } {
   const why =
     typeof json === 'object' && json !== null && 'error' in json && typeof json.error === 'string' ? json.error : '';
   return { status, why };
 }
 
-function parsed(director: string, bytes: Buffer): unknown {
+function parseJsonBody(director: string, bytes: Buffer): unknown {
   if (bytes.length === 0) return undefined;
   try {
     return JSON.parse(bytes.toString('utf8'));

@@ -1,11 +1,11 @@
 /** Chunks → lines; the newline is the only separator (JSON escapes those inside strings), empty lines are keep-alives. */
 
 /** A single event is small; a line beyond this is no event. */
-const LONGEST_LINE = 8 * 1024 * 1024;
+const MAX_LINE_BYTES = 8 * 1024 * 1024;
 
-export async function* linesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<string, void, undefined> {
+export async function* splitLines(chunks: AsyncIterable<Buffer>): AsyncGenerator<string, void, undefined> {
   let parts: Buffer[] = [];
-  let held = 0;
+  let pendingBytes = 0;
   for await (const chunk of chunks) {
     let start = 0;
     for (let end = chunk.indexOf(0x0a); end !== -1; end = chunk.indexOf(0x0a, start)) {
@@ -13,13 +13,13 @@ export async function* linesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<st
         .toString('utf8')
         .trim();
       parts = [];
-      held = 0;
+      pendingBytes = 0;
       start = end + 1;
       if (line !== '') yield line;
     }
     parts.push(chunk.subarray(start));
-    held += chunk.length - start;
-    if (held > LONGEST_LINE) throw new RangeError(`a line longer than ${LONGEST_LINE} bytes`);
+    pendingBytes += chunk.length - start;
+    if (pendingBytes > MAX_LINE_BYTES) throw new RangeError(`a line longer than ${MAX_LINE_BYTES} bytes`);
   }
   const last = Buffer.concat(parts).toString('utf8').trim();
   if (last !== '') yield last;

@@ -1,6 +1,6 @@
 /** An agent's state as it changes, over one long answer. */
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { stateAfter } from '../../../model/status/state-stream.ts';
+import { applyStreamLine } from '../../../model/status/state-stream.ts';
 import { AgentFailure } from './agent-failure.ts';
 import type { AgentClient } from './client.ts';
 
@@ -21,7 +21,7 @@ export async function* watchState(
   let state: AgentState | null = null;
   for await (const line of client.stream(`/v1/state/stream?every=${everyMs}`, { signal })) {
     try {
-      state = stateAfter(state, line);
+      state = applyStreamLine(state, line);
     } catch (error) {
       throw new AgentFailure(client.director, { kind: 'malformed', why: (error as Error).message }, { cause: error });
     }

@@ -9,18 +9,18 @@ export interface Secret {
   readonly secret: string;
 }
 
-export type Word = string | Secret;
+export type CommandArgument = string | Secret;
 
 export type Command =
   /** Runs a program; `ok` lists exit codes that are no failure (default 0). Input goes in by stdin, never by argv. */
   | {
       readonly kind: 'run';
-      readonly argv: readonly Word[];
-      readonly stdin?: Word;
+      readonly argv: readonly CommandArgument[];
+      readonly stdin?: CommandArgument;
       readonly ok?: readonly number[];
     }
   /** Writes a whole file atomically: temporary file beside it, fsync, rename; parent folders are made. */
-  | { readonly kind: 'write'; readonly path: string; readonly content: Word; readonly mode: number }
+  | { readonly kind: 'write'; readonly path: string; readonly content: CommandArgument; readonly mode: number }
   /** Removes a file or link; nothing there is no failure. */
   | { readonly kind: 'remove'; readonly path: string }
   /** Points a symbolic link elsewhere, atomically. */

@@ -15,12 +15,12 @@ const RECORD_SEPARATOR = 0x1e;
 const NEWLINE = 0x0a;
 
 /** RS, 32 digits of nonce, `E`, a step, a status and a command of up to 9 digits each, blanks and the newline: 68. */
-const LONGEST_FRAME = 80;
+const MAX_FRAME_BYTES = 80;
 
-const MARK = /^(?:B (\d{1,9}) - -|E (\d{1,9}) (\d{1,3}) (-|\d{1,9})|(Z) - - -)$/;
+const FRAME_PATTERN = /^(?:B (\d{1,9}) - -|E (\d{1,9}) (\d{1,3}) (-|\d{1,9})|(Z) - - -)$/;
 
 export class FrameReader {
-  #held: Uint8Array = new Uint8Array(0);
+  #buffered: Uint8Array = new Uint8Array(0);
   readonly #prefix: Uint8Array;
 
   constructor(nonce: string) {
@@ -29,17 +29,17 @@ export class FrameReader {
 
   /** The frames that are complete with this chunk, in order. */
   push(chunk: Uint8Array): Frame[] {
-    const bytes = this.#held.length === 0 ? chunk : joined(this.#held, chunk);
+    const bytes = this.#buffered.length === 0 ? chunk : concatBytes(this.#buffered, chunk);
     const frames: Frame[] = [];
     let start = 0;
     let search = 0;
     for (;;) {
       const mark = bytes.indexOf(RECORD_SEPARATOR, search);
       if (mark === -1) break;
-      const found = this.#frameAt(bytes, mark);
+      const found = this.#parseFrameAt(bytes, mark);
       if (found === 'unfinished') {
         pushData(frames, bytes, start, mark);
-        this.#held = bytes.slice(mark);
+        this.#buffered = bytes.slice(mark);
         return frames;
       }
       search = mark + 1;
@@ -50,33 +50,33 @@ export class FrameReader {
       search = found.end;
     }
     pushData(frames, bytes, start, bytes.length);
-    this.#held = new Uint8Array(0);
+    this.#buffered = new Uint8Array(0);
     return frames;
   }
 
   /** What is kept back at the end of the stream: data after all. */
-  rest(): Uint8Array {
-    const held = this.#held;
-    this.#held = new Uint8Array(0);
-    return held;
+  takeBuffered(): Uint8Array {
+    const buffered = this.#buffered;
+    this.#buffered = new Uint8Array(0);
+    return buffered;
   }
 
-  #frameAt(bytes: Uint8Array, mark: number): { frame: Frame; end: number } | 'none' | 'unfinished' {
-    const known = Math.min(this.#prefix.length, bytes.length - mark);
-    for (let index = 0; index < known; index += 1) {
+  #parseFrameAt(bytes: Uint8Array, mark: number): { frame: Frame; end: number } | 'none' | 'unfinished' {
+    const available = Math.min(this.#prefix.length, bytes.length - mark);
+    for (let index = 0; index < available; index += 1) {
       if (bytes[mark + index] !== this.#prefix[index]) return 'none';
     }
-    const window = bytes.subarray(mark, mark + LONGEST_FRAME);
+    const window = bytes.subarray(mark, mark + MAX_FRAME_BYTES);
     const newline = window.indexOf(NEWLINE);
-    if (newline === -1) return window.length < LONGEST_FRAME ? 'unfinished' : 'none';
+    if (newline === -1) return window.length < MAX_FRAME_BYTES ? 'unfinished' : 'none';
     const text = String.fromCharCode(...window.subarray(this.#prefix.length, newline));
-    const frame = parseMark(text);
+    const frame = parseFrame(text);
     return frame === undefined ? 'none' : { frame, end: mark + newline + 1 };
   }
 }
 
-function parseMark(text: string): Frame | undefined {
-  const match = MARK.exec(text);
+function parseFrame(text: string): Frame | undefined {
+  const match = FRAME_PATTERN.exec(text);
   if (match === null) return undefined;
   const [, begun, ended, status, command] = match;
   if (begun !== undefined) return { kind: 'begin', step: Number(begun) };
@@ -93,7 +93,7 @@ function pushData(frames: Frame[], bytes: Uint8Array, start: number, end: number
   if (end > start) frames.push({ kind: 'data', bytes: bytes.slice(start, end) });
 }
 
-function joined(left: Uint8Array, right: Uint8Array): Uint8Array {
+function concatBytes(left: Uint8Array, right: Uint8Array): Uint8Array {
   const both = new Uint8Array(left.length + right.length);
   both.set(left);
   both.set(right, left.length);

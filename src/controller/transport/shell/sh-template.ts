@@ -17,16 +17,16 @@ export type ShellValue = string | number | readonly string[] | ShellText | null 
 
 /** @throws UnquotableError for NUL bytes. */
 export function sh(parts: TemplateStringsArray, ...values: readonly ShellValue[]): ShellText {
-  const text = parts.raw.map((part, index) => part + (index < values.length ? rendered(values[index]) : ''));
+  const text = parts.raw.map((part, index) => part + (index < values.length ? renderValue(values[index]) : ''));
   return { shell: text.join('') };
 }
 
 /** Several texts, one after the other. */
-export function lines(...texts: readonly (ShellText | null)[]): ShellText {
+export function joinShellLines(...texts: readonly (ShellText | null)[]): ShellText {
   return { shell: texts.flatMap((text) => (text === null ? [] : [text.shell])).join('\n') };
 }
 
-function rendered(value: ShellValue): string {
+function renderValue(value: ShellValue): string {
   if (value === null || value === undefined) return '';
   if (typeof value === 'string') return quoteProgram(value);
   if (typeof value === 'number') return String(value);

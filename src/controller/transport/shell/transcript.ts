@@ -6,7 +6,7 @@ import { type Frame, FrameReader } from './frame-reader.ts';
 import type { ScriptResult, Step, StepResult } from './step.ts';
 
 /** Enough for a shell to say why it ends. */
-const NOISE_BYTES = 4096;
+const MAX_STRAY_OUTPUT_BYTES = 4096;
 
 export interface OutputLimits {
   /** Bytes of stdout kept a step. @default 8 MiB: the facts of 1,000 services are under one */
@@ -15,24 +15,24 @@ export interface OutputLimits {
   readonly stderrBytes?: number;
 }
 
-interface Ending {
+interface StepExit {
   readonly exitCode: number;
   readonly command: number | null;
 }
 
-interface Lane {
+interface StreamState {
   readonly reader: FrameReader;
   readonly limit: number;
   /** Of each step that has begun here. */
-  readonly texts: Collected[];
-  readonly endings: Ending[];
+  readonly outputs: OutputBuffer[];
+  readonly exits: StepExit[];
   open: boolean;
   done: boolean;
   /** What came outside all steps: the shell's own complaints. */
-  readonly noise: Collected;
+  readonly strayOutput: OutputBuffer;
 }
 
-interface Collected {
+interface OutputBuffer {
   readonly chunks: Uint8Array[];
   bytes: number;
   truncated: boolean;
@@ -41,19 +41,19 @@ interface Collected {
 export class Transcript {
   readonly #steps: readonly Step[];
   readonly #results: StepResult[] = [];
-  readonly #out: Lane;
-  readonly #err: Lane;
+  readonly #out: StreamState;
+  readonly #err: StreamState;
 
   constructor(steps: readonly Step[], nonce: string, limits: OutputLimits = {}) {
     this.#steps = steps;
-    this.#out = lane(nonce, limits.stdoutBytes ?? 8 * 1024 * 1024);
-    this.#err = lane(nonce, limits.stderrBytes ?? 64 * 1024);
+    this.#out = createStreamState(nonce, limits.stdoutBytes ?? 8 * 1024 * 1024);
+    this.#err = createStreamState(nonce, limits.stderrBytes ?? 64 * 1024);
   }
 
   /** Takes a chunk; returns the results of the steps that it ends. */
   push(stream: 'stdout' | 'stderr', chunk: Uint8Array): StepResult[] {
-    const to = stream === 'stdout' ? this.#out : this.#err;
-    for (const frame of to.reader.push(chunk)) take(to, frame, this.#steps.length);
+    const target = stream === 'stdout' ? this.#out : this.#err;
+    for (const frame of target.reader.push(chunk)) applyFrame(target, frame, this.#steps.length);
     const before = this.#results.length;
     while (this.#completeNext());
     return this.#results.slice(before);
@@ -71,29 +71,30 @@ export class Transcript {
 
   /** The step that was running when the shell went away, and what it had said on stderr: for the error's words. */
   interrupted(): { readonly step: string | null; readonly stderr: string } {
-    const running = Math.max(this.#out.texts.length, this.#err.texts.length) - 1;
+    const running = Math.max(this.#out.outputs.length, this.#err.outputs.length) - 1;
     const open = running >= this.#results.length;
-    const current = this.#err.texts[running];
-    const held = new TextDecoder().decode(this.#err.reader.rest());
+    const current = this.#err.outputs[running];
+    const buffered = new TextDecoder().decode(this.#err.reader.takeBuffered());
     return {
       step: open ? (this.#steps[running]?.name ?? null) : null,
-      stderr: (current !== undefined && open ? decoded(current) : '') + decoded(this.#err.noise) + held,
+      stderr:
+        (current !== undefined && open ? decodeBuffer(current) : '') + decodeBuffer(this.#err.strayOutput) + buffered,
     };
   }
 
   #completeNext(): boolean {
     const index = this.#results.length;
-    const ending = this.#out.endings[index];
+    const exit = this.#out.exits[index];
     const step = this.#steps[index];
-    const stdout = this.#out.texts[index];
-    const stderr = this.#err.texts[index];
-    if (!ending || !this.#err.endings[index] || !step || !stdout || !stderr) return false;
+    const stdout = this.#out.outputs[index];
+    const stderr = this.#err.outputs[index];
+    if (!exit || !this.#err.exits[index] || !step || !stdout || !stderr) return false;
     this.#results.push({
       name: step.name,
-      exitCode: ending.exitCode,
-      failedCommand: ending.exitCode === 0 || 'text' in step ? null : ending.command,
-      stdout: decoded(stdout),
-      stderr: decoded(stderr),
+      exitCode: exit.exitCode,
+      failedCommand: exit.exitCode === 0 || 'text' in step ? null : exit.command,
+      stdout: decodeBuffer(stdout),
+      stderr: decodeBuffer(stderr),
       truncated: stdout.truncated || stderr.truncated,
     });
     // The bytes are text now; a long run should not hold them twice.
@@ -103,56 +104,56 @@ export class Transcript {
   }
 }
 
-function lane(nonce: string, limit: number): Lane {
+function createStreamState(nonce: string, limit: number): StreamState {
   return {
     reader: new FrameReader(nonce),
     limit,
-    texts: [],
-    endings: [],
+    outputs: [],
+    exits: [],
     open: false,
     done: false,
-    noise: collected(),
+    strayOutput: createBuffer(),
   };
 }
 
 /** Frames out of order can only come from one who reads the shell's memory: they are ignored. */
-function take(to: Lane, frame: Frame, stepCount: number): void {
+function applyFrame(target: StreamState, frame: Frame, stepCount: number): void {
   switch (frame.kind) {
     case 'begin':
-      if (to.done || to.open || frame.step !== to.texts.length || frame.step >= stepCount) return;
-      to.open = true;
-      to.texts.push(collected());
+      if (target.done || target.open || frame.step !== target.outputs.length || frame.step >= stepCount) return;
+      target.open = true;
+      target.outputs.push(createBuffer());
       return;
     case 'end':
-      if (!to.open || frame.step !== to.texts.length - 1) return;
-      to.open = false;
-      to.endings.push({ exitCode: frame.exitCode, command: frame.command });
+      if (!target.open || frame.step !== target.outputs.length - 1) return;
+      target.open = false;
+      target.exits.push({ exitCode: frame.exitCode, command: frame.command });
       return;
     case 'done':
-      to.done = !to.open;
+      target.done = !target.open;
       return;
     case 'data': {
-      const current = to.open ? to.texts.at(-1) : undefined;
-      if (current === undefined) keep(to.noise, frame.bytes, NOISE_BYTES);
-      else keep(current, frame.bytes, to.limit);
+      const current = target.open ? target.outputs.at(-1) : undefined;
+      if (current === undefined) appendUpToLimit(target.strayOutput, frame.bytes, MAX_STRAY_OUTPUT_BYTES);
+      else appendUpToLimit(current, frame.bytes, target.limit);
     }
   }
 }
 
-function collected(): Collected {
+function createBuffer(): OutputBuffer {
   return { chunks: [], bytes: 0, truncated: false };
 }
 
-function keep(to: Collected, bytes: Uint8Array, limit: number): void {
-  const room = limit - to.bytes;
-  const kept = bytes.length > room ? bytes.slice(0, room) : bytes;
-  to.truncated ||= kept.length < bytes.length;
+function appendUpToLimit(target: OutputBuffer, bytes: Uint8Array, limit: number): void {
+  const remaining = limit - target.bytes;
+  const kept = bytes.length > remaining ? bytes.slice(0, remaining) : bytes;
+  target.truncated ||= kept.length < bytes.length;
   if (kept.length === 0) return;
-  to.chunks.push(kept);
-  to.bytes += kept.length;
+  target.chunks.push(kept);
+  target.bytes += kept.length;
 }
 
-function decoded(from: Collected): string {
+function decodeBuffer(from: OutputBuffer): string {
   const decoder = new TextDecoder();
   return from.chunks.map((chunk) => decoder.decode(chunk, { stream: true })).join('') + decoder.decode();
 }

@@ -4,14 +4,14 @@
  */
 import { quote } from '../shell/quote.ts';
 import type { HostConnection } from './connection.ts';
-import type { Reason } from './connection-failure.ts';
-import { doasAsking } from './doas.ts';
+import type { FailureReason } from './connection-failure.ts';
+import { buildDoasPasswordCommand } from './doas.ts';
 
 /** Prints the token when it runs, then becomes the program. */
-const ANNOUNCE = `printf '%s\\n' "$0"; exec "$@"`;
+const PRINT_MARKER_AND_EXEC = `printf '%s\\n' "$0"; exec "$@"`;
 
 /** What stands before the program; with a password sudo asks by a prompt that we recognise, on stderr. */
-function prefix(host: HostConnection, prompt: string): string {
+function buildBecomePrefix(host: HostConnection, prompt: string): string {
   switch (host.become) {
     case 'none':
       return '';
@@ -26,32 +26,37 @@ function prefix(host: HostConnection, prompt: string): string {
  * A shell that reads its input can announce itself: one program less to start, 10 ms in a small VM. Not behind a sudo that
  * may ask for a password: it would read the announcement as that.
  */
-export function shellLine(host: HostConnection): string {
-  return `exec ${prefix({ ...host, becomePassword: null }, '')}/bin/sh`;
+export function buildShellCommand(host: HostConnection): string {
+  return `exec ${buildBecomePrefix({ ...host, becomePassword: null }, '')}/bin/sh`;
 }
 
 /** The first line of such a shell's input. */
-export function announcement(token: string): string {
-  return `echo ${readyMark(token)}\n`;
+export function buildReadyEcho(token: string): string {
+  return `echo ${formatReadyMarker(token)}\n`;
 }
 
 /** @param token hexadecimal; visible in `ps`, good for nothing but this announcement. */
-export function becomeLine(host: HostConnection, argv: readonly string[], token: string, asRoot: boolean): string {
-  const program = `/bin/sh -c ${quote(ANNOUNCE)} ${readyMark(token)} ${argv.map(quote).join(' ')}`;
+export function buildBecomeCommand(
+  host: HostConnection,
+  argv: readonly string[],
+  token: string,
+  asRoot: boolean,
+): string {
+  const program = `/bin/sh -c ${quote(PRINT_MARKER_AND_EXEC)} ${formatReadyMarker(token)} ${argv.map(quote).join(' ')}`;
   if (asRoot && host.become === 'doas' && host.becomePassword !== null)
-    return `exec ${doasAsking(promptMark(token), program)}`;
-  return `exec ${asRoot ? prefix(host, promptMark(token)) : ''}${program}`;
+    return `exec ${buildDoasPasswordCommand(formatPromptMarker(token), program)}`;
+  return `exec ${asRoot ? buildBecomePrefix(host, formatPromptMarker(token)) : ''}${program}`;
 }
 
-export function readyMark(token: string): string {
+export function formatReadyMarker(token: string): string {
   return `lvs-ready-${token}`;
 }
 
-export function promptMark(token: string): string {
+export function formatPromptMarker(token: string): string {
   return `lvs-password-${token}`;
 }
 
-const SIGNS: readonly (readonly [RegExp, Reason['kind'] & `become-${string}`])[] = [
+const BECOME_ERROR_PATTERNS: readonly (readonly [RegExp, FailureReason['kind'] & `become-${string}`])[] = [
   [
     /a password is required|no tty present and no askpass|Authentication required|a tty is required/i,
     'become-password',
@@ -63,7 +68,7 @@ const SIGNS: readonly (readonly [RegExp, Reason['kind'] & `become-${string}`])[]
 ];
 
 /** The refusal in what was said on stderr, or undefined if it is something else. */
-export function refusalIn(stderr: string): Reason | undefined {
-  const sign = SIGNS.find(([pattern]) => pattern.test(stderr));
-  return sign && { kind: sign[1] };
+export function parseBecomeError(stderr: string): FailureReason | undefined {
+  const match = BECOME_ERROR_PATTERNS.find(([pattern]) => pattern.test(stderr));
+  return match && { kind: match[1] };
 }

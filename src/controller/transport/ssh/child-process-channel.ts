@@ -3,16 +3,16 @@ import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { Duplex, type Readable } from 'node:stream';
 import type { Channel } from './session.ts';
 
-const STDERR_KEPT = 4_000;
+const MAX_STDERR_CHARS = 4_000;
 
 /**
  * @param failed - it could not be run
  * @param ended - called before `close`, with the last of its stderr
  */
-export function channelOf(
+export function createChildChannel(
   child: ChildProcessWithoutNullStreams,
-  failed: (why: string) => void,
-  ended: (code: number | null, said: string) => void = () => {},
+  onSpawnError: (message: string) => void,
+  onExit: (code: number | null, stderrTail: string) => void = () => {},
 ): Channel {
   const { stdin, stdout, stderr } = child;
   const channel = new Duplex({
@@ -36,14 +36,14 @@ export function channelOf(
     if (!channel.push(chunk)) stdout.pause();
   });
   stdout.on('end', () => channel.push(null));
-  let said = '';
+  let stderrTail = '';
   stderr.on('data', (chunk: Buffer) => {
-    said = (said + chunk.toString('latin1')).slice(-STDERR_KEPT);
+    stderrTail = (stderrTail + chunk.toString('latin1')).slice(-MAX_STDERR_CHARS);
   });
   for (const side of [stdin, stdout, stderr]) side.on('error', () => {});
-  child.on('error', (error) => failed(error.message));
+  child.on('error', (error) => onSpawnError(error.message));
   child.on('close', (code) => {
-    ended(code, said);
+    onExit(code, stderrTail);
     channel.emit('close', code);
   });
   return Object.assign(channel, { stderr: stderr as Readable });

@@ -1,10 +1,10 @@
 /** What can go wrong between us and a host: facts here, the words in words.ts. */
-import { hintsFor, sentenceFor } from './failure-messages.ts';
+import { formatFailureMessage, getFailureHints } from './failure-messages.ts';
 
-export type Phase = 'resolve' | 'connect' | 'hostkey' | 'auth' | 'become' | 'channel' | 'command' | 'lost';
+export type ConnectionPhase = 'resolve' | 'connect' | 'hostkey' | 'auth' | 'become' | 'channel' | 'command' | 'lost';
 
 /** The reasons that have words of their own; `other` carries only its cause. */
-export type Reason =
+export type FailureReason =
   | { readonly kind: 'other' }
   | { readonly kind: 'timeout'; readonly afterMs: number }
   | { readonly kind: 'aborted' }
@@ -47,14 +47,14 @@ export type Reason =
   | { readonly kind: 'upload'; readonly path: string; readonly stderr: string }
   | { readonly kind: 'file'; readonly file: string; readonly why: string };
 
-export interface FailureFacts {
+export interface FailureDetails {
   readonly host: string;
   /** `address:port` as dialled. */
   readonly target: string;
   /** How it becomes root, for the words. */
   readonly become?: string;
-  readonly phase: Phase;
-  readonly reason: Reason;
+  readonly phase: ConnectionPhase;
+  readonly reason: FailureReason;
   readonly cause?: unknown;
 }
 
@@ -64,28 +64,28 @@ export interface FailureFacts {
  * cause, `hints` the next steps.
  */
 export class ConnectionFailure extends Error {
-  readonly facts: FailureFacts;
+  readonly facts: FailureDetails;
   readonly code: 2 | 4 | 7 | 130;
   readonly hints: readonly string[];
 
-  constructor(facts: FailureFacts) {
-    super(sentenceFor(facts), { cause: facts.cause });
+  constructor(facts: FailureDetails) {
+    super(formatFailureMessage(facts), { cause: facts.cause });
     this.name = 'ConnectionFailure';
     this.facts = facts;
-    this.code = codeFor(facts);
-    this.hints = hintsFor(facts);
+    this.code = getExitCode(facts);
+    this.hints = getFailureHints(facts);
   }
 
   get host(): string {
     return this.facts.host;
   }
 
-  get phase(): Phase {
+  get phase(): ConnectionPhase {
     return this.facts.phase;
   }
 }
 
-function codeFor({ phase, reason }: FailureFacts): 2 | 4 | 7 | 130 {
+function getExitCode({ phase, reason }: FailureDetails): 2 | 4 | 7 | 130 {
   if (reason.kind === 'aborted') return 130;
   if (phase === 'hostkey' || phase === 'auth' || phase === 'become') return 7;
   if (phase === 'resolve' || phase === 'connect') return 4;

@@ -3,26 +3,31 @@ import { spawn } from 'node:child_process';
 import { connect as connectTcp } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { HostConnection } from './connection.ts';
-import { ConnectionFailure, type Phase, type Reason } from './connection-failure.ts';
-import { type Limits, waitFor } from './wait-for.ts';
+import { ConnectionFailure, type ConnectionPhase, type FailureReason } from './connection-failure.ts';
+import { type WaitLimits, waitFor } from './wait-for.ts';
 
 /** Makes the failures of one host. */
-export function failureOf(host: HostConnection, phase: Phase, reason: Reason, cause?: unknown): ConnectionFailure {
+export function createConnectionFailure(
+  host: HostConnection,
+  phase: ConnectionPhase,
+  reason: FailureReason,
+  cause?: unknown,
+): ConnectionFailure {
   const target = host.address.includes(':') ? `[${host.address}]:${host.port}` : `${host.address}:${host.port}`;
   return new ConnectionFailure({ host: host.name, target, become: host.become, phase, reason, cause });
 }
 
-export function dialTcp(host: HostConnection, limits: Limits): Promise<Duplex> {
+export function dialTcp(host: HostConnection, limits: WaitLimits): Promise<Duplex> {
   return waitFor<Duplex>(
     limits,
-    (why) => failureOf(host, 'connect', why),
+    (reason) => createConnectionFailure(host, 'connect', reason),
     (resolve, reject) => {
       const socket = connectTcp({ host: host.address, port: host.port });
       // Nagle's algorithm beside delayed ACKs costs 100 ms of a 40 ms login (measured).
       socket.setNoDelay(true);
       const onError = (error: NodeJS.ErrnoException): void => {
         socket.destroy();
-        reject(failureOf(host, 'connect', reasonOf(error), error));
+        reject(createConnectionFailure(host, 'connect', classifySocketError(error), error));
       };
       socket.once('error', onError);
       socket.once('connect', () => {
@@ -40,7 +45,7 @@ export function dialTcp(host: HostConnection, limits: Limits): Promise<Duplex> {
   );
 }
 
-function reasonOf(error: NodeJS.ErrnoException): Reason {
+function classifySocketError(error: NodeJS.ErrnoException): FailureReason {
   switch (error.code) {
     case 'ECONNREFUSED':
       return { kind: 'refused' };
@@ -56,7 +61,7 @@ function reasonOf(error: NodeJS.ErrnoException): Reason {
 }
 
 /** A way to a host, and what the ProxyCommand that makes it said when it fails. */
-export interface Dialled {
+export interface DialResult {
   readonly stream: Duplex;
   readonly stderr: () => string;
 }
@@ -65,11 +70,11 @@ export interface Dialled {
  * Runs the command as OpenSSH does, by a shell that `exec`s it, in a process group of its own, so that a ^C in the
  * terminal does not cut the connection before we end it, and all of it ends with the stream.
  */
-export function dialProxy(command: string): Dialled {
+export function dialProxy(command: string): DialResult {
   const child = spawn('/bin/sh', ['-c', `exec ${command}`], { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
-  let said = '';
+  let stderrTail = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    said = (said + text).slice(-STDERR_KEPT);
+    stderrTail = (stderrTail + text).slice(-MAX_STDERR_CHARS);
   });
   const { stdin, stdout, pid } = child;
   const stream = new Duplex({
@@ -86,7 +91,7 @@ export function dialProxy(command: string): Dialled {
     destroy(error, done) {
       stdin.destroy();
       stdout.destroy();
-      if (pid !== undefined && child.exitCode === null && child.signalCode === null) endGroup(pid);
+      if (pid !== undefined && child.exitCode === null && child.signalCode === null) killProcessGroup(pid);
       done(error);
     },
   });
@@ -97,19 +102,19 @@ export function dialProxy(command: string): Dialled {
     stream.push(null);
   };
   // Its last words may come after the end of its output; a grandchild may keep stderr open for ever.
-  stdout.on('end', () => setTimeout(end, LAST_WORDS_MS).unref());
+  stdout.on('end', () => setTimeout(end, STDERR_GRACE_MS).unref());
   for (const side of [stdin, stdout]) side.on('error', () => {});
   child.on('error', (error) => stream.destroy(error));
   child.on('close', end);
   // The end of its output is the end of the connection: ssh2 waits for the stream to close, and asks nothing more meanwhile.
   stream.once('end', () => stream.destroy());
-  return { stream, stderr: () => said };
+  return { stream, stderr: () => stderrTail };
 }
 
-const STDERR_KEPT = 2000;
-const LAST_WORDS_MS = 200;
+const MAX_STDERR_CHARS = 2000;
+const STDERR_GRACE_MS = 200;
 
-function endGroup(pid: number): void {
+function killProcessGroup(pid: number): void {
   try {
     process.kill(-pid, 'SIGTERM');
   } catch {

@@ -5,13 +5,13 @@
 import { quote } from '../shell/quote.ts';
 
 /** So the program cannot wait for an answer there, and what it leaves running is not hung up on. */
-const LEAVE_TERMINAL = `/bin/sh -c 'exec setsid "$@"' sh`;
+const DETACH_FROM_TERMINAL = `/bin/sh -c 'exec setsid "$@"' sh`;
 
 /**
  * $0 is the prompt, $1 the program as a command line, $2 what stands before it. The password is handled by built-ins only, and
  * typed once doas has begun to ask: it throws away what was typed before (readpassphrase(3)).
  */
-const LEND_TERMINAL = [
+const DOAS_PASSWORD_SCRIPT = [
   // Of util-linux; that of BusyBox does not tell how the program has ended.
   'script -V >/dev/null 2>&1 || eval "exec doas -n -- $1";',
   'unset word; printf %s "$0" >&2; IFS= read -r word || exit;',
@@ -23,6 +23,6 @@ const LEND_TERMINAL = [
 ].join(' ');
 
 /** A command line that asks for the password as `sudo -S -p PROMPT` does. */
-export function doasAsking(prompt: string, program: string): string {
-  return `/bin/sh -c ${quote(LEND_TERMINAL)} ${prompt} ${quote(program)} ${quote(LEAVE_TERMINAL)}`;
+export function buildDoasPasswordCommand(prompt: string, program: string): string {
+  return `/bin/sh -c ${quote(DOAS_PASSWORD_SCRIPT)} ${prompt} ${quote(program)} ${quote(DETACH_FROM_TERMINAL)}`;
 }

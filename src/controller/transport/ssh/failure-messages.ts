@@ -1,13 +1,13 @@
 /** The words for what went wrong with a host: one sentence with host and cause, then the next steps. */
-import { causeIn, remedyFor } from '../shell/error-cause.ts';
-import type { FailureFacts, Reason } from './connection-failure.ts';
+import { extractErrorCause, suggestRemedy } from '../shell/error-cause.ts';
+import type { FailureDetails, FailureReason } from './connection-failure.ts';
 
 /** `lb1 (10.0.0.11:22): connection refused`. */
-export function sentenceFor(facts: FailureFacts): string {
-  return `${facts.host} (${facts.target}): ${causeOf(facts)}`;
+export function formatFailureMessage(facts: FailureDetails): string {
+  return `${facts.host} (${facts.target}): ${formatCause(facts)}`;
 }
 
-const PHASE_WORDS = {
+const PHASE_MESSAGES = {
   resolve: 'its settings cannot be used',
   connect: 'cannot be reached',
   hostkey: 'its host key cannot be checked',
@@ -29,28 +29,30 @@ const WAITED_FOR = {
   lost: 'an answer',
 } as const;
 
-type Words = { readonly [K in Reason['kind']]: (reason: Extract<Reason, { kind: K }>, facts: FailureFacts) => string };
+type ReasonFormatters = {
+  readonly [K in FailureReason['kind']]: (reason: Extract<FailureReason, { kind: K }>, facts: FailureDetails) => string;
+};
 
-const WORDS: Words = {
+const REASON_FORMATTERS: ReasonFormatters = {
   other: (_reason, { phase, cause }) =>
-    cause instanceof Error ? `${PHASE_WORDS[phase]}: ${causeIn(cause.message)}` : PHASE_WORDS[phase],
+    cause instanceof Error ? `${PHASE_MESSAGES[phase]}: ${extractErrorCause(cause.message)}` : PHASE_MESSAGES[phase],
   timeout: ({ afterMs }, { phase }) => `no answer within ${afterMs / 1000} s while waiting for ${WAITED_FOR[phase]}`,
   aborted: () => 'interrupted',
   refused: () => 'connection refused: nothing listens on this port',
   'no-route': () => 'no route to it',
   'unknown-name': () => 'its name cannot be resolved',
   'not-ssh': (_reason, { cause }) =>
-    `what answers there does not speak SSH as it should${cause instanceof Error ? ` (${causeIn(cause.message)})` : ''}`,
+    `what answers there does not speak SSH as it should${cause instanceof Error ? ` (${extractErrorCause(cause.message)})` : ''}`,
   closed: (_reason, { phase }) =>
     phase === 'connect' ? 'the connection was closed before the login was over' : 'the connection was lost',
   'no-way': ({ through }) => `the jump host ${through} cannot reach it`,
   // What it says names its target; a command that says nothing is named itself.
   proxy: ({ command, stderr }) =>
     stderr
-      ? `its ProxyCommand finds no way: ${withoutSocat(causeIn(stderr))}`
+      ? `its ProxyCommand finds no way: ${stripSocatPrefix(extractErrorCause(stderr))}`
       : `its ProxyCommand ended without a connection (${command})`,
   algorithms: (_reason, { cause }) =>
-    `no common SSH algorithm${cause instanceof Error ? `: ${causeIn(cause.message)}` : ''}`,
+    `no common SSH algorithm${cause instanceof Error ? `: ${extractErrorCause(cause.message)}` : ''}`,
   'hostkey-unknown': ({ type, fingerprint, lookup, files }) =>
     `its host key is not known: ${type} ${fingerprint}, and no ${lookup} in ${files.join(', ') || 'any known_hosts file'}`,
   'hostkey-changed': ({ type, fingerprint, places }) =>
@@ -69,30 +71,30 @@ const WORDS: Words = {
   'shell-ended': ({ step, exitCode, stderr }) => {
     const how = exitCode === null ? 'was killed' : `ended with ${exitCode}`;
     const during = step === null ? '' : ` during "${step}"`;
-    return `the program on the host ${how}${during}${stderr ? `: ${causeIn(stderr)}` : ''}`;
+    return `the program on the host ${how}${during}${stderr ? `: ${extractErrorCause(stderr)}` : ''}`;
   },
   upload: ({ path, stderr }, { cause }) => {
     const why = stderr || (cause instanceof Error ? cause.message : '');
-    return `${path} could not be uploaded${why ? `: ${causeIn(why)}` : ''}`;
+    return `${path} could not be uploaded${why ? `: ${extractErrorCause(why)}` : ''}`;
   },
   settings: ({ why }) => why,
   file: ({ file, why }) => `${file}: ${why}`,
 };
 
-const TIMEOUT_HINTS: Partial<Record<FailureFacts['phase'], string>> = {
+const TIMEOUT_HINTS: Partial<Record<FailureDetails['phase'], string>> = {
   become: 'Try sudo there by hand: it may wait for a name server or a directory service.',
   channel: 'See there what keeps it busy, and apply again.',
   command: 'See there what hangs (ps, dmesg), and apply again.',
 };
 
-function causeOf(facts: FailureFacts): string {
+function formatCause(facts: FailureDetails): string {
   const { reason } = facts;
-  const words = WORDS[reason.kind] as (reason: Reason, facts: FailureFacts) => string;
-  return words(reason, facts);
+  const format = REASON_FORMATTERS[reason.kind] as (reason: FailureReason, facts: FailureDetails) => string;
+  return format(reason, facts);
 }
 
 /** Next steps, one sentence each. */
-export function hintsFor({ host, phase, reason, become }: FailureFacts): readonly string[] {
+export function getFailureHints({ host, phase, reason, become }: FailureDetails): readonly string[] {
   switch (reason.kind) {
     case 'hostkey-unknown':
       return [
@@ -101,12 +103,12 @@ export function hintsFor({ host, phase, reason, become }: FailureFacts): readonl
     case 'hostkey-changed':
       return [
         'If the host was set up anew, remove the old key; if not, somebody may stand between you and it.',
-        `ssh-keygen -R ${shellWord(reason.lookup)} -f ${shellWord(reason.places[0]?.replace(/:\d+$/, '') ?? '')}`,
+        `ssh-keygen -R ${quoteForPaste(reason.lookup)} -f ${quoteForPaste(reason.places[0]?.replace(/:\d+$/, '') ?? '')}`,
       ];
     case 'auth-refused':
       return [`Add your key to ${reason.user}'s authorized_keys on ${host}, or name another key (ssh.identity).`];
     case 'key-unusable':
-      return reason.needsPassphrase ? [`Load it into the agent: ssh-add ${shellWord(reason.file)}`] : [];
+      return reason.needsPassphrase ? [`Load it into the agent: ssh-add ${quoteForPaste(reason.file)}`] : [];
     case 'become-password':
       return [
         become === 'doas'
@@ -136,18 +138,18 @@ export function hintsFor({ host, phase, reason, become }: FailureFacts): readonl
     case 'become-missing':
       return [`Let the user become root there, or log in as root (ansible_user: root).`];
     case 'upload':
-      return [remedyFor(causeIn(reason.stderr)) ?? []].flat();
+      return [suggestRemedy(extractErrorCause(reason.stderr)) ?? []].flat();
     default:
       return [];
   }
 }
 
 /** socat(1) puts the time, its process and its system call in front of the cause. */
-function withoutSocat(line: string): string {
+function stripSocatPrefix(line: string): string {
   return line.replace(/^[\d/]+ [\d:.]+ socat\[\d+\] \w (?:\w+\([^)]*\): |connecting to AF=\d+ \S+: )?/, '');
 }
 
 /** For a line that a person may paste; brackets are patterns in a shell. */
-function shellWord(text: string): string {
+function quoteForPaste(text: string): string {
   return /^[\w@%+:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -4,22 +4,22 @@ import { appendFile, mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { ServerHostKeyAlgorithm } from 'ssh2';
 import type { HostConnection } from './connection.ts';
-import type { Phase, Reason } from './connection-failure.ts';
-import { entriesFor, type KnownHost, knownHostsLine, parseKnownHosts, verdictOn } from './known-hosts.ts';
+import type { ConnectionPhase, FailureReason } from './connection-failure.ts';
+import { checkHostKey, findHostEntries, formatKnownHostsLine, type KnownHost, parseKnownHosts } from './known-hosts.ts';
 
 /** What the handshake asks; `check` returns the reason to refuse, or null. */
 export interface HostKeyCheck {
   readonly algorithms: ServerHostKeyAlgorithm[];
-  readonly check: (key: Buffer) => Reason | null;
+  readonly check: (key: Buffer) => FailureReason | null;
   /** Learns a key that accept-new let in; call after the login. */
   readonly learn: () => Promise<void>;
 }
 
-export interface HostKeys {
+export interface HostKeyVerifier {
   forHost(host: HostConnection): Promise<HostKeyCheck>;
 }
 
-export const HOST_KEY_PHASE: Phase = 'hostkey';
+export const HOST_KEY_PHASE: ConnectionPhase = 'hostkey';
 
 /** Ours, best first; SHA-1 signatures (`ssh-rsa`) are not among them. */
 const ALGORITHMS: readonly ServerHostKeyAlgorithm[] = [
@@ -31,72 +31,74 @@ const ALGORITHMS: readonly ServerHostKeyAlgorithm[] = [
   'rsa-sha2-256',
 ];
 
-export function hostKeys(): HostKeys {
+export function createHostKeyVerifier(): HostKeyVerifier {
   const files = new Map<string, Promise<readonly KnownHost[]>>();
   const read = (file: string): Promise<readonly KnownHost[]> => {
     const known =
-      files.get(file) ?? readFile(file, 'utf8').then((text) => parseKnownHosts(text, file), nothingIfMissing);
+      files.get(file) ?? readFile(file, 'utf8').then((text) => parseKnownHosts(text, file), ignoreUnreadableFile);
     files.set(file, known);
     return known;
   };
   return {
     async forHost(host) {
       const all = (await Promise.all(host.knownHostsFiles.map(read))).flat();
-      return checkFor(host, entriesFor(all, host.hostKeyName), () => files.clear());
+      return createHostKeyCheck(host, findHostEntries(all, host.hostKeyName), () => files.clear());
     },
   };
 }
 
 /** A file that cannot be read says nothing; under `strict` that ends in "unknown", never in trust. */
-function nothingIfMissing(): readonly KnownHost[] {
+function ignoreUnreadableFile(): readonly KnownHost[] {
   return [];
 }
 
-function checkFor(host: HostConnection, entries: readonly KnownHost[], forget: () => void): HostKeyCheck {
+function createHostKeyCheck(host: HostConnection, entries: readonly KnownHost[], clearCache: () => void): HostKeyCheck {
   let toLearn: Buffer | undefined;
   const [file] = host.knownHostsFiles;
   return {
-    algorithms: algorithmsFor(entries),
+    algorithms: orderAlgorithms(entries),
     check(key) {
       if (host.hostKeyPolicy === 'off') return null;
-      const verdict = verdictOn(entries, key);
+      const verdict = checkHostKey(entries, key);
       if (verdict.kind === 'known') return null;
       if (verdict.kind === 'revoked') {
-        return { kind: 'hostkey-revoked', fingerprint: fingerprint(key), place: placeOf(verdict.entry) };
+        return { kind: 'hostkey-revoked', fingerprint: formatFingerprint(key), place: formatLocation(verdict.entry) };
       }
-      const seen = { fingerprint: fingerprint(key), type: keyTypeOf(key), lookup: host.hostKeyName };
-      if (verdict.kind === 'changed') return { kind: 'hostkey-changed', ...seen, places: verdict.entries.map(placeOf) };
-      if (host.hostKeyPolicy === 'strict') return { kind: 'hostkey-unknown', ...seen, files: host.knownHostsFiles };
+      const presented = { fingerprint: formatFingerprint(key), type: readKeyType(key), lookup: host.hostKeyName };
+      if (verdict.kind === 'changed')
+        return { kind: 'hostkey-changed', ...presented, places: verdict.entries.map(formatLocation) };
+      if (host.hostKeyPolicy === 'strict')
+        return { kind: 'hostkey-unknown', ...presented, files: host.knownHostsFiles };
       toLearn = key;
       return null;
     },
     async learn() {
       if (toLearn === undefined || file === undefined) return;
       await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-      await appendFile(file, knownHostsLine(host.hostKeyName, keyTypeOf(toLearn), toLearn), { mode: 0o600 });
-      forget();
+      await appendFile(file, formatKnownHostsLine(host.hostKeyName, readKeyType(toLearn), toLearn), { mode: 0o600 });
+      clearCache();
     },
   };
 }
 
 /** Known types first, or a host whose RSA key alone is known would show its ed25519 key and look like another. */
-function algorithmsFor(entries: readonly KnownHost[]): ServerHostKeyAlgorithm[] {
+function orderAlgorithms(entries: readonly KnownHost[]): ServerHostKeyAlgorithm[] {
   const types = new Set(entries.filter(({ marker }) => marker === null).map(({ keyType }) => keyType));
   const isKnown = (algorithm: string): boolean => types.has(algorithm.startsWith('rsa-') ? 'ssh-rsa' : algorithm);
   return [...ALGORITHMS].sort((a, b) => Number(isKnown(b)) - Number(isKnown(a)));
 }
 
-function placeOf({ file, line }: KnownHost): string {
+function formatLocation({ file, line }: KnownHost): string {
   return `${file}:${line}`;
 }
 
 /** As `ssh-keygen -l` prints it. */
-function fingerprint(key: Buffer): string {
+function formatFingerprint(key: Buffer): string {
   return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`;
 }
 
 /** A public key begins with its type, length first (RFC 4253 section 6.6). */
-function keyTypeOf(key: Buffer): string {
+function readKeyType(key: Buffer): string {
   const length = key.length >= 4 ? key.readUInt32BE(0) : 0;
   return length > 0 && length <= 64 && key.length >= 4 + length ? key.toString('latin1', 4, 4 + length) : 'unknown';
 }

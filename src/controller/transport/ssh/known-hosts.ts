@@ -14,7 +14,7 @@ export interface KnownHost {
   readonly line: number;
 }
 
-export type KeyVerdict =
+export type HostKeyStatus =
   | { readonly kind: 'known' }
   | { readonly kind: 'unknown' }
   | { readonly kind: 'changed'; readonly entries: readonly KnownHost[] }
@@ -44,18 +44,18 @@ function parseLine(line: string, file: string, number: number): KnownHost | unde
 }
 
 /** How a host is called in known_hosts: its name alone at port 22, `[name]:port` elsewhere. */
-export function knownHostsName(name: string, port: number): string {
+export function formatKnownHostsName(name: string, port: number): string {
   const lower = name.toLowerCase();
   return port === 22 ? lower : `[${lower}]:${port}`;
 }
 
 /** The entries that speak of this host, certificate authorities left out (ssh2 has no certificates). */
-export function entriesFor(entries: readonly KnownHost[], name: string): KnownHost[] {
+export function findHostEntries(entries: readonly KnownHost[], name: string): KnownHost[] {
   return entries.filter((entry) => entry.marker !== 'cert-authority' && matchesNames(entry.names, name));
 }
 
 /** @param matching what entriesFor returned. */
-export function verdictOn(matching: readonly KnownHost[], key: Buffer): KeyVerdict {
+export function checkHostKey(matching: readonly KnownHost[], key: Buffer): HostKeyStatus {
   const revoked = matching.find((entry) => entry.marker === 'revoked' && entry.key.equals(key));
   if (revoked) return { kind: 'revoked', entry: revoked };
   const trusted = matching.filter((entry) => entry.marker === null);
@@ -64,7 +64,7 @@ export function verdictOn(matching: readonly KnownHost[], key: Buffer): KeyVerdi
 }
 
 /** One line, as accept-new adds it. */
-export function knownHostsLine(name: string, keyType: string, key: Buffer): string {
+export function formatKnownHostsLine(name: string, keyType: string, key: Buffer): string {
   return `${name} ${keyType} ${key.toString('base64')}\n`;
 }
 
@@ -88,16 +88,16 @@ function matchesHash(names: string, name: string): boolean {
 
 /** `*` and `?` only, greedy with one step back: linear in practice, whatever the pattern. */
 function matchesPattern(pattern: string, name: string): boolean {
-  const wanted = pattern.toLowerCase();
+  const lowerPattern = pattern.toLowerCase();
   let at = 0;
   let star = -1;
   let retry = 0;
   let position = 0;
   while (position < name.length) {
-    if (wanted[at] === '?' || (wanted[at] !== '*' && wanted[at] === name[position])) {
+    if (lowerPattern[at] === '?' || (lowerPattern[at] !== '*' && lowerPattern[at] === name[position])) {
       at += 1;
       position += 1;
-    } else if (wanted[at] === '*') {
+    } else if (lowerPattern[at] === '*') {
       star = at;
       retry = position;
       at += 1;
@@ -108,6 +108,6 @@ function matchesPattern(pattern: string, name: string): boolean {
       position = retry;
     }
   }
-  while (wanted[at] === '*') at += 1;
-  return at === wanted.length;
+  while (lowerPattern[at] === '*') at += 1;
+  return at === lowerPattern.length;
 }

@@ -1,21 +1,28 @@
 /** Starts a program on a host, as root if wanted, and waits until it really runs (not until sudo does). */
 import { randomBytes } from 'node:crypto';
-import { announcement, becomeLine, promptMark, readyMark, refusalIn, shellLine } from './become.ts';
+import {
+  buildBecomeCommand,
+  buildReadyEcho,
+  buildShellCommand,
+  formatPromptMarker,
+  formatReadyMarker,
+  parseBecomeError,
+} from './become.ts';
 import type { ConnectionFailure } from './connection-failure.ts';
-import { failureOf } from './dial.ts';
+import { createConnectionFailure } from './dial.ts';
 import type { Channel, Session } from './session.ts';
-import { type Limits, waitFor } from './wait-for.ts';
+import { type WaitLimits, waitFor } from './wait-for.ts';
 
-export interface Exit {
+export interface ProgramExit {
   /** null: it was killed, or the connection went away first. */
   readonly exitCode: number | null;
 }
 
-export interface Launched {
+export interface LaunchedProgram {
   /** Paused; what came after the announcement is at its head. */
   readonly channel: Channel;
   /** The end of the program, also when the connection is lost. */
-  readonly exit: Promise<Exit>;
+  readonly exit: Promise<ProgramExit>;
   /** The last of what it said on stderr. */
   readonly stderr: () => string;
   /**
@@ -25,21 +32,25 @@ export interface Launched {
   readonly takeEarlyStderr: () => Buffer;
 }
 
-export interface LaunchOptions extends Limits {
+export interface LaunchOptions extends WaitLimits {
   readonly asRoot: boolean;
 }
 
-const STDERR_KEPT = 8192;
-const EARLY_LIMIT = 1024 * 1024;
-const NOISE_LIMIT = 256 * 1024;
+const MAX_STDERR_BYTES = 8192;
+const MAX_EARLY_STDERR_BYTES = 1024 * 1024;
+const MAX_LOGIN_OUTPUT_BYTES = 256 * 1024;
 
-export async function launch(session: Session, argv: readonly string[], options: LaunchOptions): Promise<Launched> {
+export async function launch(
+  session: Session,
+  argv: readonly string[],
+  options: LaunchOptions,
+): Promise<LaunchedProgram> {
   const token = randomBytes(8).toString('hex');
-  return start(session, becomeLine(session.host, argv, token, options.asRoot), token, undefined, options);
+  return start(session, buildBecomeCommand(session.host, argv, token, options.asRoot), token, undefined, options);
 }
 
 /** A root shell with its first input, which goes out without waiting for the announcement where it may: a round trip less. */
-export async function launchShell(session: Session, input: Buffer, limits: Limits): Promise<Launched> {
+export async function launchShell(session: Session, input: Buffer, limits: WaitLimits): Promise<LaunchedProgram> {
   const { host } = session;
   if (host.become !== 'none' && host.becomePassword !== null) {
     const launched = await launch(session, ['/bin/sh'], { ...limits, asRoot: true });
@@ -47,8 +58,8 @@ export async function launchShell(session: Session, input: Buffer, limits: Limit
     return launched;
   }
   const token = randomBytes(8).toString('hex');
-  const first = Buffer.concat([Buffer.from(announcement(token)), input]);
-  return start(session, shellLine(host), token, first, limits);
+  const first = Buffer.concat([Buffer.from(buildReadyEcho(token)), input]);
+  return start(session, buildShellCommand(host), token, first, limits);
 }
 
 async function start(
@@ -56,14 +67,14 @@ async function start(
   line: string,
   token: string,
   first: Buffer | undefined,
-  limits: Limits,
-): Promise<Launched> {
+  limits: WaitLimits,
+): Promise<LaunchedProgram> {
   const channel = await session.exec(line, limits);
-  const exit = exitOf(channel, session);
-  const { stderr, takeEarlyStderr } = stderrOf(channel);
+  const exit = waitForExit(channel, session);
+  const { stderr, takeEarlyStderr } = captureStderr(channel);
   if (first) channel.write(first);
   try {
-    await announced(session, channel, token, exit, stderr, limits);
+    await waitForReadyMarker(session, channel, token, exit, stderr, limits);
   } catch (error) {
     channel.destroy();
     channel.resume();
@@ -72,60 +83,65 @@ async function start(
   return { channel, exit, stderr, takeEarlyStderr };
 }
 
-function announced(
+function waitForReadyMarker(
   session: Session,
   channel: Channel,
   token: string,
-  exit: Promise<Exit>,
+  exit: Promise<ProgramExit>,
   stderr: () => string,
-  limits: Limits,
+  limits: WaitLimits,
 ): Promise<void> {
   const { host } = session;
-  const mark = Buffer.from(`${readyMark(token)}\n`);
-  let seen = Buffer.alloc(0);
-  let prompts = 0;
+  const mark = Buffer.from(`${formatReadyMarker(token)}\n`);
+  let received = Buffer.alloc(0);
+  let answeredPrompts = 0;
   return waitFor<void>(
     limits,
-    (why) => failureOf(host, 'become', why),
+    (reason) => createConnectionFailure(host, 'become', reason),
     (resolve, reject) => {
       const onData = (chunk: Buffer): void => {
-        seen = Buffer.concat([seen, chunk]);
-        const at = seen.indexOf(mark);
+        received = Buffer.concat([received, chunk]);
+        const at = received.indexOf(mark);
         if (at !== -1) {
           channel.off('data', onData);
           channel.pause();
-          const rest = seen.subarray(at + mark.length);
+          const rest = received.subarray(at + mark.length);
           if (rest.length > 0) channel.unshift(rest);
           resolve();
-        } else if (seen.length > NOISE_LIMIT) seen = seen.subarray(-mark.length);
+        } else if (received.length > MAX_LOGIN_OUTPUT_BYTES) received = received.subarray(-mark.length);
       };
-      const onComplaint = (): void => {
-        const asked = stderr().split(promptMark(token)).length - 1;
-        if (asked <= prompts) return;
-        prompts = asked;
-        if (asked > 1) reject(failureOf(host, 'become', { kind: 'become-password-refused' }));
+      const onStderr = (): void => {
+        const promptCount = stderr().split(formatPromptMarker(token)).length - 1;
+        if (promptCount <= answeredPrompts) return;
+        answeredPrompts = promptCount;
+        if (promptCount > 1) reject(createConnectionFailure(host, 'become', { kind: 'become-password-refused' }));
         else channel.write(`${host.becomePassword}\n`);
       };
       channel.on('data', onData);
-      channel.stderr.on('data', onComplaint);
+      channel.stderr.on('data', onStderr);
       // The exit status overtakes the last words on stderr: `exit` waits for the close of the channel.
-      void exit.then(({ exitCode }) => reject(session.lost ?? notStarted(session, exitCode, stderr())));
+      void exit.then(({ exitCode }) => reject(session.lost ?? createStartFailure(session, exitCode, stderr())));
       return () => {
         channel.off('data', onData);
-        channel.stderr.off('data', onComplaint);
+        channel.stderr.off('data', onStderr);
       };
     },
   );
 }
 
-function notStarted(session: Session, exitCode: number | null, stderr: string): ConnectionFailure {
-  const refusal = refusalIn(stderr);
-  if (refusal) return failureOf(session.host, 'become', refusal);
-  return failureOf(session.host, 'command', { kind: 'shell-ended', step: null, exitCode, stderr: stderr.trim() });
+function createStartFailure(session: Session, exitCode: number | null, stderr: string): ConnectionFailure {
+  const refusal = parseBecomeError(stderr);
+  if (refusal) return createConnectionFailure(session.host, 'become', refusal);
+  return createConnectionFailure(session.host, 'command', {
+    kind: 'shell-ended',
+    step: null,
+    exitCode,
+    stderr: stderr.trim(),
+  });
 }
 
 /** `close` repeats the exit status; `exit` itself may come in one packet with the start, before anybody can listen. */
-function exitOf(channel: Channel, session: Session): Promise<Exit> {
+function waitForExit(channel: Channel, session: Session): Promise<ProgramExit> {
   return new Promise((resolve) => {
     const unsubscribe = session.onLost(() => resolve({ exitCode: null }));
     channel.on('close', (code: unknown) => {
@@ -136,13 +152,13 @@ function exitOf(channel: Channel, session: Session): Promise<Exit> {
   });
 }
 
-function stderrOf(channel: Channel): Pick<Launched, 'stderr' | 'takeEarlyStderr'> {
+function captureStderr(channel: Channel): Pick<LaunchedProgram, 'stderr' | 'takeEarlyStderr'> {
   let tail = Buffer.alloc(0);
   let early: Buffer[] | undefined = [];
   let earlyBytes = 0;
   channel.stderr.on('data', (chunk: Buffer) => {
-    tail = Buffer.concat([tail, chunk]).subarray(-STDERR_KEPT);
-    if (early === undefined || earlyBytes > EARLY_LIMIT) return;
+    tail = Buffer.concat([tail, chunk]).subarray(-MAX_STDERR_BYTES);
+    if (early === undefined || earlyBytes > MAX_EARLY_STDERR_BYTES) return;
     early.push(chunk);
     earlyBytes += chunk.length;
   });

@@ -1,14 +1,17 @@
 /** This machine as a host: nobody logs in. */
 import type { HostConnection } from './connection.ts';
 
-interface Named {
+interface LocalHostSettings {
   readonly name: string;
   readonly become?: HostConnection['become'] | null | undefined;
   readonly becomePassword?: string | null | undefined;
 }
 
 /** @param localUser as whom lvsctl runs */
-export function thisMachine({ name, become, becomePassword }: Named, localUser: string): HostConnection {
+export function createLocalHost(
+  { name, become, becomePassword }: LocalHostSettings,
+  localUser: string,
+): HostConnection {
   return {
     name,
     address: '127.0.0.1',

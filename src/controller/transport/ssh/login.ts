@@ -30,7 +30,7 @@ export interface Keyring {
   load(file: string): Promise<ParsedKey | UnusableKey | undefined>;
 }
 
-export function keyring(askPassphrase: AskPassphrase = async () => null): Keyring {
+export function createKeyring(askPassphrase: AskPassphrase = async () => null): Keyring {
   const loaded = new Map<string, Promise<ParsedKey | UnusableKey | undefined>>();
   return {
     load(file) {
@@ -41,7 +41,7 @@ export function keyring(askPassphrase: AskPassphrase = async () => null): Keyrin
   };
 }
 
-export async function loginFor(host: HostConnection, keys: Keyring): Promise<Login> {
+export async function createLogin(host: HostConnection, keys: Keyring): Promise<Login> {
   const unusable: UnusableKey[] = [];
   const offers: { readonly label: string; readonly method: AnyAuthMethod }[] = [];
   for (const file of host.identities) {
@@ -51,21 +51,21 @@ export async function loginFor(host: HostConnection, keys: Keyring): Promise<Log
     else offers.push({ label: `key ${file}`, method: { type: 'publickey', username: host.user, key } });
   }
   if (host.agentSocket !== null) {
-    const only = host.identitiesOnly ? await publicHalves(host.identities) : null;
-    const agent = new ChosenAgent(host.agentSocket, only);
+    const allowedKeys = host.identitiesOnly ? await readPublicKeys(host.identities) : null;
+    const agent = new FilteredAgent(host.agentSocket, allowedKeys);
     offers.push({ label: 'the keys of the agent', method: { type: 'agent', username: host.user, agent } });
   }
   if (host.password !== null) {
     offers.push({ label: 'a password', method: { type: 'password', username: host.user, password: host.password } });
   }
   if (host.password !== null) {
-    offers.push({ label: 'a password when asked', method: questionsWith(host.user, host.password) });
+    offers.push({ label: 'a password when asked', method: createKeyboardInteractiveMethod(host.user, host.password) });
   }
   const tried: string[] = [];
   const remaining = offers[Symbol.iterator]();
   const handler: AuthHandlerMiddleware = (_methodsLeft, _partialSuccess, next) => {
     const offer = remaining.next();
-    if (offer.done) return refuse(next);
+    if (offer.done) return stopAuthentication(next);
     tried.push(offer.value.label);
     next(offer.value.method);
   };
@@ -73,68 +73,68 @@ export async function loginFor(host: HostConnection, keys: Keyring): Promise<Log
 }
 
 /** Servers that ask by PAM alone (RFC 4256): one question without echo is the one for the password. */
-function questionsWith(username: string, password: string): AnyAuthMethod {
+function createKeyboardInteractiveMethod(username: string, password: string): AnyAuthMethod {
   return {
     type: 'keyboard-interactive',
     username,
-    prompt: (_name, _instructions, _language, questions, finish) =>
-      finish(questions.map(({ echo }) => (echo === true ? '' : password))),
+    prompt: (_name, _instructions, _language, prompts, finish) =>
+      finish(prompts.map(({ echo }) => (echo === true ? '' : password))),
   };
 }
 
 /** `false` ends the attempts; the types of ssh2 do not know it. */
-function refuse(next: (method: never) => void): void {
+function stopAuthentication(next: (method: never) => void): void {
   next(false as never);
 }
 
-async function loadKey(file: string, ask: AskPassphrase): Promise<ParsedKey | UnusableKey | undefined> {
+async function loadKey(file: string, askPassphrase: AskPassphrase): Promise<ParsedKey | UnusableKey | undefined> {
   const bytes = await readFile(file).catch((error: NodeJS.ErrnoException) => error);
   if (bytes instanceof Error)
     return bytes.code === 'ENOENT' ? undefined : { file, why: `cannot be read (${bytes.code})` };
-  const key = firstOf(ssh2.utils.parseKey(bytes));
-  if (!(key instanceof Error)) return privateOr(key, file);
+  const key = getFirstKey(ssh2.utils.parseKey(bytes));
+  if (!(key instanceof Error)) return requirePrivateKey(key, file);
   if (!/encrypted|passphrase/i.test(key.message)) return { file, why: 'is no private key that can be used' };
-  const passphrase = await ask(file);
+  const passphrase = await askPassphrase(file);
   if (passphrase === null) return { file, why: 'needs a passphrase', needsPassphrase: true };
-  const unlocked = firstOf(ssh2.utils.parseKey(bytes, passphrase));
+  const unlocked = getFirstKey(ssh2.utils.parseKey(bytes, passphrase));
   if (unlocked instanceof Error) return { file, why: 'does not open with this passphrase', needsPassphrase: true };
-  return privateOr(unlocked, file);
+  return requirePrivateKey(unlocked, file);
 }
 
-function privateOr(key: ParsedKey, file: string): ParsedKey | UnusableKey {
+function requirePrivateKey(key: ParsedKey, file: string): ParsedKey | UnusableKey {
   return key.isPrivateKey() ? key : { file, why: 'is a public key; the private one is needed' };
 }
 
 /** An OpenSSH file may hold several keys; ssh2 then returns an array, which its types do not say. */
-function firstOf(parsed: ParsedKey | Error): ParsedKey | Error {
+function getFirstKey(parsed: ParsedKey | Error): ParsedKey | Error {
   return Array.isArray(parsed) ? (parsed[0] as ParsedKey) : parsed;
 }
 
 /** The public keys beside identity files: what IdentitiesOnly lets the agent offer, encrypted keys included. */
-async function publicHalves(files: readonly string[]): Promise<Buffer[]> {
+async function readPublicKeys(files: readonly string[]): Promise<Buffer[]> {
   const texts = await Promise.all(files.map((file) => readFile(`${file}.pub`).catch(() => undefined)));
   return texts.flatMap((text) => {
-    const key = text === undefined ? undefined : firstOf(ssh2.utils.parseKey(text));
+    const key = text === undefined ? undefined : getFirstKey(ssh2.utils.parseKey(text));
     return key === undefined || key instanceof Error ? [] : [key.getPublicSSH()];
   });
 }
 
 /** An agent whose keys are narrowed to some; null: all. */
-class ChosenAgent extends ssh2.OpenSSHAgent {
-  readonly #only: readonly Buffer[] | null;
+class FilteredAgent extends ssh2.OpenSSHAgent {
+  readonly #allowedKeys: readonly Buffer[] | null;
 
-  constructor(socket: string, only: readonly Buffer[] | null) {
+  constructor(socket: string, allowedKeys: readonly Buffer[] | null) {
     super(socket);
-    this.#only = only;
+    this.#allowedKeys = allowedKeys;
   }
 
   override getIdentities(callback: Parameters<ssh2.OpenSSHAgent['getIdentities']>[0]): void {
     super.getIdentities((error, keys) => {
-      const only = this.#only;
-      if (only === null || keys === undefined) return callback(error, keys);
+      const allowedKeys = this.#allowedKeys;
+      if (allowedKeys === null || keys === undefined) return callback(error, keys);
       callback(
         error,
-        keys.filter((key) => only.some((wanted) => wanted.equals((key as ParsedKey).getPublicSSH()))),
+        keys.filter((key) => allowedKeys.some((allowed) => allowed.equals((key as ParsedKey).getPublicSSH()))),
       );
     });
   }

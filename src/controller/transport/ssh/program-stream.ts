@@ -1,10 +1,10 @@
 /** A program on a host as a stream: what is written is its stdin, what is read its stdout; a failing program is an error. */
 import { Duplex } from 'node:stream';
-import { failureOf } from './dial.ts';
-import type { Launched } from './launch-program.ts';
+import { createConnectionFailure } from './dial.ts';
+import type { LaunchedProgram } from './launch-program.ts';
 import type { Session } from './session.ts';
 
-export function programStream(session: Session, launched: Launched): Duplex {
+export function createProgramStream(session: Session, launched: LaunchedProgram): Duplex {
   const { channel, exit, stderr } = launched;
   launched.takeEarlyStderr();
   const stream = new Duplex({
@@ -32,7 +32,7 @@ export function programStream(session: Session, launched: Launched): Duplex {
     else if (exitCode === 0) stream.push(null);
     else {
       const reason = { kind: 'shell-ended', step: null, exitCode, stderr: stderr().trim() } as const;
-      stream.destroy(failureOf(session.host, 'command', reason));
+      stream.destroy(createConnectionFailure(session.host, 'command', reason));
     }
   });
   return stream;

@@ -4,9 +4,9 @@
  */
 import type { HostConnection, HostKeyPolicy } from './connection.ts';
 import { ConnectionFailure } from './connection-failure.ts';
-import { knownHostsName } from './known-hosts.ts';
-import { thisMachine } from './local-host.ts';
-import { openSshArguments } from './openssh-arguments.ts';
+import { formatKnownHostsName } from './known-hosts.ts';
+import { createLocalHost } from './local-host.ts';
+import { buildOpenSshArguments } from './openssh-arguments.ts';
 import type { HostKeywords, SshConfigFiles } from './ssh-config.ts';
 
 /** What inventory and topology may say; null and undefined: nothing. Paths may begin with `~/`. */
@@ -38,7 +38,7 @@ export interface HostSettings {
   readonly becomePassword?: string | null | undefined;
 }
 
-export interface Surroundings {
+export interface SshEnvironment {
   readonly sshConfig: SshConfigFiles;
   readonly home: string;
   /** The user of this machine: whom OpenSSH logs in as by default. */
@@ -50,107 +50,128 @@ export interface Surroundings {
 }
 
 /** Jump hosts have ssh_config entries, which may have jump hosts. */
-const MOST_HOPS = 8;
+const MAX_JUMP_DEPTH = 8;
 
 const DEFAULT_IDENTITIES = ['~/.ssh/id_ed25519', '~/.ssh/id_ecdsa', '~/.ssh/id_rsa'];
 const DEFAULT_KNOWN_HOSTS = ['~/.ssh/known_hosts', '~/.ssh/known_hosts2'];
 
 /** @throws ConnectionFailure (phase `resolve`) for settings that cannot be used. */
-export function resolveHost(settings: HostSettings, around: Surroundings): HostConnection {
-  return settings.transport === 'local' ? thisMachine(settings, around.localUser) : resolve(settings, around, 0);
+export function resolveHost(settings: HostSettings, environment: SshEnvironment): HostConnection {
+  return settings.transport === 'local'
+    ? createLocalHost(settings, environment.localUser)
+    : resolve(settings, environment, 0);
 }
 
-function resolve(settings: HostSettings, around: Surroundings, depth: number): HostConnection {
-  const asked = settings.address ?? settings.name;
-  const keywords = around.sshConfig.keywordsFor(asked, settings.user ?? undefined);
-  const word: Keyword = (keyword) => keywords[keyword]?.[0];
-  const address = word('hostname')?.replaceAll('%h', asked) ?? settings.address ?? settings.fallbackAddress ?? asked;
-  const port = settings.port ?? portOf(word('port')) ?? 22;
-  const user = settings.user ?? word('user') ?? around.localUser;
-  const tokens: Tokens = { h: address, n: asked, p: String(port), r: user, u: around.localUser, d: around.home };
-  const ways = waysOf(settings, word);
-  const problem = problemWith(address, ways.proxyCommand === null ? null : user, depth);
-  if (problem !== undefined) throw unusable(settings.name, `${address}:${port}`, problem);
-  const path = (text: string): string => withTokens(tilde(text, around.home), tokens);
-  const login = loginOf(settings, keywords, around, path);
+function resolve(settings: HostSettings, environment: SshEnvironment, depth: number): HostConnection {
+  const alias = settings.address ?? settings.name;
+  const keywords = environment.sshConfig.keywordsFor(alias, settings.user ?? undefined);
+  const getKeyword: KeywordLookup = (keyword) => keywords[keyword]?.[0];
+  const address =
+    getKeyword('hostname')?.replaceAll('%h', alias) ?? settings.address ?? settings.fallbackAddress ?? alias;
+  const port = settings.port ?? parsePort(getKeyword('port')) ?? 22;
+  const user = settings.user ?? getKeyword('user') ?? environment.localUser;
+  const tokens: Tokens = {
+    h: address,
+    n: alias,
+    p: String(port),
+    r: user,
+    u: environment.localUser,
+    d: environment.home,
+  };
+  const proxy = resolveProxy(settings, getKeyword);
+  const problem = validateTarget(address, proxy.proxyCommand === null ? null : user, depth);
+  if (problem !== undefined) throw createSettingsFailure(settings.name, `${address}:${port}`, problem);
+  const path = (text: string): string => expandTokens(expandTilde(text, environment.home), tokens);
+  const login = resolveLogin(settings, keywords, environment, path);
   return {
     name: settings.name,
     address,
     port,
     user,
     ...login,
-    proxyCommand: ways.proxyCommand === null ? null : withTokens(ways.proxyCommand, tokens),
-    ...(isForSystemSsh(settings, word, isSigned(login, around, depth))
+    proxyCommand: proxy.proxyCommand === null ? null : expandTokens(proxy.proxyCommand, tokens),
+    ...(shouldUseSystemSsh(settings, getKeyword, hasUsableCertificate(login, environment, depth))
       ? // It finds its own way.
-        { jumps: [], openssh: openSshArguments(settings, address, path) }
-      : { jumps: hopsOf(ways.jump, settings, around, depth) }),
-    knownHostsFiles: knownHostsFilesOf(settings, keywords).map(path),
-    hostKeyName: (settings.hostKeyAlias ?? word('hostkeyalias'))?.toLowerCase() ?? knownHostsName(address, port),
-    hostKeyPolicy: settings.hostKeyPolicy ?? policyOf(word('stricthostkeychecking')),
+        { jumps: [], openssh: buildOpenSshArguments(settings, address, path) }
+      : { jumps: resolveJumpHosts(proxy.jump, settings, environment, depth) }),
+    knownHostsFiles: resolveKnownHostsFiles(settings, keywords).map(path),
+    hostKeyName:
+      (settings.hostKeyAlias ?? getKeyword('hostkeyalias'))?.toLowerCase() ?? formatKnownHostsName(address, port),
+    hostKeyPolicy: settings.hostKeyPolicy ?? parseHostKeyPolicy(getKeyword('stricthostkeychecking')),
     become: user === 'root' ? 'none' : (settings.become ?? 'sudo'),
     becomePassword: settings.becomePassword ?? null,
   };
 }
 
-type Keyword = (name: string) => string | undefined;
+type KeywordLookup = (name: string) => string | undefined;
 
 /** ssh(1) finds a certificate beside its key; but it cannot be given a password, nor be one of our own hops. */
-function isSigned({ identities, password }: ReturnType<typeof loginOf>, around: Surroundings, depth: number): boolean {
-  return depth === 0 && password === null && identities.some((key) => around.exists?.(`${key}-cert.pub`));
+function hasUsableCertificate(
+  { identities, password }: ReturnType<typeof resolveLogin>,
+  environment: SshEnvironment,
+  depth: number,
+): boolean {
+  return depth === 0 && password === null && identities.some((key) => environment.exists?.(`${key}-cert.pub`));
 }
 
-function isForSystemSsh({ transport }: HostSettings, word: Keyword, hasCertificate: boolean): boolean {
-  return (transport ?? (hasCertificate || word('certificatefile') ? 'openssh' : 'ssh2')) === 'openssh';
+function shouldUseSystemSsh({ transport }: HostSettings, getKeyword: KeywordLookup, hasCertificate: boolean): boolean {
+  return (transport ?? (hasCertificate || getKeyword('certificatefile') ? 'openssh' : 'ssh2')) === 'openssh';
 }
 
 /** Both go into a command line that a shell reads (ProxyCommand), as OpenSSH checks them. */
-function problemWith(address: string, shellUser: string | null, depth: number): string | undefined {
+function validateTarget(address: string, shellUser: string | null, depth: number): string | undefined {
   if (!/^[\w.:%-]+$/.test(address) || address.startsWith('-')) return `"${address}" is no host name or address`;
   if (shellUser !== null && !/^[\w.@+-]+$/.test(shellUser)) return `"${shellUser}" is no user name for a ProxyCommand`;
-  return depth > MOST_HOPS ? 'its jump hosts lead back to each other' : undefined;
+  return depth > MAX_JUMP_DEPTH ? 'its jump hosts lead back to each other' : undefined;
 }
 
-function unusable(host: string, target: string, why: string): ConnectionFailure {
+function createSettingsFailure(host: string, target: string, why: string): ConnectionFailure {
   return new ConnectionFailure({ host, target, phase: 'resolve', reason: { kind: 'settings', why } });
 }
 
-function loginOf(
+function resolveLogin(
   settings: HostSettings,
   keywords: HostKeywords,
-  around: Surroundings,
+  environment: SshEnvironment,
   path: (text: string) => string,
 ): Pick<HostConnection, 'identities' | 'identitiesOnly' | 'agentSocket' | 'password'> {
   const identities = settings.identity ? [settings.identity] : (keywords['identityfile'] ?? DEFAULT_IDENTITIES);
   return {
     identities: identities.filter((file) => file !== 'none').map(path),
     identitiesOnly: settings.identitiesOnly ?? isYes(keywords['identitiesonly']?.[0]),
-    agentSocket: agentOf(keywords['identityagent']?.[0], around, path),
+    agentSocket: resolveAgentSocket(keywords['identityagent']?.[0], environment, path),
     password: settings.password ?? null,
   };
 }
 
 /** Of ProxyCommand and ProxyJump one holds: what was written for the host before what ssh_config says. */
-function waysOf(
+function resolveProxy(
   settings: HostSettings,
-  word: Keyword,
+  getKeyword: KeywordLookup,
 ): { readonly proxyCommand: string | null; readonly jump: string | null } {
-  const set = (text: string | null | undefined): string | null => (text && text.toLowerCase() !== 'none' ? text : null);
+  const unlessNone = (text: string | null | undefined): string | null =>
+    text && text.toLowerCase() !== 'none' ? text : null;
   if (settings.proxyCommand || settings.jump) {
-    const jump = set(settings.jump);
-    return { proxyCommand: jump ? null : set(settings.proxyCommand), jump };
+    const jump = unlessNone(settings.jump);
+    return { proxyCommand: jump ? null : unlessNone(settings.proxyCommand), jump };
   }
-  const jump = set(word('proxyjump'));
-  return { proxyCommand: jump ? null : set(word('proxycommand')), jump };
+  const jump = unlessNone(getKeyword('proxyjump'));
+  return { proxyCommand: jump ? null : unlessNone(getKeyword('proxycommand')), jump };
 }
 
 /** A hop takes the target's written key and known_hosts files where ssh_config gives it none of its own. */
-function hopsOf(jump: string | null, target: HostSettings, around: Surroundings, depth: number): HostConnection[] {
+function resolveJumpHosts(
+  jump: string | null,
+  target: HostSettings,
+  environment: SshEnvironment,
+  depth: number,
+): HostConnection[] {
   if (jump === null) return [];
   const hops = jump.split(',').map((text) => parseHop(text.trim()));
   return hops
     .filter(({ address }) => address !== (target.address ?? target.name))
     .flatMap((hop, index) => {
-      const own = around.sshConfig.keywordsFor(hop.address);
+      const own = environment.sshConfig.keywordsFor(hop.address);
       const settings: HostSettings = {
         ...hop,
         name: hop.address,
@@ -160,7 +181,7 @@ function hopsOf(jump: string | null, target: HostSettings, around: Surroundings,
         become: 'none',
         ...(index > 0 ? { proxyCommand: 'none' } : {}),
       };
-      const resolved = resolve(settings, around, depth + 1);
+      const resolved = resolve(settings, environment, depth + 1);
       return [...resolved.jumps, { ...resolved, jumps: [] }];
     });
 }
@@ -173,28 +194,32 @@ function parseHop(text: string): {
 } {
   const plain = text.replace(/^ssh:\/\//, '');
   const at = plain.lastIndexOf('@');
-  const place = plain.slice(at + 1);
-  const match = /^(?:\[([^\]]+)\]|([^:]+))(?::(\d+))?$/.exec(place);
+  const hostAndPort = plain.slice(at + 1);
+  const match = /^(?:\[([^\]]+)\]|([^:]+))(?::(\d+))?$/.exec(hostAndPort);
   return {
     user: at === -1 ? null : plain.slice(0, at),
-    address: match?.[1] ?? match?.[2] ?? place,
-    port: portOf(match?.[3]) ?? null,
+    address: match?.[1] ?? match?.[2] ?? hostAndPort,
+    port: parsePort(match?.[3]) ?? null,
   };
 }
 
-function knownHostsFilesOf(settings: HostSettings, keywords: HostKeywords): readonly string[] {
+function resolveKnownHostsFiles(settings: HostSettings, keywords: HostKeywords): readonly string[] {
   const own = settings.knownHostsFiles ?? keywords['userknownhostsfile'] ?? DEFAULT_KNOWN_HOSTS;
   const global = keywords['globalknownhostsfile'] ?? ['/etc/ssh/ssh_known_hosts'];
   return [...own, ...global].filter((file) => file !== 'none');
 }
 
-function agentOf(keyword: string | undefined, around: Surroundings, path: (text: string) => string): string | null {
-  if (keyword === undefined || keyword === 'SSH_AUTH_SOCK') return around.agentSocket;
+function resolveAgentSocket(
+  keyword: string | undefined,
+  environment: SshEnvironment,
+  path: (text: string) => string,
+): string | null {
+  if (keyword === undefined || keyword === 'SSH_AUTH_SOCK') return environment.agentSocket;
   return keyword === 'none' ? null : path(keyword);
 }
 
 /** `ask` is strict: lvsctl asks nobody. `no` lets anything in, as OpenSSH's does. */
-function policyOf(keyword: string | undefined): HostKeyPolicy {
+function parseHostKeyPolicy(keyword: string | undefined): HostKeyPolicy {
   if (keyword === 'accept-new') return 'accept-new';
   return keyword === 'no' || keyword === 'off' ? 'off' : 'strict';
 }
@@ -203,17 +228,17 @@ function isYes(keyword: string | undefined): boolean {
   return keyword?.toLowerCase() === 'yes';
 }
 
-function portOf(text: string | undefined): number | undefined {
+function parsePort(text: string | undefined): number | undefined {
   const port = Number(text);
   return Number.isInteger(port) && port > 0 && port < 65536 ? port : undefined;
 }
 
 type Tokens = Readonly<Record<'h' | 'n' | 'p' | 'r' | 'u' | 'd', string>>;
 
-function withTokens(text: string, tokens: Tokens): string {
+function expandTokens(text: string, tokens: Tokens): string {
   return text.replace(/%([hnprud%])/g, (_all, token: keyof Tokens | '%') => (token === '%' ? '%' : tokens[token]));
 }
 
-function tilde(path: string, home: string): string {
+function expandTilde(path: string, home: string): string {
   return path === '~' || path.startsWith('~/') ? home + path.slice(1) : path;
 }

@@ -14,15 +14,15 @@ export interface SshConfigFiles {
 }
 
 /** OpenSSH's own limit of nested Includes. */
-const DEEPEST_INCLUDE = 16;
+const MAX_INCLUDE_DEPTH = 16;
 
 export function readSshConfig(home: string): SshConfigFiles {
-  const user = textWithIncludes(join(home, '.ssh/config'), join(home, '.ssh'), home, 0);
-  const system = textWithIncludes('/etc/ssh/ssh_config', '/etc/ssh', home, 0);
-  return sshConfigFrom(`${user}\nHost *\n${system}`);
+  const user = readWithIncludes(join(home, '.ssh/config'), join(home, '.ssh'), home, 0);
+  const system = readWithIncludes('/etc/ssh/ssh_config', '/etc/ssh', home, 0);
+  return parseSshConfig(`${user}\nHost *\n${system}`);
 }
 
-export function sshConfigFrom(text: string): SshConfigFiles {
+export function parseSshConfig(text: string): SshConfigFiles {
   const config = SSHConfig.parse(text);
   return {
     keywordsFor(host, user) {
@@ -36,7 +36,7 @@ export function sshConfigFrom(text: string): SshConfigFiles {
 }
 
 /** A file that is not there is empty; after an Include the block it stood in goes on. */
-function textWithIncludes(file: string, folder: string, home: string, depth: number): string {
+function readWithIncludes(file: string, folder: string, home: string, depth: number): string {
   let text: string;
   try {
     text = readFileSync(file, 'utf8');
@@ -48,18 +48,20 @@ function textWithIncludes(file: string, folder: string, home: string, depth: num
     if (/^\s*(host|match)[\s=]/i.test(line)) block = line;
     const include = /^\s*include[\s=]+(.*)$/i.exec(line)?.[1];
     if (include === undefined) return line;
-    if (depth >= DEEPEST_INCLUDE) return '';
-    const files = wordsOf(include).flatMap((pattern) => globSync(placeOf(pattern, folder, home)).sort());
-    return [...files.map((path) => textWithIncludes(path, folder, home, depth + 1)), block].join('\n');
+    if (depth >= MAX_INCLUDE_DEPTH) return '';
+    const files = splitArguments(include).flatMap((pattern) =>
+      globSync(resolveIncludePath(pattern, folder, home)).sort(),
+    );
+    return [...files.map((path) => readWithIncludes(path, folder, home, depth + 1)), block].join('\n');
   });
   return lines.join('\n');
 }
 
-function wordsOf(text: string): string[] {
+function splitArguments(text: string): string[] {
   return [...text.matchAll(/"([^"]*)"|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? '');
 }
 
-function placeOf(path: string, folder: string, home: string): string {
+function resolveIncludePath(path: string, folder: string, home: string): string {
   if (path.startsWith('~/')) return join(home, path.slice(2));
   return isAbsolute(path) ? path : join(folder, path);
 }

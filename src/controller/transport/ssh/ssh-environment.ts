@@ -1,10 +1,10 @@
 /** What this machine contributes to every connection: home, user, agent and ssh_config. */
 import { existsSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
-import type { Surroundings } from './resolve-host.ts';
+import type { SshEnvironment } from './resolve-host.ts';
 import { readSshConfig } from './ssh-config.ts';
 
-export function readSurroundings(): Surroundings {
+export function readSshEnvironment(): SshEnvironment {
   const home = homedir();
   return {
     sshConfig: readSshConfig(home),

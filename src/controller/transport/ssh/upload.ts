@@ -2,19 +2,19 @@
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { UploadOptions } from './connection.ts';
-import { failureOf } from './dial.ts';
+import { createConnectionFailure } from './dial.ts';
 import { launch } from './launch-program.ts';
 import type { Session } from './session.ts';
 
 const UPLOAD_TIMEOUT_MS = 600_000;
-const CHUNK = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 
 /**
  * Run with path, size and mode. noclobber: never over a file, never through somebody's link; a file that could not be
  * opened is not ours to remove. When the connection is cut, `cat` ends as if all had come, so the length decides; nobody
  * listens then, and a complaint must not end the script before it has cleaned up.
  */
-const RECEIVE = `umask 077; LC_ALL=C; export LC_ALL
+const RECEIVE_SCRIPT = `umask 077; LC_ALL=C; export LC_ALL
 trap '' HUP PIPE
 set -C
 exec 3>"$1" || exit 1
@@ -48,24 +48,28 @@ async function transfer(
   source: Buffer | Readable,
   { signal, size, mode = 0o600, timeoutMs = UPLOAD_TIMEOUT_MS, onProgress }: UploadOptions,
 ): Promise<void> {
-  const argv = ['/bin/sh', '-c', RECEIVE, 'sh', path, String(size), `0${mode.toString(8)}`];
-  const limit = AbortSignal.timeout(timeoutMs);
-  const either = signal ? AbortSignal.any([signal, limit]) : limit;
+  const argv = ['/bin/sh', '-c', RECEIVE_SCRIPT, 'sh', path, String(size), `0${mode.toString(8)}`];
+  const timeoutSignal = AbortSignal.timeout(timeoutMs);
+  const combinedSignal = signal ? AbortSignal.any([signal, timeoutSignal]) : timeoutSignal;
   const { channel, exit, stderr } = await launch(session, argv, { asRoot: true, signal, timeoutMs });
   channel.resume();
-  const sent = send(channel, source, either, onProgress).catch((error: unknown) => error);
-  const stopped = new Promise<null>((resolve) => either.addEventListener('abort', () => resolve(null), { once: true }));
+  const sent = send(channel, source, combinedSignal, onProgress).catch((error: unknown) => error);
+  const stopped = new Promise<null>((resolve) =>
+    combinedSignal.addEventListener('abort', () => resolve(null), { once: true }),
+  );
   const end = await Promise.race([exit, stopped]);
   if (end === null) {
     channel.destroy();
-    const why = signal?.aborted ? ({ kind: 'aborted' } as const) : ({ kind: 'timeout', afterMs: timeoutMs } as const);
-    throw failureOf(session.host, 'command', why);
+    const reason = signal?.aborted
+      ? ({ kind: 'aborted' } as const)
+      : ({ kind: 'timeout', afterMs: timeoutMs } as const);
+    throw createConnectionFailure(session.host, 'command', reason);
   }
   if (session.lost) throw session.lost;
   if (end.exitCode === 0) return;
   // Still sending when the host gave up: then the host's own words are the cause.
   const cause = await Promise.race([sent, Promise.resolve(undefined)]);
-  throw failureOf(session.host, 'command', { kind: 'upload', path, stderr: stderr().trim() }, cause);
+  throw createConnectionFailure(session.host, 'command', { kind: 'upload', path, stderr: stderr().trim() }, cause);
 }
 
 async function send(
@@ -76,7 +80,7 @@ async function send(
 ): Promise<void> {
   let sent = 0;
   const counted = async function* (): AsyncGenerator<Buffer> {
-    for await (const chunk of Buffer.isBuffer(source) ? slices(source) : source) {
+    for await (const chunk of Buffer.isBuffer(source) ? splitIntoChunks(source) : source) {
       yield chunk;
       sent += chunk.length;
       onProgress?.(sent);
@@ -85,6 +89,6 @@ async function send(
   await pipeline(Readable.from(counted(), { objectMode: false }), channel, { signal });
 }
 
-function* slices(bytes: Buffer): Generator<Buffer> {
-  for (let at = 0; at < bytes.length; at += CHUNK) yield bytes.subarray(at, at + CHUNK);
+function* splitIntoChunks(bytes: Buffer): Generator<Buffer> {
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield bytes.subarray(at, at + CHUNK_BYTES);
 }

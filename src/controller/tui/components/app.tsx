@@ -1,10 +1,10 @@
 import { Box, Text, useApp, useIsScreenReaderEnabled, useWindowSize } from 'ink';
 import { useSyncExternalStore } from 'react';
-import { isTooSmall, SMALLEST, screenOf } from '../screen/screen.ts';
-import { spokenLines } from '../screen/screen-reader.ts';
-import type { Wish } from '../state/key-bindings.ts';
+import { isTooSmall, MIN_SCREEN_SIZE, renderScreen } from '../screen/screen.ts';
+import { renderForScreenReader } from '../screen/screen-reader.ts';
+import type { Effect } from '../state/key-bindings.ts';
 import type { Store } from '../state/store.ts';
-import { Question } from './dialog-box.tsx';
+import { DialogBox } from './dialog-box.tsx';
 import { Lines } from './lines.tsx';
 import { useKeys } from './use-keys.ts';
 
@@ -12,22 +12,22 @@ export interface AppProps {
   readonly store: Store;
   readonly isAscii: boolean;
   /** Fulfils what keys ask for beyond the screen. */
-  readonly fulfil: (wish: Wish, app: ReturnType<typeof useApp>) => void;
+  readonly runEffect: (effect: Effect, app: ReturnType<typeof useApp>) => void;
 }
 
 /** Regions from top to bottom; what is in them is decided in screen.ts. */
-export function App({ store, isAscii, fulfil }: AppProps) {
+export function App({ store, isAscii, runEffect }: AppProps) {
   const model = useSyncExternalStore(store.subscribe, store.model);
   const size = useWindowSize();
   const app = useApp();
-  const isSpoken = useIsScreenReaderEnabled();
-  const isSmall = isTooSmall(size) && !isSpoken;
-  const screen = isSmall ? null : screenOf(model, isSpoken ? SMALLEST : size);
-  useKeys(store, screen, (wish) => fulfil(wish, app));
-  if (isSpoken) return <Lines lines={spokenLines(model)} />;
+  const isScreenReader = useIsScreenReaderEnabled();
+  const isSmall = isTooSmall(size) && !isScreenReader;
+  const screen = isSmall ? null : renderScreen(model, isScreenReader ? MIN_SCREEN_SIZE : size);
+  useKeys(store, screen, (effect) => runEffect(effect, app));
+  if (isScreenReader) return <Lines lines={renderForScreenReader(model)} />;
   if (screen === null) {
-    const wanted = `${SMALLEST.columns}x${SMALLEST.rows} needed, this is ${size.columns}x${size.rows}`;
-    return <Text wrap="truncate-end">{wanted}</Text>;
+    const message = `${MIN_SCREEN_SIZE.columns}x${MIN_SCREEN_SIZE.rows} needed, this is ${size.columns}x${size.rows}`;
+    return <Text wrap="truncate-end">{message}</Text>;
   }
   const { dialog } = model.ui;
   return (
@@ -36,7 +36,7 @@ export function App({ store, isAscii, fulfil }: AppProps) {
       <Lines lines={screen.header} />
       <Lines lines={[screen.tabs]} />
       <Box flexDirection="column" flexGrow={1} overflow="hidden">
-        {dialog === null ? <Lines lines={screen.body} /> : <Question lines={screen.body} isAscii={isAscii} />}
+        {dialog === null ? <Lines lines={screen.body} /> : <DialogBox lines={screen.body} isAscii={isAscii} />}
       </Box>
       <Lines lines={screen.footer} />
     </Box>

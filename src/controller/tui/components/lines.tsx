@@ -4,9 +4,9 @@ import { Box, Text } from 'ink';
 export function Lines({ lines }: { readonly lines: readonly string[] }) {
   return (
     <Box flexDirection="column" flexShrink={0}>
-      {lines.map((line, place) => (
+      {lines.map((line, index) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: a line is its place on the screen
-        <Text key={place} wrap="truncate-end">
+        <Text key={index} wrap="truncate-end">
           {line === '' ? ' ' : line}
         </Text>
       ))}

@@ -1,10 +1,10 @@
 /** Ink's events → names of keys. What is typed fast, or pasted, comes as one event of many characters. */
 import { type Key as InkKey, useInput } from 'ink';
 import type { Screen } from '../screen/screen.ts';
-import type { Key, Wish } from '../state/key-bindings.ts';
+import type { Effect, Key } from '../state/key-bindings.ts';
 import type { Store } from '../state/store.ts';
 
-const NAMED: readonly (readonly [keyof InkKey, Key])[] = [
+const NAMED_KEYS: readonly (readonly [keyof InkKey, Key])[] = [
   ...([
     ['upArrow', 'up'],
     ['downArrow', 'down'],
@@ -31,19 +31,20 @@ const NAMED: readonly (readonly [keyof InkKey, Key])[] = [
 const CHARACTERS: Readonly<Record<string, Key>> = { '\r': 'enter', '\n': 'enter', '\t': 'tab', '\u001b': 'escape' };
 
 /** Single characters on the line, unlike arrows. */
-const FOLLOWING: readonly Key[] = ['enter', 'tab', 'backspace'];
+const SINGLE_BYTE_KEYS: readonly Key[] = ['enter', 'tab', 'backspace'];
 
-export function keysIn(input: string, key: InkKey): Key[] {
-  const named = NAMED.find(([name]) => key[name]);
+export function toKeyNames(input: string, key: InkKey): Key[] {
+  const named = NAMED_KEYS.find(([name]) => key[name]);
   // Esc and a key typed right after it look like Alt with that key, which means nothing here; Alt with an arrow is a sequence of its own.
-  if (named !== undefined) return key.meta && FOLLOWING.includes(named[1]) ? ['escape', named[1]] : [named[1]];
+  if (named !== undefined) return key.meta && SINGLE_BYTE_KEYS.includes(named[1]) ? ['escape', named[1]] : [named[1]];
   if (key.ctrl) return [`ctrl-${input}`];
   const typed = [...input].map((character) => CHARACTERS[character] ?? character);
   return key.meta ? ['escape', ...typed] : typed;
 }
 
-export function useKeys(store: Store, screen: Screen | null, fulfil: (wish: Wish) => void): void {
+export function useKeys(store: Store, screen: Screen | null, runEffect: (effect: Effect) => void): void {
   useInput((input, key) => {
-    for (const wish of store.press(keysIn(input, key), screen?.pageRows ?? 1, screen?.mostScrolled)) fulfil(wish);
+    for (const effect of store.press(toKeyNames(input, key), screen?.pageRows ?? 1, screen?.maxScroll))
+      runEffect(effect);
   });
 }

@@ -1,42 +1,42 @@
 /** What the checks of one director say of its realservers, by service and name. Pure. */
 
 import type { AgentState, CheckState, OverrideState, ServiceState } from '../../../model/status/agent-state.ts';
-import { drainOf } from '../../../model/status/drain.ts';
-import type { Signs, Tone } from '../layout/theme.ts';
+import { findActiveDrain as drainOf } from '../../../model/status/drain.ts';
+import type { Symbols, Tone } from '../layout/theme.ts';
 
-const KEY = '\u0000';
-const books = new WeakMap<readonly CheckState[], ReadonlyMap<string, readonly CheckState[]>>();
+const KEY_SEPARATOR = '\u0000';
+const checkIndexes = new WeakMap<readonly CheckState[], ReadonlyMap<string, readonly CheckState[]>>();
 
 /** Made once for each list of checks. */
-export function checksOf(
+export function findChecks(
   { checks }: AgentState,
   service: string | null,
   realserver: string | null,
 ): readonly CheckState[] {
-  let book = books.get(checks);
-  if (book === undefined) {
-    book = Map.groupBy(checks, (one) => `${one.service}${KEY}${one.realserver}`);
-    books.set(checks, book);
+  let index = checkIndexes.get(checks);
+  if (index === undefined) {
+    index = Map.groupBy(checks, (item) => `${item.service}${KEY_SEPARATOR}${item.realserver}`);
+    checkIndexes.set(checks, index);
   }
-  return book.get(`${service}${KEY}${realserver}`) ?? [];
+  return index.get(`${service}${KEY_SEPARATOR}${realserver}`) ?? [];
 }
 
-export interface Health {
+export interface HealthLabel {
   readonly word: string;
   readonly tone: Tone;
 }
 
 /** A word and a sign; what an operator has said goes before what checks say. */
-export function healthOf(
+export function getRealserverHealth(
   state: AgentState | null,
   { service, realserver }: { readonly service: string | null; readonly realserver: string | null },
-  sign: Signs,
-): Health {
+  sign: Symbols,
+): HealthLabel {
   if (state === null || realserver === null) return { word: '', tone: 'plain' };
-  const checks = checksOf(state, service, realserver);
+  const checks = findChecks(state, service, realserver);
   const failed = checks.find(({ verdict }) => verdict === 'down');
-  const down: Health = { word: `${sign.fault} down`, tone: 'bad' };
-  const drained = drainIn(state, service, realserver);
+  const down: HealthLabel = { word: `${sign.fault} down`, tone: 'bad' };
+  const drained = findActiveDrain(state, service, realserver);
   if (drained !== undefined)
     return { word: failed ? `${down.word}, drained` : 'drained', tone: failed ? 'bad' : 'attention' };
   if (failed !== undefined) return down;
@@ -47,9 +47,13 @@ export function healthOf(
 }
 
 /** `2 of 3 up`: of those of its realservers that are checked or drained. */
-export function serviceHealth(state: AgentState | null, { name, destinations }: ServiceState, sign: Signs): Health {
+export function getServiceHealth(
+  state: AgentState | null,
+  { name, destinations }: ServiceState,
+  sign: Symbols,
+): HealthLabel {
   const all = destinations
-    .map((one) => healthOf(state, { service: name, realserver: one.name }, sign))
+    .map((destination) => getRealserverHealth(state, { service: name, realserver: destination.name }, sign))
     .filter(({ word }) => word !== '');
   if (all.length === 0) return { word: '', tone: 'plain' };
   const up = all.filter(({ tone }) => tone === 'good').length;
@@ -57,13 +61,13 @@ export function serviceHealth(state: AgentState | null, { name, destinations }: 
 }
 
 /** `? up?`: what a director said that is not heard any more. */
-export function doubted(health: Health, sign: Signs): Health {
+export function markStale(health: HealthLabel, sign: Symbols): HealthLabel {
   if (health.word === '') return health;
   const words = health.word.split(' ').filter((word) => ![sign.master, sign.fault, sign.unknown].includes(word));
   return { word: `${sign.unknown} ${words.join(' ')}?`, tone: 'attention' };
 }
 
-export function drainIn(
+export function findActiveDrain(
   state: AgentState,
   service: string | null,
   realserver: string | null,

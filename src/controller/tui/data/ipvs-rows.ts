@@ -3,39 +3,39 @@
  * connections stand in the tables of both directors, so that sums over directors would count them twice. Pure.
  */
 import type { DestinationState, ServiceState } from '../../../model/status/agent-state.ts';
-import { ageOf, type LiveCluster, type LiveDirector } from './live-cluster.ts';
-import { serviceId, trendOf } from './rate-history.ts';
+import { getStaleAge, type LiveCluster, type LiveDirector } from './live-cluster.ts';
+import { getServiceId, getTrend } from './rate-history.ts';
 
 /** -1: of whoever serves; n: of the n-th director; as many as there are directors: side by side. */
 export type Perspective = number;
 
-export const SERVING = -1;
+export const SERVING_DIRECTOR = -1;
 
-export function nextPerspective(now: Perspective, directors: number): Perspective {
-  if (directors < 2) return SERVING;
-  return now >= directors ? SERVING : now + 1;
+export function nextPerspective(current: Perspective, directors: number): Perspective {
+  if (directors < 2) return SERVING_DIRECTOR;
+  return current >= directors ? SERVING_DIRECTOR : current + 1;
 }
 
-export function perspectiveText({ directors }: LiveCluster, now: Perspective): string {
-  if (now === SERVING) return 'of whoever serves';
-  return directors[now] === undefined ? 'side by side' : `of ${directors[now].name}`;
+export function formatPerspective({ directors }: LiveCluster, current: Perspective): string {
+  if (current === SERVING_DIRECTOR) return 'of whoever serves';
+  return directors[current] === undefined ? 'side by side' : `of ${directors[current].name}`;
 }
 
 /** One kernel service on one director. */
-export interface Placed {
+export interface DirectorService {
   readonly director: LiveDirector;
   readonly service: ServiceState;
   /** Its director is not heard any more. */
-  readonly isOld: boolean;
+  readonly isStale: boolean;
 }
 
 /** A kernel service on all directors that have it. */
 export interface ServiceRow {
   readonly kind: 'service';
   readonly service: string;
-  readonly shown: Placed;
+  readonly shown: DirectorService;
   /** By the place of the director; undefined: it does not have it. */
-  readonly all: readonly (Placed | undefined)[];
+  readonly all: readonly (DirectorService | undefined)[];
 }
 
 /** A destination of it. */
@@ -43,20 +43,20 @@ export interface DestinationRow {
   readonly kind: 'destination';
   /** {@link serviceId} of its service. */
   readonly service: string;
-  readonly shown: Placed;
+  readonly shown: DirectorService;
   readonly destination: DestinationState;
   /** Its place in the service shown. */
   readonly place: number;
-  readonly all: readonly (Placed | undefined)[];
+  readonly all: readonly (DirectorService | undefined)[];
 }
 
 export type TableRow = ServiceRow | DestinationRow;
 
-export function rowKey(row: TableRow): string {
+export function getRowKey(row: TableRow): string {
   return row.kind === 'service' ? row.service : `${row.service} ${row.destination.address} ${row.destination.port}`;
 }
 
-interface Moment {
+interface RowSource {
   readonly cluster: LiveCluster;
   readonly perspective: Perspective;
   readonly nowMs: number;
@@ -64,17 +64,18 @@ interface Moment {
 }
 
 /** Each service, followed by its destinations: of ten thousand every second, so a row is one small object. */
-export function tableRows({ cluster, perspective, nowMs, everyMs }: Moment): TableRow[] {
+export function buildTableRows({ cluster, perspective, nowMs, everyMs }: RowSource): TableRow[] {
   const { directors } = cluster;
-  const isOld = (one: LiveDirector): boolean => ageOf(one, nowMs, everyMs) !== null;
-  const tables = directors.map((one) => placedIn(one, isOld(one)));
-  const serving = servingBy(directors, isOld);
+  const isStale = (liveDirector: LiveDirector): boolean => getStaleAge(liveDirector, nowMs, everyMs) !== null;
+  const tables = directors.map((director) => indexServices(director, isStale(director)));
+  const serving = createServingLookup(directors, isStale);
   const services = new Set(tables.flatMap((table) => [...table.keys()]));
   const rows: TableRow[] = [];
   for (const service of services) {
     const all = tables.map((table) => table.get(service));
     const wanted = directors[perspective] === undefined ? all[serving(all)] : all[perspective];
-    const shown = wanted ?? (directors[perspective] === undefined ? all.find((one) => one !== undefined) : undefined);
+    const shown =
+      wanted ?? (directors[perspective] === undefined ? all.find((placed) => placed !== undefined) : undefined);
     if (shown === undefined) continue;
     rows.push({ kind: 'service', service, shown, all });
     shown.service.destinations.forEach((destination, place) => {
@@ -84,53 +85,55 @@ export function tableRows({ cluster, perspective, nowMs, everyMs }: Moment): Tab
   return rows;
 }
 
-function placedIn(director: LiveDirector, isOld: boolean): Map<string, Placed> {
-  const table = new Map<string, Placed>();
+function indexServices(director: LiveDirector, isStale: boolean): Map<string, DirectorService> {
+  const table = new Map<string, DirectorService>();
   for (const service of director.state?.ipvs.services ?? [])
-    table.set(serviceId(service), { director, service, isOld });
+    table.set(getServiceId(service), { director, service, isStale });
   return table;
 }
 
 /** Who is MASTER of a service's address; of a mark whoever is MASTER of most. One that is late is so until another says that it is. */
-function servingBy(
+function createServingLookup(
   directors: readonly LiveDirector[],
-  isOld: (one: LiveDirector) => boolean,
-): (all: readonly (Placed | undefined)[]) => number {
+  isStale: (liveDirector: LiveDirector) => boolean,
+): (all: readonly (DirectorService | undefined)[]) => number {
   const claims = directors.flatMap((director, index) => {
-    const held = director.state?.vrrp.instances.filter((one) => one.state === 'MASTER') ?? [];
-    return director.silence === null ? [{ index, held, isSure: held.length > 0 && !isOld(director) }] : [];
+    const held = director.state?.vrrp.instances.filter((instance) => instance.state === 'MASTER') ?? [];
+    return director.silence === null ? [{ index, held, isSure: held.length > 0 && !isStale(director) }] : [];
   });
   const best = claims.toSorted((a, b) => Number(b.isSure) - Number(a.isSure) || b.held.length - a.held.length);
   const owners = new Map<string, number>();
   for (const { index, held } of best.toReversed())
     for (const vip of held.flatMap(({ vips }) => vips)) owners.set(vip.split('/')[0] ?? vip, index);
-  const usual = best[0]?.index ?? 0;
-  return (all) => owners.get(all.find((one) => one !== undefined)?.service.address ?? '') ?? usual;
+  const fallback = best[0]?.index ?? 0;
+  return (all) => owners.get(all.find((placed) => placed !== undefined)?.service.address ?? '') ?? fallback;
 }
 
 /** The same destination on another director. */
-export function destinationAt(placed: Placed | undefined, row: DestinationRow): DestinationState | undefined {
+export function findDestination(entry: DirectorService | undefined, row: DestinationRow): DestinationState | undefined {
   const { address, port } = row.destination;
-  const same = placed?.service.destinations[row.place];
+  const same = entry?.service.destinations[row.place];
   if (same?.address === address && same.port === port) return same;
-  return placed?.service.destinations.find((one) => one.address === address && one.port === port);
+  return entry?.service.destinations.find(
+    (destination) => destination.address === address && destination.port === port,
+  );
 }
 
 export const COUNTERS = ['connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const;
 export type Counter = (typeof COUNTERS)[number];
 
 /** A second; null: not known any more. */
-export function rateOf(row: TableRow, counter: Counter): number | null {
-  const { service, isOld } = row.shown;
-  if (isOld) return null;
+export function getRate(row: TableRow, counter: Counter): number | null {
+  const { service, isStale } = row.shown;
+  if (isStale) return null;
   if (row.kind === 'destination') return row.destination.rates?.[counter] ?? 0;
   return service.destinations.reduce((sum, { rates }) => sum + (rates?.[counter] ?? 0), 0);
 }
 
-export function trendIn(row: TableRow): Float32Array {
-  return trendOf(row.shown.director.history, row.shown.service, row.kind === 'service' ? 0 : row.place + 1);
+export function getRowTrend(row: TableRow): Float32Array {
+  return getTrend(row.shown.director.history, row.shown.service, row.kind === 'service' ? 0 : row.place + 1);
 }
 
-export function endpointText({ address, port }: { readonly address: string; readonly port: number }): string {
+export function formatEndpoint({ address, port }: { readonly address: string; readonly port: number }): string {
   return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
 }

@@ -8,24 +8,24 @@ export interface Filter {
 }
 
 /** What is no regular expression is looked for as it stands. Null: everything fits. @param titles - columns that may be named */
-export function filterOf(text: string, titles: readonly string[]): Filter | null {
+export function parseFilter(text: string, titles: readonly string[]): Filter | null {
   const isInverted = text.startsWith('!');
   const rest = isInverted ? text.slice(1) : text;
   const [, word = '', value = ''] = /^([A-Za-z]+):(.*)$/.exec(rest) ?? [];
-  const isColumn = word !== '' && titles.some((title) => isCalled(title, word.toLowerCase()));
-  const wanted = isColumn ? value : rest;
-  if (wanted === '') return null;
+  const isColumn = word !== '' && titles.some((title) => matchesTitle(title, word.toLowerCase()));
+  const searchText = isColumn ? value : rest;
+  if (searchText === '') return null;
   // weight 0 is not weight 100
-  const whole = isColumn && /^\d+$/.test(wanted) ? `(?<!\\d)${wanted}(?!\\d)` : wanted;
-  return { isInverted, column: isColumn ? word.toLowerCase() : null, pattern: patternOf(whole) };
+  const source = isColumn && /^\d+$/.test(searchText) ? `(?<!\\d)${searchText}(?!\\d)` : searchText;
+  return { isInverted, column: isColumn ? word.toLowerCase() : null, pattern: compilePattern(source) };
 }
 
 /** By any word of its title: `lb1:Weight`, `-> RemoteAddress:Port`, `Last error`. */
-function isCalled(title: string, beginning: string): boolean {
-  return title.split(/\W+/).some((word) => word.toLowerCase().startsWith(beginning));
+function matchesTitle(title: string, prefix: string): boolean {
+  return title.split(/\W+/).some((word) => word.toLowerCase().startsWith(prefix));
 }
 
-function patternOf(text: string): RegExp {
+function compilePattern(text: string): RegExp {
   try {
     return new RegExp(text, 'i');
   } catch {
@@ -34,11 +34,12 @@ function patternOf(text: string): RegExp {
 }
 
 /** @param texts - by column */
-export function fits(
+export function matchesFilter(
   { column, pattern, isInverted }: Filter,
   titles: readonly string[],
   texts: readonly string[],
 ): boolean {
-  const looked = column === null ? texts : texts.filter((_text, index) => isCalled(titles[index] ?? '', column));
-  return looked.some((text) => pattern.test(text)) !== isInverted;
+  const candidates =
+    column === null ? texts : texts.filter((_text, index) => matchesTitle(titles[index] ?? '', column));
+  return candidates.some((text) => pattern.test(text)) !== isInverted;
 }

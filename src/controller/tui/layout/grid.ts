@@ -1,12 +1,12 @@
 /** A listing as lines of a given width: columns as wide as what is on the screen, the most spare ones gone where there is no room. Pure. */
-import type { Cell, Listing, Look } from './listing.ts';
-import { clipped, fitted, widthOf } from './text-width.ts';
+import type { Cell, Listing, ListSettings } from './listing.ts';
+import { fitToWidth, getTextWidth, truncate } from './text-width.ts';
 import type { Theme } from './theme.ts';
 
 const GAP = 2;
 /** Of the signs before each row. */
 const MARGIN = 2;
-const NARROWEST = 12;
+const MIN_WIDE_COLUMN_WIDTH = 12;
 
 export interface GridOptions {
   readonly width: number;
@@ -15,7 +15,7 @@ export interface GridOptions {
   readonly to: number;
   readonly selected: number;
   readonly marks: ReadonlySet<string>;
-  readonly look: Look;
+  readonly look: ListSettings;
   readonly theme: Theme;
 }
 
@@ -30,74 +30,79 @@ interface Layout {
   readonly widths: readonly number[];
 }
 
-export function gridOf(listing: Listing, options: GridOptions): Grid {
+export function renderGrid(listing: Listing, options: GridOptions): Grid {
   const { width, from, to, theme } = options;
   const length = Math.max(0, Math.min(to, listing.count) - from);
   const shown = Array.from({ length }, (_, index) => listing.cells(from + index));
-  const titles = listing.columns.map(({ title }) => titleOf(title, options));
-  const layout = layoutOf(listing, titles, shown, width - MARGIN);
+  const titles = listing.columns.map(({ title }) => formatColumnTitle(title, options));
+  const layout = computeLayout(listing, titles, shown, width - MARGIN);
   const head = layout.places.map((place) =>
-    fitted(titles[place] ?? '', layout.widths[place] ?? 0, theme.sign.more, listing.columns[place]?.align),
+    fitToWidth(titles[place] ?? '', layout.widths[place] ?? 0, theme.sign.more, listing.columns[place]?.align),
   );
   return {
-    head: theme.paint('strong', clipped(`${' '.repeat(MARGIN)}${head.join(' '.repeat(GAP))}`, width, theme.sign.more)),
-    rows: shown.map((cells, index) => rowOf(listing, layout, cells, from + index, options)),
+    head: theme.paint('strong', truncate(`${' '.repeat(MARGIN)}${head.join(' '.repeat(GAP))}`, width, theme.sign.more)),
+    rows: shown.map((cells, index) => renderRow(listing, layout, cells, from + index, options)),
   };
 }
 
-function titleOf(title: string, { look, theme: { sign } }: GridOptions): string {
+function formatColumnTitle(title: string, { look, theme: { sign } }: GridOptions): string {
   if (look.sort !== title) return title;
   return `${title}${look.isReversed ? sign.up : sign.down}`;
 }
 
-function layoutOf(
+function computeLayout(
   { columns }: Listing,
   titles: readonly string[],
   rows: readonly (readonly Cell[])[],
-  room: number,
+  availableWidth: number,
 ): Layout {
-  const natural = naturalWidths(titles, rows);
+  const natural = measureColumns(titles, rows);
   const heads = rows.flatMap(([first]) => (first !== undefined && first.span > 1 ? [first] : []));
-  const spare = (place: number): number => columns[place]?.spare ?? 0;
+  const getDropOrder = (place: number): number => columns[place]?.spare ?? 0;
   let places = columns.map((_column, place) => place);
   for (;;) {
     const widths = [...natural];
-    widenFor(heads, widths, places, room);
+    widenForSpanningCells(heads, widths, places, availableWidth);
     const wide = places.find((place) => columns[place]?.isWide);
-    const excess = totalOf(widths, places) - room;
-    if (wide !== undefined && excess > 0) widths[wide] = Math.max(NARROWEST, (widths[wide] ?? 0) - excess);
-    const most = places.reduce((best, place) => (spare(place) > spare(best) ? place : best), 0);
-    if (totalOf(widths, places) <= room || spare(most) === 0) return { places, widths };
-    places = places.filter((place) => spare(place) !== spare(most));
+    const excess = sumWidths(widths, places) - availableWidth;
+    if (wide !== undefined && excess > 0) widths[wide] = Math.max(MIN_WIDE_COLUMN_WIDTH, (widths[wide] ?? 0) - excess);
+    const nextToDrop = places.reduce((best, place) => (getDropOrder(place) > getDropOrder(best) ? place : best), 0);
+    if (sumWidths(widths, places) <= availableWidth || getDropOrder(nextToDrop) === 0) return { places, widths };
+    places = places.filter((place) => getDropOrder(place) !== getDropOrder(nextToDrop));
   }
 }
 
-function naturalWidths(titles: readonly string[], rows: readonly (readonly Cell[])[]): number[] {
-  const widths = titles.map(widthOf);
+function measureColumns(titles: readonly string[], rows: readonly (readonly Cell[])[]): number[] {
+  const widths = titles.map(getTextWidth);
   for (const cells of rows) {
     let place = 0;
     for (const { text, span } of cells) {
-      if (span === 1) widths[place] = Math.max(widths[place] ?? 0, widthOf(text));
+      if (span === 1) widths[place] = Math.max(widths[place] ?? 0, getTextWidth(text));
       place += span;
     }
   }
   return widths;
 }
 
-function totalOf(widths: readonly number[], places: readonly number[]): number {
+function sumWidths(widths: readonly number[], places: readonly number[]): number {
   return places.reduce((sum, place) => sum + (widths[place] ?? 0) + GAP, -GAP);
 }
 
 /** What takes several columns may ask for a wider first one, as long as it leaves room for the rest. */
-function widenFor(heads: readonly Cell[], widths: number[], places: readonly number[], room: number): void {
+function widenForSpanningCells(
+  heads: readonly Cell[],
+  widths: number[],
+  places: readonly number[],
+  availableWidth: number,
+): void {
   for (const { text, span } of heads) {
     const inside = places.filter((place) => place > 0 && place < span);
     const beside = inside.reduce((sum, place) => sum + (widths[place] ?? 0) + GAP, 0);
-    widths[0] = Math.max(widths[0] ?? 0, Math.min(widthOf(text), Math.floor(room * 0.6)) - beside);
+    widths[0] = Math.max(widths[0] ?? 0, Math.min(getTextWidth(text), Math.floor(availableWidth * 0.6)) - beside);
   }
 }
 
-function rowOf(
+function renderRow(
   { columns, keyAt }: Listing,
   { places, widths }: Layout,
   cells: readonly Cell[],
@@ -110,15 +115,15 @@ function rowOf(
   const parts: string[] = [];
   let [place, left] = [0, width - MARGIN];
   for (const { text, tone, span } of cells) {
-    const inside = places.filter((one) => one >= place && one < place + span);
+    const inside = places.filter((candidate) => candidate >= place && candidate < place + span);
     const align = columns[place]?.align;
     place += span;
     if (inside.length === 0 || left <= 0) continue;
-    const cell = inside.reduce((sum, one) => sum + (widths[one] ?? 0) + GAP, -GAP);
-    const shown = fitted(text, Math.min(cell, left), sign.more, align);
+    const cell = inside.reduce((sum, item) => sum + (widths[item] ?? 0) + GAP, -GAP);
+    const shown = fitToWidth(text, Math.min(cell, left), sign.more, align);
     parts.push(isSelected ? shown : theme.paint(tone, shown));
     left -= cell + GAP;
   }
   const line = `${signs}${parts.join(' '.repeat(GAP))}`;
-  return isSelected ? theme.selected(fitted(line, width, sign.more)) : line;
+  return isSelected ? theme.selected(fitToWidth(line, width, sign.more)) : line;
 }

@@ -2,8 +2,8 @@
  * A table to be looked at: rows filtered and sorted, of which only those on the screen are put into words. Rows may hang below
  * another one (realservers below their service): they are sorted within it, and it stays while one of them fits the filter. Pure.
  */
-import { type Filter, filterOf, fits } from './filter.ts';
-import { oneLine } from './text-width.ts';
+import { type Filter, matchesFilter, parseFilter } from './filter.ts';
+import { toSafeLine } from './text-width.ts';
 import type { Tone } from './theme.ts';
 
 export interface Column<Row> {
@@ -19,7 +19,7 @@ export interface Column<Row> {
   readonly tone?: (row: Row) => Tone;
 }
 
-export interface Sheet<Row> {
+export interface TableDefinition<Row> {
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string;
@@ -35,14 +35,14 @@ export interface Sheet<Row> {
 }
 
 /** How one view is looked at; kept from one run to the next. */
-export interface Look {
+export interface ListSettings {
   /** Title of the column; null: the order of the topology. */
   readonly sort: string | null;
   readonly isReversed: boolean;
   readonly filter: string;
 }
 
-export const PLAIN_LOOK: Look = { sort: null, isReversed: false, filter: '' };
+export const DEFAULT_LIST_SETTINGS: ListSettings = { sort: null, isReversed: false, filter: '' };
 
 export interface Cell {
   readonly text: string;
@@ -64,36 +64,36 @@ export interface Listing {
   cells(index: number): readonly Cell[];
 }
 
-export function listingOf<Row>(sheet: Sheet<Row>, look: Look): Listing {
-  const { columns, keyOf } = sheet;
+export function createListing<Row>(table: TableDefinition<Row>, look: ListSettings): Listing {
+  const { columns, keyOf } = table;
   const titles = columns.map(({ title }) => title);
-  const filter = filterOf(look.filter, titles);
+  const filter = parseFilter(look.filter, titles);
   const column = columns.find(({ title }) => title === look.sort);
   const isPlain = filter === null && column === undefined && !look.isReversed;
-  const rows = isPlain ? sheet.rows : arranged(sheet, filter, column, look.isReversed);
+  const rows = isPlain ? table.rows : filterAndSort(table, filter, column, look.isReversed);
   return {
     columns,
-    caption: sheet.caption,
-    empty: sheet.empty,
+    caption: table.caption,
+    empty: table.empty,
     count: rows.length,
-    total: sheet.rows.length,
+    total: table.rows.length,
     keyAt: (index) => {
       const row = rows[index];
       return row === undefined ? undefined : keyOf(row);
     },
     cells: (index) => {
       const row = rows[index];
-      return row === undefined ? [] : cellsOf(sheet, row);
+      return row === undefined ? [] : buildCells(table, row);
     },
   };
 }
 
-function cellsOf<Row>({ columns, title }: Sheet<Row>, row: Row): Cell[] {
+function buildCells<Row>({ columns, title }: TableDefinition<Row>, row: Row): Cell[] {
   const head = title?.(row) ?? null;
   const rest = columns
     .slice(head?.columns ?? 0)
-    .map((column) => ({ text: oneLine(column.text(row)), tone: column.tone?.(row) ?? 'plain', span: 1 }));
-  return head === null ? rest : [{ text: oneLine(head.text), tone: 'strong', span: head.columns }, ...rest];
+    .map((column) => ({ text: toSafeLine(column.text(row)), tone: column.tone?.(row) ?? 'plain', span: 1 }));
+  return head === null ? rest : [{ text: toSafeLine(head.text), tone: 'strong', span: head.columns }, ...rest];
 }
 
 interface Group<Row> {
@@ -101,21 +101,24 @@ interface Group<Row> {
   readonly below: readonly Row[];
 }
 
-function arranged<Row>(
-  sheet: Sheet<Row>,
+function filterAndSort<Row>(
+  table: TableDefinition<Row>,
   filter: Filter | null,
   column: Column<Row> | undefined,
   isReversed: boolean,
 ): Row[] {
-  const groups = groupsOf(sheet).flatMap((group) => (filter === null ? [group] : filtered(sheet, filter, group)));
-  const order = column === undefined ? null : comparison(column, isReversed);
-  const turned = <Item>(items: readonly Item[]): readonly Item[] =>
+  const groups = groupRows(table).flatMap((group) => (filter === null ? [group] : filterGroup(table, filter, group)));
+  const order = column === undefined ? null : createComparator(column, isReversed);
+  const applyDirection = <Item>(items: readonly Item[]): readonly Item[] =>
     order === null && isReversed ? items.toReversed() : items;
-  const sorted = order === null ? turned(groups) : groups.toSorted((a, b) => order(a.head, b.head));
-  return sorted.flatMap(({ head, below }) => [head, ...(order === null ? turned(below) : below.toSorted(order))]);
+  const sorted = order === null ? applyDirection(groups) : groups.toSorted((a, b) => order(a.head, b.head));
+  return sorted.flatMap(({ head, below }) => [
+    head,
+    ...(order === null ? applyDirection(below) : below.toSorted(order)),
+  ]);
 }
 
-function groupsOf<Row>({ rows, isBelow }: Sheet<Row>): Group<Row>[] {
+function groupRows<Row>({ rows, isBelow }: TableDefinition<Row>): Group<Row>[] {
   const groups: { head: Row; below: Row[] }[] = [];
   for (const row of rows) {
     const last = groups.at(-1);
@@ -126,25 +129,25 @@ function groupsOf<Row>({ rows, isBelow }: Sheet<Row>): Group<Row>[] {
 }
 
 /** A service that fits keeps all that is below it; else it stays for those that do. */
-function filtered<Row>(
-  { columns, title, isSummed }: Sheet<Row>,
+function filterGroup<Row>(
+  { columns, title, isSummed }: TableDefinition<Row>,
   filter: Filter,
   { head, below }: Group<Row>,
 ): Group<Row>[] {
   const titles = columns.map((column) => column.title);
-  const isRight = (row: Row): boolean => {
+  const matches = (row: Row): boolean => {
     const texts = columns.map((column) => column.text(row));
-    return fits(filter, titles, filter.column === null ? [...texts, title?.(row)?.text ?? ''] : texts);
+    return matchesFilter(filter, titles, filter.column === null ? [...texts, title?.(row)?.text ?? ''] : texts);
   };
-  if (below.length === 0) return isRight(head) ? [{ head, below }] : [];
-  const isNamed = !(isSummed && filter.column !== null) && isRight(head) !== filter.isInverted;
-  if (isNamed) return filter.isInverted ? [] : [{ head, below }];
-  const left = below.filter(isRight);
+  if (below.length === 0) return matches(head) ? [{ head, below }] : [];
+  const isHeadMatch = !(isSummed && filter.column !== null) && matches(head) !== filter.isInverted;
+  if (isHeadMatch) return filter.isInverted ? [] : [{ head, below }];
+  const left = below.filter(matches);
   return left.length > 0 ? [{ head, below: left }] : [];
 }
 
 /** Numbers begin with the highest: the busiest is what is looked for. */
-function comparison<Row>({ text, value = text }: Column<Row>, isReversed: boolean): (a: Row, b: Row) => number {
+function createComparator<Row>({ text, value = text }: Column<Row>, isReversed: boolean): (a: Row, b: Row) => number {
   const sign = isReversed ? -1 : 1;
   return (a, b) => {
     const [one, other] = [value(a), value(b)];

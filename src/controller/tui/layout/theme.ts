@@ -10,10 +10,10 @@ export interface Theme {
   paint(tone: Tone, text: string): string;
   /** The line on which the keys act; it has a sign of its own, too. */
   selected(text: string): string;
-  readonly sign: Signs;
+  readonly sign: Symbols;
 }
 
-export interface Signs {
+export interface Symbols {
   readonly master: string;
   readonly backup: string;
   readonly fault: string;
@@ -30,7 +30,7 @@ export interface Signs {
   readonly bars: readonly string[];
 }
 
-const UNICODE: Signs = {
+const UNICODE: Symbols = {
   master: '●',
   backup: '○',
   fault: '✗',
@@ -46,7 +46,7 @@ const UNICODE: Signs = {
   bars: [...'▁▂▃▄▅▆▇█'],
 };
 
-const ASCII: Signs = {
+const ASCII: Symbols = {
   master: '*',
   backup: 'o',
   fault: 'x',
@@ -72,13 +72,13 @@ const CODES: Readonly<Record<Exclude<Tone, 'plain'>, readonly [string, string]>>
   head: ['1;4', '22;24'],
 };
 
-export function themeFor({ color, ascii }: { readonly color: boolean; readonly ascii: boolean }): Theme {
-  const wrapped = ([on, off]: readonly [string, string], text: string): string =>
+export function createTheme({ color, ascii }: { readonly color: boolean; readonly ascii: boolean }): Theme {
+  const applyCodes = ([on, off]: readonly [string, string], text: string): string =>
     color && text !== '' ? `\x1b[${on}m${text}\x1b[${off}m` : text;
   return {
     hasColor: color,
-    paint: (tone, text) => (tone === 'plain' ? text : wrapped(CODES[tone], text)),
-    selected: (text) => wrapped(['7', '27'], text),
+    paint: (tone, text) => (tone === 'plain' ? text : applyCodes(CODES[tone], text)),
+    selected: (text) => applyCodes(['7', '27'], text),
     sign: ascii ? ASCII : UNICODE,
   };
 }

@@ -1,7 +1,7 @@
 /** Figures and times in few cells. Pure. */
 
 /** `12`, `12345`, `1.2M`: exact as long as it is short. */
-export function countText(value: number): string {
+export function formatCount(value: number): string {
   const whole = Math.round(value);
   if (whole < 100_000) return String(whole);
   const unit = ['k', 'M', 'G', 'T', 'P'].find((_name, index) => whole < 1_000 ** (index + 2)) ?? 'P';
@@ -9,32 +9,32 @@ export function countText(value: number): string {
   return `${scaled < 10 ? scaled.toFixed(1) : Math.floor(scaled)}${unit}`;
 }
 
-export function rateText(value: number | null): string {
-  return value === null ? '-' : countText(value);
+export function formatRate(value: number | null): string {
+  return value === null ? '-' : formatCount(value);
 }
 
 /** `4s`, `3m12s`, `2h05m`, `3d04h`. */
-export function ageText(ms: number): string {
+export function formatAge(ms: number): string {
   if (!Number.isFinite(ms)) return '-';
   const seconds = Math.max(0, Math.floor(ms / 1000));
-  const two = (value: number): string => String(value).padStart(2, '0');
+  const padTwo = (value: number): string => String(value).padStart(2, '0');
   if (seconds < 60) return `${seconds}s`;
-  if (seconds < 3_600) return `${Math.floor(seconds / 60)}m${two(seconds % 60)}s`;
-  if (seconds < 86_400) return `${Math.floor(seconds / 3_600)}h${two(Math.floor(seconds / 60) % 60)}m`;
-  return `${Math.floor(seconds / 86_400)}d${two(Math.floor(seconds / 3_600) % 24)}h`;
+  if (seconds < 3_600) return `${Math.floor(seconds / 60)}m${padTwo(seconds % 60)}s`;
+  if (seconds < 86_400) return `${Math.floor(seconds / 3_600)}h${padTwo(Math.floor(seconds / 60) % 60)}m`;
+  return `${Math.floor(seconds / 86_400)}d${padTwo(Math.floor(seconds / 3_600) % 24)}h`;
 }
 
 /** UTC, as everywhere in lvsctl. */
-export function timeText(epochMs: number): string {
+export function formatTime(epochMs: number): string {
   return new Date(epochMs).toISOString().slice(11, 19);
 }
 
-export function dateText(epochMs: number): string {
+export function formatDateTime(epochMs: number): string {
   return new Date(epochMs).toISOString().slice(0, 19).replace('T', ' ');
 }
 
 /** `09:39:25`, and `11-20 09:39:25` on another day. */
-export function whenText(epochMs: number, nowMs: number): string {
-  const date = dateText(epochMs);
-  return date.startsWith(dateText(nowMs).slice(0, 10)) ? timeText(epochMs) : date.slice(5);
+export function formatEventTime(epochMs: number, nowMs: number): string {
+  const date = formatDateTime(epochMs);
+  return date.startsWith(formatDateTime(nowMs).slice(0, 10)) ? formatTime(epochMs) : date.slice(5);
 }

@@ -1,117 +1,121 @@
 /** The lines above every view: the cluster, who is heard, who has which role, whether connections are synced, what is wrong. Pure. */
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { ageOf, alarmsIn, type LiveDirector } from '../data/live-cluster.ts';
-import { clipped, oneLine, widthOf } from '../layout/text-width.ts';
+import { getStaleAge, type LiveDirector, listClusterAlarms } from '../data/live-cluster.ts';
+import { getTextWidth, toSafeLine, truncate } from '../layout/text-width.ts';
 import type { Tone } from '../layout/theme.ts';
-import { ageText, timeText } from '../layout/value-format.ts';
-import { type Model, seenIn } from '../state/model.ts';
-import type { Seen } from '../views/view.ts';
-import { vrrpStateText } from '../views/vrrp-view.ts';
+import { formatAge, formatTime } from '../layout/value-format.ts';
+import { getViewContext, type Model } from '../state/model.ts';
+import type { ViewContext } from '../views/view.ts';
+import { getVrrpStateCell } from '../views/vrrp-view.ts';
 
-interface Piece {
+interface Segment {
   readonly text: string;
   readonly tone: Tone;
 }
 
-export function headerLines(model: Model, width: number, rows: number): string[] {
-  const seen = seenIn(model);
-  const alarms = alarmsIn(seen.cluster, seen.nowMs, seen.everyMs);
-  const most = Math.max(1, Math.floor(rows / 6));
-  const instances = instanceLines(seen, width);
+export function renderHeader(model: Model, width: number, rows: number): string[] {
+  const context = getViewContext(model);
+  const alarms = listClusterAlarms(context.cluster, context.nowMs, context.everyMs);
+  const maxLines = Math.max(1, Math.floor(rows / 6));
+  const instances = buildInstanceLines(context, width);
   const lines = [
-    titleLine(model, seen),
-    ...withRest(instances, most, (left) => [{ text: `${left} more instances (4)`, tone: 'dim' }]),
-    ...syncLine(seen),
-    ...withRest(
-      alarms.map((alarm) => [{ text: `${seen.sign.alarm} ${alarm}`, tone: 'bad' } as Piece]),
-      most,
-      (left) => [{ text: `${seen.sign.alarm} ${left} more alarms (a shows all)`, tone: 'bad' }],
+    buildTitleLine(model, context),
+    ...truncateLines(instances, maxLines, (left) => [{ text: `${left} more instances (4)`, tone: 'dim' }]),
+    ...buildSyncLine(context),
+    ...truncateLines(
+      alarms.map((alarm) => [{ text: `${context.sign.alarm} ${alarm}`, tone: 'bad' } as Segment]),
+      maxLines,
+      (left) => [{ text: `${context.sign.alarm} ${left} more alarms (a shows all)`, tone: 'bad' }],
     ),
   ];
-  return lines.map((pieces) => lineOf(pieces, width, model));
+  return lines.map((segments) => renderSegments(segments, width, model));
 }
 
-function titleLine({ ui, isReadonly }: Model, seen: Seen): Piece[] {
-  const { cluster, everyMs } = seen;
+function buildTitleLine({ ui, isReadonly }: Model, context: ViewContext): Segment[] {
+  const { cluster, everyMs } = context;
   const newest = Math.max(0, ...cluster.directors.map(({ state }) => state?.at ?? 0));
   return [
     { text: cluster.name, tone: 'strong' },
     ...(ui.frozen === null ? [] : [{ text: 'PAUSED (p goes on)', tone: 'attention' } as const]),
-    ...cluster.directors.map((one) => directorPiece(one, seen)),
-    { text: newest === 0 ? '' : `${timeText(newest)} UTC`, tone: 'plain' },
+    ...cluster.directors.map((director) => buildDirectorSegment(director, context)),
+    { text: newest === 0 ? '' : `${formatTime(newest)} UTC`, tone: 'plain' },
     { text: `every ${everyMs / 1000}s`, tone: 'dim' },
     ...(isReadonly ? [{ text: 'read-only', tone: 'dim' } as const] : []),
   ];
 }
 
 /** Whether it is heard, else since when not. */
-function directorPiece(one: LiveDirector, { nowMs, everyMs, sign }: Seen): Piece {
-  if (one.foreign !== undefined)
-    return { text: `${one.name} ${sign.backup} ${one.foreign.program}`, tone: 'attention' };
-  const age = ageOf(one, nowMs, everyMs);
-  if (age === null) return { text: `${one.name} ${sign.master} live`, tone: 'good' };
-  if (one.state !== null) return { text: `${one.name} ${sign.fault} data ${ageText(age)} old`, tone: 'bad' };
-  return one.silence === null
-    ? { text: `${one.name} ${sign.unknown} connecting`, tone: 'attention' }
-    : { text: `${one.name} ${sign.fault} not reached`, tone: 'bad' };
+function buildDirectorSegment(liveDirector: LiveDirector, { nowMs, everyMs, sign }: ViewContext): Segment {
+  if (liveDirector.foreign !== undefined)
+    return { text: `${liveDirector.name} ${sign.backup} ${liveDirector.foreign.program}`, tone: 'attention' };
+  const age = getStaleAge(liveDirector, nowMs, everyMs);
+  if (age === null) return { text: `${liveDirector.name} ${sign.master} live`, tone: 'good' };
+  if (liveDirector.state !== null)
+    return { text: `${liveDirector.name} ${sign.fault} data ${formatAge(age)} old`, tone: 'bad' };
+  return liveDirector.silence === null
+    ? { text: `${liveDirector.name} ${sign.unknown} connecting`, tone: 'attention' }
+    : { text: `${liveDirector.name} ${sign.fault} not reached`, tone: 'bad' };
 }
 
 /** `public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100`; addresses are cut before roles are. */
-function instanceLines({ cluster: { directors }, nowMs, everyMs, sign }: Seen, width: number): Piece[][] {
+function buildInstanceLines({ cluster: { directors }, nowMs, everyMs, sign }: ViewContext, width: number): Segment[][] {
   const names = new Set(directors.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []));
   return [...names].map((name) => {
     const on = directors.map((director) => ({
       director,
-      instance: director.state?.vrrp.instances.find((one) => one.name === name),
+      instance: director.state?.vrrp.instances.find((instance) => instance.name === name),
     }));
     const vips = on.find(({ instance }) => instance !== undefined)?.instance?.vips ?? [];
-    const roles = on.flatMap(({ director, instance }): Piece[] => {
+    const roles = on.flatMap(({ director, instance }): Segment[] => {
       if (instance === undefined && director.state !== null) return [];
-      const { text, tone } = vrrpStateText(instance?.state, ageOf(director, nowMs, everyMs) !== null, sign);
+      const { text, tone } = getVrrpStateCell(instance?.state, getStaleAge(director, nowMs, everyMs) !== null, sign);
       return [{ text: `${director.name} ${text}${instance === undefined ? '' : ` ${instance.priority}`}`, tone }];
     });
     const addresses = vips.length > 2 ? `${vips[0]} and ${vips.length - 1} more` : vips.join(' ');
-    const room = width - widthOf([name, '', ...roles.map(({ text }) => text)].join('  '));
-    return [{ text: name, tone: 'plain' }, { text: clipped(addresses, room, sign.more), tone: 'plain' }, ...roles];
+    const room = width - getTextWidth([name, '', ...roles.map(({ text }) => text)].join('  '));
+    return [{ text: name, tone: 'plain' }, { text: truncate(addresses, room, sign.more), tone: 'plain' }, ...roles];
   });
 }
 
 /** `sync  eth2  lb1 ● both ways  lb2 ✗ only hears`; nothing where no director has anybody to tell. */
-function syncLine({ cluster: { directors }, nowMs, everyMs, sign }: Seen): Piece[][] {
+function buildSyncLine({ cluster: { directors }, nowMs, everyMs, sign }: ViewContext): Segment[][] {
   const on = directors.flatMap((director) => {
     const sync = director.state?.sync;
     return sync === undefined ? [] : [{ director, sync }];
   });
   if (on.length === 0) return [];
   const interfaces = [...new Set(on.map(({ sync }) => sync.interface))].join('/');
-  const pieces = on.map(({ director, sync }): Piece => {
-    const text = syncText(sync);
-    if (ageOf(director, nowMs, everyMs) !== null)
+  const segments = on.map(({ director, sync }): Segment => {
+    const text = formatSyncState(sync);
+    if (getStaleAge(director, nowMs, everyMs) !== null)
       return { text: `${director.name} ${sign.unknown} ${text}?`, tone: 'attention' };
-    const isWhole = sync.sends && sync.hears;
-    return { text: `${director.name} ${isWhole ? sign.master : sign.fault} ${text}`, tone: isWhole ? 'plain' : 'bad' };
+    const isBidirectional = sync.sends && sync.hears;
+    return {
+      text: `${director.name} ${isBidirectional ? sign.master : sign.fault} ${text}`,
+      tone: isBidirectional ? 'plain' : 'bad',
+    };
   });
-  return [[{ text: 'sync', tone: 'plain' }, { text: interfaces, tone: 'plain' }, ...pieces]];
+  return [[{ text: 'sync', tone: 'plain' }, { text: interfaces, tone: 'plain' }, ...segments]];
 }
 
-function syncText({ sends, hears }: NonNullable<AgentState['sync']>): string {
+function formatSyncState({ sends, hears }: NonNullable<AgentState['sync']>): string {
   if (sends && hears) return 'both ways';
   return sends ? 'only sends' : hears ? 'only hears' : 'off';
 }
 
-function withRest(lines: readonly Piece[][], most: number, rest: (left: number) => Piece[]): Piece[][] {
-  if (lines.length <= most) return [...lines];
-  return [...lines.slice(0, most - 1), rest(lines.length - most + 1)];
+function truncateLines(lines: readonly Segment[][], maxLines: number, rest: (left: number) => Segment[]): Segment[][] {
+  if (lines.length <= maxLines) return [...lines];
+  return [...lines.slice(0, maxLines - 1), rest(lines.length - maxLines + 1)];
 }
 
 /** Cut at the right edge, colours and all. */
-function lineOf(pieces: readonly Piece[], width: number, { theme }: Model): string {
+function renderSegments(segments: readonly Segment[], width: number, { theme }: Model): string {
   let [line, left] = ['', width];
-  for (const { text, tone } of pieces) {
+  for (const { text, tone } of segments) {
     if (text === '' || left <= 0) continue;
-    const shown = clipped(oneLine(text), left, theme.sign.more);
-    line += `${theme.paint(tone, shown)}${left - widthOf(shown) > 2 ? '  ' : ''}`;
-    left -= widthOf(shown) + 2;
+    const shown = truncate(toSafeLine(text), left, theme.sign.more);
+    line += `${theme.paint(tone, shown)}${left - getTextWidth(shown) > 2 ? '  ' : ''}`;
+    left -= getTextWidth(shown) + 2;
   }
   return line;
 }

@@ -1,10 +1,10 @@
 /** `?`: the keys of the view in front. Pure. */
 
-import { labelled, wrapped } from '../layout/text-width.ts';
+import { formatLabelledLines, wrapText } from '../layout/text-width.ts';
 import type { Model } from '../state/model.ts';
-import { VIEWS, viewNamed } from '../views/registry.ts';
+import { getView, VIEWS } from '../views/registry.ts';
 
-const MOVING: readonly (readonly [string, string])[] = [
+const NAVIGATION_KEYS: readonly (readonly [string, string])[] = [
   ['arrows, j k, g G', 'move; first and last row'],
   ['PgUp PgDn', 'a screen up or down'],
   ['Enter, Esc', 'into what the row stands for, and back'],
@@ -20,7 +20,7 @@ const MOVING: readonly (readonly [string, string])[] = [
   ['q, Ctrl-C, Ctrl-Z', 'quit; stop until fg'],
 ];
 
-const DOING: readonly (readonly [string, string])[] = [
+const OPERATION_KEYS: readonly (readonly [string, string])[] = [
   ['space', 'mark a row; Esc unmarks all'],
   ['D U', 'drain, undrain the marked realservers or the one selected'],
   ['W', 'give them another weight in this service'],
@@ -28,10 +28,12 @@ const DOING: readonly (readonly [string, string])[] = [
   ['', 'each asks first, and says what will happen'],
 ];
 
-export function helpLines({ ui, isReadonly }: Model, width: number): string[] {
-  const view = viewNamed(ui.place.view);
+export function renderHelp({ ui, isReadonly }: Model, width: number): string[] {
+  const view = getView(ui.place.view);
   const numbers = VIEWS.map(({ name, about }, index): [string, string] => [`${index + 1} ${name}`, about]);
-  const doing = isReadonly ? [] : DOING;
-  const keys = labelled([...MOVING, ...doing, ['', ''], ...numbers], width - 2).map((line) => `  ${line}`.trimEnd());
-  return [...wrapped(`${view.name}: ${view.about}`, width), '', ...keys];
+  const operationKeys = isReadonly ? [] : OPERATION_KEYS;
+  const keys = formatLabelledLines([...NAVIGATION_KEYS, ...operationKeys, ['', ''], ...numbers], width - 2).map(
+    (line) => `  ${line}`.trimEnd(),
+  );
+  return [...wrapText(`${view.name}: ${view.about}`, width), '', ...keys];
 }

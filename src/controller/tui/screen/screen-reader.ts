@@ -1,9 +1,9 @@
 /** The screen for who hears it: the row selected with the names of its columns, what is wrong, what is being asked. Pure. */
-import { alarmsIn } from '../data/live-cluster.ts';
-import { listingIn, type Model, seenIn, selectedIndex } from '../state/model.ts';
-import { paneLines } from './pane.ts';
+import { listClusterAlarms } from '../data/live-cluster.ts';
+import { getListing, getSelectedIndex, getViewContext, type Model } from '../state/model.ts';
+import { renderPane } from './pane.ts';
 
-export function spokenLines(model: Model): string[] {
+export function renderForScreenReader(model: Model): string[] {
   const { ui } = model;
   if (ui.dialog !== null) {
     const { title, lines, choices, chosen } = ui.dialog;
@@ -14,17 +14,17 @@ export function spokenLines(model: Model): string[] {
     ];
   }
   if (ui.prompt !== null) return [`${ui.prompt.kind}: ${ui.prompt.text}`];
-  if (ui.pane !== 'list') return paneLines(model, Number.POSITIVE_INFINITY).filter((line) => line !== '');
-  const seen = seenIn(model);
-  const listing = listingIn(model);
-  const index = selectedIndex(model, listing);
+  if (ui.pane !== 'list') return renderPane(model, Number.POSITIVE_INFINITY).filter((line) => line !== '');
+  const context = getViewContext(model);
+  const listing = getListing(model);
+  const index = getSelectedIndex(model, listing);
   let place = 0;
   const cells = listing.cells(index).flatMap(({ text, span }) => {
     const title = span === 1 ? `${listing.columns[place]?.title.replace('  -> ', '')}: ` : '';
     place += span;
     return text.trim() === '' || text === '-' ? [] : [`${title}${text.replace('  -> ', '')}`];
   });
-  const alarms = alarmsIn(seen.cluster, seen.nowMs, seen.everyMs);
+  const alarms = listClusterAlarms(context.cluster, context.nowMs, context.everyMs);
   return [
     `View ${ui.place.view}, row ${listing.count === 0 ? 0 : index + 1} of ${listing.count}`,
     cells.length === 0 ? listing.empty : cells.join(', '),

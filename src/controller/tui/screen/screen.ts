@@ -1,13 +1,13 @@
 /** The whole screen as lines, region by region: what a component shows is decided here. Pure. */
-import { gridOf } from '../layout/grid.ts';
-import { clipped, oneLine, widthOf, wrapped } from '../layout/text-width.ts';
-import { listingIn, type Model, seenIn, selectedIndex } from '../state/model.ts';
+import { renderGrid } from '../layout/grid.ts';
+import { getTextWidth, toSafeLine, truncate, wrapText } from '../layout/text-width.ts';
+import { getListing, getSelectedIndex, getViewContext, type Model } from '../state/model.ts';
 import type { Dialog } from '../state/operation-dialogs.ts';
-import { lookOf, type Prompt } from '../state/ui-state.ts';
-import { VIEWS, viewNamed } from '../views/registry.ts';
-import { FRAME, questionLines } from './dialog.ts';
-import { headerLines } from './header.ts';
-import { paneLines } from './pane.ts';
+import { getListSettings, type Prompt } from '../state/ui-state.ts';
+import { getView, VIEWS } from '../views/registry.ts';
+import { FRAME, renderDialog } from './dialog.ts';
+import { renderHeader } from './header.ts';
+import { renderPane } from './pane.ts';
 
 export interface Size {
   readonly columns: number;
@@ -22,112 +22,112 @@ export interface Screen {
   /** Rows of data that fit, for PgUp and PgDn. */
   readonly pageRows: number;
   /** How far help, details or alarms can be scrolled, while they are shown. */
-  readonly mostScrolled?: number;
+  readonly maxScroll?: number;
 }
 
-export const SMALLEST: Size = { columns: 60, rows: 15 };
+export const MIN_SCREEN_SIZE: Size = { columns: 60, rows: 15 };
 
 export function isTooSmall({ columns, rows }: Size): boolean {
-  return columns < SMALLEST.columns || rows < SMALLEST.rows;
+  return columns < MIN_SCREEN_SIZE.columns || rows < MIN_SCREEN_SIZE.rows;
 }
 
-export function screenOf(model: Model, { columns, rows }: Size): Screen {
-  if (model.ui.dialog !== null) return askingScreen(model, model.ui.dialog, { columns, rows });
-  const header = headerLines(model, columns, rows);
-  const footer = footerLines(model, columns);
-  const tabs = tabsLine(model, columns);
+export function renderScreen(model: Model, { columns, rows }: Size): Screen {
+  if (model.ui.dialog !== null) return renderDialogScreen(model, model.ui.dialog, { columns, rows });
+  const header = renderHeader(model, columns, rows);
+  const footer = renderFooter(model, columns);
+  const tabs = renderTabs(model, columns);
   const room = rows - header.length - footer.length - 1;
-  return { header, tabs, pageRows: Math.max(1, room - 2), ...bodyOf(model, columns, room), footer };
+  return { header, tabs, pageRows: Math.max(1, room - 2), ...renderBody(model, columns, room), footer };
 }
 
 /** The header gives way to a question, down to its first line. */
-function askingScreen(model: Model, dialog: Dialog, { columns, rows }: Size): Screen {
+function renderDialogScreen(model: Model, dialog: Dialog, { columns, rows }: Size): Screen {
   const footer = [model.theme.paint('dim', 'arrows choose, Enter answers, Esc cancels')];
   const room = rows - footer.length - 1 - FRAME.rows;
-  const body = questionLines(dialog, model.theme, columns - FRAME.columns, room - 1);
-  const header = headerLines(model, columns, rows).slice(0, room - body.length);
-  return { header, tabs: tabsLine(model, columns), body, footer, pageRows: 1 };
+  const body = renderDialog(dialog, model.theme, columns - FRAME.columns, room - 1);
+  const header = renderHeader(model, columns, rows).slice(0, room - body.length);
+  return { header, tabs: renderTabs(model, columns), body, footer, pageRows: 1 };
 }
 
-function bodyOf(model: Model, width: number, room: number): Pick<Screen, 'body'> & Partial<Screen> {
+function renderBody(model: Model, width: number, room: number): Pick<Screen, 'body'> & Partial<Screen> {
   if (model.ui.pane === 'list') {
-    const annex = annexLines(model, width, room);
+    const annex = renderAnnex(model, width, room);
     const left = room - annex.length;
-    return { body: [...listLines(model, width, left), ...annex], pageRows: Math.max(1, left - 2) };
+    return { body: [...renderList(model, width, left), ...annex], pageRows: Math.max(1, left - 2) };
   }
-  const all = paneLines(model, width);
-  const mostScrolled = Math.max(0, all.length - room);
-  const from = Math.min(model.ui.scrolled, mostScrolled);
+  const all = renderPane(model, width);
+  const maxScroll = Math.max(0, all.length - room);
+  const from = Math.min(model.ui.scrolled, maxScroll);
   return {
-    body: all.slice(from, from + room).map((line) => clipped(line, width, model.theme.sign.more)),
-    mostScrolled,
+    body: all.slice(from, from + room).map((line) => truncate(line, width, model.theme.sign.more)),
+    maxScroll,
   };
 }
 
 /** Takes what room the table leaves, and a third from a long one. */
-function annexLines(model: Model, width: number, room: number): string[] {
+function renderAnnex(model: Model, width: number, room: number): string[] {
   const { ui, theme } = model;
-  const { annex } = viewNamed(ui.place.view);
+  const { annex } = getView(ui.place.view);
   if (annex === undefined) return [];
-  const listing = listingIn(model);
-  const most = Math.max(room - listing.count - 2, Math.floor(room / 3), 1);
-  const [caption = '', ...lines] = annex(seenIn(model), listing.keyAt(selectedIndex(model, listing)) ?? '')
-    .slice(0, most - 1)
-    .map((line) => clipped(`  ${oneLine(line)}`, width, theme.sign.more));
+  const listing = getListing(model);
+  const maxLines = Math.max(room - listing.count - 2, Math.floor(room / 3), 1);
+  const [caption = '', ...lines] = annex(getViewContext(model), listing.keyAt(getSelectedIndex(model, listing)) ?? '')
+    .slice(0, maxLines - 1)
+    .map((line) => truncate(`  ${toSafeLine(line)}`, width, theme.sign.more));
   return lines.length === 0 ? [] : ['', theme.paint('dim', caption), ...lines];
 }
 
-function listLines(model: Model, width: number, room: number): string[] {
+function renderList(model: Model, width: number, room: number): string[] {
   const { ui, theme } = model;
-  const listing = listingIn(model);
+  const listing = getListing(model);
   const count = Math.max(1, room - (listing.caption === undefined ? 1 : 2));
-  const selected = selectedIndex(model, listing);
+  const selected = getSelectedIndex(model, listing);
   const from = Math.max(0, Math.min(selected - Math.floor(count / 2), listing.count - count));
-  const options = { width, from, to: from + count, selected, marks: ui.marks, look: lookOf(ui), theme };
-  const { head, rows } = gridOf(listing, options);
+  const options = { width, from, to: from + count, selected, marks: ui.marks, look: getListSettings(ui), theme };
+  const { head, rows } = renderGrid(listing, options);
   const caption =
-    listing.caption === undefined ? [] : [theme.paint('dim', clipped(`  ${listing.caption}`, width, theme.sign.more))];
-  const nothing = listing.total > 0 ? 'nothing fits the filter (Esc clears it)' : listing.empty;
-  return [...caption, head, ...(rows.length > 0 ? rows : [clipped(`  ${nothing}`, width, theme.sign.more)])];
+    listing.caption === undefined ? [] : [theme.paint('dim', truncate(`  ${listing.caption}`, width, theme.sign.more))];
+  const emptyMessage = listing.total > 0 ? 'nothing fits the filter (Esc clears it)' : listing.empty;
+  return [...caption, head, ...(rows.length > 0 ? rows : [truncate(`  ${emptyMessage}`, width, theme.sign.more)])];
 }
 
-function tabsLine({ ui, theme }: Model, width: number): string {
+function renderTabs({ ui, theme }: Model, width: number): string {
   const names = VIEWS.map(({ name }, index) => ({ name, text: `${index + 1} ${name}` }));
   const isLong = names.reduce((sum, { text }) => sum + text.length + 2, 0) > width;
   let left = width;
   return names
     .flatMap(({ name, text }) => {
-      const isHere = name === ui.place.view;
-      const shown = clipped(isLong && !isHere ? text.slice(0, 4) : text, left, '');
+      const isActive = name === ui.place.view;
+      const shown = truncate(isLong && !isActive ? text.slice(0, 4) : text, left, '');
       left -= shown.length + 2;
       return shown === ''
         ? []
-        : [theme.paint(isHere ? 'head' : 'dim', isHere && !theme.hasColor ? `[${shown}]` : shown)];
+        : [theme.paint(isActive ? 'head' : 'dim', isActive && !theme.hasColor ? `[${shown}]` : shown)];
     })
     .join('  ');
 }
 
-const SIGNS: Readonly<Record<Prompt['kind'], string>> = { filter: '/', command: ':', weight: 'weight: ' };
+const PROMPT_PREFIXES: Readonly<Record<Prompt['kind'], string>> = { filter: '/', command: ':', weight: 'weight: ' };
 
 /** Of what is said to the person, the reason may come last. */
-const MOST_NOTE_LINES = 4;
+const MAX_NOTE_LINES = 4;
 
-function footerLines(model: Model, width: number): string[] {
+function renderFooter(model: Model, width: number): string[] {
   const { ui, theme } = model;
-  if (ui.prompt !== null || ui.note === null) return [footerLine(model, width)];
-  return wrapped(ui.note, width)
-    .slice(0, MOST_NOTE_LINES)
+  if (ui.prompt !== null || ui.note === null) return [renderStatusLine(model, width)];
+  return wrapText(ui.note, width)
+    .slice(0, MAX_NOTE_LINES)
     .map((line) => theme.paint('attention', line));
 }
 
-function footerLine(model: Model, width: number): string {
+function renderStatusLine(model: Model, width: number): string {
   const { ui, theme } = model;
   const { more } = theme.sign;
-  if (ui.prompt !== null) return clipped(`${SIGNS[ui.prompt.kind]}${ui.prompt.text}_`, width, more);
-  if (ui.pane !== 'list') return theme.paint('dim', clipped('Esc back   arrows scroll', width, more));
-  const listing = listingIn(model);
-  const { filter } = lookOf(ui);
-  const place = listing.count === 0 ? '0' : `${selectedIndex(model, listing) + 1}/${listing.count}`;
+  if (ui.prompt !== null) return truncate(`${PROMPT_PREFIXES[ui.prompt.kind]}${ui.prompt.text}_`, width, more);
+  if (ui.pane !== 'list') return theme.paint('dim', truncate('Esc back   arrows scroll', width, more));
+  const listing = getListing(model);
+  const { filter } = getListSettings(ui);
+  const place = listing.count === 0 ? '0' : `${getSelectedIndex(model, listing) + 1}/${listing.count}`;
   const found = [
     place,
     ...(filter === '' ? [] : [`/${filter}`]),
@@ -142,6 +142,6 @@ function footerLine(model: Model, width: number): string {
     ...(model.isReadonly ? [] : ['D drain']),
   ];
   const line = (): string => [found, '? help', ...keys, 'q quit'].join('  ');
-  while (keys.length > 0 && widthOf(line()) > width) keys.pop();
-  return theme.paint('dim', clipped(line(), width, more));
+  while (keys.length > 0 && getTextWidth(line()) > width) keys.pop();
+  return theme.paint('dim', truncate(line(), width, more));
 }

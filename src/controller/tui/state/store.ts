@@ -1,21 +1,21 @@
 /** Holds the model between what comes from outside and what is painted. Keys are painted at once, news when there is time. */
-import { ageOf, clusterAfter, type News } from '../data/live-cluster.ts';
-import { type Key, stepsFor, type Wish } from './key-bindings.ts';
+import { type ClusterUpdate, getStaleAge, updateCluster } from '../data/live-cluster.ts';
+import { type Effect, handleKey, type Key } from './key-bindings.ts';
 import type { Model } from './model.ts';
 import { type Action, reduce } from './ui-state.ts';
 
 /** A big cluster is painted less often, so that painting news never takes more than a twentieth of a processor. */
-const NEWS_PAUSE = { least: 100, most: 1_000, share: 20 } as const;
+const REPAINT_DELAY = { least: 100, most: 1_000, share: 20 } as const;
 
 /** Ages are shown in seconds. */
-const AGEING_MS = 1_000;
+const AGE_REFRESH_MS = 1_000;
 
 export class Store {
   #model: Model;
   readonly #now: () => number;
   readonly #listeners = new Set<() => void>();
   #timer: NodeJS.Timeout | undefined;
-  #pauseMs: number = NEWS_PAUSE.least;
+  #pauseMs: number = REPAINT_DELAY.least;
 
   constructor(model: Model, now: () => number) {
     this.#model = model;
@@ -30,25 +30,25 @@ export class Store {
   readonly model = (): Model => this.#model;
 
   /** @returns what is left to the outside */
-  press(keys: readonly Key[], pageRows: number, mostScrolled?: number): Wish[] {
-    const wishes: Wish[] = [];
+  press(keys: readonly Key[], pageRows: number, maxScroll?: number): Effect[] {
+    const effects: Effect[] = [];
     for (const key of keys) {
-      for (const step of stepsFor(this.#model, key, pageRows, mostScrolled)) {
-        if (isWish(step)) wishes.push(step);
+      for (const step of handleKey(this.#model, key, pageRows, maxScroll)) {
+        if (isEffect(step)) effects.push(step);
         else this.#model = { ...this.#model, ui: reduce(this.#model.ui, step) };
       }
     }
     this.#paint();
-    return wishes;
+    return effects;
   }
 
-  act(action: Action): void {
+  dispatch(action: Action): void {
     this.#model = { ...this.#model, ui: reduce(this.#model.ui, action) };
     this.#paint();
   }
 
-  hear(news: News): void {
-    this.set({ cluster: clusterAfter(this.#model.cluster, news, this.#now()) });
+  applyUpdate(update: ClusterUpdate): void {
+    this.set({ cluster: updateCluster(this.#model.cluster, update, this.#now()) });
   }
 
   /** Painted soon, with whatever else has come by then. */
@@ -61,8 +61,9 @@ export class Store {
   tick(): void {
     const { cluster, nowMs, ui } = this.#model;
     const now = this.#now();
-    const isLate = (at: number) => cluster.directors.map((one) => ageOf(one, at, ui.everyMs) !== null).join();
-    if (now - nowMs >= AGEING_MS || isLate(now) !== isLate(nowMs)) this.set({});
+    const getStaleFlags = (at: number) =>
+      cluster.directors.map((director) => getStaleAge(director, at, ui.everyMs) !== null).join();
+    if (now - nowMs >= AGE_REFRESH_MS || getStaleFlags(now) !== getStaleFlags(nowMs)) this.set({});
   }
 
   end(): void {
@@ -73,14 +74,14 @@ export class Store {
   #paint(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    const begun = this.#now();
-    this.#model = { ...this.#model, nowMs: begun };
+    const startMs = this.#now();
+    this.#model = { ...this.#model, nowMs: startMs };
     for (const listener of this.#listeners) listener();
-    const tookMs = this.#now() - begun;
-    this.#pauseMs = Math.min(NEWS_PAUSE.most, Math.max(NEWS_PAUSE.least, tookMs * NEWS_PAUSE.share));
+    const tookMs = this.#now() - startMs;
+    this.#pauseMs = Math.min(REPAINT_DELAY.most, Math.max(REPAINT_DELAY.least, tookMs * REPAINT_DELAY.share));
   }
 }
 
-function isWish(step: Action | Wish): step is Wish {
+function isEffect(step: Action | Effect): step is Effect {
   return ['quit', 'interrupt', 'suspend', 'refresh', 'carry-out'].includes(step.type);
 }

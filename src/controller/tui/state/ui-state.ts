@@ -1,12 +1,12 @@
 /** What the person at the screen has done with it: which view, where in it, how it is sorted. A reducer over named actions. Pure. */
 
-import { nextPerspective, type Perspective, SERVING } from '../data/ipvs-rows.ts';
+import { nextPerspective, type Perspective, SERVING_DIRECTOR } from '../data/ipvs-rows.ts';
 import type { LiveCluster } from '../data/live-cluster.ts';
-import { type Look, PLAIN_LOOK } from '../layout/listing.ts';
+import { DEFAULT_LIST_SETTINGS, type ListSettings } from '../layout/listing.ts';
 import type { Dialog } from './operation-dialogs.ts';
 
 /** A view and what it is narrowed to: Esc goes back to it. */
-export interface Place {
+export interface ViewLocation {
   readonly view: string;
   /** Name of a service, realserver or instance; null: all. */
   readonly scope: string | null;
@@ -23,11 +23,11 @@ export interface Prompt {
   readonly text: string;
 }
 
-export interface Ui {
-  readonly place: Place;
-  readonly trail: readonly Place[];
+export interface UiState {
+  readonly place: ViewLocation;
+  readonly backStack: readonly ViewLocation[];
   /** By view. */
-  readonly looks: Readonly<Record<string, Look>>;
+  readonly looks: Readonly<Record<string, ListSettings>>;
   readonly selections: Readonly<Record<string, Selection>>;
   readonly perspective: Perspective;
   readonly marks: ReadonlySet<string>;
@@ -44,35 +44,35 @@ export interface Ui {
 }
 
 export type Action =
-  | { readonly type: 'go'; readonly place: Place }
+  | { readonly type: 'go'; readonly place: ViewLocation }
   | { readonly type: 'go-back' }
   | { readonly type: 'select'; readonly selection: Selection }
   | { readonly type: 'mark'; readonly key: string }
   | { readonly type: 'unmark-all' }
-  | { readonly type: 'look'; readonly look: Partial<Look> }
+  | { readonly type: 'look'; readonly look: Partial<ListSettings> }
   | { readonly type: 'turn'; readonly directors: number }
-  | { readonly type: 'pane'; readonly pane: Ui['pane'] }
+  | { readonly type: 'pane'; readonly pane: UiState['pane'] }
   | { readonly type: 'scroll'; readonly to: number }
   | { readonly type: 'prompt'; readonly prompt: Prompt | null }
   | { readonly type: 'dialog'; readonly dialog: Dialog | null }
-  | { readonly type: 'freeze'; readonly frozen: Ui['frozen'] }
+  | { readonly type: 'freeze'; readonly frozen: UiState['frozen'] }
   | { readonly type: 'pace'; readonly everyMs: number }
   | { readonly type: 'tell'; readonly note: string | null };
 
 /** What is remembered of a cluster from one run to the next. */
-export interface Kept {
+export interface Preferences {
   readonly view: string;
-  readonly looks: Readonly<Record<string, Look>>;
+  readonly looks: Readonly<Record<string, ListSettings>>;
   readonly everyMs: number;
 }
 
-export const FIRST: Kept = { view: 'services', looks: {}, everyMs: 1_000 };
+export const DEFAULT_PREFERENCES: Preferences = { view: 'services', looks: {}, everyMs: 1_000 };
 
 /** What is not of the right form is as it is at first; so is what another version kept. */
-export function keptFrom(value: unknown): Kept {
-  const { view, looks, everyMs } = fieldsOf(value);
-  const known = Object.entries(fieldsOf(looks)).map(([name, look]): [string, Look] => {
-    const { sort, isReversed, filter } = fieldsOf(look);
+export function parsePreferences(value: unknown): Preferences {
+  const { view, looks, everyMs } = asRecord(value);
+  const known = Object.entries(asRecord(looks)).map(([name, look]): [string, ListSettings] => {
+    const { sort, isReversed, filter } = asRecord(look);
     return [
       name,
       {
@@ -82,25 +82,25 @@ export function keptFrom(value: unknown): Kept {
       },
     ];
   });
-  const isPace = typeof everyMs === 'number' && everyMs >= 250 && everyMs <= 60_000;
+  const isValidInterval = typeof everyMs === 'number' && everyMs >= 250 && everyMs <= 60_000;
   return {
-    view: typeof view === 'string' ? view : FIRST.view,
+    view: typeof view === 'string' ? view : DEFAULT_PREFERENCES.view,
     looks: Object.fromEntries(known),
-    everyMs: isPace ? everyMs : FIRST.everyMs,
+    everyMs: isValidInterval ? everyMs : DEFAULT_PREFERENCES.everyMs,
   };
 }
 
-function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
+function asRecord(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
 }
 
-export function initialUi({ view, looks, everyMs }: Kept): Ui {
+export function createUiState({ view, looks, everyMs }: Preferences): UiState {
   return {
     place: { view, scope: null },
-    trail: [],
+    backStack: [],
     looks,
     selections: {},
-    perspective: SERVING,
+    perspective: SERVING_DIRECTOR,
     marks: new Set(),
     pane: 'list',
     scrolled: 0,
@@ -112,33 +112,36 @@ export function initialUi({ view, looks, everyMs }: Kept): Ui {
   };
 }
 
-export function keptOf({ place, looks, everyMs }: Ui): Kept {
+export function toPreferences({ place, looks, everyMs }: UiState): Preferences {
   return { view: place.view, looks, everyMs };
 }
 
-export function lookOf({ looks, place }: Ui): Look {
-  return looks[place.view] ?? PLAIN_LOOK;
+export function getListSettings({ looks, place }: UiState): ListSettings {
+  return looks[place.view] ?? DEFAULT_LIST_SETTINGS;
 }
 
-export function reduce(ui: Ui, action: Action): Ui {
+export function reduce(ui: UiState, action: Action): UiState {
   switch (action.type) {
     case 'go':
-      return at(
-        { ...ui, trail: isSamePlace(ui.place, action.place) ? ui.trail : [...ui.trail, ui.place].slice(-20) },
+      return navigateTo(
+        {
+          ...ui,
+          backStack: isSameLocation(ui.place, action.place) ? ui.backStack : [...ui.backStack, ui.place].slice(-20),
+        },
         action.place,
       );
     case 'go-back': {
-      const last = ui.trail.at(-1);
-      return last === undefined ? ui : at({ ...ui, trail: ui.trail.slice(0, -1) }, last);
+      const last = ui.backStack.at(-1);
+      return last === undefined ? ui : navigateTo({ ...ui, backStack: ui.backStack.slice(0, -1) }, last);
     }
     case 'select':
       return { ...ui, note: null, selections: { ...ui.selections, [ui.place.view]: action.selection } };
     case 'mark':
-      return { ...ui, marks: toggled(ui.marks, action.key) };
+      return { ...ui, marks: toggleMark(ui.marks, action.key) };
     case 'unmark-all':
       return { ...ui, marks: new Set() };
     case 'look':
-      return { ...ui, looks: { ...ui.looks, [ui.place.view]: { ...lookOf(ui), ...action.look } } };
+      return { ...ui, looks: { ...ui.looks, [ui.place.view]: { ...getListSettings(ui), ...action.look } } };
     case 'turn':
       return { ...ui, perspective: nextPerspective(ui.perspective, action.directors) };
     case 'pane':
@@ -159,7 +162,7 @@ export function reduce(ui: Ui, action: Action): Ui {
 }
 
 /** Marks are of one view's rows. */
-function at(ui: Ui, place: Place): Ui {
+function navigateTo(ui: UiState, place: ViewLocation): UiState {
   return {
     ...ui,
     place,
@@ -170,11 +173,11 @@ function at(ui: Ui, place: Place): Ui {
   };
 }
 
-function isSamePlace(one: Place, other: Place): boolean {
-  return one.view === other.view && one.scope === other.scope;
+function isSameLocation(place: ViewLocation, other: ViewLocation): boolean {
+  return place.view === other.view && place.scope === other.scope;
 }
 
-function toggled(marks: ReadonlySet<string>, key: string): ReadonlySet<string> {
+function toggleMark(marks: ReadonlySet<string>, key: string): ReadonlySet<string> {
   const next = new Set(marks);
   if (!next.delete(key)) next.add(key);
   return next;

@@ -1,20 +1,20 @@
 /** View 5: who is connected, the busiest first. Asked for while it is open, for that costs a director more than the rest. */
 import type { ConnectionGroup } from '../../../model/status/connection-report.ts';
-import { listingOf, type Sheet } from '../layout/listing.ts';
-import { countText } from '../layout/value-format.ts';
-import { NOTHING, type Seen, type View } from './view.ts';
+import { createListing, type TableDefinition } from '../layout/listing.ts';
+import { formatCount } from '../layout/value-format.ts';
+import { NO_TARGET, type TopView, type ViewContext } from './view.ts';
 
 interface Row extends ConnectionGroup {
   readonly key: string;
   readonly director: string;
 }
 
-export const connectionsView: View = {
+export const connectionsView: TopView = {
   name: 'connections',
   about: 'clients by their connections, and in which states these are; asked for while it is open',
-  list: (seen, look) => listingOf(sheetOf(seen), look),
-  subject: (seen, key) => {
-    const row = rowsOf(seen).find((one) => one.key === key);
+  list: (context, look) => createListing(buildTable(context), look),
+  subject: (context, key) => {
+    const row = buildRows(context).find((candidate) => candidate.key === key);
     if (row === undefined) return null;
     const states = Object.entries(row.states).map(([state, count]): [string, string] => [state, String(count)]);
     const facts: [string, string][] = [
@@ -24,14 +24,14 @@ export const connectionsView: View = {
       ['Told by', row.director],
       ...states,
     ];
-    return { ...NOTHING, director: row.director, facts };
+    return { ...NO_TARGET, director: row.director, facts };
   },
   below: null,
 };
 
-function rowsOf({ connections, cluster: { directors }, perspective, scope }: Seen): Row[] {
+function buildRows({ connections, cluster: { directors }, perspective, scope }: ViewContext): Row[] {
   const only = directors[perspective]?.name;
-  const addresses = scope === null ? null : addressesOf(scope, directors);
+  const addresses = scope === null ? null : findEndpoints(scope, directors);
   return [...(connections?.reports ?? [])]
     .filter(([director]) => only === undefined || only === director)
     .flatMap(([director, { groups }]) =>
@@ -44,23 +44,23 @@ function rowsOf({ connections, cluster: { directors }, perspective, scope }: See
 }
 
 /** Of what is called so: a realserver, or a service. */
-function addressesOf(name: string, directors: Seen['cluster']['directors']): Set<string> {
+function findEndpoints(name: string, directors: ViewContext['cluster']['directors']): Set<string> {
   const services = directors.flatMap(({ state }) => state?.ipvs.services ?? []);
   const found = services.flatMap((service) => [
     ...(service.name === name ? [service] : []),
-    ...service.destinations.filter((one) => one.name === name),
+    ...service.destinations.filter((destination) => destination.name === name),
   ]);
   return new Set(found.map(({ address, port }) => `${address.includes(':') ? `[${address}]` : address}:${port}`));
 }
 
-function sheetOf(seen: Seen): Sheet<Row> {
-  const { connections, scope } = seen;
+function buildTable(context: ViewContext): TableDefinition<Row> {
+  const { connections, scope } = context;
   const reports = [...(connections?.reports ?? [])];
   const totals = reports.map(([director, { read, isWhole, states }]) => {
-    const most = Object.entries(states)
+    const topStates = Object.entries(states)
       .toSorted(([, a], [, b]) => b - a)
       .slice(0, 3);
-    return `${director}: ${isWhole ? '' : 'more than '}${read} (${most.map(([state, count]) => `${state} ${count}`).join(', ') || 'none'})`;
+    return `${director}: ${isWhole ? '' : 'more than '}${read} (${topStates.map(([state, count]) => `${state} ${count}`).join(', ') || 'none'})`;
   });
   const silent = [...(connections?.silent ?? [])].map(([director, why]) => `${director}: ${why}`);
   return {
@@ -69,7 +69,7 @@ function sheetOf(seen: Seen): Sheet<Row> {
       {
         title: 'Conns',
         align: 'right',
-        text: ({ connections: count }) => countText(count),
+        text: ({ connections: count }) => formatCount(count),
         value: ({ connections: count }) => count,
       },
       { title: 'Prot', spare: 4, text: ({ protocol }) => protocol.toUpperCase() },
@@ -86,7 +86,7 @@ function sheetOf(seen: Seen): Sheet<Row> {
             .join(', '),
       },
     ],
-    rows: rowsOf(seen),
+    rows: buildRows(context),
     keyOf: ({ key }) => key,
     caption: [scope === null ? 'Connections' : `Connections of ${scope} (Esc: all)`, ...totals, ...silent].join('   '),
     empty: connections === null ? 'the directors are being asked' : 'nobody is connected',

@@ -1,48 +1,48 @@
 /** View 6: what happened on the directors, the newest first. */
 import type { AgentEvent } from '../../../model/status/event.ts';
-import { listingOf, type Sheet } from '../layout/listing.ts';
-import type { Signs } from '../layout/theme.ts';
-import { dateText, whenText } from '../layout/value-format.ts';
-import { emptyText, NOTHING, type Seen, type View } from './view.ts';
+import { createListing, type TableDefinition } from '../layout/listing.ts';
+import type { Symbols } from '../layout/theme.ts';
+import { formatDateTime, formatEventTime } from '../layout/value-format.ts';
+import { getEmptyMessage, NO_TARGET, type TopView, type ViewContext } from './view.ts';
 
-export const eventsView: View = {
+export const eventsView: TopView = {
   name: 'events',
   about: 'what happened on the directors, the newest first',
-  list: (seen, look) => listingOf(sheetOf(seen), look),
+  list: (context, look) => createListing(buildTable(context), look),
   subject: ({ cluster, sign }, key) => {
-    const event = cluster.events.find((one) => keyOf(one) === key);
+    const event = cluster.events.find((candidate) => getEventKey(candidate) === key);
     if (event === undefined) return null;
     const { at, director, level, kind, message, fields } = event;
     const more = Object.entries(fields).map(([name, value]): [string, string] => [name, String(value)]);
     const facts: [string, string][] = [
-      ['Time', `${dateText(at)} UTC`],
+      ['Time', `${formatDateTime(at)} UTC`],
       ['Director', director],
       ['Level', level],
       ['Kind', kind],
-      ['Message', messageText(message, sign)],
+      ['Message', formatEventMessage(message, sign)],
       ...more,
     ];
-    return { ...NOTHING, director, facts };
+    return { ...NO_TARGET, director, facts };
   },
   below: null,
 };
 
 /** Agents write their arrows without knowing the terminal. */
-export function messageText(message: string, sign: Signs): string {
+export function formatEventMessage(message: string, sign: Symbols): string {
   return message.replaceAll('→', sign.to);
 }
 
-function keyOf({ director, seq, at }: AgentEvent): string {
+function getEventKey({ director, seq, at }: AgentEvent): string {
   return `${director} ${seq} ${at}`;
 }
 
-function sheetOf({ cluster, scope, sign }: Seen): Sheet<AgentEvent> {
+function buildTable({ cluster, scope, sign }: ViewContext): TableDefinition<AgentEvent> {
   const now = Math.max(0, ...cluster.directors.map(({ state }) => state?.at ?? 0));
-  const isMeant = ({ message, fields }: AgentEvent): boolean =>
+  const isInScope = ({ message, fields }: AgentEvent): boolean =>
     scope === null || message.includes(scope) || Object.values(fields).includes(scope);
   return {
     columns: [
-      { title: 'Time (UTC)', text: ({ at }) => whenText(at, now), value: ({ at }) => at },
+      { title: 'Time (UTC)', text: ({ at }) => formatEventTime(at, now), value: ({ at }) => at },
       { title: 'Director', text: ({ director }) => director },
       {
         title: 'Level',
@@ -51,11 +51,11 @@ function sheetOf({ cluster, scope, sign }: Seen): Sheet<AgentEvent> {
         tone: ({ level }) => (level === 'error' ? 'bad' : level === 'warning' ? 'attention' : 'plain'),
       },
       { title: 'Kind', spare: 1, text: ({ kind }) => kind },
-      { title: 'Message', isWide: true, text: ({ message }) => messageText(message, sign) },
+      { title: 'Message', isWide: true, text: ({ message }) => formatEventMessage(message, sign) },
     ],
-    rows: cluster.events.filter(isMeant).toReversed(),
-    keyOf,
+    rows: cluster.events.filter(isInScope).toReversed(),
+    keyOf: getEventKey,
     caption: scope === null ? 'Events' : `Events that name ${scope}   (Esc: all)`,
-    empty: emptyText(cluster, 'nothing has happened since the agents started'),
+    empty: getEmptyMessage(cluster, 'nothing has happened since the agents started'),
   };
 }

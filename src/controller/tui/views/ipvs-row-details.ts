@@ -1,43 +1,43 @@
 /** What a row of the table stands for, in the views of services and of rates. */
-import { FORWARD, serviceLine } from '../../../model/status/status-tables.ts';
-import { checksOf, drainIn } from '../data/health.ts';
-import { type Placed, rowKey, type TableRow, tableRows } from '../data/ipvs-rows.ts';
-import { ageText, dateText } from '../layout/value-format.ts';
-import { NOTHING, type Seen, type Subject } from './view.ts';
+import { FORWARD_LABELS, formatServiceLine } from '../../../model/status/status-tables.ts';
+import { findActiveDrain, findChecks } from '../data/health.ts';
+import { buildTableRows, type DirectorService, getRowKey, type TableRow } from '../data/ipvs-rows.ts';
+import { formatAge, formatDateTime } from '../layout/value-format.ts';
+import { NO_TARGET, type RowDetails, type ViewContext } from './view.ts';
 
-export function tableSubject(seen: Seen, key: string): Subject | null {
-  const row = tableRows(seen).find((one) => rowKey(one) === key);
+export function getIpvsRowDetails(context: ViewContext, key: string): RowDetails | null {
+  const row = buildTableRows(context).find((tableRow) => getRowKey(tableRow) === key);
   if (row === undefined) return null;
   const realserver = row.kind === 'destination' ? row.destination.name : null;
   const facts = [
-    ...serviceFacts(row),
-    ...row.all.flatMap((placed) => (placed === undefined ? [] : factsAt(placed, row))),
+    ...describeService(row),
+    ...row.all.flatMap((entry) => (entry === undefined ? [] : describeOnDirector(entry, row))),
   ];
-  return { ...NOTHING, service: row.shown.service.name, realserver, facts };
+  return { ...NO_TARGET, service: row.shown.service.name, realserver, facts };
 }
 
-function serviceFacts(row: TableRow): [string, string][] {
+function describeService(row: TableRow): [string, string][] {
   const { service } = row.shown;
   return [
     ['Service', service.name ?? 'not of this topology'],
-    ['Listener', serviceLine(service)],
+    ['Listener', formatServiceLine(service)],
     ...(row.kind === 'destination'
       ? [
           ['Realserver', row.destination.name ?? 'not of this topology'] as [string, string],
           [
             'Address',
-            `${row.destination.address} port ${row.destination.port}, ${FORWARD[row.destination.forward]}`,
+            `${row.destination.address} port ${row.destination.port}, ${FORWARD_LABELS[row.destination.forward]}`,
           ] as [string, string],
         ]
       : []),
   ];
 }
 
-function factsAt({ director, service }: Placed, row: TableRow): [string, string][] {
+function describeOnDirector({ director, service }: DirectorService, row: TableRow): [string, string][] {
   const { name, state } = director;
   if (state === null) return [];
   if (row.kind === 'service') {
-    const policy = state.policies?.find((one) => one.name === service.name);
+    const policy = state.policies?.find((candidate) => candidate.name === service.name);
     const quorum = policy && `quorum ${policy.quorum.state}: ${policy.quorum.alive} of ${policy.quorum.needed} needed`;
     const served = service.destinations.filter(({ weight }) => weight > 0).length;
     return [
@@ -50,7 +50,7 @@ function factsAt({ director, service }: Placed, row: TableRow): [string, string]
   const { address, port, name: realserver } = row.destination;
   const one = service.destinations.find((each) => each.address === address && each.port === port);
   if (one === undefined) return [[name, 'does not have it']];
-  const drained = drainIn(state, service.name, realserver);
+  const drained = findActiveDrain(state, service.name, realserver);
   return [
     [
       name,
@@ -62,12 +62,12 @@ function factsAt({ director, service }: Placed, row: TableRow): [string, string]
       : [
           [
             '',
-            `drained since ${dateText(drained.since)} UTC by ${drained.owner}${drained.reason === null ? '' : `: ${drained.reason}`}`,
+            `drained since ${formatDateTime(drained.since)} UTC by ${drained.owner}${drained.reason === null ? '' : `: ${drained.reason}`}`,
           ] as [string, string],
         ]),
-    ...checksOf(state, service.name, realserver).map(({ check, verdict, since, lastError }): [string, string] => [
+    ...findChecks(state, service.name, realserver).map(({ check, verdict, since, lastError }): [string, string] => [
       '',
-      `${check}: ${verdict} for ${ageText(state.at - since)}${lastError === null ? '' : `, last error: ${lastError}`}`,
+      `${check}: ${verdict} for ${formatAge(state.at - since)}${lastError === null ? '' : `, last error: ${lastError}`}`,
     ]),
   ];
 }

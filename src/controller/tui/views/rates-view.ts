@@ -1,50 +1,50 @@
 /** View 2: what `ipvsadm -Ln --rate` shows, with the last while of it. */
 import {
+  buildTableRows,
   type Counter,
-  endpointText,
-  perspectiveText,
-  rateOf,
-  rowKey,
-  SERVING,
+  formatEndpoint,
+  formatPerspective,
+  getRate,
+  getRowKey,
+  getRowTrend,
+  SERVING_DIRECTOR,
   type TableRow,
-  tableRows,
-  trendIn,
 } from '../data/ipvs-rows.ts';
-import { sparkline } from '../data/rate-history.ts';
-import { type Column, listingOf, type Sheet } from '../layout/listing.ts';
-import { rateText } from '../layout/value-format.ts';
-import { tableSubject } from './ipvs-row-details.ts';
-import { titleOf } from './services-view.ts';
-import { emptyText, type Seen, type View } from './view.ts';
+import { renderSparkline } from '../data/rate-history.ts';
+import { type Column, createListing, type TableDefinition } from '../layout/listing.ts';
+import { formatRate } from '../layout/value-format.ts';
+import { getIpvsRowDetails } from './ipvs-row-details.ts';
+import { formatServiceTitle } from './services-view.ts';
+import { getEmptyMessage, type TopView, type ViewContext } from './view.ts';
 
-export const ratesView: View = {
+export const ratesView: TopView = {
   name: 'rates',
   about: 'connections, packets and bytes a second, as ipvsadm -Ln --rate shows them',
-  list: (seen, look) => listingOf(sheetOf(seen), look),
-  subject: tableSubject,
+  list: (context, look) => createListing(buildTable(context), look),
+  subject: getIpvsRowDetails,
   below: 'realservers',
 };
 
-function sheetOf(seen: Seen): Sheet<TableRow> {
-  const { cluster, perspective, sign } = seen;
+function buildTable(context: ViewContext): TableDefinition<TableRow> {
+  const { cluster, perspective, sign } = context;
   // five rates a director have no room side by side
-  const whose = perspectiveText(cluster, perspective < cluster.directors.length ? perspective : SERVING);
+  const source = formatPerspective(cluster, perspective < cluster.directors.length ? perspective : SERVING_DIRECTOR);
   return {
     columns: [
       {
         title: '  -> RemoteAddress:Port',
-        text: (row) => (row.kind === 'service' ? titleOf(row) : `  -> ${endpointText(row.destination)}`),
+        text: (row) => (row.kind === 'service' ? formatServiceTitle(row) : `  -> ${formatEndpoint(row.destination)}`),
       },
-      rateColumn('CPS', 'connections'),
-      rateColumn('InPPS', 'inPackets', 3),
-      rateColumn('OutPPS', 'outPackets', 4),
-      rateColumn('InBPS', 'inBytes'),
-      rateColumn('OutBPS', 'outBytes'),
+      createRateColumn('CPS', 'connections'),
+      createRateColumn('InPPS', 'inPackets', 3),
+      createRateColumn('OutPPS', 'outPackets', 4),
+      createRateColumn('InBPS', 'inBytes'),
+      createRateColumn('OutBPS', 'outBytes'),
       {
         title: 'CPS, lately',
         spare: 2,
-        text: (row) => sparkline(trendIn(row), sign.bars),
-        value: (row) => trendIn(row).at(-1) ?? 0,
+        text: (row) => renderSparkline(getRowTrend(row), sign.bars),
+        value: (row) => getRowTrend(row).at(-1) ?? 0,
       },
       {
         title: 'Realserver',
@@ -52,22 +52,22 @@ function sheetOf(seen: Seen): Sheet<TableRow> {
         text: (row) => (row.kind === 'service' ? '' : (row.destination.name ?? 'unknown')),
       },
     ],
-    rows: tableRows(seen),
-    keyOf: rowKey,
+    rows: buildTableRows(context),
+    keyOf: getRowKey,
     isSummed: true,
     isBelow: ({ kind }) => kind === 'destination',
-    caption: `Prot LocalAddress:Port   (figures ${whose}; bytes and packets a second)`,
-    empty: emptyText(cluster, 'no director has a service in its IPVS table'),
+    caption: `Prot LocalAddress:Port   (figures ${source}; bytes and packets a second)`,
+    empty: getEmptyMessage(cluster, 'no director has a service in its IPVS table'),
   };
 }
 
-function rateColumn(title: string, counter: Counter, spare = 0): Column<TableRow> {
+function createRateColumn(title: string, counter: Counter, spare = 0): Column<TableRow> {
   return {
     title,
     spare,
     align: 'right',
-    text: (row) => rateText(rateOf(row, counter)),
-    value: (row) => rateOf(row, counter) ?? 0,
-    tone: (row) => (row.kind === 'service' ? 'strong' : rateOf(row, counter) ? 'plain' : 'dim'),
+    text: (row) => formatRate(getRate(row, counter)),
+    value: (row) => getRate(row, counter) ?? 0,
+    tone: (row) => (row.kind === 'service' ? 'strong' : getRate(row, counter) ? 'plain' : 'dim'),
   };
 }

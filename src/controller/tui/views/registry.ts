@@ -5,11 +5,11 @@ import { ratesView } from './rates-view.ts';
 import { realserversView } from './realservers-view.ts';
 import { runsView } from './runs-view.ts';
 import { servicesView } from './services-view.ts';
-import type { View } from './view.ts';
+import type { TopView } from './view.ts';
 import { vrrpView } from './vrrp-view.ts';
 
 /** `1` is the first. */
-export const VIEWS: readonly View[] = [
+export const VIEWS: readonly TopView[] = [
   servicesView,
   ratesView,
   realserversView,
@@ -19,6 +19,6 @@ export const VIEWS: readonly View[] = [
   runsView,
 ];
 
-export function viewNamed(name: string): View {
-  return VIEWS.find((one) => one.name === name) ?? servicesView;
+export function getView(name: string): TopView {
+  return VIEWS.find((view) => view.name === name) ?? servicesView;
 }

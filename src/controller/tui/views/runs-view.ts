@@ -1,68 +1,68 @@
 /** View 7: what `apply`, `maintain`, `play` and the like are doing on this machine, host by host. */
 
-import { type HostDoing, hostStateCell, hostsOf, type KnownRun } from '../data/run-progress.ts';
-import { listingOf, type Sheet } from '../layout/listing.ts';
-import { dateText, timeText } from '../layout/value-format.ts';
-import { NOTHING, type Seen, type View } from './view.ts';
+import { getHostStateCell, getLatestHostActivity, type HostActivity, type KnownRun } from '../data/run-progress.ts';
+import { createListing, type TableDefinition } from '../layout/listing.ts';
+import { formatDateTime, formatTime } from '../layout/value-format.ts';
+import { NO_TARGET, type TopView, type ViewContext } from './view.ts';
 
 interface Row {
   readonly key: string;
   readonly run: KnownRun;
   /** null: the run itself. */
-  readonly host: HostDoing | null;
+  readonly host: HostActivity | null;
 }
 
-export const runsView: View = {
+export const runsView: TopView = {
   name: 'runs',
   about: 'what apply, maintain, play and others that take a while are doing on this machine, host by host',
-  list: (seen, look) => listingOf(sheetOf(seen), look),
-  subject: (seen, key) => {
-    const row = rowsOf(seen).find((one) => one.key === key);
+  list: (context, look) => createListing(buildTable(context), look),
+  subject: (context, key) => {
+    const row = buildRows(context).find((candidate) => candidate.key === key);
     if (row === undefined) return null;
-    const told = row.run.events.filter(({ host }) => row.host === null || host === row.host.host);
-    const facts = told
+    const events = row.run.events.filter(({ host }) => row.host === null || host === row.host.host);
+    const facts = events
       .slice(-100)
-      .map(({ at, host, what }): [string, string] => [timeText(at), host === null ? what : `${host}: ${what}`]);
-    return { ...NOTHING, facts: [['Run', `lvsctl ${row.run.command}`], ...facts] };
+      .map(({ at, host, what }): [string, string] => [formatTime(at), host === null ? what : `${host}: ${what}`]);
+    return { ...NO_TARGET, facts: [['Run', `lvsctl ${row.run.command}`], ...facts] };
   },
   below: null,
 };
 
-function rowsOf({ runs }: Seen): Row[] {
+function buildRows({ runs }: ViewContext): Row[] {
   return runs.flatMap((run) => [
     { key: run.id, run, host: null },
-    ...hostsOf(run.events).map((host) => ({ key: `${run.id} ${host.host}`, run, host })),
+    ...getLatestHostActivity(run.events).map((host) => ({ key: `${run.id} ${host.host}`, run, host })),
   ]);
 }
 
-function sheetOf(seen: Seen): Sheet<Row> {
-  const { sign } = seen;
-  const stateOf = ({ run, host }: Row): string => {
+function buildTable(context: ViewContext): TableDefinition<Row> {
+  const { sign } = context;
+  const formatState = ({ run, host }: Row): string => {
     if (host === null) return run.isRunning ? 'running' : 'over';
-    return hostStateCell(host.finish, run.isRunning, sign).text;
+    return getHostStateCell(host.finish, run.isRunning, sign).text;
   };
-  const began = ({ run }: Row): number => Number(run.id.split('-')[0]);
+  const getStartTime = ({ run }: Row): number => Number(run.id.split('-')[0]);
   return {
     columns: [
       { title: 'Run', text: ({ run, host }) => (host === null ? `lvsctl ${run.command}` : `  ${host.host}`) },
       {
         title: 'State',
-        text: stateOf,
+        text: formatState,
         tone: (row) => (row.host?.finish === 'bad' ? 'bad' : row.host === null ? 'strong' : 'plain'),
       },
       {
         title: 'Time (UTC)',
         spare: 2,
-        text: (row) => (row.host === null ? dateText(began(row)) : timeText(row.host.at)),
-        value: began,
+        text: (row) => (row.host === null ? formatDateTime(getStartTime(row)) : formatTime(row.host.at)),
+        value: getStartTime,
       },
       {
         title: 'What',
         isWide: true,
-        text: ({ run, host }) => host?.what ?? run.events.findLast((one) => one.host === null)?.what ?? '',
+        text: ({ run, host }) => host?.what ?? run.events.findLast((event) => event.host === null)?.what ?? '',
       },
     ],
-    rows: rowsOf(seen),
+    rows: buildRows(context),
     keyOf: ({ key }) => key,
     isBelow: ({ host }) => host !== null,
     caption: 'Runs on this machine',

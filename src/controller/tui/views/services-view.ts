@@ -1,44 +1,50 @@
 /** View 1: the table as `ipvsadm -Ln` prints it, people know it by heart; with names and health beside it. */
 import type { DestinationState } from '../../../model/status/agent-state.ts';
-import { FORWARD, serviceLine } from '../../../model/status/status-tables.ts';
-import { doubted, healthOf, serviceHealth } from '../data/health.ts';
+import { FORWARD_LABELS, formatServiceLine } from '../../../model/status/status-tables.ts';
+import { getRealserverHealth, getServiceHealth, markStale } from '../data/health.ts';
 import {
+  buildTableRows,
   type DestinationRow,
-  destinationAt,
-  endpointText,
-  perspectiveText,
-  rowKey,
+  findDestination,
+  formatEndpoint,
+  formatPerspective,
+  getRowKey,
   type TableRow,
-  tableRows,
 } from '../data/ipvs-rows.ts';
-import { type Column, listingOf, type Sheet } from '../layout/listing.ts';
-import { countText } from '../layout/value-format.ts';
-import { tableSubject } from './ipvs-row-details.ts';
-import { emptyText, type Seen, type View } from './view.ts';
+import { type Column, createListing, type TableDefinition } from '../layout/listing.ts';
+import { formatCount } from '../layout/value-format.ts';
+import { getIpvsRowDetails } from './ipvs-row-details.ts';
+import { getEmptyMessage, type TopView, type ViewContext } from './view.ts';
 
 type Count = 'weight' | 'active' | 'inactive';
 
-const SPARE: Readonly<Record<Count, number>> = { weight: 0, active: 1, inactive: 3 };
+const DROP_ORDER: Readonly<Record<Count, number>> = { weight: 0, active: 1, inactive: 3 };
 
-export const servicesView: View = {
+export const servicesView: TopView = {
   name: 'services',
   about: 'virtual services and their realservers, as ipvsadm -Ln shows them',
-  list: (seen, look) => listingOf(sheetOf(seen), look),
-  subject: tableSubject,
+  list: (context, look) => createListing(buildTable(context), look),
+  subject: getIpvsRowDetails,
   below: 'realservers',
 };
 
-function sheetOf(seen: Seen): Sheet<TableRow> {
-  const { cluster, perspective, sign } = seen;
-  const isBeside = perspective >= cluster.directors.length && cluster.directors.length > 1;
+function buildTable(context: ViewContext): TableDefinition<TableRow> {
+  const { cluster, perspective, sign } = context;
+  const isSideBySide = perspective >= cluster.directors.length && cluster.directors.length > 1;
   return {
     columns: [
       {
         title: '  -> RemoteAddress:Port',
-        text: (row) => (row.kind === 'service' ? '' : `  -> ${endpointText(row.destination)}`),
+        text: (row) => (row.kind === 'service' ? '' : `  -> ${formatEndpoint(row.destination)}`),
       },
-      { title: 'Forward', spare: 5, text: (row) => (row.kind === 'service' ? '' : FORWARD[row.destination.forward]) },
-      ...(isBeside ? cluster.directors.flatMap((one, index) => countColumns(index, one.name)) : countColumns(null, '')),
+      {
+        title: 'Forward',
+        spare: 5,
+        text: (row) => (row.kind === 'service' ? '' : FORWARD_LABELS[row.destination.forward]),
+      },
+      ...(isSideBySide
+        ? cluster.directors.flatMap((director, index) => createCountColumns(index, director.name))
+        : createCountColumns(null, '')),
       {
         title: 'Realserver',
         spare: 4,
@@ -46,51 +52,51 @@ function sheetOf(seen: Seen): Sheet<TableRow> {
       },
       {
         title: 'Health',
-        spare: isBeside ? 2 : 0,
-        text: (row) => healthAt(row, sign).word,
-        tone: (row) => healthAt(row, sign).tone,
+        spare: isSideBySide ? 2 : 0,
+        text: (row) => getRowHealth(row, sign).word,
+        tone: (row) => getRowHealth(row, sign).tone,
       },
     ],
-    rows: tableRows(seen),
-    keyOf: rowKey,
+    rows: buildTableRows(context),
+    keyOf: getRowKey,
     isSummed: true,
     isBelow: ({ kind }) => kind === 'destination',
-    title: (row) => (row.kind === 'service' ? { text: titleOf(row), columns: 2 } : null),
-    caption: `Prot LocalAddress:Port Scheduler Flags   (figures ${perspectiveText(cluster, perspective)})`,
-    empty: emptyText(cluster, 'no director has a service in its IPVS table'),
+    title: (row) => (row.kind === 'service' ? { text: formatServiceTitle(row), columns: 2 } : null),
+    caption: `Prot LocalAddress:Port Scheduler Flags   (figures ${formatPerspective(cluster, perspective)})`,
+    empty: getEmptyMessage(cluster, 'no director has a service in its IPVS table'),
   };
 }
 
-export function titleOf({ shown: { service } }: TableRow): string {
-  return `${serviceLine(service)}${service.name === null ? '  not of this topology' : `  ${service.name}`}`;
+export function formatServiceTitle({ shown: { service } }: TableRow): string {
+  return `${formatServiceLine(service)}${service.name === null ? '  not of this topology' : `  ${service.name}`}`;
 }
 
-export function healthAt(row: TableRow, sign: Seen['sign']) {
-  const { director, service, isOld } = row.shown;
+export function getRowHealth(row: TableRow, sign: ViewContext['sign']) {
+  const { director, service, isStale } = row.shown;
   const health =
     row.kind === 'service'
-      ? serviceHealth(director.state, service, sign)
-      : healthOf(director.state, { service: service.name, realserver: row.destination.name }, sign);
-  return isOld ? doubted(health, sign) : health;
+      ? getServiceHealth(director.state, service, sign)
+      : getRealserverHealth(director.state, { service: service.name, realserver: row.destination.name }, sign);
+  return isStale ? markStale(health, sign) : health;
 }
 
 /** @param director - its place; null: whose figures are shown */
-function countColumns(director: number | null, name: string): Column<TableRow>[] {
-  const of = (row: DestinationRow): DestinationState | undefined =>
-    director === null ? row.destination : destinationAt(row.all[director], row);
+function createCountColumns(director: number | null, name: string): Column<TableRow>[] {
+  const getDestination = (row: DestinationRow): DestinationState | undefined =>
+    director === null ? row.destination : findDestination(row.all[director], row);
   const sum = (row: TableRow, count: Count): number => {
-    if (row.kind === 'destination') return of(row)?.[count] ?? 0;
-    const placed = director === null ? row.shown : row.all[director];
-    return placed?.service.destinations.reduce((all, one) => all + one[count], 0) ?? 0;
+    if (row.kind === 'destination') return getDestination(row)?.[count] ?? 0;
+    const entry = director === null ? row.shown : row.all[director];
+    return entry?.service.destinations.reduce((all, item) => all + item[count], 0) ?? 0;
   };
   const column = (title: string, count: Count): Column<TableRow> => ({
     title: name === '' ? title : `${name}:${title}`,
     align: 'right',
-    spare: SPARE[count],
+    spare: DROP_ORDER[count],
     text: (row) => {
-      if (row.kind === 'service') return count === 'weight' ? '' : countText(sum(row, count));
-      const found = of(row)?.[count];
-      return found === undefined ? '-' : countText(found);
+      if (row.kind === 'service') return count === 'weight' ? '' : formatCount(sum(row, count));
+      const found = getDestination(row)?.[count];
+      return found === undefined ? '-' : formatCount(found);
     },
     value: (row) => sum(row, count),
     tone: (row) =>

@@ -1,19 +1,19 @@
 /** How a VRRP instance has moved, as the events of all directors tell it. Pure. */
-import { whenText } from '../layout/value-format.ts';
-import { messageText } from './events-view.ts';
-import type { Seen } from './view.ts';
+import { formatEventTime } from '../layout/value-format.ts';
+import { formatEventMessage } from './events-view.ts';
+import type { ViewContext } from './view.ts';
 
-const MOST = 8;
+const MAX_TRANSITIONS = 8;
 
 /** The newest first. */
-export function transitionLines({ cluster, sign }: Seen, instance: string): string[] {
+export function formatTransitions({ cluster, sign }: ViewContext, instance: string): string[] {
   const now = Math.max(0, ...cluster.directors.map(({ state }) => state?.at ?? 0));
   return cluster.events
     .filter(({ kind, fields }) => kind === 'vrrp' && fields['instance'] === instance && 'from' in fields)
-    .slice(-MOST)
+    .slice(-MAX_TRANSITIONS)
     .toReversed()
     .map(
       ({ at, director, message }) =>
-        `${whenText(at, now)}  ${director}  ${messageText(message, sign).replace(`${instance}: `, '')}`,
+        `${formatEventTime(at, now)}  ${director}  ${formatEventMessage(message, sign).replace(`${instance}: `, '')}`,
     );
 }

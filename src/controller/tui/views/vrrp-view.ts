@@ -1,12 +1,12 @@
 /** View 4: every VRRP instance on every director: who has it, why, and how well its advertisements come. */
 import type { InstanceState } from '../../../model/status/agent-state.ts';
-import { loweredBy } from '../../../model/status/tracker.ts';
-import { ageOf, type LiveDirector } from '../data/live-cluster.ts';
-import { type Cell, listingOf, type Sheet } from '../layout/listing.ts';
-import type { Signs } from '../layout/theme.ts';
-import { ageText, dateText } from '../layout/value-format.ts';
-import { emptyText, NOTHING, type Seen, type View } from './view.ts';
-import { transitionLines } from './vrrp-transitions.ts';
+import { describePriorityAdjustments } from '../../../model/status/tracker.ts';
+import { getStaleAge, type LiveDirector } from '../data/live-cluster.ts';
+import { type Cell, createListing, type TableDefinition } from '../layout/listing.ts';
+import type { Symbols } from '../layout/theme.ts';
+import { formatAge, formatDateTime } from '../layout/value-format.ts';
+import { getEmptyMessage, NO_TARGET, type TopView, type ViewContext } from './view.ts';
+import { formatTransitions } from './vrrp-transitions.ts';
 
 interface Row {
   readonly key: string;
@@ -15,26 +15,31 @@ interface Row {
   readonly instance: InstanceState | undefined;
 }
 
-export const vrrpView: View = {
+export const vrrpView: TopView = {
   name: 'vrrp',
   about: 'VRRP instances: states, priorities and why, advertisements, lateness, last transitions',
-  list: (seen, look) => listingOf(sheetOf(seen), look),
-  subject: (seen, key) => {
-    const row = rowsOf(seen).find((one) => one.key === key);
+  list: (context, look) => createListing(buildTable(context), look),
+  subject: (context, key) => {
+    const row = buildRows(context).find((candidate) => candidate.key === key);
     if (row === undefined) return null;
-    const moves = transitionLines(seen, row.name).map((line): [string, string] => ['Transition', line]);
-    return { ...NOTHING, instance: row.name, director: row.director.name, facts: [...factsOf(row), ...moves] };
+    const transitions = formatTransitions(context, row.name).map((line): [string, string] => ['Transition', line]);
+    return {
+      ...NO_TARGET,
+      instance: row.name,
+      director: row.director.name,
+      facts: [...describeInstance(row), ...transitions],
+    };
   },
-  annex: (seen, key) => {
-    const row = rowsOf(seen).find((one) => one.key === key);
-    return row === undefined ? [] : [`Last transitions of ${row.name} (UTC)`, ...transitionLines(seen, row.name)];
+  annex: (context, key) => {
+    const row = buildRows(context).find((candidate) => candidate.key === key);
+    return row === undefined ? [] : [`Last transitions of ${row.name} (UTC)`, ...formatTransitions(context, row.name)];
   },
   below: 'events',
 };
 
-function sheetOf(seen: Seen): Sheet<Row> {
+function buildTable(context: ViewContext): TableDefinition<Row> {
   const at = ({ director }: Row): number => director.state?.at ?? 0;
-  const late = ({ director }: Row): number => director.state?.vrrp.latenessMs.worst ?? 0;
+  const getTimerLag = ({ director }: Row): number => director.state?.vrrp.latenessMs.worst ?? 0;
   const since = (row: Row): number => (row.instance === undefined ? 0 : at(row) - row.instance.since);
   return {
     columns: [
@@ -47,7 +52,7 @@ function sheetOf(seen: Seen): Sheet<Row> {
         value: ({ instance }) => instance?.vrid ?? 0,
       },
       { title: 'Director', text: ({ director }) => director.name },
-      { title: 'State', text: (row) => stateAt(row, seen).text, tone: (row) => stateAt(row, seen).tone },
+      { title: 'State', text: (row) => getRowState(row, context).text, tone: (row) => getRowState(row, context).tone },
       {
         title: 'Prio',
         align: 'right',
@@ -57,7 +62,7 @@ function sheetOf(seen: Seen): Sheet<Row> {
       {
         title: 'For',
         align: 'right',
-        text: (row) => (row.instance === undefined ? '' : ageText(since(row))),
+        text: (row) => (row.instance === undefined ? '' : formatAge(since(row))),
         value: since,
       },
       {
@@ -78,45 +83,48 @@ function sheetOf(seen: Seen): Sheet<Row> {
         title: 'Late',
         spare: 4,
         align: 'right',
-        text: (row) => (row.instance === undefined ? '' : `${late(row).toFixed(1)}ms`),
-        value: late,
+        text: (row) => (row.instance === undefined ? '' : `${getTimerLag(row).toFixed(1)}ms`),
+        value: getTimerLag,
       },
       {
         title: 'VIPs',
         spare: 2,
         text: ({ instance }) => (instance?.state === 'MASTER' ? instance.vips.join(' ') : ''),
       },
-      { title: 'Cause', spare: 1, isWide: true, text: ({ instance }) => causeOf(instance) },
+      { title: 'Cause', spare: 1, isWide: true, text: ({ instance }) => formatCause(instance) },
     ],
-    rows: rowsOf(seen),
+    rows: buildRows(context),
     keyOf: ({ key }) => key,
     caption: 'VRRP instances',
-    empty: emptyText(seen.cluster, 'no VRRP instance is known yet'),
+    empty: getEmptyMessage(context.cluster, 'no VRRP instance is known yet'),
   };
 }
 
 /** Sign, word and colour; what is not heard any more is a question. */
-export function vrrpStateText(state: string | undefined, isOld: boolean, sign: Signs): Omit<Cell, 'span'> {
+export function getVrrpStateCell(state: string | undefined, isStale: boolean, sign: Symbols): Omit<Cell, 'span'> {
   if (state === undefined) return { text: `${sign.unknown} unknown`, tone: 'attention' };
   const mark = state === 'MASTER' ? sign.master : state === 'BACKUP' ? sign.backup : sign.fault;
-  if (isOld) return { text: `${sign.unknown} ${state}?`, tone: 'attention' };
+  if (isStale) return { text: `${sign.unknown} ${state}?`, tone: 'attention' };
   return { text: `${mark} ${state}`, tone: state === 'MASTER' ? 'good' : state === 'BACKUP' ? 'plain' : 'bad' };
 }
 
-function stateAt({ director, instance }: Row, { nowMs, everyMs, sign }: Seen): Omit<Cell, 'span'> {
+function getRowState({ director, instance }: Row, { nowMs, everyMs, sign }: ViewContext): Omit<Cell, 'span'> {
   if (director.foreign !== undefined) return { text: director.foreign.program, tone: 'attention' };
   if (director.state !== null && instance === undefined) return { text: 'takes no part', tone: 'dim' };
-  const shown = vrrpStateText(instance?.state, ageOf(director, nowMs, everyMs) !== null, sign);
+  const shown = getVrrpStateCell(instance?.state, getStaleAge(director, nowMs, everyMs) !== null, sign);
   return instance?.handingOver === undefined ? shown : { ...shown, text: `${shown.text} (handing over)` };
 }
 
-function causeOf(instance: InstanceState | undefined): string {
+function formatCause(instance: InstanceState | undefined): string {
   if (instance === undefined) return '';
   const isWaiting = instance.waitingFor !== null && instance.state !== 'FAULT';
-  return [isWaiting ? `waits for ${instance.waitingFor}` : instance.cause, ...loweredBy(instance.trackers)].join('; ');
+  return [
+    isWaiting ? `waits for ${instance.waitingFor}` : instance.cause,
+    ...describePriorityAdjustments(instance.trackers),
+  ].join('; ');
 }
 
-function rowsOf({ cluster: { directors }, scope }: Seen): Row[] {
+function buildRows({ cluster: { directors }, scope }: ViewContext): Row[] {
   const names = new Set(directors.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []));
   return [...names]
     .filter((name) => scope === null || scope === name)
@@ -125,31 +133,31 @@ function rowsOf({ cluster: { directors }, scope }: Seen): Row[] {
         key: `${name} ${director.name}`,
         name,
         director,
-        instance: director.state?.vrrp.instances.find((one) => one.name === name),
+        instance: director.state?.vrrp.instances.find((instance) => instance.name === name),
       })),
     );
 }
 
-function factsOf({ name, director, instance }: Row): [string, string][] {
+function describeInstance({ name, director, instance }: Row): [string, string][] {
   if (instance === undefined)
     return [
       ['Instance', name],
       ['Director', `${director.name} tells nothing of it`],
     ];
   const { lastAdvert, dropped, trackers } = instance;
-  const lost = Object.entries(dropped).map(([reason, count]) => `${count} ${reason}`);
+  const droppedCounts = Object.entries(dropped).map(([reason, count]) => `${count} ${reason}`);
   return [
     ['Instance', `${name}, VRID ${instance.vrid}, VRRP version ${instance.version}, on ${instance.interface}`],
     ['Director', director.name],
     [
       'State',
-      `${instance.state} since ${dateText(instance.since)} UTC, ${instance.transitions} changes since it started`,
+      `${instance.state} since ${formatDateTime(instance.since)} UTC, ${instance.transitions} changes since it started`,
     ],
     ['Cause', instance.cause],
     ['Priority', `${instance.priority}, configured ${instance.basePriority}`],
-    ...trackers.map((one): [string, string] => [
+    ...trackers.map((tracker): [string, string] => [
       'Tracks',
-      `${one.kind} ${one.name}: ${one.state}${one.weight === 0 ? '' : `, weight ${one.weight}`}`,
+      `${tracker.kind} ${tracker.name}: ${tracker.state}${tracker.weight === 0 ? '' : `, weight ${tracker.weight}`}`,
     ]),
     ['VIPs', instance.vips.join(' ')],
     [
@@ -160,9 +168,9 @@ function factsOf({ name, director, instance }: Row): [string, string][] {
       'Heard last',
       lastAdvert == null
         ? 'nobody'
-        : `${lastAdvert.source}, priority ${lastAdvert.priority}, ${dateText(lastAdvert.at)} UTC`,
+        : `${lastAdvert.source}, priority ${lastAdvert.priority}, ${formatDateTime(lastAdvert.at)} UTC`,
     ],
-    ['Not believed', lost.length === 0 ? 'none' : lost.join(', ')],
+    ['Not believed', droppedCounts.length === 0 ? 'none' : droppedCounts.join(', ')],
     ['Lateness', `at worst ${director.state?.vrrp.latenessMs.worst.toFixed(1)} ms`],
   ];
 }

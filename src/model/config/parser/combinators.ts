@@ -5,13 +5,13 @@
  */
 
 import type { Finding } from '../problem.ts';
-import { closest } from '../suggest-name.ts';
-import { type Raw, type RawMap, shown, wrong } from './raw-tree.ts';
-import { readDocument } from './yaml-document.ts';
+import { suggestName } from '../suggest-name.ts';
+import { createNodeError, describeNode, type Raw, type RawMap } from './raw-tree.ts';
+import { parseYamlDocument } from './yaml-document.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
 
-export interface Shape<out T> {
+export interface ValueParser<out T> {
   /** Completes "expected …". */
   readonly expected: string;
   readonly json: Json;
@@ -19,17 +19,17 @@ export interface Shape<out T> {
   readonly below: readonly {
     readonly step: string;
     readonly field: Field<unknown> | null;
-    readonly shape: Shape<unknown>;
+    readonly shape: ValueParser<unknown>;
   }[];
   /** @returns undefined when the value is of no use; a finding has been pushed then. */
   parse(raw: Raw, findings: Finding[]): T | undefined;
 }
 
-export type Shaped<S> = S extends Shape<infer T> ? T : never;
+export type Parsed<S> = S extends ValueParser<infer T> ? T : never;
 
 /** A key of a mapping, with all that `explain` prints of it. */
 export interface Field<out T> {
-  readonly shape: Shape<T>;
+  readonly shape: ValueParser<T>;
   readonly meaning: string;
   readonly presence: 'required' | 'optional';
   /** The default as one would write it, or in words where it depends on other keys; null when required. */
@@ -42,7 +42,7 @@ export interface Field<out T> {
 }
 
 /** @param placeholder Stands in after the error is reported, so that the rest of the mapping can still be judged. */
-export function required<T>(shape: Shape<T>, meaning: string, example: string, placeholder?: T): Field<T> {
+export function required<T>(shape: ValueParser<T>, meaning: string, example: string, placeholder?: T): Field<T> {
   return {
     shape,
     meaning,
@@ -56,7 +56,7 @@ export function required<T>(shape: Shape<T>, meaning: string, example: string, p
 
 /** A key whose default is this YAML text, read by the same shape as what a user writes. */
 export function defaulted<T>(
-  shape: Shape<T>,
+  shape: ValueParser<T>,
   yaml: string,
   meaning: string,
   reason: string,
@@ -72,51 +72,51 @@ export function defaulted<T>(
 
 /** A key that may be left out; `otherwise` says in words what happens then. */
 export function optional<T>(
-  shape: Shape<T>,
-  otherwise: string,
+  shape: ValueParser<T>,
+  defaultText: string,
   meaning: string,
   example: string,
   reason: string | null = null,
 ): Field<T | undefined> {
-  return { shape, meaning, presence: 'optional', defaultText: otherwise, reason, example, fallback: () => undefined };
+  return { shape, meaning, presence: 'optional', defaultText, reason, example, fallback: () => undefined };
 }
 
-function parseDefault<T>(shape: Shape<T>, yaml: string): T {
+function parseDefault<T>(shape: ValueParser<T>, yaml: string): T {
   const findings: Finding[] = [];
-  const { root } = readDocument(yaml);
+  const { root } = parseYamlDocument(yaml);
   const value = root === null ? undefined : shape.parse(root, findings);
   if (value === undefined || findings.length > 0) throw new Error(`the default '${yaml}' does not fit its own shape`);
   return value;
 }
 
 type Fields = Readonly<Record<string, Field<unknown>>>;
-export type RecordOf<F extends Fields> = { readonly [K in keyof F]: F[K] extends Field<infer T> ? T : never };
+export type ParsedRecord<F extends Fields> = { readonly [K in keyof F]: F[K] extends Field<infer T> ? T : never };
 
 /** A mapping with known keys. A broken optional key falls back to its default, so that reading goes on. */
-export function record<F extends Fields>(expected: string, fields: F): Shape<RecordOf<F>> {
+export function record<F extends Fields>(expected: string, fields: F): ValueParser<ParsedRecord<F>> {
   const known = Object.entries(fields);
   const below = known.map(([step, field]) => ({ step, field, shape: field.shape }));
-  return { expected, json: recordJson(fields), below, parse };
+  return { expected, json: buildRecordSchema(fields), below, parse };
 
-  function parse(raw: Raw, findings: Finding[]): RecordOf<F> | undefined {
-    if (raw.kind !== 'map') return miss(raw, expected, findings);
-    findings.push(...unknownKeys(raw.entries, fields));
-    const values = known.map(([key, field]) => [key, fieldValue(raw, key, field, findings)] as const);
+  function parse(raw: Raw, findings: Finding[]): ParsedRecord<F> | undefined {
+    if (raw.kind !== 'map') return reportMismatch(raw, expected, findings);
+    findings.push(...findUnknownKeys(raw.entries, fields));
+    const values = known.map(([key, field]) => [key, parseField(raw, key, field, findings)] as const);
     const usable = values.every(([key, value]) => value !== undefined || fields[key]?.presence !== 'required');
-    return usable ? (Object.fromEntries(values) as RecordOf<F>) : undefined;
+    return usable ? (Object.fromEntries(values) as ParsedRecord<F>) : undefined;
   }
 }
 
-function fieldValue(owner: RawMap, key: string, field: Field<unknown>, findings: Finding[]): unknown {
-  const child = owner.entries.get(key);
+function parseField(parent: RawMap, key: string, field: Field<unknown>, findings: Finding[]): unknown {
+  const child = parent.entries.get(key);
   if (child !== undefined) return field.shape.parse(child, findings) ?? field.fallback();
-  if (field.presence === 'required') findings.push(missing(owner, key, field));
+  if (field.presence === 'required') findings.push(createMissingKeyError(parent, key, field));
   return field.fallback();
 }
 
-function recordJson(fields: Fields): Json {
+function buildRecordSchema(fields: Fields): Json {
   const properties = Object.fromEntries(
-    Object.entries(fields).map(([key, field]) => [key, { description: fieldText(field), ...field.shape.json }]),
+    Object.entries(fields).map(([key, field]) => [key, { description: describeField(field), ...field.shape.json }]),
   );
   const needed = Object.keys(fields).filter((key) => fields[key]?.presence === 'required');
   return {
@@ -127,11 +127,11 @@ function recordJson(fields: Fields): Json {
   };
 }
 
-function fieldText(field: Field<unknown>): string {
+function describeField(field: Field<unknown>): string {
   return field.defaultText === null ? field.meaning : `${field.meaning} Default: ${field.defaultText}.`;
 }
 
-function unknownKeys(entries: ReadonlyMap<string, Raw>, fields: Fields): Finding[] {
+function findUnknownKeys(entries: ReadonlyMap<string, Raw>, fields: Fields): Finding[] {
   const names = Object.keys(fields);
   return [...entries]
     .filter(([key]) => !Object.hasOwn(fields, key))
@@ -140,15 +140,15 @@ function unknownKeys(entries: ReadonlyMap<string, Raw>, fields: Fields): Finding
       path: child.path,
       message: `unknown key '${key}'`,
       expected: names.length === 1 ? `${names[0]}` : `one of ${names.join(', ')}`,
-      suggestion: closest(key, names),
+      suggestion: suggestName(key, names),
       severity: 'error' as const,
     }));
 }
 
-function missing(owner: Raw, key: string, field: Field<unknown>): Finding {
-  const path = owner.path === '' ? key : `${owner.path}.${key}`;
+function createMissingKeyError(parent: Raw, key: string, field: Field<unknown>): Finding {
+  const path = parent.path === '' ? key : `${parent.path}.${key}`;
   return {
-    ...(owner.keyPosition ?? owner.position),
+    ...(parent.keyPosition ?? parent.position),
     path,
     message: `'${key}' is missing`,
     expected: field.shape.expected,
@@ -158,13 +158,22 @@ function missing(owner: Raw, key: string, field: Field<unknown>): Finding {
 }
 
 /** Pushes "got this, expected that". */
-export function miss(raw: Raw, expected: string, findings: Finding[], suggestion: string | null = null): undefined {
-  findings.push(wrong(raw, `${shown(raw)} does not fit here`, expected, suggestion));
+export function reportMismatch(
+  raw: Raw,
+  expected: string,
+  findings: Finding[],
+  suggestion: string | null = null,
+): undefined {
+  findings.push(createNodeError(raw, `${describeNode(raw)} does not fit here`, expected, suggestion));
   return undefined;
 }
 
 /** A mapping from names that the user gives; entries in the order written. A broken entry is left out. */
-export function named<T>(name: Shape<string>, item: Shape<T>, least = 0): Shape<readonly (readonly [string, T])[]> {
+export function named<T>(
+  name: ValueParser<string>,
+  item: ValueParser<T>,
+  minCount = 0,
+): ValueParser<readonly (readonly [string, T])[]> {
   const expected = `a mapping from ${name.expected} to ${item.expected}`;
   return {
     expected,
@@ -172,65 +181,69 @@ export function named<T>(name: Shape<string>, item: Shape<T>, least = 0): Shape<
       type: 'object',
       propertyNames: name.json,
       additionalProperties: item.json,
-      ...(least > 0 ? { minProperties: least } : {}),
+      ...(minCount > 0 ? { minProperties: minCount } : {}),
     },
     below: [{ step: '*', field: null, shape: item }],
     parse(raw, findings) {
-      if (raw.kind !== 'map') return miss(raw, expected, findings);
-      if (raw.entries.size < least) findings.push(wrong(raw, 'the mapping is empty', expected));
+      if (raw.kind !== 'map') return reportMismatch(raw, expected, findings);
+      if (raw.entries.size < minCount) findings.push(createNodeError(raw, 'the mapping is empty', expected));
       return [...raw.entries].flatMap(([key, child]): (readonly [string, T])[] => {
         const position = child.keyPosition ?? child.position;
-        const good = name.parse({ ...child, kind: 'scalar', position, value: key, source: key }, findings);
+        const parsedName = name.parse({ ...child, kind: 'scalar', position, value: key, source: key }, findings);
         const value = item.parse(child, findings);
-        return good === undefined || value === undefined ? [] : [[good, value]];
+        return parsedName === undefined || value === undefined ? [] : [[parsedName, value]];
       });
     },
   };
 }
 
 /** A list; a broken item is left out. */
-export function list<T>(item: Shape<T>, least = 0): Shape<readonly T[]> {
+export function list<T>(item: ValueParser<T>, minCount = 0): ValueParser<readonly T[]> {
   const expected = `a list of ${item.expected}`;
   return {
     expected,
-    json: { type: 'array', items: item.json, ...(least > 0 ? { minItems: least } : {}) },
+    json: { type: 'array', items: item.json, ...(minCount > 0 ? { minItems: minCount } : {}) },
     below: [{ step: '', field: null, shape: item }],
     parse(raw, findings) {
-      if (raw.kind !== 'list') return miss(raw, expected, findings);
-      if (raw.items.length < least) findings.push(wrong(raw, 'the list is empty', expected));
+      if (raw.kind !== 'list') return reportMismatch(raw, expected, findings);
+      if (raw.items.length < minCount) findings.push(createNodeError(raw, 'the list is empty', expected));
       return raw.items.map((child) => item.parse(child, findings)).filter((value) => value !== undefined);
     },
   };
 }
 
 /** Several spellings of one thing, told apart by what stands there before anything is parsed, so that errors stay exact. */
-export function spelled<T>(expected: string, ways: Readonly<Partial<Record<Raw['kind'], Shape<T>>>>): Shape<T> {
-  const shapes = Object.values(ways);
+export function alternatives<T>(
+  expected: string,
+  parsers: Readonly<Partial<Record<Raw['kind'], ValueParser<T>>>>,
+): ValueParser<T> {
+  const shapes = Object.values(parsers);
   return {
     expected,
     json: { anyOf: shapes.map((shape) => shape.json) },
     below: shapes.map((shape) => ({ step: '', field: null, shape })),
     parse(raw, findings) {
-      const way = ways[raw.kind];
-      if (way === undefined || (raw.kind === 'scalar' && raw.value === null)) return miss(raw, expected, findings);
-      return way.parse(raw, findings);
+      const parser = parsers[raw.kind];
+      if (parser === undefined || (raw.kind === 'scalar' && raw.value === null))
+        return reportMismatch(raw, expected, findings);
+      return parser.parse(raw, findings);
     },
   };
 }
 
 /** The same shape, with its value made into another. */
-export function mapped<T, U>(shape: Shape<T>, change: (value: T) => U): Shape<U> {
+export function mapped<T, U>(shape: ValueParser<T>, transform: (value: T) => U): ValueParser<U> {
   return {
     ...shape,
     parse(raw, findings) {
       const value = shape.parse(raw, findings);
-      return value === undefined ? undefined : change(value);
+      return value === undefined ? undefined : transform(value);
     },
   };
 }
 
 /** One or several: `X` and `[X]` are the same. */
-export function oneOrMore<T>(item: Shape<T>): Shape<readonly T[]> {
+export function oneOrMore<T>(item: ValueParser<T>): ValueParser<readonly T[]> {
   const single = mapped(item, (value): readonly T[] => [value]);
-  return spelled(`${item.expected}, or a list of them`, { scalar: single, map: single, list: list(item, 1) });
+  return alternatives(`${item.expected}, or a list of them`, { scalar: single, map: single, list: list(item, 1) });
 }

@@ -1,8 +1,8 @@
 /** Shapes of addresses, listeners, virtual addresses, marks and masks. */
-import { type Address, familyOf, hostPrefix, parseAddress } from '../../address.ts';
+import { type Address, getFamily, getHostPrefix, parseAddress } from '../../address.ts';
 import type { VipConfig } from '../config.ts';
 import type { Listener, Protocol } from '../virtual-service.ts';
-import { defaulted, mapped, optional, record, required, type Shape, spelled } from './combinators.ts';
+import { alternatives, defaulted, mapped, optional, record, required, type ValueParser } from './combinators.ts';
 import { oneOf, scalar, text } from './scalars.ts';
 
 export const address = scalar<Address>('an IP address such as 192.0.2.10', { type: 'string' }, (raw) => {
@@ -11,9 +11,12 @@ export const address = scalar<Address>('an IP address such as 192.0.2.10', { typ
 });
 
 /** IFNAMSIZ is 16 with its zero byte; the kernel refuses '/', ':' and white space (dev_valid_name). */
-export const interfaceName: Shape<string> = text("an interface's name such as eth1", /^(?!\.{1,2}$)[^\s/:\0]{1,15}$/);
+export const interfaceName: ValueParser<string> = text(
+  "an interface's name such as eth1",
+  /^(?!\.{1,2}$)[^\s/:\0]{1,15}$/,
+);
 
-export const port: Shape<number> = scalar(
+export const port: ValueParser<number> = scalar(
   'a port from 1 to 65535',
   { type: 'integer', minimum: 1, maximum: 65535 },
   ({ value }) =>
@@ -26,35 +29,35 @@ export const listener = scalar<Listener>(
   'an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp"',
   { type: 'string', pattern: '^(\\[[0-9a-fA-F:.]+\\]|[0-9.]+):\\d{1,5}(/(tcp|udp|sctp))?$' },
   (raw) => {
-    const [, six, four, portText, protocol] = LISTENER.exec(raw.source) ?? [];
-    const value = parseAddress(six ?? four ?? '');
+    const [, ipv6, ipv4, portText, protocol] = LISTENER.exec(raw.source) ?? [];
+    const value = parseAddress(ipv6 ?? ipv4 ?? '');
     if (value === undefined || Number(portText) > 65535) {
       if (parseAddress(raw.source) !== undefined) return { because: 'has no port' };
       return undefined;
     }
-    if ((familyOf(value) === 6) !== (six !== undefined)) return undefined;
+    if ((getFamily(value) === 6) !== (ipv6 !== undefined)) return undefined;
     return { address: value, port: Number(portText), protocol: (protocol ?? 'tcp') as Protocol };
   },
 );
 
-interface Prefixed {
+interface AddressWithPrefix {
   readonly address: Address;
   readonly prefixLength: number;
 }
 
-const addressOrPrefix: Shape<Prefixed> = scalar(
+const addressOrPrefix: ValueParser<AddressWithPrefix> = scalar(
   'an address such as 192.0.2.100 or 192.0.2.100/24',
   { type: 'string' },
   (raw) => {
     const [, host, length] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(raw.source) ?? [];
     const value = parseAddress(host ?? '');
     if (value === undefined) return undefined;
-    const prefixLength = length === undefined ? hostPrefix(value) : Number(length);
-    return prefixLength >= 1 && prefixLength <= hostPrefix(value) ? { address: value, prefixLength } : undefined;
+    const prefixLength = length === undefined ? getHostPrefix(value) : Number(length);
+    return prefixLength >= 1 && prefixLength <= getHostPrefix(value) ? { address: value, prefixLength } : undefined;
   },
 );
 
-function plainVip(prefixed: Prefixed): VipConfig {
+function toDefaultVip(prefixed: AddressWithPrefix): VipConfig {
   return { ...prefixed, interface: null, label: null, scope: 'global', broadcast: null };
 }
 
@@ -101,19 +104,19 @@ const fullVip = mapped(
   }),
 );
 
-export const vip: Shape<VipConfig> = spelled('a virtual address such as 192.0.2.100', {
-  scalar: mapped(addressOrPrefix, plainVip),
+export const vip: ValueParser<VipConfig> = alternatives('a virtual address such as 192.0.2.100', {
+  scalar: mapped(addressOrPrefix, toDefaultVip),
   map: fullVip,
 });
 
 /** IPv4 netmask or IPv6 prefix length → the number of leading bits. */
-export const netmask: Shape<number> = scalar(
+export const netmask: ValueParser<number> = scalar(
   'a netmask such as 255.255.255.0, or a prefix length from 1 to 128',
   { type: ['string', 'integer'] },
   ({ value, source }) => {
     if (typeof value === 'number') return Number.isInteger(value) && value >= 1 && value <= 128 ? value : undefined;
     const mask = parseAddress(source);
-    if (mask === undefined || familyOf(mask) !== 4) return undefined;
+    if (mask === undefined || getFamily(mask) !== 4) return undefined;
     const bits = source
       .split('.')
       .map((byte) => Number(byte).toString(2).padStart(8, '0'))

@@ -4,7 +4,7 @@
  */
 import type { Finding, Position } from '../problem.ts';
 
-interface Placed {
+interface NodeSource {
   /** `services.http.checks[0]` */
   readonly path: string;
   readonly position: Position;
@@ -12,61 +12,66 @@ interface Placed {
   readonly keyPosition: Position | null;
 }
 
-export interface RawScalar extends Placed {
+export interface RawScalar extends NodeSource {
   readonly kind: 'scalar';
   readonly value: string | number | boolean | null;
   /** As written, without quotes. */
   readonly source: string;
 }
 
-export interface RawMap extends Placed {
+export interface RawMap extends NodeSource {
   readonly kind: 'map';
   readonly entries: ReadonlyMap<string, Raw>;
 }
 
-export interface RawList extends Placed {
+export interface RawList extends NodeSource {
   readonly kind: 'list';
   readonly items: readonly Raw[];
 }
 
 export type Raw = RawScalar | RawMap | RawList;
 
-export type Step = string | number;
+export type PathStep = string | number;
 
 /** The value at `steps`, or as far down as the document goes. Index 0 of a scalar is the scalar: `listen: X` is `[X]`. */
-export function locate(root: Raw, steps: readonly Step[]): Raw {
-  let here = root;
+export function findClosestNode(root: Raw, steps: readonly PathStep[]): Raw {
+  let node = root;
   for (const step of steps) {
     const next =
-      here.kind === 'map'
-        ? here.entries.get(String(step))
-        : here.kind === 'list'
-          ? here.items[Number(step)]
+      node.kind === 'map'
+        ? node.entries.get(String(step))
+        : node.kind === 'list'
+          ? node.items[Number(step)]
           : undefined;
-    if (next === undefined) return here;
-    here = next;
+    if (next === undefined) return node;
+    node = next;
   }
-  return here;
+  return node;
 }
 
 /** The names in a section as written, whether their values are right or not. */
-export function namesIn(root: Raw, section: string): string[] {
+export function listSectionNames(root: Raw, section: string): string[] {
   const raw = root.kind === 'map' ? root.entries.get(section) : undefined;
   return raw?.kind === 'map' ? [...raw.entries.keys()] : [];
 }
 
 /** An error about `raw`. */
-export function wrong(raw: Raw, message: string, expected: string | null, suggestion: string | null = null): Finding {
+export function createNodeError(
+  raw: Raw,
+  message: string,
+  expected: string | null,
+  suggestion: string | null = null,
+): Finding {
   return { ...raw.position, path: raw.path, message, expected, suggestion, severity: 'error' };
 }
 
-const LONGEST_QUOTE = 60;
+const MAX_QUOTE_LENGTH = 60;
 
 /** The value as a message shows it. */
-export function shown(raw: Raw): string {
+export function describeNode(raw: Raw): string {
   if (raw.kind === 'map') return 'a mapping';
   if (raw.kind === 'list') return 'a list';
   if (raw.value === null) return 'nothing';
-  const text = raw.source.length > LONGEST_QUOTE ? `${raw.source.slice(0, LONGEST_QUOTE)}…` : raw.source;
+  const text = raw.source.length > MAX_QUOTE_LENGTH ? `${raw.source.slice(0, MAX_QUOTE_LENGTH)}…` : raw.source;
   return typeof raw.value === 'string' ? `'${text}'` : text;
 }

@@ -1,26 +1,26 @@
 /** Shapes of single values: words, numbers, durations. */
-import { DURATION, parseDuration } from '../duration.ts';
+import { DURATION_PATTERN, parseDuration } from '../duration.ts';
 import type { Finding } from '../problem.ts';
-import { closest } from '../suggest-name.ts';
-import { type Json, miss, type Shape } from './combinators.ts';
-import { type Raw, type RawScalar, shown, wrong } from './raw-tree.ts';
+import { suggestName } from '../suggest-name.ts';
+import { type Json, reportMismatch, type ValueParser } from './combinators.ts';
+import { createNodeError, describeNode, type Raw, type RawScalar } from './raw-tree.ts';
 
 /** A scalar shape: `read` gives the value, or undefined for "does not fit", or a sentence of its own. */
 export function scalar<T>(
   expected: string,
   json: Json,
   read: (raw: RawScalar) => T | undefined | { readonly because: string },
-): Shape<T> {
+): ValueParser<T> {
   return {
     expected,
     json,
     below: [],
     parse(raw: Raw, findings: Finding[]): T | undefined {
-      if (raw.kind !== 'scalar' || raw.value === null) return miss(raw, expected, findings);
+      if (raw.kind !== 'scalar' || raw.value === null) return reportMismatch(raw, expected, findings);
       const value = read(raw);
-      if (value === undefined) return miss(raw, expected, findings);
+      if (value === undefined) return reportMismatch(raw, expected, findings);
       if (typeof value === 'object' && value !== null && 'because' in value) {
-        findings.push(wrong(raw, `${shown(raw)} ${value.because}`, expected));
+        findings.push(createNodeError(raw, `${describeNode(raw)} ${value.because}`, expected));
         return undefined;
       }
       return value;
@@ -32,7 +32,7 @@ export function scalar<T>(
  * Text in which `$${` stands for `${`. A lone `${` is refused: secrets may be referred to only where a secret is wanted,
  * and an unexpanded reference would otherwise be taken literally without a word.
  */
-export function text(expected: string, pattern: RegExp = /^/): Shape<string> {
+export function text(expected: string, pattern: RegExp = /^/): ValueParser<string> {
   const json = pattern.source === '^' ? { type: 'string' } : { type: 'string', pattern: pattern.source };
   return scalar<string>(expected, json, (raw) => {
     if (typeof raw.value !== 'string') return { because: `is not text; write "${raw.source}" in quotes` };
@@ -45,35 +45,35 @@ export function text(expected: string, pattern: RegExp = /^/): Shape<string> {
 }
 
 /** Text or a number, as written: words of a command line, values of a sysctl. */
-export const word = scalar<string>('text or a number', { type: ['string', 'number'] }, (raw) => {
+export const textOrNumber = scalar<string>('text or a number', { type: ['string', 'number'] }, (raw) => {
   if (typeof raw.value !== 'string') return raw.source;
   if (/(?<!\$)\$\{/.test(raw.value))
     return { because: 'refers to a secret, which this key does not take; a literal ${ is written $${' };
   return raw.value.includes('\0') ? { because: 'holds a zero byte' } : raw.value.replaceAll('$${', '${');
 });
 
-export const flag: Shape<boolean> = scalar('true or false', { type: 'boolean' }, (raw) =>
+export const flag: ValueParser<boolean> = scalar('true or false', { type: 'boolean' }, (raw) =>
   typeof raw.value === 'boolean' ? raw.value : undefined,
 );
 
-export function integer(least: number, most: number): Shape<number> {
-  const json = { type: 'integer', minimum: least, maximum: most };
-  return scalar(`a whole number from ${least} to ${most}`, json, ({ value }) =>
-    typeof value === 'number' && Number.isInteger(value) && value >= least && value <= most ? value : undefined,
+export function integer(min: number, max: number): ValueParser<number> {
+  const json = { type: 'integer', minimum: min, maximum: max };
+  return scalar(`a whole number from ${min} to ${max}`, json, ({ value }) =>
+    typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max ? value : undefined,
   );
 }
 
 /** One of a few words. */
-export function oneOf<const W extends string>(...words: readonly W[]): Shape<W> {
-  const expected = words.length === 1 ? `'${words[0]}'` : `one of ${words.join(', ')}`;
+export function oneOf<const W extends string>(...choices: readonly W[]): ValueParser<W> {
+  const expected = choices.length === 1 ? `'${choices[0]}'` : `one of ${choices.join(', ')}`;
   return {
     expected,
-    json: { enum: words },
+    json: { enum: choices },
     below: [],
     parse(raw, findings) {
-      const found = words.find((one) => raw.kind === 'scalar' && raw.value === one);
+      const found = choices.find((word) => raw.kind === 'scalar' && raw.value === word);
       if (found !== undefined) return found;
-      return miss(raw, expected, findings, raw.kind === 'scalar' ? closest(raw.source, words) : null);
+      return reportMismatch(raw, expected, findings, raw.kind === 'scalar' ? suggestName(raw.source, choices) : null);
     },
   };
 }
@@ -86,22 +86,22 @@ export interface DurationLimits {
 }
 
 /** Milliseconds. A bare number is refused: it has no unit. */
-export function duration(limits: DurationLimits = { least: '1ms', most: '30d' }): Shape<number> {
-  const [least, most, step] = [limits.least, limits.most, limits.step ?? '1ms'].map((one) => parseDuration(one) ?? 0);
-  const fine = limits.step === undefined ? '' : ` in steps of ${limits.step}`;
-  const expected = `a duration such as 250ms, 1s or 5m, from ${limits.least} to ${limits.most}${fine}`;
-  return scalar<number>(expected, { type: 'string', pattern: DURATION.source }, (raw) => {
+export function duration(limits: DurationLimits = { least: '1ms', most: '30d' }): ValueParser<number> {
+  const [min, max, step] = [limits.least, limits.most, limits.step ?? '1ms'].map((item) => parseDuration(item) ?? 0);
+  const stepText = limits.step === undefined ? '' : ` in steps of ${limits.step}`;
+  const expected = `a duration such as 250ms, 1s or 5m, from ${limits.least} to ${limits.most}${stepText}`;
+  return scalar<number>(expected, { type: 'string', pattern: DURATION_PATTERN.source }, (raw) => {
     if (typeof raw.value === 'number') {
       return { because: `has no unit; write ${raw.source}s for seconds or ${raw.source}ms for milliseconds` };
     }
     const ms = parseDuration(raw.source);
-    if (ms === undefined || ms < (least ?? 0) || ms > (most ?? 0) || ms % (step ?? 1) !== 0) return undefined;
+    if (ms === undefined || ms < (min ?? 0) || ms > (max ?? 0) || ms % (step ?? 1) !== 0) return undefined;
     return ms;
   });
 }
 
 /** `60%` → 0.6 */
-export const share: Shape<number> = scalar(
+export const share: ValueParser<number> = scalar(
   'a share such as 60%, from 1% to 100%',
   { type: 'string', pattern: '^\\d{1,3}%$' },
   (raw) => {
@@ -111,6 +111,6 @@ export const share: Shape<number> = scalar(
 );
 
 /** What a host, group, instance or service may be called. */
-export const name: Shape<string> = text('a name (letters, digits, . _ -)', /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/);
+export const name: ValueParser<string> = text('a name (letters, digits, . _ -)', /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/);
 
-export const absolutePath: Shape<string> = text('an absolute path', /^\/[^\0]*$/);
+export const absolutePath: ValueParser<string> = text('an absolute path', /^\/[^\0]*$/);

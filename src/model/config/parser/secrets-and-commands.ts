@@ -1,8 +1,8 @@
 /** Shapes of secrets, paths and commands. */
 import type { SecretSource } from '../config.ts';
 import type { Argv } from '../vrrp-instance.ts';
-import { list, mapped, miss, type Shape } from './combinators.ts';
-import { scalar, word } from './scalars.ts';
+import { list, mapped, reportMismatch, type ValueParser } from './combinators.ts';
+import { scalar, textOrNumber } from './scalars.ts';
 
 const REFERENCE = /^\$\{(env|file|cmd):([^}]+)\}$/;
 
@@ -19,16 +19,16 @@ export const secret = scalar<SecretSource>(
   },
 );
 
-const words = list(word, 1);
+const argumentList = list(textOrNumber, 1);
 const COMMAND = 'a command as a list: the absolute path of a program, then its arguments';
 
 /** A program, by its absolute path, and its arguments. There is no shell. */
-export const argv: Shape<Argv> = {
-  ...mapped(words, (value): Argv => value),
+export const argv: ValueParser<Argv> = {
+  ...mapped(argumentList, (value): Argv => value),
   expected: COMMAND,
   parse(raw, findings) {
-    if (raw.kind !== 'list' || raw.items.length === 0) return miss(raw, COMMAND, findings);
-    const value = words.parse(raw, findings);
+    if (raw.kind !== 'list' || raw.items.length === 0) return reportMismatch(raw, COMMAND, findings);
+    const value = argumentList.parse(raw, findings);
     const [program] = raw.items;
     if (value === undefined || value[0] === undefined) return undefined;
     if (value[0].startsWith('/') || program === undefined) return value;

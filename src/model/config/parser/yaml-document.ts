@@ -5,19 +5,19 @@
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, visit, type YAMLError } from 'yaml';
 import type { Finding, Position } from '../problem.ts';
 import type { Raw } from './raw-tree.ts';
-import { yaml11Value } from './yaml11-scalars.ts';
+import { parseYaml11Scalar } from './yaml11-scalars.ts';
 
 /** Deeper than any topology or inventory; keeps recursion far from the stack's end. */
-const DEEPEST = 64;
+const MAX_DEPTH = 64;
 /** Values in all, and behind aliases: 10,000 realservers need about 100,000 and 40,000; an alias bomb needs billions. */
-const MOST_VALUES = 500_000;
-const MOST_ALIASED = 100_000;
+const MAX_VALUES = 500_000;
+const MAX_ALIASED_VALUES = 100_000;
 
 /** `core`: YAML 1.2, as in topologies. `ansible`: YAML 1.1, as in inventories and playbooks: `yes` is true, `0644` octal. */
-export type Dialect = 'core' | 'ansible';
+export type YamlDialect = 'core' | 'ansible';
 
-interface Reading {
-  readonly dialect: Dialect;
+interface ParseState {
+  readonly dialect: YamlDialect;
   readonly lines: LineCounter;
   readonly anchors: ReadonlyMap<string, readonly Node[]>;
   readonly findings: Finding[];
@@ -28,18 +28,18 @@ interface Reading {
 }
 
 /** What stands above a node: its path and the key that names it. */
-interface Place {
+interface NodeLocation {
   readonly path: string;
   readonly keyPosition: Position | null;
   readonly depth: number;
 }
 
 /** @returns root null when there is nothing to go on with; findings may stand beside a root. */
-export function readDocument(
+export function parseYamlDocument(
   text: string,
-  dialect: Dialect = 'core',
+  dialect: YamlDialect = 'core',
 ): { readonly root: Raw | null; readonly findings: readonly Finding[]; readonly isEmpty?: true } {
-  if (text.startsWith('$ANSIBLE_VAULT')) return { root: null, findings: [atStart(VAULT)] };
+  if (text.startsWith('$ANSIBLE_VAULT')) return { root: null, findings: [errorAtStart(VAULT_MESSAGE)] };
   const lines = new LineCounter();
   const findings: Finding[] = [];
   try {
@@ -49,30 +49,30 @@ export function readDocument(
       logLevel: 'error',
       uniqueKeys: false,
     });
-    const troubles: YAMLError[] = [...document.errors, ...document.warnings];
-    findings.push(...troubles.map((error) => syntaxFinding(error, lines)));
+    const yamlErrors: YAMLError[] = [...document.errors, ...document.warnings];
+    findings.push(...yamlErrors.map((error) => toSyntaxFinding(error, lines)));
     if (document.contents === null) {
-      if (findings.length === 0) return { root: null, findings: [atStart('the file is empty')], isEmpty: true };
+      if (findings.length === 0) return { root: null, findings: [errorAtStart('the file is empty')], isEmpty: true };
       return { root: null, findings };
     }
-    const reading = {
+    const state = {
       dialect,
       lines,
-      anchors: anchorsOf(document.contents),
+      anchors: collectAnchors(document.contents),
       findings,
       open: new Set<Node>(),
       values: 0,
       aliased: 0,
     };
-    return { root: toRaw(document.contents, { path: '', keyPosition: null, depth: 0 }, reading), findings };
+    return { root: convertNode(document.contents, { path: '', keyPosition: null, depth: 0 }, state), findings };
   } catch (error) {
     // The parser recurses over nested collections: the only known throw is the stack's end.
     const cause = error instanceof RangeError ? 'it is nested too deeply' : String(error);
-    return { root: null, findings: [...findings, atStart(`the file cannot be read as YAML: ${cause}`)] };
+    return { root: null, findings: [...findings, errorAtStart(`the file cannot be read as YAML: ${cause}`)] };
   }
 }
 
-function atStart(message: string): Finding {
+function errorAtStart(message: string): Finding {
   return { line: 1, column: 1, path: '', message, expected: null, suggestion: null, severity: 'error' };
 }
 
@@ -81,16 +81,19 @@ function positionAt(offset: number, lines: LineCounter): Position {
   return { line: Math.max(line, 1), column: Math.max(col, 1) };
 }
 
-const WORDS: Readonly<Partial<Record<YAMLError['code'], string>>> = {
+const YAML_ERROR_MESSAGES: Readonly<Partial<Record<YAMLError['code'], string>>> = {
   TAB_AS_INDENT: 'a tab is used for indentation: YAML wants spaces',
   MULTIPLE_DOCS: 'the file holds more than one YAML document',
 };
 
-const VAULT = 'this is encrypted by ansible-vault, which is not read: decrypt it into a file that only you can read';
+const VAULT_MESSAGE =
+  'this is encrypted by ansible-vault, which is not read: decrypt it into a file that only you can read';
 
-function syntaxFinding(error: YAMLError, lines: LineCounter): Finding {
+function toSyntaxFinding(error: YAMLError, lines: LineCounter): Finding {
   const isVault = error.code === 'TAG_RESOLVE_FAILED' && /!vault(?:-encrypted)?$/.test(error.message);
-  const message = isVault ? VAULT : (WORDS[error.code] ?? `YAML: ${error.message.split('\n')[0] ?? error.code}`);
+  const message = isVault
+    ? VAULT_MESSAGE
+    : (YAML_ERROR_MESSAGES[error.code] ?? `YAML: ${error.message.split('\n')[0] ?? error.code}`);
   return {
     ...positionAt(error.pos[0], lines),
     path: '',
@@ -102,7 +105,7 @@ function syntaxFinding(error: YAMLError, lines: LineCounter): Finding {
 }
 
 /** Anchors by name, in the order of the text: one name may be given again further down. */
-function anchorsOf(root: Node): ReadonlyMap<string, readonly Node[]> {
+function collectAnchors(root: Node): ReadonlyMap<string, readonly Node[]> {
   const anchored: (Node & { readonly anchor: string })[] = [];
   visit(root, {
     Value: (_key, node) => {
@@ -112,69 +115,73 @@ function anchorsOf(root: Node): ReadonlyMap<string, readonly Node[]> {
   return Map.groupBy(anchored, ({ anchor }) => anchor);
 }
 
-function offsetOf(node: Node): number {
+function getOffset(node: Node): number {
   return node.range?.[0] ?? 0;
 }
 
-function refuse(node: Node | null, place: Place, message: string, reading: Reading): null {
-  const position = node === null ? place.keyPosition : positionAt(offsetOf(node), reading.lines);
-  refuseAt(position ?? { line: 1, column: 1 }, place.path, message, reading);
+function reportNodeError(node: Node | null, location: NodeLocation, message: string, state: ParseState): null {
+  const position = node === null ? location.keyPosition : positionAt(getOffset(node), state.lines);
+  reportErrorAt(position ?? { line: 1, column: 1 }, location.path, message, state);
   return null;
 }
 
-function refuseAt(position: Position, path: string, message: string, reading: Reading): void {
-  reading.findings.push({ ...position, path, message, expected: null, suggestion: null, severity: 'error' });
+function reportErrorAt(position: Position, path: string, message: string, state: ParseState): void {
+  state.findings.push({ ...position, path, message, expected: null, suggestion: null, severity: 'error' });
 }
 
-function toRaw(node: unknown, place: Place, reading: Reading): Raw | null {
-  if (isTooMuch(place, reading)) return null;
-  if (isAlias(node)) return fromAlias(node, node.source, place, reading);
-  if (!(isScalar(node) || isMap(node) || isSeq(node))) return emptyAt(place);
-  if (place.depth > DEEPEST) return refuse(node, place, 'nested too deeply', reading);
-  const position = positionAt(offsetOf(node), reading.lines);
-  const placed = { path: place.path, keyPosition: place.keyPosition, position };
-  if (isMap(node)) return { kind: 'map', ...placed, entries: entriesOf(node, place, reading) };
+function convertNode(node: unknown, location: NodeLocation, state: ParseState): Raw | null {
+  if (countValueAndCheckLimit(location, state)) return null;
+  if (isAlias(node)) return resolveAlias(node, node.source, location, state);
+  if (!(isScalar(node) || isMap(node) || isSeq(node))) return createNullScalar(location);
+  if (location.depth > MAX_DEPTH) return reportNodeError(node, location, 'nested too deeply', state);
+  const position = positionAt(getOffset(node), state.lines);
+  const located = { path: location.path, keyPosition: location.keyPosition, position };
+  if (isMap(node)) return { kind: 'map', ...located, entries: convertEntries(node, location, state) };
   if (isSeq(node)) {
-    const below = (index: number): Place => ({
-      path: `${place.path}[${index}]`,
+    const childLocation = (index: number): NodeLocation => ({
+      path: `${location.path}[${index}]`,
       keyPosition: null,
-      depth: place.depth + 1,
+      depth: location.depth + 1,
     });
-    const items = node.items.map((item, index) => toRaw(item, below(index), reading)).filter((item) => item !== null);
-    return { kind: 'list', ...placed, items };
+    const items = node.items
+      .map((item, index) => convertNode(item, childLocation(index), state))
+      .filter((item) => item !== null);
+    return { kind: 'list', ...located, items };
   }
   const isPlain = node.type === 'PLAIN' && node.tag === undefined;
-  const value = isPlain && reading.dialect === 'ansible' ? yaml11Value(node.source ?? '') : node.value;
+  const value = isPlain && state.dialect === 'ansible' ? parseYaml11Scalar(node.source ?? '') : node.value;
   if (value !== null && !['string', 'number', 'boolean'].includes(typeof value)) {
-    return refuse(node, place, 'a value of a kind that no key takes', reading);
+    return reportNodeError(node, location, 'a value of a kind that no key takes', state);
   }
   const scalar = value as string | number | boolean | null;
-  return { kind: 'scalar', ...placed, value: scalar, source: node.source ?? String(scalar ?? '') };
+  return { kind: 'scalar', ...located, value: scalar, source: node.source ?? String(scalar ?? '') };
 }
 
 /** Counts one value; says once that there are too many. */
-function isTooMuch(place: Place, reading: Reading): boolean {
-  reading.values++;
-  if (reading.open.size > 0) reading.aliased++;
-  const over = reading.values - MOST_VALUES > 0 || reading.aliased - MOST_ALIASED > 0;
+function countValueAndCheckLimit(location: NodeLocation, state: ParseState): boolean {
+  state.values++;
+  if (state.open.size > 0) state.aliased++;
+  const isOverLimit = state.values - MAX_VALUES > 0 || state.aliased - MAX_ALIASED_VALUES > 0;
   const message = 'the file holds too many values';
-  if (over && !reading.findings.some((finding) => finding.message === message)) refuse(null, place, message, reading);
-  return over;
+  if (isOverLimit && !state.findings.some((finding) => finding.message === message))
+    reportNodeError(null, location, message, state);
+  return isOverLimit;
 }
 
-function emptyAt(place: Place): Raw {
-  const position = place.keyPosition ?? { line: 1, column: 1 };
-  return { kind: 'scalar', path: place.path, keyPosition: place.keyPosition, position, value: null, source: '' };
+function createNullScalar(location: NodeLocation): Raw {
+  const position = location.keyPosition ?? { line: 1, column: 1 };
+  return { kind: 'scalar', path: location.path, keyPosition: location.keyPosition, position, value: null, source: '' };
 }
 
 /** Values behind an alias keep the position where they were written, and get the path where they are used. */
-function fromAlias(alias: Node, anchor: string, place: Place, reading: Reading): Raw | null {
-  const target = reading.anchors.get(anchor)?.findLast((node) => offsetOf(node) < offsetOf(alias));
-  if (target === undefined) return refuse(alias, place, `no anchor &${anchor} stands before this alias`, reading);
-  if (reading.open.has(target)) return refuse(alias, place, `the anchor &${anchor} holds itself`, reading);
-  reading.open.add(target);
-  const raw = toRaw(target, place, reading);
-  reading.open.delete(target);
+function resolveAlias(alias: Node, anchor: string, location: NodeLocation, state: ParseState): Raw | null {
+  const target = state.anchors.get(anchor)?.findLast((node) => getOffset(node) < getOffset(alias));
+  if (target === undefined)
+    return reportNodeError(alias, location, `no anchor &${anchor} stands before this alias`, state);
+  if (state.open.has(target)) return reportNodeError(alias, location, `the anchor &${anchor} holds itself`, state);
+  state.open.add(target);
+  const raw = convertNode(target, location, state);
+  state.open.delete(target);
   return raw;
 }
 
@@ -183,46 +190,60 @@ interface PairLike {
   readonly value: unknown;
 }
 
-function entriesOf(map: { readonly items: readonly PairLike[] }, place: Place, reading: Reading): Map<string, Raw> {
+function convertEntries(
+  map: { readonly items: readonly PairLike[] },
+  location: NodeLocation,
+  state: ParseState,
+): Map<string, Raw> {
   const own = new Map<string, Raw>();
   const merged = new Map<string, Raw>();
   for (const pair of map.items) {
-    const key = keyOf(pair.key, place, reading);
+    const key = parseKey(pair.key, location, state);
     if (key === null) continue;
-    const path = place.path === '' ? key.text : `${place.path}.${key.text}`;
-    const below = { path: key.isMerge ? place.path : path, keyPosition: key.position, depth: place.depth + 1 };
-    const raw = toRaw(pair.value, below, reading);
+    const path = location.path === '' ? key.text : `${location.path}.${key.text}`;
+    const childLocation = {
+      path: key.isMerge ? location.path : path,
+      keyPosition: key.position,
+      depth: location.depth + 1,
+    };
+    const raw = convertNode(pair.value, childLocation, state);
     if (raw === null) continue;
-    if (key.isMerge) mergeInto(merged, raw, place, reading);
-    else if (own.has(key.text)) refuseAt(key.position, below.path, 'this key stands twice in one mapping', reading);
+    if (key.isMerge) mergeInto(merged, raw, location, state);
+    else if (own.has(key.text))
+      reportErrorAt(key.position, childLocation.path, 'this key stands twice in one mapping', state);
     else own.set(key.text, raw);
   }
   return new Map([...merged, ...own]);
 }
 
-function keyOf(
+function parseKey(
   node: unknown,
-  place: Place,
-  reading: Reading,
+  location: NodeLocation,
+  state: ParseState,
 ): { text: string; position: Position; isMerge: boolean } | null {
   if (!isScalar(node) || node.value === null || node.value instanceof Uint8Array) {
-    refuse(isScalar(node) || isMap(node) || isSeq(node) ? node : null, place, 'a key must be a plain name', reading);
+    reportNodeError(
+      isScalar(node) || isMap(node) || isSeq(node) ? node : null,
+      location,
+      'a key must be a plain name',
+      state,
+    );
     return null;
   }
   const text = node.source ?? String(node.value);
   return {
     text,
-    position: positionAt(offsetOf(node), reading.lines),
+    position: positionAt(getOffset(node), state.lines),
     isMerge: text === '<<' && node.type === 'PLAIN',
   };
 }
 
 /** `<<: *a` and `<<: [*a, *b]`: the first that has a key wins, and the mapping's own keys win over all. */
-function mergeInto(merged: Map<string, Raw>, raw: Raw, place: Place, reading: Reading): void {
+function mergeInto(merged: Map<string, Raw>, raw: Raw, location: NodeLocation, state: ParseState): void {
   const sources = raw.kind === 'list' ? raw.items : [raw];
   for (const source of sources) {
     if (source.kind !== 'map') {
-      refuseAt(source.position, place.path, 'a merge key takes a mapping or a list of mappings', reading);
+      reportErrorAt(source.position, location.path, 'a merge key takes a mapping or a list of mappings', state);
       continue;
     }
     for (const [key, value] of source.entries) if (!merged.has(key)) merged.set(key, value);

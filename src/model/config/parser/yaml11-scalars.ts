@@ -12,39 +12,41 @@ const DECIMAL = /^[-+]?(?:0|[1-9][0-9_]*)$/;
 const OTHER_BASES = /^([-+]?)0(?:b([01_]+)|([0-7_]+)|x([0-9a-fA-F_]+))$/;
 const FLOAT = /^(?:[-+]?[0-9][0-9_]*\.[0-9_]*|\.[0-9][0-9_]*)(?:[eE][-+][0-9]+)?$/;
 /** Base 60: hours, minutes, seconds. */
-const SIXTIES = /^([-+]?)([0-9][0-9_]*(?::[0-5]?[0-9])+)(\.[0-9_]*)?$/;
+const BASE_60 = /^([-+]?)([0-9][0-9_]*(?::[0-5]?[0-9])+)(\.[0-9_]*)?$/;
 const INFINITE = /^([-+]?)\.(?:inf|Inf|INF)$/;
 
 /** @param source a scalar without quotes, block sign or tag */
-export function yaml11Value(source: string): string | number | boolean | null {
+export function parseYaml11Scalar(source: string): string | number | boolean | null {
   if (NULL.test(source)) return null;
   if (TRUE.test(source)) return true;
   if (FALSE.test(source)) return false;
   if (!/^[-+.\d]/.test(source)) return source;
-  return numberOf(source) ?? source;
+  return parseNumber(source) ?? source;
 }
 
-function numberOf(source: string): number | undefined {
+function parseNumber(source: string): number | undefined {
   if (DECIMAL.test(source) || FLOAT.test(source)) return Number(source.replaceAll('_', ''));
   if (/^\.(?:nan|NaN|NAN)$/.test(source)) return Number.NaN;
   const infinite = INFINITE.exec(source);
-  return infinite === null ? (otherBase(source) ?? sixties(source)) : signed(infinite[1], Number.POSITIVE_INFINITY);
+  return infinite === null
+    ? (parseNonDecimal(source) ?? parseBase60(source))
+    : applySign(infinite[1], Number.POSITIVE_INFINITY);
 }
 
-function otherBase(source: string): number | undefined {
+function parseNonDecimal(source: string): number | undefined {
   const [all, sign, binary, octal, hexadecimal = ''] = OTHER_BASES.exec(source) ?? [];
   if (all === undefined) return undefined;
   const [digits, base] = binary ? [binary, 2] : octal ? [octal, 8] : [hexadecimal, 16];
-  return signed(sign, Number.parseInt(digits.replaceAll('_', '') || '0', base));
+  return applySign(sign, Number.parseInt(digits.replaceAll('_', '') || '0', base));
 }
 
-function sixties(source: string): number | undefined {
-  const [, sign, whole, fraction] = SIXTIES.exec(source) ?? [];
+function parseBase60(source: string): number | undefined {
+  const [, sign, whole, fraction] = BASE_60.exec(source) ?? [];
   if (whole === undefined || (fraction === undefined && whole.startsWith('0'))) return undefined;
   const value = whole.split(':').reduce((sum, digits) => sum * 60 + Number(digits.replaceAll('_', '')), 0);
-  return signed(sign, value + Number(`0${fraction?.replaceAll('_', '') ?? ''}`));
+  return applySign(sign, value + Number(`0${fraction?.replaceAll('_', '') ?? ''}`));
 }
 
-function signed(sign: string | undefined, value: number): number {
+function applySign(sign: string | undefined, value: number): number {
   return sign === '-' ? -value : value;
 }

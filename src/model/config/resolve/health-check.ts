@@ -5,11 +5,11 @@ import type { CheckConfig, CheckKind, CheckTarget, CheckTiming, HttpExpectation 
 
 type Defaults = RawTopology['check_defaults'];
 
-export function checkOf(raw: RawCheck, defaults: Defaults): CheckConfig {
-  return { ...kindOf(raw), timing: timingOf(raw, defaults), target: targetOf(raw) };
+export function resolveCheck(raw: RawCheck, defaults: Defaults): CheckConfig {
+  return { ...resolveKind(raw), timing: resolveTiming(raw, defaults), target: resolveTarget(raw) };
 }
 
-function timingOf(raw: RawCheck, defaults: Defaults): CheckTiming {
+function resolveTiming(raw: RawCheck, defaults: Defaults): CheckTiming {
   const intervalMs = raw.interval ?? defaults.interval;
   return {
     intervalMs,
@@ -21,7 +21,7 @@ function timingOf(raw: RawCheck, defaults: Defaults): CheckTiming {
   };
 }
 
-function targetOf(raw: RawCheck): CheckTarget {
+function resolveTarget(raw: RawCheck): CheckTarget {
   const argument = raw.kind === 'tcp' && raw.tcp !== true ? raw.tcp : undefined;
   return {
     address: raw.connect?.address ?? null,
@@ -34,7 +34,7 @@ function targetOf(raw: RawCheck): CheckTarget {
 
 type RawHttp = Extract<RawCheck, { kind: 'http' | 'https' }>;
 
-function expectationOf(raw: RawHttp): HttpExpectation {
+function resolveHttpOptions(raw: RawHttp): HttpExpectation {
   return {
     path: raw.kind === 'http' ? raw.http : raw.https,
     host: raw.host ?? null,
@@ -50,33 +50,33 @@ function expectationOf(raw: RawHttp): HttpExpectation {
 type RawUdp = Extract<RawCheck, { kind: 'udp' }>;
 
 /** Bytes as they are on the wire, whichever way they are written. */
-function datagramsOf({ udp, expect }: RawUdp): { readonly sendHex: string; readonly expectHex: string | null } {
+function resolveDatagrams({ udp, expect }: RawUdp): { readonly sendHex: string; readonly expectHex: string | null } {
   const isText = typeof udp === 'string';
-  const hexOf = (written: string): string => (isText ? Buffer.from(written).toString('hex') : written.toLowerCase());
-  return { sendHex: hexOf(isText ? udp : udp.hex), expectHex: expect === undefined ? null : hexOf(expect) };
+  const toHex = (input: string): string => (isText ? Buffer.from(input).toString('hex') : input.toLowerCase());
+  return { sendHex: toHex(isText ? udp : udp.hex), expectHex: expect === undefined ? null : toHex(expect) };
 }
 
-function kindOf(raw: RawCheck): CheckKind {
+function resolveKind(raw: RawCheck): CheckKind {
   switch (raw.kind) {
     case 'tcp':
     case 'ping':
       return { kind: raw.kind };
     case 'http':
-      return { kind: 'http', ...expectationOf(raw) };
+      return { kind: 'http', ...resolveHttpOptions(raw) };
     case 'https':
       return {
         kind: 'https',
         sni: raw.sni ?? null,
         verify: raw.verify,
         expiresWithinMs: raw.expires_within ?? null,
-        ...expectationOf(raw),
+        ...resolveHttpOptions(raw),
       };
     case 'smtp':
       return { kind: 'smtp', helo: raw.helo ?? null };
     case 'dns':
       return { kind: 'dns', name: raw.dns, type: raw.type, expect: raw.expect ?? null };
     case 'udp':
-      return { kind: 'udp', ...datagramsOf(raw) };
+      return { kind: 'udp', ...resolveDatagrams(raw) };
     case 'script':
       return { kind: 'script', run: raw.script, setsWeight: raw.sets_weight, user: raw.user };
     case 'file':

@@ -1,10 +1,10 @@
-import type { Reporter } from '../problem-reporter.ts';
+import type { ProblemReporter } from '../problem-reporter.ts';
 import type { RawTopology } from '../schema/topology.ts';
 
 /** What every resolver needs. */
-export interface Resolving {
+export interface ResolveContext {
   readonly top: RawTopology;
   /** Folder that relative paths are relative to. */
   readonly base: string;
-  readonly report: Reporter;
+  readonly report: ProblemReporter;
 }

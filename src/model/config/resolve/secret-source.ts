@@ -1,7 +1,7 @@
 import type { SecretSource } from '../config.ts';
-import { pathFrom } from '../file-path.ts';
+import { resolveFilePath } from '../file-path.ts';
 
 /** A file's path becomes absolute (as far as the base is). */
-export function secretOf(raw: SecretSource, base: string): SecretSource {
-  return raw.source === 'file' ? { source: 'file', value: pathFrom(base, raw.value) } : raw;
+export function resolveSecretPath(raw: SecretSource, base: string): SecretSource {
+  return raw.source === 'file' ? { source: 'file', value: resolveFilePath(base, raw.value) } : raw;
 }

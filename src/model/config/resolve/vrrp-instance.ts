@@ -1,11 +1,11 @@
 /** VRRP instances: who takes part, from which interface and address, and what is tracked. */
-import { type Address, type Family, familyOf, parseAddress } from '../../address.ts';
-import type { Step } from '../parser/raw-tree.ts';
+import { type Address, type Family, getFamily, parseAddress } from '../../address.ts';
+import type { PathStep } from '../parser/raw-tree.ts';
 import type { RawTopology } from '../schema/topology.ts';
-import { closest } from '../suggest-name.ts';
-import type { GarpConfig, InstanceConfig, NotifyConfig, SpeakerConfig, SyncGroupConfig } from '../vrrp-instance.ts';
-import type { Resolving } from './resolve-context.ts';
-import { secretOf } from './secret-source.ts';
+import { suggestName } from '../suggest-name.ts';
+import type { GarpConfig, InstanceConfig, NotifyConfig, SyncGroupConfig, VrrpRouterConfig } from '../vrrp-instance.ts';
+import type { ResolveContext } from './resolve-context.ts';
+import { resolveSecretPath } from './secret-source.ts';
 
 export type RawInstance = RawTopology['vrrp'][number][1];
 
@@ -16,12 +16,12 @@ const PRIORITY_STEP = 10;
 const GROUP_V4 = '224.0.0.18' as Address; // RFC 9568 section 5.1.1.2
 const GROUP_V6 = parseAddress('ff02::12') ?? GROUP_V4; // section 5.1.2.2
 
-export function instancesOf(context: Resolving): InstanceConfig[] {
-  return context.top.vrrp.map(([name, raw]) => instanceOf(name, raw, context));
+export function resolveInstances(context: ResolveContext): InstanceConfig[] {
+  return context.top.vrrp.map(([name, raw]) => resolveInstance(name, raw, context));
 }
 
-function instanceOf(name: string, raw: RawInstance, context: Resolving): InstanceConfig {
-  const family = familyOfInstance(raw);
+function resolveInstance(name: string, raw: RawInstance, context: ResolveContext): InstanceConfig {
+  const family = getInstanceFamily(raw);
   return {
     name,
     vrid: raw.vrid,
@@ -29,33 +29,34 @@ function instanceOf(name: string, raw: RawInstance, context: Resolving): Instanc
     family,
     vips: raw.vips,
     extraVips: raw.extra_vips,
-    speakers: speakersOf(name, raw, context),
+    speakers: resolveRouters(name, raw, context),
     foreignPeers: raw.peers,
     transport: raw.transport,
     multicastGroup: raw.multicast_group ?? (family === 4 ? GROUP_V4 : GROUP_V6),
     advertIntervalMs: raw.advert_interval,
     checksum: raw.checksum,
-    authentication: raw.authentication === undefined ? null : { pass: secretOf(raw.authentication.pass, context.base) },
-    hmac: raw.hmac === undefined ? null : { key: secretOf(raw.hmac.key, context.base), mode: raw.hmac.mode },
+    authentication:
+      raw.authentication === undefined ? null : { pass: resolveSecretPath(raw.authentication.pass, context.base) },
+    hmac: raw.hmac === undefined ? null : { key: resolveSecretPath(raw.hmac.key, context.base), mode: raw.hmac.mode },
     preempt: raw.preempt,
     preemptDelayMs: raw.preempt_delay,
     virtualMac: {
       enabled: raw.virtual_mac.enabled,
       transmitFrom: raw.virtual_mac.transmit_from ?? (raw.transport === 'multicast' ? 'virtual' : 'base'),
     },
-    garp: garpOf(raw),
-    track: trackOf(raw, context.top),
+    garp: resolveGarp(raw),
+    track: resolveTrack(raw, context.top),
     startAfter: { linkUpMs: raw.start_after.link_up, verdicts: raw.start_after.verdicts },
-    notify: notifyOf(raw.notify),
+    notify: resolveNotify(raw.notify),
     alert: raw.alert,
   };
 }
 
-function familyOfInstance({ vips: [first] }: RawInstance): Family {
-  return first === undefined ? 4 : familyOf(first.address);
+function getInstanceFamily({ vips: [first] }: RawInstance): Family {
+  return first === undefined ? 4 : getFamily(first.address);
 }
 
-function garpOf({ garp }: RawInstance): GarpConfig {
+function resolveGarp({ garp }: RawInstance): GarpConfig {
   return {
     count: garp.count,
     againAfterMs: garp.again_after,
@@ -67,7 +68,7 @@ function garpOf({ garp }: RawInstance): GarpConfig {
   };
 }
 
-export function notifyOf(raw: RawInstance['notify']): NotifyConfig {
+export function resolveNotify(raw: RawInstance['notify']): NotifyConfig {
   return {
     master: raw.master ?? null,
     backup: raw.backup ?? null,
@@ -78,13 +79,13 @@ export function notifyOf(raw: RawInstance['notify']): NotifyConfig {
   };
 }
 
-interface Wanted {
+interface Participant {
   readonly director: string;
   readonly priority: number;
-  readonly steps: readonly Step[];
+  readonly steps: readonly PathStep[];
 }
 
-function wantedSpeakers(name: string, raw: RawInstance, { report }: Resolving): Wanted[] {
+function listParticipants(name: string, raw: RawInstance, { report }: ResolveContext): Participant[] {
   const at = ['vrrp', name];
   if (raw.prefer !== undefined && raw.priority !== undefined) {
     report([...at, 'priority'], '`prefer` and `priority` stand together', { expected: 'one of the two' });
@@ -106,75 +107,89 @@ function wantedSpeakers(name: string, raw: RawInstance, { report }: Resolving): 
   return raw.prefer === undefined ? byPriority : byPreference;
 }
 
-function speakersOf(name: string, raw: RawInstance, context: Resolving): SpeakerConfig[] {
+function resolveRouters(name: string, raw: RawInstance, context: ResolveContext): VrrpRouterConfig[] {
   const { top, report } = context;
   const seen = new Set<string>();
-  const speakers = wantedSpeakers(name, raw, context).flatMap(({ director, priority, steps }) => {
+  const routers = listParticipants(name, raw, context).flatMap(({ director, priority, steps }) => {
     if (seen.has(director)) report(steps, `director '${director}' stands here twice`);
     seen.add(director);
     const dips = top.directors.find(([other]) => other === director)?.[1].dip;
-    const speaker = dips === undefined ? undefined : speakerOn(dips, name, director, raw, context);
-    return speaker === undefined ? [] : [{ director, priority, ...speaker }];
+    const router = dips === undefined ? undefined : resolveInterfaceAndSource(dips, name, director, raw, context);
+    return router === undefined ? [] : [{ director, priority, ...router }];
   });
-  reportSource(name, raw, speakers, context);
-  return speakers.sort((a, b) => b.priority - a.priority);
+  checkSource(name, raw, routers, context);
+  return routers.sort((a, b) => b.priority - a.priority);
 }
 
 type Dips = RawTopology['directors'][number][1]['dip'];
 
-function speakerOn(dips: Dips, name: string, director: string, raw: RawInstance, { report }: Resolving) {
+function resolveInterfaceAndSource(
+  dips: Dips,
+  name: string,
+  director: string,
+  raw: RawInstance,
+  { report }: ResolveContext,
+) {
   const [first] = dips;
-  const own = raw.interface === undefined ? first : dips.find(([one]) => one === raw.interface);
-  if (own === undefined) {
+  const dip = raw.interface === undefined ? first : dips.find(([one]) => one === raw.interface);
+  if (dip === undefined) {
     if (first === undefined) return undefined;
     const interfaces = dips.map(([one]) => one);
     report(['vrrp', name, 'interface'], `director '${director}' has no dip on ${raw.interface}`, {
       expected: `one of ${interfaces.join(', ')}`,
-      suggestion: closest(raw.interface ?? '', interfaces),
+      suggestion: suggestName(raw.interface ?? '', interfaces),
     });
     return undefined;
   }
-  const [on, addresses] = own;
-  const named = dips.flatMap(([, list]) => list).find((address) => address === raw.source);
-  return { interface: on, source: named ?? sourceAmong(addresses, raw) };
+  const [interfaceName, addresses] = dip;
+  const configuredSource = dips.flatMap(([, list]) => list).find((address) => address === raw.source);
+  return { interface: interfaceName, source: configuredSource ?? selectSource(addresses, raw) };
 }
 
 /**
  * The first of the instance's family. IPv6 multicast is sent from the interface's link-local address (RFC 9568 section
  * 5.1.2.1), which the director knows and the topology need not.
  */
-function sourceAmong(addresses: readonly Address[], raw: RawInstance): Address | null {
-  const family = familyOfInstance(raw);
+function selectSource(addresses: readonly Address[], raw: RawInstance): Address | null {
+  const family = getInstanceFamily(raw);
   if (family === 6 && raw.transport === 'multicast') return null;
-  return addresses.find((address) => familyOf(address) === family) ?? addresses[0] ?? null;
+  return addresses.find((address) => getFamily(address) === family) ?? addresses[0] ?? null;
 }
 
-function reportSource(name: string, raw: RawInstance, speakers: readonly SpeakerConfig[], { report }: Resolving): void {
-  if (raw.source === undefined || speakers.some(({ source }) => source === raw.source)) return;
+function checkSource(
+  name: string,
+  raw: RawInstance,
+  routers: readonly VrrpRouterConfig[],
+  { report }: ResolveContext,
+): void {
+  if (raw.source === undefined || routers.some(({ source }) => source === raw.source)) return;
   report(['vrrp', name, 'source'], `${raw.source} is no dip of a director that takes part`, {
-    expected: ["one of the directors' own addresses", speakers.flatMap(({ source }) => source ?? []).join(', ')]
+    expected: ["one of the directors' own addresses", routers.flatMap(({ source }) => source ?? []).join(', ')]
       .filter((words) => words !== '')
       .join(', such as '),
   });
 }
 
-function trackOf(raw: RawInstance, top: RawTopology): InstanceConfig['track'] {
+function resolveTrack(raw: RawInstance, top: RawTopology): InstanceConfig['track'] {
   const scriptWeight = (script: string): number => top.scripts.find(([other]) => other === script)?.[1].weight ?? 0;
   return {
-    interfaces: raw.track.interfaces.map((one) => ({ name: one.name, weight: one.weight ?? 0 })),
-    scripts: raw.track.scripts.map((one) => ({ name: one.name, weight: one.weight ?? scriptWeight(one.name) })),
-    services: raw.track.services.map((one) => ({ name: one.name, weight: one.weight ?? 0 })),
+    interfaces: raw.track.interfaces.map((recordOf) => ({ name: recordOf.name, weight: recordOf.weight ?? 0 })),
+    scripts: raw.track.scripts.map((script) => ({
+      name: script.name,
+      weight: script.weight ?? scriptWeight(script.name),
+    })),
+    services: raw.track.services.map((service) => ({ name: service.name, weight: service.weight ?? 0 })),
     files: raw.track.files,
   };
 }
 
-const NOBODY: NotifyConfig = { master: null, backup: null, fault: null, stop: null, any: null, user: 'lvs-script' };
+const NO_NOTIFY: NotifyConfig = { master: null, backup: null, fault: null, stop: null, any: null, user: 'lvs-script' };
 
-export function syncGroupsOf({ top }: Resolving): SyncGroupConfig[] {
+export function resolveSyncGroups({ top }: ResolveContext): SyncGroupConfig[] {
   return top.sync_groups.map(([name, { members, notify, alert }]) => ({
     name,
     members,
-    notify: notify === undefined ? NOBODY : notifyOf(notify),
+    notify: notify === undefined ? NO_NOTIFY : resolveNotify(notify),
     alert,
   }));
 }

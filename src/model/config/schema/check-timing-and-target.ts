@@ -7,7 +7,7 @@ import { duration, integer, oneOf } from '../parser/scalars.ts';
 const interval = duration({ least: '100ms', most: '1d' });
 const pause = duration({ least: '0s', most: '1d' });
 
-const meaning = {
+const descriptions = {
   interval: 'Time from one probe of a realserver to the next.',
   timeout: 'A probe that takes longer has failed.',
   retries: 'Further tries after a failure before the verdict is down.',
@@ -21,24 +21,36 @@ export const checkDefaults = record('timing of checks', {
   interval: defaulted(
     interval,
     '5s',
-    meaning.interval,
+    descriptions.interval,
     'A dead realserver is out within about 14s; thousands of probes cost little.',
     '10s',
   ),
-  timeout: defaulted(interval, '2s', meaning.timeout, 'What takes longer than 2s is broken for its users too.', '1s'),
-  retries: defaulted(integer(0, 100), '2', meaning.retries, 'One lost packet is not an outage.', '1'),
-  retry_delay: defaulted(pause, '1s', meaning.retry_delay, 'Long enough for a restart of a process to be over.', '2s'),
+  timeout: defaulted(
+    interval,
+    '2s',
+    descriptions.timeout,
+    'What takes longer than 2s is broken for its users too.',
+    '1s',
+  ),
+  retries: defaulted(integer(0, 100), '2', descriptions.retries, 'One lost packet is not an outage.', '1'),
+  retry_delay: defaulted(
+    pause,
+    '1s',
+    descriptions.retry_delay,
+    'Long enough for a restart of a process to be over.',
+    '2s',
+  ),
   rise: defaulted(
     integer(1, 100),
     '2',
-    meaning.rise,
+    descriptions.rise,
     'The first answer of a starting application is often its last.',
     '3',
   ),
   warmup: optional(
     pause,
     'the interval',
-    meaning.warmup,
+    descriptions.warmup,
     '5s',
     'Spreads the probes, so that thousands do not go out at once.',
   ),
@@ -47,12 +59,12 @@ export const checkDefaults = record('timing of checks', {
 const fromDefaults = 'as in `check_defaults`';
 
 const timing = {
-  interval: optional(interval, fromDefaults, meaning.interval, '10s'),
-  timeout: optional(interval, fromDefaults, meaning.timeout, '2s'),
-  retries: optional(integer(0, 100), fromDefaults, meaning.retries, '1'),
-  retry_delay: optional(pause, fromDefaults, meaning.retry_delay, '2s'),
-  rise: optional(integer(1, 100), fromDefaults, meaning.rise, '3'),
-  warmup: optional(pause, fromDefaults, meaning.warmup, '5s'),
+  interval: optional(interval, fromDefaults, descriptions.interval, '10s'),
+  timeout: optional(interval, fromDefaults, descriptions.timeout, '2s'),
+  retries: optional(integer(0, 100), fromDefaults, descriptions.retries, '1'),
+  retry_delay: optional(pause, fromDefaults, descriptions.retry_delay, '2s'),
+  rise: optional(integer(1, 100), fromDefaults, descriptions.rise, '3'),
+  warmup: optional(pause, fromDefaults, descriptions.warmup, '5s'),
 };
 
 const probePort = optional(port, "the realserver's port in the service", 'Port to probe.', '8080');
@@ -96,4 +108,4 @@ const target = {
 };
 
 /** Every kind of check takes these. */
-export const common = { ...timing, ...target };
+export const commonCheckFields = { ...timing, ...target };

@@ -1,14 +1,14 @@
 /** Keys of `sync`, `ipvs` and `alerts`. */
 
-import { defaulted, list, mapped, named, optional, record, required, type Shape } from '../parser/combinators.ts';
+import { defaulted, list, mapped, named, optional, record, required, type ValueParser } from '../parser/combinators.ts';
 import { address, interfaceName, markRange, port } from '../parser/network-values.ts';
-import { duration, flag, integer, oneOf, scalar, text, word } from '../parser/scalars.ts';
+import { duration, flag, integer, oneOf, scalar, text, textOrNumber } from '../parser/scalars.ts';
 import { secret } from '../parser/secrets-and-commands.ts';
 
 const thresholds = list(integer(0, 65535));
 
 /** Two numbers: the kernel\'s net.ipv4.vs.sync_threshold. */
-const threshold: Shape<readonly [number, number]> = {
+const threshold: ValueParser<readonly [number, number]> = {
   ...thresholds,
   expected: 'two numbers: the first packet to sync, then every n-th',
   parse(raw, findings) {
@@ -114,7 +114,7 @@ export const ipvs = record('settings of IPVS', {
     '0x4c570000/16',
   ),
   sysctl: defaulted(
-    named(vsSysctl, word),
+    named(vsSysctl, textOrNumber),
     '{}',
     'Sysctls below net.ipv4.vs. Set anyway: conn_reuse_mode 3 with DR and TUN, expire_quiescent_template 1, expire_nodest_conn 0 (but while a realserver at weight 0 empties), backup_only 0, sloppy_tcp 0 (but while a planned hand-over lasts), sync_sock_size 4194304.',
     'Mode 3 sends reused source ports of a drained realserver elsewhere; expire_nodest_conn 1 would cut connections at one failed check.',
@@ -127,9 +127,10 @@ interface HostPort {
   readonly port: number | undefined;
 }
 
-const mailServer: Shape<HostPort> = scalar('a host, or host:port', { type: 'string' }, (raw) => {
-  const [, six, plain, portText] = /^(?:\[([0-9a-fA-F:.]+)\]|([A-Za-z0-9._-]+))(?::(\d{1,5}))?$/.exec(raw.source) ?? [];
-  const host = six ?? plain;
+const mailServer: ValueParser<HostPort> = scalar('a host, or host:port', { type: 'string' }, (raw) => {
+  const [, ipv6Host, otherHost, portText] =
+    /^(?:\[([0-9a-fA-F:.]+)\]|([A-Za-z0-9._-]+))(?::(\d{1,5}))?$/.exec(raw.source) ?? [];
+  const host = ipv6Host ?? otherHost;
   if (host === undefined || Number(portText ?? 1) > 65535 || Number(portText ?? 1) === 0) return undefined;
   return { host, port: portText === undefined ? undefined : Number(portText) };
 });

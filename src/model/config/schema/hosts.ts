@@ -1,6 +1,7 @@
 /** Keys of `ssh`, `directors`, `realservers` and `groups`. */
 
 import {
+  alternatives,
   defaulted,
   list,
   mapped,
@@ -9,10 +10,9 @@ import {
   optional,
   record,
   required,
-  spelled,
 } from '../parser/combinators.ts';
 import { address, interfaceName, port, vip } from '../parser/network-values.ts';
-import { integer, name, oneOf, text, word } from '../parser/scalars.ts';
+import { integer, name, oneOf, text, textOrNumber } from '../parser/scalars.ts';
 
 const sshWord = text('text without spaces', /^[^\s-]\S*$/);
 
@@ -48,7 +48,7 @@ export const ssh = record('connection settings', {
 
 const sysctlName = text('the name of a sysctl such as net.core.somaxconn', /^[a-z0-9][A-Za-z0-9_./-]*$/);
 
-export const sysctls = named(sysctlName, word);
+export const sysctls = named(sysctlName, textOrNumber);
 
 const sysctlField = defaulted(
   sysctls,
@@ -89,7 +89,7 @@ export const director = record('a director', {
   sysctl: sysctlField,
 });
 
-const gateway = spelled('the address of a gateway, or { via: address, scope: rip | host }', {
+const gateway = alternatives('the address of a gateway, or { via: address, scope: rip | host }', {
   scalar: mapped(address, (via) => ({ via, scope: 'rip' as 'rip' | 'host' })),
   map: record('{ via: address, scope: rip | host }', {
     via: required(address, 'The inside virtual address through which answers leave.', '192.0.2.102'),

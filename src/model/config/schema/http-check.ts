@@ -1,9 +1,9 @@
 /** Keys of HTTP and HTTPS checks. */
 
-import { defaulted, list, named, optional, type Shape, spelled } from '../parser/combinators.ts';
+import { alternatives, defaulted, list, named, optional, type ValueParser } from '../parser/combinators.ts';
 import { oneOf, scalar, text } from '../parser/scalars.ts';
 
-const statusRange: Shape<readonly [number, number]> = scalar(
+const statusRange: ValueParser<readonly [number, number]> = scalar(
   'a status such as 200, or a range such as 200-204, within 100 to 599',
   { type: ['integer', 'string'] },
   (raw) => {
@@ -30,7 +30,7 @@ const pattern = scalar<string>('a regular expression', { type: 'string', format:
   }
 });
 
-export const http = {
+export const httpFields = {
   host: optional(hostName, 'the address and port probed', 'The Host header.', 'www.example.com'),
   method: defaulted(
     oneOf('GET', 'HEAD', 'OPTIONS', 'POST'),
@@ -47,10 +47,11 @@ export const http = {
     '{ x-probe: lvs }',
   ),
   status: defaulted(
-    spelled('a status or a list of statuses and ranges', {
-      scalar: { ...statusRange, parse: (raw, findings) => single(statusRange.parse(raw, findings)) } as Shape<
-        readonly (readonly [number, number])[]
-      >,
+    alternatives('a status or a list of statuses and ranges', {
+      scalar: {
+        ...statusRange,
+        parse: (raw, findings) => toSingletonList(statusRange.parse(raw, findings)),
+      } as ValueParser<readonly (readonly [number, number])[]>,
       list: list(statusRange, 1),
     }),
     '[200-299]',
@@ -73,6 +74,6 @@ export const http = {
   body: optional(pattern, 'not looked at', 'A regular expression that the body must match.', '"^ok"'),
 };
 
-function single<T>(value: T | undefined): readonly T[] | undefined {
+function toSingletonList<T>(value: T | undefined): readonly T[] | undefined {
   return value === undefined ? undefined : [value];
 }

@@ -5,8 +5,8 @@ import { flag } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
 import { userName } from './track-script.ts';
 
-const command = (when: string, word: string) =>
-  optional(argv, 'nothing is run', `Command to run ${when}.`, `[/usr/local/bin/announce, ${word}]`);
+const command = (when: string, exampleArgument: string) =>
+  optional(argv, 'nothing is run', `Command to run ${when}.`, `[/usr/local/bin/announce, ${exampleArgument}]`);
 
 export const notifyUser = defaulted(
   userName,

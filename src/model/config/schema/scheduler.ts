@@ -1,6 +1,6 @@
 /** Keys of `services.*.scheduler` and `persistence`. */
 
-import { defaulted, list, mapped, optional, record, required, spelled } from '../parser/combinators.ts';
+import { alternatives, defaulted, list, mapped, optional, record, required } from '../parser/combinators.ts';
 import { netmask } from '../parser/network-values.ts';
 import { duration, flag, oneOf, scalar } from '../parser/scalars.ts';
 
@@ -13,8 +13,8 @@ interface RawScheduler {
   readonly fallback: boolean | undefined;
 }
 
-export const scheduler = spelled<RawScheduler>('a scheduler such as wlc, or { name, flags, fallback }', {
-  scalar: mapped(schedulerName, (one): RawScheduler => ({ name: one, flags: [], fallback: undefined })),
+export const scheduler = alternatives<RawScheduler>('a scheduler such as wlc, or { name, flags, fallback }', {
+  scalar: mapped(schedulerName, (item): RawScheduler => ({ name: item, flags: [], fallback: undefined })),
   map: record('{ name, flags, fallback }', {
     name: required(schedulerName, 'The scheduler.', 'mh'),
     flags: defaulted(
@@ -51,7 +51,7 @@ interface RawPersistence {
   readonly netmask: number | undefined;
 }
 
-export const persistence = spelled<RawPersistence>('a duration, or { timeout, netmask }', {
+export const persistence = alternatives<RawPersistence>('a duration, or { timeout, netmask }', {
   scalar: mapped(persistenceTime, (timeout): RawPersistence => ({ timeout, netmask: undefined })),
   map: record('{ timeout, netmask }', {
     timeout: defaulted(

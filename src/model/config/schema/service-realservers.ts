@@ -1,6 +1,6 @@
 /** Keys of `services.*.realservers` and `services.*.sorry`. */
 import type { Address } from '../../address.ts';
-import { defaulted, list, mapped, optional, record, required, spelled } from '../parser/combinators.ts';
+import { alternatives, defaulted, list, mapped, optional, record, required } from '../parser/combinators.ts';
 import { address, port } from '../parser/network-values.ts';
 import { flag, integer, name, oneOf } from '../parser/scalars.ts';
 import { check, type RawCheck } from './health-check.ts';
@@ -9,7 +9,7 @@ const weight = integer(0, 65535);
 const threshold = integer(0, 2_147_483_647);
 export const checks = list(check);
 
-interface RawUse {
+interface RawRealserverEntry {
   /** A realserver or a group. */
   readonly name: string;
   readonly port: number | undefined;
@@ -19,43 +19,46 @@ interface RawUse {
   readonly checks: readonly RawCheck[];
 }
 
-export const use = spelled<RawUse>('a realserver or group, by name or as { name, port, weight, … }', {
-  scalar: mapped(
-    name,
-    (one): RawUse => ({
-      name: one,
-      port: undefined,
-      weight: undefined,
-      upper_threshold: undefined,
-      lower_threshold: undefined,
-      checks: [],
+export const realserverEntry = alternatives<RawRealserverEntry>(
+  'a realserver or group, by name or as { name, port, weight, … }',
+  {
+    scalar: mapped(
+      name,
+      (item): RawRealserverEntry => ({
+        name: item,
+        port: undefined,
+        weight: undefined,
+        upper_threshold: undefined,
+        lower_threshold: undefined,
+        checks: [],
+      }),
+    ),
+    map: record('{ name, port, weight, upper_threshold, lower_threshold, checks }', {
+      name: required(name, 'A realserver or a group.', 'web1'),
+      port: optional(
+        port,
+        "the listener's port",
+        'NAT: the port on the realserver. DR and TUN cannot translate ports.',
+        '9001',
+      ),
+      weight: optional(weight, "the realserver's own weight", 'Weight in this service.', '10'),
+      upper_threshold: optional(threshold, 'none', 'No new connections from this many on.', '5000'),
+      lower_threshold: optional(
+        threshold,
+        "the kernel's: three quarters of the upper one",
+        'New connections again below this many.',
+        '4000',
+      ),
+      checks: defaulted(
+        checks,
+        '[]',
+        'Checks of this realserver in this service, besides those of the service.',
+        'Most realservers of a service are alike.',
+        '[{ file: /run/app.up }]',
+      ),
     }),
-  ),
-  map: record('{ name, port, weight, upper_threshold, lower_threshold, checks }', {
-    name: required(name, 'A realserver or a group.', 'web1'),
-    port: optional(
-      port,
-      "the listener's port",
-      'NAT: the port on the realserver. DR and TUN cannot translate ports.',
-      '9001',
-    ),
-    weight: optional(weight, "the realserver's own weight", 'Weight in this service.', '10'),
-    upper_threshold: optional(threshold, 'none', 'No new connections from this many on.', '5000'),
-    lower_threshold: optional(
-      threshold,
-      "the kernel's: three quarters of the upper one",
-      'New connections again below this many.',
-      '4000',
-    ),
-    checks: defaulted(
-      checks,
-      '[]',
-      'Checks of this realserver in this service, besides those of the service.',
-      'Most realservers of a service are alike.',
-      '[{ file: /run/app.up }]',
-    ),
-  }),
-});
+  },
+);
 
 interface RawSorry {
   readonly address: Address;
@@ -67,7 +70,7 @@ interface RawSorry {
 
 export const mode = oneOf('dr', 'nat', 'tun');
 
-export const sorry = spelled<'local' | RawSorry>('local, or { address, port, mode, quiesce, checks }', {
+export const sorry = alternatives<'local' | RawSorry>('local, or { address, port, mode, quiesce, checks }', {
   scalar: oneOf('local'),
   map: record('{ address, port, mode, quiesce, checks }', {
     address: required(address, 'Address of the sorry server.', '192.0.2.200'),

@@ -1,6 +1,6 @@
 /** The whole format: the one source of validation, defaults, `explain` and the JSON Schema. */
 
-import { defaulted, named, optional, record, required, type Shaped } from '../parser/combinators.ts';
+import { defaulted, named, optional, type Parsed, record, required } from '../parser/combinators.ts';
 import { name, oneOf, text } from '../parser/scalars.ts';
 import { checkDefaults } from './check-timing-and-target.ts';
 import { alerts, dns, ipvs, sync } from './cluster-settings.ts';
@@ -121,4 +121,4 @@ export const topology = record(
   },
 );
 
-export type RawTopology = Shaped<typeof topology>;
+export type RawTopology = Parsed<typeof topology>;

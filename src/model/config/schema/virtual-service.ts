@@ -6,7 +6,7 @@ import { duration, flag, integer, oneOf, share } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
 import { notifyUser } from './notify.ts';
 import { fwmark, persistence, scheduler } from './scheduler.ts';
-import { checks, mode, sorry, use } from './service-realservers.ts';
+import { checks, mode, realserverEntry, sorry } from './service-realservers.ts';
 
 const tunnel = record('{ type, port, checksum }', {
   type: defaulted(
@@ -63,12 +63,12 @@ const quorum = record('{ weight, hysteresis, up, down, on_stop }', {
   ),
 });
 
-const rsCommand = (word: string) =>
+const realserverCommand = (state: string) =>
   optional(
     argv,
     'nothing is run',
-    `Command when a realserver of the service goes ${word}.`,
-    `[/usr/local/bin/rs, ${word}]`,
+    `Command when a realserver of the service goes ${state}.`,
+    `[/usr/local/bin/rs, ${state}]`,
   );
 
 export const service = record('a virtual service', {
@@ -117,7 +117,7 @@ export const service = record('a virtual service', {
     'Applications should not need it, and it evens out badly.',
   ),
   realservers: optional(
-    list(use, 1),
+    list(realserverEntry, 1),
     'all realservers of the same address family',
     'Realservers and groups; a later entry overrides an earlier one.',
     '[v4, { name: web1, weight: 10 }]',
@@ -215,7 +215,7 @@ export const service = record('a virtual service', {
     '{ address: 192.0.2.200, port: 8080, mode: nat }',
   ),
   notify: defaulted(
-    record('{ up, down, user }', { up: rsCommand('up'), down: rsCommand('down'), user: notifyUser }),
+    record('{ up, down, user }', { up: realserverCommand('up'), down: realserverCommand('down'), user: notifyUser }),
     '{}',
     'Commands run when a realserver of the service comes or goes, for 30s each at most. The environment has LVS_SERVICE and LVS_REALSERVER beside what instances get.',
     'Nothing is run unless you say so.',

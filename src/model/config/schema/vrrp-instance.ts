@@ -1,6 +1,7 @@
 /** Keys of `vrrp` and `sync_groups`. */
 
 import {
+  alternatives,
   defaulted,
   list,
   mapped,
@@ -8,8 +9,7 @@ import {
   optional,
   record,
   required,
-  type Shape,
-  spelled,
+  type ValueParser,
 } from '../parser/combinators.ts';
 import { address, interfaceName, vip } from '../parser/network-values.ts';
 import { duration, flag, integer, name, oneOf, scalar } from '../parser/scalars.ts';
@@ -58,7 +58,7 @@ const startAfter = record('{ link_up, verdicts }', {
   ),
 });
 
-const version: Shape<2 | 3> = scalar('2 or 3', { enum: [2, 3] }, ({ value }) =>
+const version: ValueParser<2 | 3> = scalar('2 or 3', { enum: [2, 3] }, ({ value }) =>
   value === 2 || value === 3 ? value : undefined,
 );
 
@@ -205,7 +205,7 @@ export const instance = record('a VRRP instance', {
   ),
 });
 
-export const syncGroup = spelled('a list of instances, or { members, notify, alert }', {
+export const syncGroup = alternatives('a list of instances, or { members, notify, alert }', {
   list: mapped(list(name, 1), (members) => ({ members, notify: notifyField.fallback(), alert: true })),
   map: record('{ members, notify, alert }', {
     members: required(list(name, 1), 'Instances that go to MASTER and BACKUP together.', '[public, plain]'),

@@ -1,13 +1,13 @@
 /** Keys of `vrrp.*.track`. */
 
-import { defaulted, list, mapped, optional, record, required, spelled } from '../parser/combinators.ts';
+import { alternatives, defaulted, list, mapped, optional, record, required } from '../parser/combinators.ts';
 import { interfaceName } from '../parser/network-values.ts';
 import { absolutePath, name } from '../parser/scalars.ts';
 import { trackerWeight } from './track-script.ts';
 
 const tracked = (what: string, item: typeof interfaceName) =>
-  spelled(`${what}, or { name, weight }`, {
-    scalar: mapped(item, (one) => ({ name: one, weight: undefined as number | undefined })),
+  alternatives(`${what}, or { name, weight }`, {
+    scalar: mapped(item, (entry) => ({ name: entry, weight: undefined as number | undefined })),
     map: record('{ name, weight }', {
       name: required(item, 'What to track, by name. In a sync group its weight counts for all members.', 'nginx'),
       weight: optional(
@@ -19,7 +19,7 @@ const tracked = (what: string, item: typeof interfaceName) =>
     }),
   });
 
-const trackedFile = spelled('an absolute path, or { path, weight }', {
+const trackedFile = alternatives('an absolute path, or { path, weight }', {
   scalar: mapped(absolutePath, (path) => ({ path, weight: 0 })),
   map: record('{ path, weight }', {
     path: required(

@@ -1,25 +1,25 @@
 /** Every address has one owner: virtual addresses are held once, and are nobody's own. */
-import { type Address, familyOf } from '../../address.ts';
+import { type Address, getFamily } from '../../address.ts';
 import type { Config, VipConfig } from '../config.ts';
-import type { Step } from '../parser/raw-tree.ts';
-import { pathText } from '../problem-reporter.ts';
-import { closest } from '../suggest-name.ts';
-import type { Context, Rule } from './rule.ts';
+import type { PathStep } from '../parser/raw-tree.ts';
+import { formatKeyPath } from '../problem-reporter.ts';
+import { suggestName } from '../suggest-name.ts';
+import type { Rule, RuleContext } from './rule.ts';
 
-export interface Holding {
+export interface VipAssignment {
   readonly vip: VipConfig;
   /** The instance that moves it, or null where a director holds it by itself. */
   readonly instance: string | null;
   readonly director: string | null;
-  readonly steps: readonly Step[];
+  readonly steps: readonly PathStep[];
 }
 
 /** All virtual addresses with who holds them, in the order of the file's sections. */
-export function holdings(config: Config): Holding[] {
-  const own = config.directors.flatMap(({ name, vips }) =>
+export function listVipAssignments(config: Config): VipAssignment[] {
+  const staticVips = config.directors.flatMap(({ name, vips }) =>
     vips.map((vip, index) => ({ vip, instance: null, director: name, steps: ['directors', name, 'vips', index] })),
   );
-  const moved = config.instances.flatMap(({ name, vips, extraVips }) => {
+  const instanceVips = config.instances.flatMap(({ name, vips, extraVips }) => {
     const at = (key: string) => (vip: VipConfig, index: number) => ({
       vip,
       instance: name,
@@ -28,25 +28,25 @@ export function holdings(config: Config): Holding[] {
     });
     return [...vips.map(at('vips')), ...extraVips.map(at('extra_vips'))];
   });
-  return [...own, ...moved];
+  return [...staticVips, ...instanceVips];
 }
 
-function heldOnce({ config, report }: Context): void {
-  const seen = new Map<Address, Holding>();
-  for (const holding of holdings(config)) {
-    const before = seen.get(holding.vip.address);
-    if (before === undefined) seen.set(holding.vip.address, holding);
-    else report(holding.steps, `${holding.vip.address} stands in ${pathText(before.steps)} already`);
+function checkDuplicateVips({ config, report }: RuleContext): void {
+  const seen = new Map<Address, VipAssignment>();
+  for (const assignment of listVipAssignments(config)) {
+    const before = seen.get(assignment.vip.address);
+    if (before === undefined) seen.set(assignment.vip.address, assignment);
+    else report(assignment.steps, `${assignment.vip.address} stands in ${formatKeyPath(before.steps)} already`);
   }
 }
 
-function ownAddressesDiffer({ config, report }: Context): void {
+function checkDuplicateHostAddresses({ config, report }: RuleContext): void {
   const seen = new Map<Address, string>();
   for (const { name, dips } of config.directors) {
     for (const dip of dips) {
       const other = seen.get(dip.address);
       if (other !== undefined) {
-        const index = dips.filter((one) => one.interface === dip.interface).indexOf(dip);
+        const index = dips.filter((candidate) => candidate.interface === dip.interface).indexOf(dip);
         report(['directors', name, 'dip', dip.interface, index], `${dip.address} is the address of ${other} already`);
       }
       seen.set(dip.address, name);
@@ -58,8 +58,8 @@ function ownAddressesDiffer({ config, report }: Context): void {
       const other = owners.get(rip);
       const steps = ['realservers', name, 'rip', index];
       if (other !== undefined) report(steps, `${rip} is the address of ${other} already`);
-      else if (rips.findIndex((one) => familyOf(one) === familyOf(rip)) < index) {
-        report(steps, `${name} has an IPv${familyOf(rip)} address already`, { expected: 'one address of a family' });
+      else if (rips.findIndex((address) => getFamily(address) === getFamily(rip)) < index) {
+        report(steps, `${name} has an IPv${getFamily(rip)} address already`, { expected: 'one address of a family' });
       }
       owners.set(rip, name);
     }
@@ -67,12 +67,14 @@ function ownAddressesDiffer({ config, report }: Context): void {
 }
 
 /** Priority 255 says that the VIP is the director's own address (RFC 9568 section 8.3.2); nothing else makes it so. */
-function virtualIsNotOwn({ config, report }: Context): void {
-  const rips = new Map(config.realservers.flatMap((one) => one.rips.map((rip) => [rip, one.name] as const)));
+function checkVipIsNotHostAddress({ config, report }: RuleContext): void {
+  const rips = new Map(
+    config.realservers.flatMap((realserver) => realserver.rips.map((rip) => [rip, realserver.name] as const)),
+  );
   const dips = new Map(
     config.directors.flatMap(({ name, dips }) => dips.map(({ address }) => [address, name] as const)),
   );
-  for (const { vip, instance, steps } of holdings(config)) {
+  for (const { vip, instance, steps } of listVipAssignments(config)) {
     const realserver = rips.get(vip.address);
     if (realserver !== undefined) report(steps, `${vip.address} is the own address of realserver ${realserver}`);
     const director = dips.get(vip.address);
@@ -85,42 +87,42 @@ function virtualIsNotOwn({ config, report }: Context): void {
   }
 }
 
-function listenersAreHeld({ config, report }: Context): void {
-  const held = new Set(holdings(config).map(({ vip }) => vip.address));
+function checkListenersUseVips({ config, report }: RuleContext): void {
+  const vips = new Set(listVipAssignments(config).map(({ vip }) => vip.address));
   for (const { name, listen } of config.services) {
     for (const [index, { address }] of listen.entries()) {
-      if (held.has(address)) continue;
+      if (vips.has(address)) continue;
       report(['services', name, 'listen', index], `no instance and no director holds ${address}`, {
         expected: 'an address that stands under `vips` of an instance or a director',
-        suggestion: closest(address, held),
+        suggestion: suggestName(address, vips),
       });
     }
   }
 }
 
 /** The kernel gives an IPv6 address neither label nor broadcast, and derives its scope (net/ipv6/addrconf.c). */
-function settingsFitTheFamily({ config, report }: Context): void {
-  for (const { vip, steps } of holdings(config)) {
-    if (familyOf(vip.address) === 4) continue;
-    const without = (key: string, message: string): void =>
+function checkIpv6VipSettings({ config, report }: RuleContext): void {
+  for (const { vip, steps } of listVipAssignments(config)) {
+    if (getFamily(vip.address) === 4) continue;
+    const rejectKey = (key: string, message: string): void =>
       report([...steps, key], message, { expected: `no \`${key}\`` });
-    if (vip.label !== null) without('label', 'an IPv6 address has no label');
-    if (vip.broadcast !== null) without('broadcast', 'IPv6 has no broadcast');
-    if (vip.scope !== 'global') without('scope', 'the scope of an IPv6 address follows from the address');
+    if (vip.label !== null) rejectKey('label', 'an IPv6 address has no label');
+    if (vip.broadcast !== null) rejectKey('broadcast', 'IPv6 has no broadcast');
+    if (vip.scope !== 'global') rejectKey('scope', 'the scope of an IPv6 address follows from the address');
   }
 }
 
 /** An advert must fit a packet: the count is one byte (RFC 9568 section 5.2.5), and 1,452 bytes hold 90 IPv6 addresses. */
-function advertsFit({ config, report }: Context): void {
+function checkAdvertisedVips({ config, report }: RuleContext): void {
   for (const { name, family, vips } of config.instances) {
-    const most = family === 4 ? 255 : 90;
-    if (vips.length > most) {
+    const maxVips = family === 4 ? 255 : 90;
+    if (vips.length > maxVips) {
       report(['vrrp', name, 'vips'], `${vips.length} addresses do not fit one advert`, {
-        expected: `at most ${most}; move the others to extra_vips`,
+        expected: `at most ${maxVips}; move the others to extra_vips`,
       });
     }
     for (const [index, vip] of vips.entries()) {
-      if (familyOf(vip.address) === family) continue;
+      if (getFamily(vip.address) === family) continue;
       report(['vrrp', name, 'vips', index], 'IPv4 and IPv6 stand in one instance', {
         expected: 'an instance for each family (extra_vips may mix)',
       });
@@ -129,10 +131,10 @@ function advertsFit({ config, report }: Context): void {
 }
 
 export const ADDRESS_RULES: readonly Rule[] = [
-  { needs: [], check: heldOnce },
-  { needs: [], check: ownAddressesDiffer },
-  { needs: ['directors'], followsNames: true, check: virtualIsNotOwn },
-  { needs: ['directors', 'vrrp'], check: listenersAreHeld },
-  { needs: [], check: advertsFit },
-  { needs: [], check: settingsFitTheFamily },
+  { needs: [], check: checkDuplicateVips },
+  { needs: [], check: checkDuplicateHostAddresses },
+  { needs: ['directors'], followsNames: true, check: checkVipIsNotHostAddress },
+  { needs: ['directors', 'vrrp'], check: checkListenersUseVips },
+  { needs: [], check: checkAdvertisedVips },
+  { needs: [], check: checkIpv6VipSettings },
 ];

@@ -1,22 +1,22 @@
 /** Where alerts go. */
-import type { Context, Rule } from './rule.ts';
+import type { Rule, RuleContext } from './rule.ts';
 
-function loginIsWhole({ config, report }: Context): void {
+function checkSmtpCredentials({ config, report }: RuleContext): void {
   const { smtp } = config.alerts;
   if (smtp === null || (smtp.user === null) === (smtp.password === null)) return;
-  const [there, missing] = smtp.user === null ? (['password', 'user'] as const) : (['user', 'password'] as const);
-  report(['alerts', 'smtp', there], `\`${there}\` without \`${missing}\` is no login`, {
+  const [present, missing] = smtp.user === null ? (['password', 'user'] as const) : (['user', 'password'] as const);
+  report(['alerts', 'smtp', present], `\`${present}\` without \`${missing}\` is no login`, {
     expected: 'both, or neither',
   });
 }
 
-function urlLeadsSomewhere({ config, report }: Context): void {
+function checkWebhookUrl({ config, report }: RuleContext): void {
   const { webhook } = config.alerts;
   if (webhook === null || URL.canParse(webhook.url)) return;
   report(['alerts', 'webhook', 'url'], 'this is no URL', { expected: 'such as https://alerts.example.com/hook' });
 }
 
-function secretsAreHidden({ config, report }: Context): void {
+function warnAboutPlaintextSecrets({ config, report }: RuleContext): void {
   const { smtp, webhook } = config.alerts;
   const expected = 'what is encrypted on its way';
   if (smtp !== null && smtp.password !== null && smtp.tls === 'none') {
@@ -29,7 +29,7 @@ function secretsAreHidden({ config, report }: Context): void {
 }
 
 export const ALERT_RULES: readonly Rule[] = [
-  { needs: [], check: loginIsWhole },
-  { needs: [], check: urlLeadsSomewhere },
-  { needs: [], check: secretsAreHidden },
+  { needs: [], check: checkSmtpCredentials },
+  { needs: [], check: checkWebhookUrl },
+  { needs: [], check: warnAboutPlaintextSecrets },
 ];

@@ -1,46 +1,46 @@
 /** Checks with `via: vip`, and marks of checks: what they cannot be asked by, and whom they would not reach. */
-import { familyOf } from '../../address.ts';
+import { getFamily } from '../../address.ts';
 import type { Config } from '../config.ts';
 import {
-  type Asked,
-  endpointsAsked,
-  type InPath,
-  inPathProbes,
-  inPathProtocol,
-  PATHS_A_LISTENER,
-  pathKey,
-  probeMarkCount,
-  reservedMarks,
+  type CheckedServer,
+  countProbeMarks,
+  formatPathKey,
+  getInPathProtocol,
+  getReservedMarks,
+  type InPathProbe,
+  listInPathProbes,
+  listProbeEndpoints,
+  MAX_PATHS_PER_LISTENER,
 } from '../in-path-probes.ts';
-import type { Step } from '../parser/raw-tree.ts';
+import type { PathStep } from '../parser/raw-tree.ts';
 import type { CheckConfig, ServiceConfig } from '../virtual-service.ts';
-import { listenerText } from './listener-rules.ts';
-import { checksOf } from './realserver-rules.ts';
-import type { Context, Rule } from './rule.ts';
+import { formatListener } from './listener-rules.ts';
+import { listLocatedChecks } from './realserver-rules.ts';
+import type { Rule, RuleContext } from './rule.ts';
 
-type Problem = readonly [message: string, expected: string];
+type CheckProblem = readonly [message: string, expected: string];
 
 /** One finding a check as written, though it serves many realservers. */
-function checksReach(context: Context): void {
+function checkInPathChecks(context: RuleContext): void {
   const { config, report } = context;
   for (const service of config.services) {
-    const told = new Set<string>();
-    for (const { check, steps, destination } of [...checksOf(context, service), ...sorryChecks(service)]) {
-      const problem = markProblem(check, config) ?? pathProblem(check, destination, service, config);
-      if (problem === undefined || told.has(steps.join())) continue;
-      told.add(steps.join());
+    const reported = new Set<string>();
+    for (const { check, steps, destination } of [...listLocatedChecks(context, service), ...listSorryChecks(service)]) {
+      const problem = findMarkProblem(check, config) ?? findInPathProblem(check, destination, service, config);
+      if (problem === undefined || reported.has(steps.join())) continue;
+      reported.add(steps.join());
       report(steps, problem[0], { expected: problem[1] });
     }
   }
 }
 
-interface Placed {
+interface LocatedServerCheck {
   readonly check: CheckConfig;
-  readonly steps: readonly Step[];
-  readonly destination: Asked & { readonly name?: string };
+  readonly steps: readonly PathStep[];
+  readonly destination: CheckedServer & { readonly name?: string };
 }
 
-function sorryChecks({ name, sorry }: ServiceConfig): Placed[] {
+function listSorryChecks({ name, sorry }: ServiceConfig): LocatedServerCheck[] {
   if (sorry?.kind !== 'host') return [];
   return sorry.checks.map((check, index) => ({
     check,
@@ -50,12 +50,12 @@ function sorryChecks({ name, sorry }: ServiceConfig): Placed[] {
 }
 
 /** The kernel would take the probe for what the mark stands for. */
-function markProblem({ target: { mark } }: CheckConfig, { ipvs, services }: Config): Problem | undefined {
+function findMarkProblem({ target: { mark } }: CheckConfig, { ipvs, services }: Config): CheckProblem | undefined {
   if (mark === null) return undefined;
-  const { first, last } = reservedMarks(ipvs);
+  const { first, last } = getReservedMarks(ipvs);
   const expected = 'a mark that nothing else uses';
   if (mark >= first && mark <= last) return [`mark ${mark} lies in ipvs.probe_marks`, expected];
-  const service = services.find((one) => one.mark === mark);
+  const service = services.find((config) => config.mark === mark);
   if (service === undefined) return undefined;
   return [
     `mark ${mark} is that of service ${service.name}: IPVS would send the probe to any of its realservers`,
@@ -63,15 +63,15 @@ function markProblem({ target: { mark } }: CheckConfig, { ipvs, services }: Conf
   ];
 }
 
-function pathProblem(
+function findInPathProblem(
   check: CheckConfig,
-  { name, address }: Placed['destination'],
+  { name, address }: LocatedServerCheck['destination'],
   { listen }: ServiceConfig,
   { directors, ipvs }: Config,
-): Problem | undefined {
+): CheckProblem | undefined {
   const { kind, target } = check;
   if (target.via !== 'vip') return undefined;
-  const protocol = inPathProtocol(kind);
+  const protocol = getInPathProtocol(kind);
   if (protocol === null) {
     return [
       `a ${kind} check cannot take the way of clients`,
@@ -89,11 +89,13 @@ function pathProblem(
       'via: rip',
     ];
   }
-  if (endpointsAsked(check, listen).length === 0) {
+  if (listProbeEndpoints(check, listen).length === 0) {
     const wanted = target.port === null ? protocol : `port ${target.port}/${protocol}`;
-    return [`clients have no listener of ${wanted} to ask by`, `one of ${listen.map(listenerText).join(', ')}`];
+    return [`clients have no listener of ${wanted} to ask by`, `one of ${listen.map(formatListener).join(', ')}`];
   }
-  const director = directors.find((one) => one.name === name || one.dips.some((dip) => dip.address === address));
+  const director = directors.find(
+    (config) => config.name === name || config.dips.some((dip) => dip.address === address),
+  );
   if (director !== undefined) {
     return [
       `director ${director.name} is a realserver of this service: a probe by the VIP would not leave it`,
@@ -103,9 +105,9 @@ function pathProblem(
   if (ipvs.sysctl['backup_only'] === '1') {
     return ['with ipvs.sysctl.backup_only 1 a BACKUP sends probes by the VIP to the MASTER', 'via: rip'];
   }
-  const families = new Set(endpointsAsked(check, listen).map((one) => familyOf(one.address)));
+  const families = new Set(listProbeEndpoints(check, listen).map((endpoint) => getFamily(endpoint.address)));
   for (const family of families) {
-    const lacking = directors.find(({ dips }) => !dips.some((dip) => familyOf(dip.address) === family));
+    const lacking = directors.find(({ dips }) => !dips.some((dip) => getFamily(dip.address) === family));
     if (lacking === undefined) continue;
     return [`director ${lacking.name} has no IPv${family} address of its own to ask from`, 'a dip of that family'];
   }
@@ -113,27 +115,27 @@ function pathProblem(
 }
 
 /** Each needs a mark, and at each listener ports of its own. */
-function thereIsRoom({ config, report }: Context): void {
-  const all = inPathProbes(config.services);
-  const marks = new Set(all.map(({ path }) => pathKey(path))).size;
-  const room = probeMarkCount(config);
-  if (marks > room) {
-    const message = `there is room for ${room} marks of probes, and checks with \`via: vip\` need ${marks}`;
+function checkProbeCapacity({ config, report }: RuleContext): void {
+  const all = listInPathProbes(config.services);
+  const marks = new Set(all.map(({ path }) => formatPathKey(path))).size;
+  const available = countProbeMarks(config);
+  if (marks > available) {
+    const message = `there is room for ${available} marks of probes, and checks with \`via: vip\` need ${marks}`;
     report(['ipvs', 'probe_marks'], message, { expected: 'a wider range' });
   }
-  for (const [listener, probes] of Map.groupBy(all, listenerOf)) {
-    const count = new Set(probes.map(({ path }) => pathKey(path))).size;
-    if (count <= PATHS_A_LISTENER) continue;
+  for (const [listener, probes] of Map.groupBy(all, formatProbeListener)) {
+    const count = new Set(probes.map(({ path }) => formatPathKey(path))).size;
+    if (count <= MAX_PATHS_PER_LISTENER) continue;
     const message = `${count} realservers of ${listener} are checked with \`via: vip\``;
-    report(['services'], message, { expected: `at most ${PATHS_A_LISTENER} a listener` });
+    report(['services'], message, { expected: `at most ${MAX_PATHS_PER_LISTENER} a listener` });
   }
 }
 
-function listenerOf({ endpoint: { address, port } }: InPath): string {
+function formatProbeListener({ endpoint: { address, port } }: InPathProbe): string {
   return `${address} port ${port}`;
 }
 
 export const IN_PATH_RULES: readonly Rule[] = [
-  { needs: ['realservers', 'groups', 'directors', 'ipvs'], check: checksReach },
-  { needs: ['realservers', 'groups', 'directors'], check: thereIsRoom },
+  { needs: ['realservers', 'groups', 'directors', 'ipvs'], check: checkInPathChecks },
+  { needs: ['realservers', 'groups', 'directors'], check: checkProbeCapacity },
 ];

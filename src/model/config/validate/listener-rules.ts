@@ -1,27 +1,27 @@
 /** What clients connect to: one service a listener, one service a mark. */
-import { familyOf } from '../../address.ts';
+import { getFamily } from '../../address.ts';
 import { isProbeMark } from '../resolve/firewall-marks.ts';
 import type { Listener, ServiceConfig } from '../virtual-service.ts';
-import type { Context, Rule } from './rule.ts';
+import type { Rule, RuleContext } from './rule.ts';
 
-export function listenerText({ address, port, protocol }: Listener): string {
-  return `${familyOf(address) === 6 ? `[${address}]` : address}:${port}/${protocol}`;
+export function formatListener({ address, port, protocol }: Listener): string {
+  return `${getFamily(address) === 6 ? `[${address}]` : address}:${port}/${protocol}`;
 }
 
-function listenersDiffer({ config, report }: Context): void {
+function checkDuplicateListeners({ config, report }: RuleContext): void {
   const seen = new Map<string, string>();
   for (const { name, listen } of config.services) {
     for (const [index, listener] of listen.entries()) {
-      const key = listenerText(listener);
+      const key = formatListener(listener);
       const other = seen.get(key);
-      const whose = other === name ? 'stands here twice' : `is the listener of service ${other} already`;
-      if (other !== undefined) report(['services', name, 'listen', index], `${key} ${whose}`);
+      const conflict = other === name ? 'stands here twice' : `is the listener of service ${other} already`;
+      if (other !== undefined) report(['services', name, 'listen', index], `${key} ${conflict}`);
       seen.set(key, name);
     }
   }
 }
 
-function marksDiffer({ config, report }: Context): void {
+function checkServiceMarks({ config, report }: RuleContext): void {
   const seen = new Map<number, string>();
   const { probeMarks } = config.ipvs;
   for (const { name, mark } of config.services) {
@@ -46,7 +46,7 @@ function marksDiffer({ config, report }: Context): void {
   }
 }
 
-function listenersFit({ config, report }: Context): void {
+function checkListenerOptions({ config, report }: RuleContext): void {
   for (const service of config.services) {
     const { name, listen, persistence, onePacket } = service;
     for (const [index, { port, protocol }] of listen.entries()) {
@@ -59,12 +59,15 @@ function listenersFit({ config, report }: Context): void {
         report(['services', name, 'one_packet'], `one_packet is for UDP, and this service listens on ${protocol}`);
       }
     }
-    familiesFit(service, report);
+    checkListenerFamilies(service, report);
   }
 }
 
-function familiesFit({ name, listen, mark, persistence }: ServiceConfig, report: Context['report']): void {
-  const families = new Set(listen.map(({ address }) => familyOf(address)));
+function checkListenerFamilies(
+  { name, listen, mark, persistence }: ServiceConfig,
+  report: RuleContext['report'],
+): void {
+  const families = new Set(listen.map(({ address }) => getFamily(address)));
   if (mark !== null && families.size > 1) {
     report(['services', name, 'listen'], 'one mark cannot stand for IPv4 and IPv6', { expected: 'a service for each' });
   }
@@ -75,7 +78,7 @@ function familiesFit({ name, listen, mark, persistence }: ServiceConfig, report:
 }
 
 export const LISTENER_RULES: readonly Rule[] = [
-  { needs: [], check: listenersDiffer },
-  { needs: ['ipvs'], check: marksDiffer },
-  { needs: [], check: listenersFit },
+  { needs: [], check: checkDuplicateListeners },
+  { needs: ['ipvs'], check: checkServiceMarks },
+  { needs: [], check: checkListenerOptions },
 ];

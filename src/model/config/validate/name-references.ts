@@ -3,9 +3,9 @@
  * wrong name hides neither.
  */
 
-import { locate, namesIn, type Raw, wrong } from '../parser/raw-tree.ts';
-import { type Finding, inFileOrder } from '../problem.ts';
-import { closest } from '../suggest-name.ts';
+import { createNodeError, findClosestNode, listSectionNames, type Raw } from '../parser/raw-tree.ts';
+import { type Finding, sortFindings } from '../problem.ts';
+import { suggestName } from '../suggest-name.ts';
 
 interface Reference {
   /** `*` is any name; lists have no step, and a mapping in a list is followed by its `name`. */
@@ -29,57 +29,59 @@ const REFERENCES: readonly Reference[] = [
 ];
 
 /** Every name that nothing is called by, and groups that share their name with a realserver. */
-export function unknownNames(root: Raw): Finding[] {
+export function findNameErrors(root: Raw): Finding[] {
   const unknown = REFERENCES.filter(({ sections }) => !sections.some((section) => isMisspelt(section, root))).flatMap(
     (reference) => {
-      const known = new Set(reference.sections.flatMap((section) => namesIn(root, section)));
-      return valuesAt(root, reference.path).flatMap((raw) => check(raw, reference, known));
+      const known = new Set(reference.sections.flatMap((section) => listSectionNames(root, section)));
+      return findNodesAt(root, reference.path).flatMap((raw) => checkReference(raw, reference, known));
     },
   );
-  return inFileOrder([...unknown, ...sharedNames(root)]);
+  return sortFindings([...unknown, ...findGroupNameConflicts(root)]);
 }
 
 /** The section is not there, but something close to its name is: that error is told, and its names are not unknown. */
 function isMisspelt(section: string, root: Raw): boolean {
-  return root.kind === 'map' && !root.entries.has(section) && closest(section, root.entries.keys()) !== null;
+  return root.kind === 'map' && !root.entries.has(section) && suggestName(section, root.entries.keys()) !== null;
 }
 
-function valuesAt(raw: Raw, path: readonly string[]): Raw[] {
+function findNodesAt(raw: Raw, path: readonly string[]): Raw[] {
   const [step, ...rest] = path;
   if (step === undefined) return [raw];
   if (raw.kind !== 'map') return [];
   const children =
-    step === '*' ? [...raw.entries.values()] : [raw.entries.get(step)].filter((one) => one !== undefined);
-  return children.flatMap((child) => valuesAt(child, rest));
+    step === '*' ? [...raw.entries.values()] : [raw.entries.get(step)].filter((candidate) => candidate !== undefined);
+  return children.flatMap((child) => findNodesAt(child, rest));
 }
 
-function check(raw: Raw, { noun, keys }: Reference, known: ReadonlySet<string>): Finding[] {
+function checkReference(raw: Raw, { noun, keys }: Reference, known: ReadonlySet<string>): Finding[] {
   if (keys !== undefined) {
     const entries = raw.kind === 'map' ? [...raw.entries] : [];
     return entries
       .filter(([name]) => !known.has(name))
-      .map(([name, child]) => unknown({ ...child, position: child.keyPosition ?? child.position }, name, noun, known));
+      .map(([name, child]) =>
+        createUnknownNameError({ ...child, position: child.keyPosition ?? child.position }, name, noun, known),
+      );
   }
   const items = raw.kind === 'list' ? raw.items : [];
   return items.flatMap((item) => {
     const named = item.kind === 'map' ? item.entries.get('name') : item;
     if (named?.kind !== 'scalar' || named.value === null || known.has(named.source)) return [];
-    return [unknown(named, named.source, noun, known)];
+    return [createUnknownNameError(named, named.source, noun, known)];
   });
 }
 
-function unknown(raw: Raw, name: string, noun: string, known: ReadonlySet<string>): Finding {
+function createUnknownNameError(raw: Raw, name: string, noun: string, known: ReadonlySet<string>): Finding {
   const expected = known.size === 0 ? `a ${noun} of the topology, which has none` : `one of ${[...known].join(', ')}`;
-  return wrong(raw, `no ${noun} is called '${name}'`, expected, closest(name, known));
+  return createNodeError(raw, `no ${noun} is called '${name}'`, expected, suggestName(name, known));
 }
 
-function sharedNames(root: Raw): Finding[] {
-  const realservers = new Set(namesIn(root, 'realservers'));
-  return namesIn(root, 'groups')
+function findGroupNameConflicts(root: Raw): Finding[] {
+  const realservers = new Set(listSectionNames(root, 'realservers'));
+  return listSectionNames(root, 'groups')
     .filter((group) => realservers.has(group))
     .map((group) => {
-      const raw = locate(root, ['groups', group]);
+      const raw = findClosestNode(root, ['groups', group]);
       const at = { ...raw, position: raw.keyPosition ?? raw.position };
-      return wrong(at, `a realserver is called '${group}' too`, 'a name of its own');
+      return createNodeError(at, `a realserver is called '${group}' too`, 'a name of its own');
     });
 }

@@ -1,54 +1,54 @@
 /** NAT: answers must come back through the director that rewrote the request. */
-import { type Address, familyOf, inNetwork, parseAddress } from '../../address.ts';
+import { type Address, getFamily, isInNetwork, parseAddress } from '../../address.ts';
 import type { Config, RealserverConfig } from '../config.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
-import { type Holding, holdings } from './address-rules.ts';
-import { entrySteps } from './realserver-rules.ts';
-import type { Context, Rule } from './rule.ts';
+import { listVipAssignments, type VipAssignment } from './address-rules.ts';
+import { findRealserverEntryPath } from './realserver-rules.ts';
+import type { Rule, RuleContext } from './rule.ts';
 
-function answersComeBack(context: Context): void {
+function checkReturnPaths(context: RuleContext): void {
   const { config } = context;
-  const realservers = new Map(config.realservers.map((one) => [one.name, one]));
-  const held = new Map(holdings(config).map((holding) => [holding.vip.address, holding]));
+  const realservers = new Map(config.realservers.map((realserver) => [realserver.name, realserver]));
+  const assignments = new Map(listVipAssignments(config).map((assignment) => [assignment.vip.address, assignment]));
   for (const service of config.services) {
     if (service.mode !== 'nat') continue;
     for (const { name } of service.realservers) {
       const realserver = realservers.get(name);
-      if (realserver !== undefined) pathOf(service, realserver, held, context);
+      if (realserver !== undefined) checkReturnPath(service, realserver, assignments, context);
     }
   }
 }
 
-function pathOf(
+function checkReturnPath(
   service: ServiceConfig,
   realserver: RealserverConfig,
-  held: ReadonlyMap<Address, Holding>,
-  context: Context,
+  assignments: ReadonlyMap<Address, VipAssignment>,
+  context: RuleContext,
 ): void {
   const { config, report } = context;
   const { gateway, name } = realserver;
   if (gateway === null) {
     const message = `realserver ${name} has no \`gateway\`: with NAT its answers must pass the director`;
     const expected = `gateway: ADDRESS under realservers.${name}, an inside address that the directors hold`;
-    report(entrySteps(context, service.name, name), message, { expected });
+    report(findRealserverEntryPath(context, service.name, name), message, { expected });
     return;
   }
-  const other = service.listen.find(({ address }) => familyOf(address) !== familyOf(gateway.via));
+  const other = service.listen.find(({ address }) => getFamily(address) !== getFamily(gateway.via));
   if (other !== undefined) {
     const message = `${gateway.via}, the gateway of realserver ${name}, is not of the family of ${other.address}`;
-    report(entrySteps(context, service.name, name), message, {
+    report(findRealserverEntryPath(context, service.name, name), message, {
       expected: 'mode: dr or tun, or a gateway of that family',
     });
     return;
   }
-  const inside = held.get(gateway.via);
+  const inside = assignments.get(gateway.via);
   const steps = ['realservers', name, 'gateway'];
   for (const { address } of service.listen) {
-    const outside = held.get(address);
-    if (outside === undefined || movesWith(config, outside, inside, gateway.via)) continue;
-    const where =
+    const outside = assignments.get(address);
+    if (outside === undefined || staysOnSameDirector(config, outside, inside, gateway.via)) continue;
+    const reason =
       inside === undefined ? 'which no instance and no director holds' : `which does not move with ${address}`;
-    report(steps, `answers to service ${service.name} leave by ${gateway.via}, ${where}`, {
+    report(steps, `answers to service ${service.name} leave by ${gateway.via}, ${reason}`, {
       expected:
         inside?.instance === null || outside.instance === null || inside === undefined
           ? 'an address held by the same director or instance as the listener'
@@ -58,7 +58,12 @@ function pathOf(
 }
 
 /** A director's own address will do as gateway where the virtual address cannot leave that director either. */
-function movesWith(config: Config, outside: Holding, inside: Holding | undefined, via: string): boolean {
+function staysOnSameDirector(
+  config: Config,
+  outside: VipAssignment,
+  inside: VipAssignment | undefined,
+  via: string,
+): boolean {
   if (outside.director !== null) {
     const own = config.directors.find(({ name }) => name === outside.director);
     return inside?.director === outside.director || (own?.dips.some(({ address }) => address === via) ?? false);
@@ -75,11 +80,11 @@ const LOOPBACK_V4 = parseAddress('127.0.0.0');
 const LOOPBACK_V6 = parseAddress('::1');
 
 /** Measured: DR to 127.0.0.1 is a local node and works, NAT to it times out. */
-function sorryIsReachable({ config, report }: Context): void {
+function checkNatSorryServer({ config, report }: RuleContext): void {
   for (const { name, sorry } of config.services) {
     if (sorry?.kind !== 'host' || sorry.mode !== 'nat') continue;
     const isLoopback =
-      (LOOPBACK_V4 !== undefined && inNetwork(sorry.address, LOOPBACK_V4, 8)) || sorry.address === LOOPBACK_V6;
+      (LOOPBACK_V4 !== undefined && isInNetwork(sorry.address, LOOPBACK_V4, 8)) || sorry.address === LOOPBACK_V6;
     if (!isLoopback) continue;
     report(['services', name, 'sorry', 'address'], `NAT to ${sorry.address} is never answered`, {
       expected: 'sorry: local',
@@ -88,6 +93,6 @@ function sorryIsReachable({ config, report }: Context): void {
 }
 
 export const NAT_RULES: readonly Rule[] = [
-  { needs: ['realservers', 'groups', 'directors', 'vrrp', 'sync_groups'], followsNames: true, check: answersComeBack },
-  { needs: [], check: sorryIsReachable },
+  { needs: ['realservers', 'groups', 'directors', 'vrrp', 'sync_groups'], followsNames: true, check: checkReturnPaths },
+  { needs: [], check: checkNatSorryServer },
 ];

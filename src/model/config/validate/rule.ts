@@ -1,13 +1,13 @@
 import type { Config } from '../config.ts';
 import type { Raw } from '../parser/raw-tree.ts';
-import type { Reporter } from '../problem-reporter.ts';
+import type { ProblemReporter } from '../problem-reporter.ts';
 import type { RawTopology } from '../schema/topology.ts';
 
-export interface Context {
+export interface RuleContext {
   readonly top: RawTopology;
   readonly config: Config;
   readonly root: Raw;
-  readonly report: Reporter;
+  readonly report: ProblemReporter;
 }
 
 export interface Rule {
@@ -15,5 +15,5 @@ export interface Rule {
   readonly needs: readonly string[];
   /** Whether a name that leads nowhere counts as such an error. */
   readonly followsNames?: true;
-  readonly check: (context: Context) => void;
+  readonly check: (context: RuleContext) => void;
 }

@@ -1,20 +1,20 @@
 /** What is well written but cannot be meant. */
 import type { Finding } from '../problem.ts';
-import type { Reporter } from '../problem-reporter.ts';
+import type { ProblemReporter } from '../problem-reporter.ts';
 import { FAMILY_RULES } from './address-family-rules.ts';
 import { ADDRESS_RULES } from './address-rules.ts';
 import { ALERT_RULES } from './alert-rules.ts';
 import { IN_PATH_RULES } from './in-path-probe-rules.ts';
 import { LISTENER_RULES } from './listener-rules.ts';
 import { NAT_RULES } from './nat-rules.ts';
-import { DESTINATION_RULES } from './realserver-rules.ts';
-import type { Context, Rule } from './rule.ts';
+import { REALSERVER_RULES } from './realserver-rules.ts';
+import type { Rule, RuleContext } from './rule.ts';
 import { SCHEDULER_RULES } from './scheduler-rules.ts';
 import { SCTP_RULES } from './sctp-rules.ts';
-import { POLICY_RULES } from './sorry-and-quorum-rules.ts';
-import { GROUP_RULES } from './sync-group-rules.ts';
+import { SORRY_AND_QUORUM_RULES } from './sorry-and-quorum-rules.ts';
+import { SYNC_GROUP_RULES } from './sync-group-rules.ts';
 import { TRACKER_RULES } from './tracker-rules.ts';
-import { ORDER_RULES } from './tracker-weight-rules.ts';
+import { TRACKER_WEIGHT_RULES } from './tracker-weight-rules.ts';
 import { TUNNEL_RULES } from './tunnel-rules.ts';
 import { VIRTUAL_MAC_RULES } from './virtual-mac-rules.ts';
 import { INSTANCE_RULES } from './vrrp-instance-rules.ts';
@@ -24,46 +24,48 @@ const RULES: readonly Rule[] = [
   ...INSTANCE_RULES,
   ...VIRTUAL_MAC_RULES,
   ...TRACKER_RULES,
-  ...ORDER_RULES,
-  ...GROUP_RULES,
+  ...TRACKER_WEIGHT_RULES,
+  ...SYNC_GROUP_RULES,
   ...LISTENER_RULES,
   ...FAMILY_RULES,
   ...SCTP_RULES,
   ...SCHEDULER_RULES,
-  ...DESTINATION_RULES,
+  ...REALSERVER_RULES,
   ...TUNNEL_RULES,
   ...IN_PATH_RULES,
   ...NAT_RULES,
-  ...POLICY_RULES,
+  ...SORRY_AND_QUORUM_RULES,
   ...ALERT_RULES,
 ];
 
 /** What was found before: values of the wrong form, and names that lead nowhere. */
-export interface Earlier {
+export interface EarlierFindings {
   readonly values: readonly Finding[];
   readonly names: readonly Finding[];
 }
 
-export function contradictions(context: Context, earlier: Earlier): void {
+export function runValidationRules(context: RuleContext, earlier: EarlierFindings): void {
   for (const { needs, followsNames, check } of RULES) {
     const before = followsNames ? [...earlier.values, ...earlier.names] : earlier.values;
-    const spoilt = before.flatMap(spoiltBy);
-    if (needs.some((section) => spoilt.some(([first]) => first === section))) continue;
-    check({ ...context, report: unlessSpoilt(context.report, spoilt) });
+    const invalidPaths = before.flatMap(listInvalidPaths);
+    if (needs.some((section) => invalidPaths.some(([first]) => first === section))) continue;
+    check({ ...context, report: skipInvalidEntries(context.report, invalidPaths) });
   }
 }
 
 /** Section and entry of a finding; a misspelt section spoils the one that was meant, too. */
-function spoiltBy({ path, suggestion }: Finding): string[][] {
+function listInvalidPaths({ path, suggestion }: Finding): string[][] {
   const steps = path.split(/[.[]/);
   return steps.length === 1 && suggestion !== null ? [steps, [suggestion]] : [steps];
 }
 
 /** Of an entry with errors (`services.http`) nothing more is said: half of it may be missing. */
-function unlessSpoilt(report: Reporter, spoilt: readonly (readonly string[])[]): Reporter {
+function skipInvalidEntries(report: ProblemReporter, invalidPaths: readonly (readonly string[])[]): ProblemReporter {
   return (steps, message, hint) => {
     const [section, entry] = steps.map(String);
-    const hidden = spoilt.some(([first, second]) => first === section && (second === undefined || second === entry));
+    const hidden = invalidPaths.some(
+      ([first, second]) => first === section && (second === undefined || second === entry),
+    );
     if (!hidden) report(steps, message, hint);
   };
 }

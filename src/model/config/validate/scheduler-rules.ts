@@ -1,16 +1,16 @@
 /** Schedulers, their flags, and what a realserver at weight 0 means to them. */
-import { keepsClients } from '../drain-policy.ts';
-import { locate } from '../parser/raw-tree.ts';
-import type { Hint } from '../problem-reporter.ts';
-import { takesFallback } from '../resolve/virtual-service.ts';
+import { waitsForPersistentClients } from '../drain-policy.ts';
+import { findClosestNode } from '../parser/raw-tree.ts';
+import type { ProblemHint } from '../problem-reporter.ts';
+import { hasFallbackFlag } from '../resolve/virtual-service.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
-import type { Context, Rule } from './rule.ts';
+import type { Rule, RuleContext } from './rule.ts';
 
-const HASHING: readonly string[] = ['sh', 'mh', 'dh'];
+const HASH_SCHEDULERS: readonly string[] = ['sh', 'mh', 'dh'];
 
-function flagsFit({ top, report }: Context): void {
+function checkSchedulerFlags({ top, report }: RuleContext): void {
   for (const [name, { scheduler }] of top.services) {
-    if (takesFallback(scheduler.name)) continue;
+    if (hasFallbackFlag(scheduler.name)) continue;
     const steps = (key: string) => ['services', name, 'scheduler', key];
     const hint = { expected: 'sh or mh' };
     if (scheduler.flags.length > 0) report(steps('flags'), `${scheduler.name} has no flag 'port'`, hint);
@@ -19,12 +19,12 @@ function flagsFit({ top, report }: Context): void {
 }
 
 /** Measured: at weight 0 without fallback sh and mh refuse the clients of that realserver, dh all of one target. */
-function failuresAreServed({ config, root, report }: Context): void {
+function checkQuiesceWithoutFallback({ config, root, report }: RuleContext): void {
   for (const service of config.services) {
     const { name, scheduler, onFail } = service;
-    if (!refusesClients(service) || onFail.action !== 'quiesce') continue;
-    const written = locate(root, ['services', name, 'on_fail', 'action']).path.endsWith('.action');
-    const steps = written ? ['services', name, 'on_fail', 'action'] : ['services', name, 'scheduler', 'fallback'];
+    if (!refusesClientsAtWeightZero(service) || onFail.action !== 'quiesce') continue;
+    const isExplicit = findClosestNode(root, ['services', name, 'on_fail', 'action']).path.endsWith('.action');
+    const steps = isExplicit ? ['services', name, 'on_fail', 'action'] : ['services', name, 'scheduler', 'fallback'];
     report(steps, `${scheduler} without fallback refuses the clients of a realserver that is quiesced (weight 0)`, {
       expected: scheduler === 'dh' ? 'on_fail: { action: remove }' : 'fallback: true, or on_fail: { action: remove }',
     });
@@ -32,9 +32,9 @@ function failuresAreServed({ config, root, report }: Context): void {
 }
 
 /** Measured: with expire_quiescent_template 0, which `wait` sets, each new connection of theirs still goes to weight 0. */
-function persistentClientsLeave({ config, report }: Context): void {
+function checkQuiesceWithPersistence({ config, report }: RuleContext): void {
   for (const service of config.services) {
-    if (!keepsClients(service) || service.onFail.action !== 'quiesce') continue;
+    if (!waitsForPersistentClients(service) || service.onFail.action !== 'quiesce') continue;
     const message =
       'persistent clients that are waited for stay on a realserver that is quiesced, though it has failed';
     report(['services', service.name, 'on_fail', 'action'], message, {
@@ -44,40 +44,41 @@ function persistentClientsLeave({ config, report }: Context): void {
 }
 
 /** While a removal waits, the realserver has weight 0. */
-function removalsWaitWell({ config, report }: Context): void {
+function checkRemovalDelay({ config, report }: RuleContext): void {
   for (const service of config.services) {
     const { name, scheduler, onFail } = service;
-    const tell = (message: string, hint: Hint): void => report(['services', name, 'on_fail', 'after'], message, hint);
+    const reportAfter = (message: string, hint: ProblemHint): void =>
+      report(['services', name, 'on_fail', 'after'], message, hint);
     if (onFail.afterMs === 0) continue;
     if (onFail.action === 'quiesce') {
       const expected = 'action: remove, or more `retries` of the checks';
-      tell('it does nothing: whoever is quiesced gets weight 0 at once', { severity: 'warning', expected });
-    } else if (refusesClients(service)) {
+      reportAfter('it does nothing: whoever is quiesced gets weight 0 at once', { severity: 'warning', expected });
+    } else if (refusesClientsAtWeightZero(service)) {
       const expected = scheduler === 'dh' ? 'no `after`' : 'fallback: true, or no `after`';
-      tell(`${scheduler} without fallback refuses the clients of a realserver that has weight 0 for so long`, {
+      reportAfter(`${scheduler} without fallback refuses the clients of a realserver that has weight 0 for so long`, {
         expected,
       });
-    } else if (keepsClients(service)) {
+    } else if (waitsForPersistentClients(service)) {
       const expected = 'no `after`, or drain: { persistent: move }';
-      tell('persistent clients that are waited for stay on the failed realserver for so long', { expected });
+      reportAfter('persistent clients that are waited for stay on the failed realserver for so long', { expected });
     }
   }
 }
 
-function refusesClients({ scheduler, schedulerFallback }: ServiceConfig): boolean {
-  return HASHING.includes(scheduler) && !schedulerFallback;
+function refusesClientsAtWeightZero({ scheduler, schedulerFallback }: ServiceConfig): boolean {
+  return HASH_SCHEDULERS.includes(scheduler) && !schedulerFallback;
 }
 
-function persistenceIsMeant({ config, report }: Context): void {
+function warnAboutHashWithPersistence({ config, report }: RuleContext): void {
   for (const { name, scheduler, persistence } of config.services) {
-    if (persistence === null || !HASHING.includes(scheduler)) continue;
+    if (persistence === null || !HASH_SCHEDULERS.includes(scheduler)) continue;
     const message = `persistence together with ${scheduler}: both keep a client on its realserver, and the table of persistence is not shared like the hash`;
     report(['services', name, 'persistence'], message, { severity: 'warning' });
   }
 }
 
 /** expire_quiescent_template is one switch for a whole director (net.ipv4.vs). */
-function drainsAgree({ config, report }: Context): void {
+function checkPersistentDrainModes({ config, report }: RuleContext): void {
   const persistent = config.services.filter(({ persistence }) => persistence !== null);
   const [first] = persistent;
   for (const { name, drain } of persistent) {
@@ -93,10 +94,10 @@ function drainsAgree({ config, report }: Context): void {
 }
 
 export const SCHEDULER_RULES: readonly Rule[] = [
-  { needs: [], check: flagsFit },
-  { needs: [], check: failuresAreServed },
-  { needs: [], check: persistentClientsLeave },
-  { needs: [], check: removalsWaitWell },
-  { needs: [], check: persistenceIsMeant },
-  { needs: [], check: drainsAgree },
+  { needs: [], check: checkSchedulerFlags },
+  { needs: [], check: checkQuiesceWithoutFallback },
+  { needs: [], check: checkQuiesceWithPersistence },
+  { needs: [], check: checkRemovalDelay },
+  { needs: [], check: warnAboutHashWithPersistence },
+  { needs: [], check: checkPersistentDrainModes },
 ];

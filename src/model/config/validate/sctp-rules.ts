@@ -1,11 +1,11 @@
 /** SCTP: what the kernel balances of it and what it cannot. */
-import type { Context, Rule } from './rule.ts';
+import type { Rule, RuleContext } from './rule.ts';
 
 /**
  * An association chooses its route without its source address first (net/sctp/protocol.c, sctp_v4_get_dst): the rule for packets
  * from the RIP does not hold it, and it answers past the director. Measured: the client aborts.
  */
-function answersKeepTheirWay({ config, report }: Context): void {
+function checkSctpWithNat({ config, report }: RuleContext): void {
   for (const { name, mode, listen } of config.services) {
     const index = listen.findIndex(({ protocol }) => protocol === 'sctp');
     if (mode !== 'nat' || index === -1) continue;
@@ -15,4 +15,4 @@ function answersKeepTheirWay({ config, report }: Context): void {
   }
 }
 
-export const SCTP_RULES: readonly Rule[] = [{ needs: [], check: answersKeepTheirWay }];
+export const SCTP_RULES: readonly Rule[] = [{ needs: [], check: checkSctpWithNat }];

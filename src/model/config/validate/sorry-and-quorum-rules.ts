@@ -1,9 +1,9 @@
 /** What a service does with verdicts: a sorry server that can be reached, a quorum that can be had. */
-import { familyOf } from '../../address.ts';
+import { getFamily } from '../../address.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
-import type { Context, Rule } from './rule.ts';
+import type { Rule, RuleContext } from './rule.ts';
 
-function sorryFits(context: Context): void {
+function checkSorryServers(context: RuleContext): void {
   for (const service of context.config.services) {
     const { name, sorry, listen, realservers, mark } = service;
     if (sorry?.kind !== 'host') continue;
@@ -13,22 +13,26 @@ function sorryFits(context: Context): void {
     if (same !== undefined) {
       report('address', `${sorry.address} is realserver ${same.name} of this service`, 'a host that is none of them');
     }
-    const other = listen.find(({ address }) => familyOf(address) !== familyOf(sorry.address));
+    const other = listen.find(({ address }) => getFamily(address) !== getFamily(sorry.address));
     if (other !== undefined) {
       report('address', `${sorry.address} is not of the family of ${other.address}`, 'one family');
     }
-    const wrong = listen.find(({ port }) => port !== sorry.port);
-    if (sorry.mode !== 'nat' && sorry.port !== null && (mark !== null || wrong !== undefined)) {
+    const portMismatch = listen.find(({ port }) => port !== sorry.port);
+    if (sorry.mode !== 'nat' && sorry.port !== null && (mark !== null || portMismatch !== undefined)) {
       report('port', `mode ${sorry.mode} cannot translate a port to ${sorry.port}`, 'no port, or mode: nat');
     }
-    portIsKnown(service, sorry, context);
+    checkSorryCheckPorts(service, sorry, context);
   }
 }
 
-type Host = Extract<ServiceConfig['sorry'], { kind: 'host' }>;
+type SorryHost = Extract<ServiceConfig['sorry'], { kind: 'host' }>;
 
 /** A check without a port asks that of the sorry server, or those of the listeners. */
-function portIsKnown({ name, listen }: ServiceConfig, { port, checks }: Host, { report }: Context): void {
+function checkSorryCheckPorts(
+  { name, listen }: ServiceConfig,
+  { port, checks }: SorryHost,
+  { report }: RuleContext,
+): void {
   if ((port !== null && port !== 0) || listen.some((listener) => listener.port !== 0)) return;
   for (const [index, { kind, target }] of checks.entries()) {
     if (target.port !== null || kind === 'ping' || kind === 'script' || kind === 'file') continue;
@@ -37,9 +41,9 @@ function portIsKnown({ name, listen }: ServiceConfig, { port, checks }: Host, { 
   }
 }
 
-function quorumIsReached({ config, report }: Context): void {
+function warnAboutUnreachableQuorum({ config, report }: RuleContext): void {
   for (const { name, realservers, quorum } of config.services) {
-    const weight = realservers.reduce((sum, one) => sum + one.weight, 0);
+    const weight = realservers.reduce((sum, item) => sum + item.weight, 0);
     const needed = quorum.weight + quorum.hysteresis;
     // That every realserver has weight 0 is told elsewhere.
     if (weight === 0 || weight >= needed) continue;
@@ -49,7 +53,7 @@ function quorumIsReached({ config, report }: Context): void {
   }
 }
 
-export const POLICY_RULES: readonly Rule[] = [
-  { needs: ['realservers', 'groups'], followsNames: true, check: sorryFits },
-  { needs: ['realservers', 'groups'], followsNames: true, check: quorumIsReached },
+export const SORRY_AND_QUORUM_RULES: readonly Rule[] = [
+  { needs: ['realservers', 'groups'], followsNames: true, check: checkSorryServers },
+  { needs: ['realservers', 'groups'], followsNames: true, check: warnAboutUnreachableQuorum },
 ];

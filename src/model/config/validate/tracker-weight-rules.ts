@@ -3,105 +3,118 @@
  * here all that can fail is gone through beforehand, and the sums are shown.
  */
 import type { Config } from '../config.ts';
-import { inGroup } from '../sync-group.ts';
+import { applySyncGroupSettings } from '../sync-group.ts';
 import type { InstanceConfig } from '../vrrp-instance.ts';
 import { OWNER_PRIORITY } from '../vrrp-priority.ts';
-import { bonusOf, companyThatTurns, type Duel, duelOf, isLevelled, type Runner } from './election-simulation.ts';
-import { Sums } from './priority-formatter.ts';
-import type { Context, Rule } from './rule.ts';
-import { alwaysDown, type Tracker, trackersOf } from './tracker-rules.ts';
+import {
+  type Candidate,
+  type Election,
+  findFailoverCombination,
+  isTiedByClamping,
+  simulateElection,
+  sumPositiveWeights,
+} from './election-simulation.ts';
+import { PriorityFormatter } from './priority-formatter.ts';
+import type { Rule, RuleContext } from './rule.ts';
+import { explainAlwaysDown, listTrackers, type Tracker } from './tracker-rules.ts';
 
 /** Instances that move together, and what moves them. */
-interface Contest {
+interface FailoverUnit {
   readonly members: readonly InstanceConfig[];
   /** The sync group, or null for an instance of its own. */
   readonly group: string | null;
   /** Preferred first. */
-  readonly runners: readonly Runner[];
+  readonly runners: readonly Candidate[];
   /** With a weight, each once. */
   readonly trackers: readonly Tracker[];
   readonly preempt: boolean;
 }
 
-function contestsOf(config: Config): Contest[] {
+function listFailoverUnits(config: Config): FailoverUnit[] {
   const groups = config.syncGroups.map(({ name, members }) =>
-    contestOf(
-      config.instances.filter((one) => members.includes(one.name)),
+    buildFailoverUnit(
+      config.instances.filter((instance) => members.includes(instance.name)),
       name,
       config,
     ),
   );
-  const alone = config.instances.filter((one) => !config.syncGroups.some(({ members }) => members.includes(one.name)));
-  return [...alone.map((instance) => contestOf([instance], null, config)), ...groups];
+  const ungrouped = config.instances.filter(
+    (instance) => !config.syncGroups.some(({ members }) => members.includes(instance.name)),
+  );
+  return [...ungrouped.map((instance) => buildFailoverUnit([instance], null, config)), ...groups];
 }
 
-function contestOf(members: readonly InstanceConfig[], group: string | null, config: Config): Contest {
+function buildFailoverUnit(members: readonly InstanceConfig[], group: string | null, config: Config): FailoverUnit {
   const [first] = members;
   const trackers = new Map<string, Tracker>();
-  for (const one of members.flatMap((member) => trackersOf(member, config))) {
-    const counts = one.weight !== 0 && alwaysDown(one, config) === undefined;
-    if (counts && !trackers.has(one.what)) trackers.set(one.what, one);
+  for (const tracker of members.flatMap((member) => listTrackers(member, config))) {
+    const counts = tracker.weight !== 0 && explainAlwaysDown(tracker, config) === undefined;
+    if (counts && !trackers.has(tracker.what)) trackers.set(tracker.what, tracker);
   }
   return {
     members,
     group,
     runners: (first?.speakers ?? []).map(({ director }) => ({
       director,
-      bases: members.map(({ speakers }) => speakers.find((one) => one.director === director)?.priority ?? 0),
+      bases: members.map(({ speakers }) => speakers.find((speaker) => speaker.director === director)?.priority ?? 0),
     })),
     trackers: [...trackers.values()],
-    preempt: first !== undefined && inGroup(config, first).preempt,
+    preempt: first !== undefined && applySyncGroupSettings(config, first).preempt,
   };
 }
 
-function trackersCount({ config, report }: Context): void {
-  for (const contest of contestsOf(config)) {
-    const { runners, trackers, members } = contest;
-    const [top] = runners;
+function checkTrackerWeights({ config, report }: RuleContext): void {
+  for (const unit of listFailoverUnits(config)) {
+    const { runners, trackers, members } = unit;
+    const [preferred] = runners;
     // Of foreign speakers the priorities are not known; what groups cannot agree on is told elsewhere.
-    if (top === undefined || members.some(isForeign) || !agree(members)) continue;
+    if (preferred === undefined || members.some(hasOnlyUnmanagedPeers) || !haveSameDirectors(members)) continue;
     if (runners.length === 1) {
       for (const { what, steps } of trackers) {
-        report([...steps, 'weight'], `only ${top.director} takes part: the weight of ${what} never changes the order`, {
-          expected: 'a second director, or weight 0 (down means FAULT)',
-        });
+        report(
+          [...steps, 'weight'],
+          `only ${preferred.director} takes part: the weight of ${what} never changes the order`,
+          {
+            expected: 'a second director, or weight 0 (down means FAULT)',
+          },
+        );
       }
       continue;
     }
-    judge(contest, report);
+    checkElections(unit, report);
   }
 }
 
-function isForeign({ speakers, foreignPeers }: InstanceConfig): boolean {
+function hasOnlyUnmanagedPeers({ speakers, foreignPeers }: InstanceConfig): boolean {
   return speakers.length === 1 && foreignPeers.length > 0;
 }
 
-function agree(members: readonly InstanceConfig[]): boolean {
+function haveSameDirectors(members: readonly InstanceConfig[]): boolean {
   const orders = members.map(({ speakers }) => speakers.map(({ director }) => director));
   const sets = new Set(orders.map((order) => order.toSorted().join('\n')));
   return sets.size === 1 && new Set(orders.map(([first]) => first)).size === 1;
 }
 
 /** First the preferred director; then, as a warning, each that would follow it, with those before it gone. */
-function judge(contest: Contest, report: Context['report']): void {
-  const { runners, trackers } = contest;
-  const bonus = bonusOf(trackers);
-  const [top, ...others] = runners;
-  const duel = top === undefined ? undefined : duelOf(top, others, bonus);
-  const problems = duel === undefined ? [] : problemsOf(duel, contest);
+function checkElections(unit: FailoverUnit, report: RuleContext['report']): void {
+  const { runners, trackers } = unit;
+  const bonus = sumPositiveWeights(trackers);
+  const [preferred, ...others] = runners;
+  const election = preferred === undefined ? undefined : simulateElection(preferred, others, bonus);
+  const problems = election === undefined ? [] : findWeightProblems(election, unit);
   for (const { tracker, message, expected } of problems) report([...tracker.steps, 'weight'], message, { expected });
   if (problems.length > 0) return;
-  for (const [index, keeper] of others.entries()) {
-    const next = duelOf(keeper, others.slice(index + 1), bonus);
-    const [first] = next === undefined ? [] : problemsOf(next, contest);
+  for (const [index, master] of others.entries()) {
+    const next = simulateElection(master, others.slice(index + 1), bonus);
+    const [first] = next === undefined ? [] : findWeightProblems(next, unit);
     if (first === undefined) continue;
-    const gone = runners.slice(0, index + 1).map(({ director }) => director);
-    const message = `with ${gone.join(' and ')} gone, ${first.message}`;
+    const unavailable = runners.slice(0, index + 1).map(({ director }) => director);
+    const message = `with ${unavailable.join(' and ')} gone, ${first.message}`;
     report([...first.tracker.steps, 'weight'], message, { expected: first.expected, severity: 'warning' });
   }
 }
 
-interface Misfit {
+interface WeightProblem {
   readonly tracker: Tracker;
   readonly message: string;
   readonly expected: string;
@@ -109,40 +122,47 @@ interface Misfit {
 
 const FAULT_INSTEAD = '0 (down means FAULT)';
 
-function problemsOf(duel: Duel, { trackers, members, group, preempt }: Contest): Misfit[] {
-  const sums = new Sums(duel, bonusOf(trackers), group === null ? null : (members[duel.member]?.name ?? null));
+function findWeightProblems(election: Election, { trackers, members, group, preempt }: FailoverUnit): WeightProblem[] {
+  const formatter = new PriorityFormatter(
+    election,
+    sumPositiveWeights(trackers),
+    group === null ? null : (members[election.member]?.name ?? null),
+  );
   const [first] = trackers;
   if (first === undefined) return [];
-  if (isLevelled(duel, trackers)) {
+  if (isTiedByClamping(election, trackers)) {
     return [
-      { tracker: first, message: sums.level, expected: 'priorities that stay below 255 with all positive weights' },
+      { tracker: first, message: formatter.tie, expected: 'priorities that stay below 255 with all positive weights' },
     ];
   }
-  const most = trackers.reduce((sum, { weight }) => sum + Math.abs(weight), 0);
-  if (trackers.length > 1 && most <= duel.gap && Number.isFinite(duel.gap)) {
-    const message = `${sums.after(trackers)}, not below ${sums.rival}: no failure changes the order`;
-    return [{ tracker: first, message, expected: `weights of ±${duel.gap + 1} or more together, or ${FAULT_INSTEAD}` }];
+  const maxLoss = trackers.reduce((sum, { weight }) => sum + Math.abs(weight), 0);
+  if (trackers.length > 1 && maxLoss <= election.gap && Number.isFinite(election.gap)) {
+    const message = `${formatter.formatFailure(trackers)}, not below ${formatter.challenger}: no failure changes the order`;
+    return [
+      { tracker: first, message, expected: `weights of ±${election.gap + 1} or more together, or ${FAULT_INSTEAD}` },
+    ];
   }
-  return trackers.flatMap((tracker): Misfit[] => {
+  return trackers.flatMap((tracker): WeightProblem[] => {
     const others = trackers.filter((other) => other !== tracker);
-    const company = companyThatTurns(tracker, others, duel.gap);
-    if (company === undefined) {
-      const never = others.length === 0 ? 'the order never changes' : 'it never changes the order, whatever else fails';
-      const message = `${sums.after([tracker])}, not below ${sums.rival}: ${never}`;
-      return [{ tracker, message, expected: wayOut(duel) }];
+    const combination = findFailoverCombination(tracker, others, election.gap);
+    if (combination === undefined) {
+      const conclusion =
+        others.length === 0 ? 'the order never changes' : 'it never changes the order, whatever else fails';
+      const message = `${formatter.formatFailure([tracker])}, not below ${formatter.challenger}: ${conclusion}`;
+      return [{ tracker, message, expected: suggestFix(election) }];
     }
     if (preempt) return [];
-    const message = `${sums.after([...company, tracker])}, below ${sums.rival}, but \`preempt\` is false: a living MASTER stays`;
+    const message = `${formatter.formatFailure([...combination, tracker])}, below ${formatter.challenger}, but \`preempt\` is false: a living MASTER stays`;
     return [{ tracker, message, expected: `preempt: true, or weight ${FAULT_INSTEAD}` }];
   });
 }
 
 /** What would let one tracker turn the order alone. */
-function wayOut({ keeper, rival, member, gap }: Duel): string {
+function suggestFix({ keeper: master, rival, member, gap }: Election): string {
   if (Number.isFinite(gap)) return `a weight of at least ±${gap + 1}, or ${FAULT_INSTEAD}`;
-  return keeper.bases[member] === OWNER_PRIORITY ? 'a priority below 255' : `a higher priority of ${rival.director}`;
+  return master.bases[member] === OWNER_PRIORITY ? 'a priority below 255' : `a higher priority of ${rival.director}`;
 }
 
-export const ORDER_RULES: readonly Rule[] = [
-  { needs: ['directors', 'scripts', 'sync_groups'], followsNames: true, check: trackersCount },
+export const TRACKER_WEIGHT_RULES: readonly Rule[] = [
+  { needs: ['directors', 'scripts', 'sync_groups'], followsNames: true, check: checkTrackerWeights },
 ];

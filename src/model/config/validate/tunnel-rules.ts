@@ -1,8 +1,8 @@
 /** Tunnels: what one realserver can have beside each other. */
-import type { Context, Rule } from './rule.ts';
+import type { Rule, RuleContext } from './rule.ts';
 
 /** A realserver's GRE device takes packets with a checksum or packets without, and there is one for each address of its own. */
-function checksumsAgree({ config, report }: Context): void {
+function checkGreChecksums({ config, report }: RuleContext): void {
   const first = new Map<string, { readonly service: string; readonly checksum: boolean }>();
   for (const { name: service, mode, tunnel, realservers } of config.services) {
     if (mode !== 'tun' || tunnel.type !== 'gre') continue;
@@ -16,5 +16,5 @@ function checksumsAgree({ config, report }: Context): void {
 }
 
 export const TUNNEL_RULES: readonly Rule[] = [
-  { needs: ['realservers', 'groups'], followsNames: true, check: checksumsAgree },
+  { needs: ['realservers', 'groups'], followsNames: true, check: checkGreChecksums },
 ];

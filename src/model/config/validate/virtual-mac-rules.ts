@@ -1,10 +1,10 @@
 /** What a virtual MAC cannot go with. */
 
-import { virtualInterfaceOf } from '../virtual-mac.ts';
+import { getVirtualInterfaceName } from '../virtual-mac.ts';
 import type { InstanceConfig } from '../vrrp-instance.ts';
-import type { Context, Rule } from './rule.ts';
+import type { Rule, RuleContext } from './rule.ts';
 
-function virtualMacsFit({ config, report }: Context): void {
+function checkVirtualMacSettings({ config, report }: RuleContext): void {
   for (const instance of config.instances.filter(({ virtualMac }) => virtualMac.enabled)) {
     const { name, virtualMac, transport, garp, speakers } = instance;
     const at = ['vrrp', name];
@@ -18,14 +18,14 @@ function virtualMacsFit({ config, report }: Context): void {
         'without a refresh, and with adverts from the base interface, switches forget where the virtual MAC is and flood what is sent to it';
       report([...at, 'garp', 'refresh'], message, { severity: 'warning', expected: 'refresh: 60s' });
     }
-    if (speakers.some((speaker) => speaker.interface === 'lo')) {
+    if (speakers.some((router) => router.interface === 'lo')) {
       report([...at, 'virtual_mac'], 'the loopback interface has no MAC', { expected: 'another `interface`' });
     }
   }
 }
 
 /** Its own address would be answered for by both interfaces, each with its MAC. */
-function ownersHaveNone({ config, report }: Context): void {
+function checkAddressOwners({ config, report }: RuleContext): void {
   const dips = new Set(config.directors.flatMap((director) => director.dips.map(({ address }) => address)));
   for (const { name, virtualMac, vips, extraVips } of config.instances) {
     const owned = [...vips, ...extraVips].find(({ address }) => dips.has(address));
@@ -37,40 +37,40 @@ function ownersHaveNone({ config, report }: Context): void {
 }
 
 /** The interface is named after VRID and family alone, so that nothing else moves it. */
-function interfacesDiffer({ config, report }: Context): void {
-  const told = new Set<string>();
+function checkInterfaceNameConflicts({ config, report }: RuleContext): void {
+  const reported = new Set<string>();
   for (const { name: director } of config.directors) {
     const seen = new Map<string, InstanceConfig>();
     for (const instance of config.instances) {
       const { name, family, vrid, virtualMac, speakers } = instance;
-      const speaker = speakers.find((one) => one.director === director);
-      if (!virtualMac.enabled || speaker === undefined) continue;
-      const made = virtualInterfaceOf(family, vrid);
-      const other = seen.get(made);
+      const router = speakers.find((speaker) => speaker.director === director);
+      if (!virtualMac.enabled || router === undefined) continue;
+      const interfaceName = getVirtualInterfaceName(family, vrid);
+      const other = seen.get(interfaceName);
       // on one interface the VRID itself is refused already
-      if (other !== undefined && speakerOf(other, director) !== speaker.interface && !told.has(name)) {
-        const message = `with a virtual MAC it would need the interface ${made} on ${director}, as instance ${other.name} does`;
+      if (other !== undefined && getRouterInterface(other, director) !== router.interface && !reported.has(name)) {
+        const message = `with a virtual MAC it would need the interface ${interfaceName} on ${director}, as instance ${other.name} does`;
         report(['vrrp', name, 'vrid'], message, { expected: 'another number from 1 to 255' });
-        told.add(name);
+        reported.add(name);
       }
-      seen.set(made, other ?? instance);
+      seen.set(interfaceName, other ?? instance);
     }
   }
 }
 
-function speakerOf({ speakers }: InstanceConfig, director: string): string | undefined {
-  return speakers.find((one) => one.director === director)?.interface;
+function getRouterInterface({ speakers }: InstanceConfig, director: string): string | undefined {
+  return speakers.find((speaker) => speaker.director === director)?.interface;
 }
 
-function noneIsTracked({ config, report }: Context): void {
-  const made = new Set(
+function checkTrackedVirtualInterfaces({ config, report }: RuleContext): void {
+  const virtualInterfaces = new Set(
     config.instances.flatMap(({ virtualMac, family, vrid }) =>
-      virtualMac.enabled ? [virtualInterfaceOf(family, vrid)] : [],
+      virtualMac.enabled ? [getVirtualInterfaceName(family, vrid)] : [],
     ),
   );
   for (const { name, track } of config.instances) {
     for (const [index, tracked] of track.interfaces.entries()) {
-      if (!made.has(tracked.name)) continue;
+      if (!virtualInterfaces.has(tracked.name)) continue;
       const message = `${tracked.name} is made for a virtual MAC, and up on the MASTER only`;
       report(['vrrp', name, 'track', 'interfaces', index], message, { expected: 'an interface of the host itself' });
     }
@@ -78,8 +78,8 @@ function noneIsTracked({ config, report }: Context): void {
 }
 
 export const VIRTUAL_MAC_RULES: readonly Rule[] = [
-  { needs: [], check: virtualMacsFit },
-  { needs: ['directors'], followsNames: true, check: ownersHaveNone },
-  { needs: ['directors'], followsNames: true, check: interfacesDiffer },
-  { needs: [], check: noneIsTracked },
+  { needs: [], check: checkVirtualMacSettings },
+  { needs: ['directors'], followsNames: true, check: checkAddressOwners },
+  { needs: ['directors'], followsNames: true, check: checkInterfaceNameConflicts },
+  { needs: [], check: checkTrackedVirtualInterfaces },
 ];

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  afterProbe,
-  allOf,
-  firstStanding,
+  type CheckState,
+  combineStatuses,
+  createCheckState,
+  type HealthStatus,
   type ProbeResult,
-  type Standing,
-  type Verdict,
+  updateCheckState,
 } from '../../../../src/agent/checks/health/check-state.ts';
 import type { CheckTiming } from '../../../../src/model/config/virtual-service.ts';
 
@@ -20,21 +20,21 @@ const TIMING: CheckTiming = {
 };
 
 /** Runs results one after another, each taking `tookMs`, when the standing says that they are due. `+` passes, `-` fails. */
-function play(start: Verdict, results: string, timing: CheckTiming = TIMING, tookMs = 10): Standing[] {
-  let standing = firstStanding(start, timing, 0, 0);
+function play(start: HealthStatus, results: string, timing: CheckTiming = TIMING, tookMs = 10): CheckState[] {
+  let state = createCheckState(start, timing, 0, 0);
   return [...results].map((sign) => {
-    const startedMs = standing.nextMs;
+    const startedMs = state.nextMs;
     const result =
       sign === '+' ? ({ ok: true, latencyMs: 1 } as const) : ({ ok: false, latencyMs: 1, error: 'no' } as const);
-    standing = afterProbe(standing, timing, result, startedMs, startedMs + tookMs);
-    return standing;
+    state = updateCheckState(state, timing, result, startedMs, startedMs + tookMs);
+    return state;
   });
 }
 
-const letters = (standings: Standing[]): string => standings.map(({ verdict }) => verdict[0]).join('');
+const letters = (states: CheckState[]): string => states.map(({ verdict }) => verdict[0]).join('');
 
 describe('a verdict', () => {
-  it.each<[string, Verdict, string, string, Partial<CheckTiming>?]>([
+  it.each<[string, HealthStatus, string, string, Partial<CheckTiming>?]>([
     ['the first success decides', 'unknown', '+', 'u'],
     ['the first failure decides', 'unknown', '-', 'd'],
     ['up needs 1 + retries failures in a row', 'up', '---', 'uud'],
@@ -51,14 +51,14 @@ describe('a verdict', () => {
 
   it('is down within interval + (1 + retries) × timeout + retries × retry delay when the target hangs', () => {
     const [first] = play('up', '+');
-    let standing = first!;
+    let state = first!;
     const diedMs = 1;
-    while (standing.verdict === 'up') {
-      const startedMs = standing.nextMs;
+    while (state.verdict === 'up') {
+      const startedMs = state.nextMs;
       const endedMs = startedMs + TIMING.timeoutMs;
-      standing = afterProbe(standing, TIMING, { ok: false, latencyMs: 2_000, error: 'x' }, startedMs, endedMs);
+      state = updateCheckState(state, TIMING, { ok: false, latencyMs: 2_000, error: 'x' }, startedMs, endedMs);
     }
-    expect(standing.sinceMs - diedMs).toBeLessThanOrEqual(5_000 + 3 * 2_000 + 2 * 1_000);
+    expect(state.sinceMs - diedMs).toBeLessThanOrEqual(5_000 + 3 * 2_000 + 2 * 1_000);
   });
 
   it('retries a failure early, and believes a recovery at the pace of the interval', () => {
@@ -80,19 +80,22 @@ describe('a verdict', () => {
   });
 
   it('keeps the weight that the last success wanted, whatever fails meanwhile', () => {
-    const next = (standing: Standing, result: ProbeResult) => afterProbe(standing, TIMING, result, 0, 0);
+    const next = (state: CheckState, result: ProbeResult) => updateCheckState(state, TIMING, result, 0, 0);
     const failed = { ok: false, latencyMs: 1, error: 'no' } as const;
-    const first = firstStanding('up', TIMING, 0, 0);
+    const first = createCheckState('up', TIMING, 0, 0);
     const weighed = next(first, { ok: true, latencyMs: 1, weight: 7 });
     expect([first.weight, weighed.weight, next(weighed, failed).weight]).toEqual([null, 7, 7]);
-    expect(next(weighed, { ok: true, latencyMs: 1, weight: 0 })).toMatchObject({ verdict: 'up', weight: 0 });
+    expect(next(weighed, { ok: true, latencyMs: 1, weight: 0 })).toMatchObject({
+      verdict: 'up',
+      weight: 0,
+    });
     expect(next(weighed, { ok: true, latencyMs: 1 }).weight).toBeNull();
   });
 
   it('starts after a random part of the warmup', () => {
     fc.assert(
       fc.property(fc.double({ min: 0, max: 0.999, noNaN: true }), (random) => {
-        const { nextMs } = firstStanding('unknown', TIMING, 100, random);
+        const { nextMs } = createCheckState('unknown', TIMING, 100, random);
         expect(nextMs).toBeGreaterThanOrEqual(100);
         expect(nextMs).toBeLessThan(5_100);
       }),
@@ -110,7 +113,7 @@ describe('a verdict', () => {
     });
     fc.assert(
       fc.property(timing, fc.array(fc.constantFrom('+', '-'), { maxLength: 60 }), (given, results) => {
-        const verdicts: Verdict[] = ['up', ...play('up', results.join(''), given).map(({ verdict }) => verdict)];
+        const verdicts: HealthStatus[] = ['up', ...play('up', results.join(''), given).map(({ verdict }) => verdict)];
         for (const [index, verdict] of verdicts.entries()) {
           if (verdict === (verdicts[index - 1] ?? 'up')) continue;
           const row = verdict === 'down' ? '-'.repeat(1 + given.retries) : '+'.repeat(given.rise);
@@ -121,9 +124,9 @@ describe('a verdict', () => {
   });
 });
 
-it.each<[Verdict[], Verdict]>([
+it.each<[HealthStatus[], HealthStatus]>([
   [[], 'up'],
   [['up', 'up'], 'up'],
   [['up', 'unknown'], 'unknown'],
   [['unknown', 'down', 'up'], 'down'],
-])('all of %j are %s', (verdicts, verdict) => expect(allOf(verdicts)).toBe(verdict));
+])('all of %j are %s', (verdicts, verdict) => expect(combineStatuses(verdicts)).toBe(verdict));

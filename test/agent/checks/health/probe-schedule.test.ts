@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Schedule } from '../../../../src/agent/checks/health/probe-schedule.ts';
+import { ProbeSchedule } from '../../../../src/agent/checks/health/probe-schedule.ts';
 
 /** The same by a list that is sorted anew each time. */
 class SlowSchedule {
@@ -17,7 +17,7 @@ it('gives what is due in order of time, as a sorted list would', () => {
   const op = fc.constantFrom('set', 'delete', 'take');
   fc.assert(
     fc.property(fc.array(fc.tuple(op, key, atMs), { maxLength: 300 }), (steps) => {
-      const schedule = new Schedule();
+      const schedule = new ProbeSchedule();
       const slow = new SlowSchedule();
       for (const [what, name, ms] of steps) {
         if (what === 'set') {
@@ -33,7 +33,7 @@ it('gives what is due in order of time, as a sorted list would', () => {
   );
 });
 
-function takeBoth(schedule: Schedule, slow: SlowSchedule, nowMs: number): void {
+function takeBoth(schedule: ProbeSchedule, slow: SlowSchedule, nowMs: number): void {
   const due = slow.first?.[1];
   const taken = schedule.take(nowMs);
   if (due === undefined || due > nowMs) {
@@ -46,7 +46,7 @@ function takeBoth(schedule: Schedule, slow: SlowSchedule, nowMs: number): void {
 }
 
 it('does not grow with a key that is moved again and again', () => {
-  const schedule = new Schedule();
+  const schedule = new ProbeSchedule();
   for (let index = 0; index < 200_000; index++) schedule.set('one', 1_000_000 - (index % 1_000));
   schedule.set('two', 5);
   expect(schedule.take(5)).toBe('two');

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Quorum, quorumAfter } from '../../../../src/agent/checks/health/quorum.ts';
+import { type Quorum, updateQuorum } from '../../../../src/agent/checks/health/quorum.ts';
 
 describe('quorum', () => {
   const RULES = { weight: 3, hysteresis: 1 };
@@ -23,10 +23,10 @@ describe('quorum', () => {
     [1, 1, 'up', 'up'],
     [0, 1, 'up', 'down'],
   ])('with %i alive and %i undecided, %s becomes %s', (alive, undecided, before, after) => {
-    expect(quorumAfter(before, { alive, undecided }, RULES)).toBe(after);
+    expect(updateQuorum(before, { alive, undecided }, RULES)).toBe(after);
   });
 
   it('is lost with the last realserver, whatever the hysteresis', () => {
-    expect(quorumAfter('up', { alive: 0, undecided: 0 }, { weight: 1, hysteresis: 5 })).toBe('down');
+    expect(updateQuorum('up', { alive: 0, undecided: 0 }, { weight: 1, hysteresis: 5 })).toBe('down');
   });
 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import {
-  afterLook,
-  isHeld,
-  type Member,
+  createServiceHealth,
+  isKeptByFailOpen,
+  type ServiceMember,
   type ServiceRules,
-  startingStanding,
+  updateServiceHealth,
 } from '../../../../src/agent/checks/health/service-health.ts';
 
 const RULES: ServiceRules = {
@@ -14,35 +14,43 @@ const RULES: ServiceRules = {
   hasSorry: false,
 };
 
-const member = (name: string, verdict: 'up' | 'down', isMeant = false): Member => {
-  return { name, verdict, isMeant, isPresumed: false, sinceMs: 100, weight: 1, error: verdict === 'down' ? 'x' : null };
+const member = (name: string, verdict: 'up' | 'down', isMeant = false): ServiceMember => {
+  return {
+    name,
+    verdict,
+    isDeliberate: isMeant,
+    isPresumed: false,
+    sinceMs: 100,
+    weight: 1,
+    error: verdict === 'down' ? 'x' : null,
+  };
 };
 
 const NAMES = ['a', 'b', 'c'];
 
-function looks(...looked: readonly (readonly Member[])[]) {
-  let standing = startingStanding(0);
-  for (const [index, members] of looked.entries())
-    standing = afterLook(standing, RULES, members, 'unknown', 100 * index);
-  return standing;
+function applyUpdates(...updates: readonly (readonly ServiceMember[])[]) {
+  let health = createServiceHealth(0);
+  for (const [index, members] of updates.entries())
+    health = updateServiceHealth(health, RULES, members, 'unknown', 100 * index);
+  return health;
 }
 
 describe('a service of which all realservers fail at once', () => {
   const up = NAMES.map((name) => member(name, 'up'));
 
   it('goes on serving them', () => {
-    const standing = looks(up, NAMES.map((name) => member(name, 'down'))); // biome-ignore format: one look beside the other
-    expect([NAMES.filter((name) => isHeld(standing, name)), standing.quorum]).toEqual([NAMES, 'up']);
+    const health = applyUpdates(up, NAMES.map((name) => member(name, 'down'))); // biome-ignore format: one look beside the other
+    expect([NAMES.filter((name) => isKeptByFailOpen(health, name)), health.quorum]).toEqual([NAMES, 'up']);
   });
 
   it('gives them up when that is meant, as by the file of a check', () => {
-    const standing = looks(up, NAMES.map((name) => member(name, 'down', true))); // biome-ignore format: one look beside the other
-    expect([NAMES.filter((name) => isHeld(standing, name)), standing.quorum]).toEqual([[], 'down']);
+    const health = applyUpdates(up, NAMES.map((name) => member(name, 'down', true))); // biome-ignore format: one look beside the other
+    expect([NAMES.filter((name) => isKeptByFailOpen(health, name)), health.quorum]).toEqual([[], 'down']);
   });
 
   it('gives up those for which it is meant while it goes on for others', () => {
     const down = NAMES.map((name) => member(name, 'down'));
-    const standing = looks(up, down, [member('a', 'down', true), ...down.slice(1)]);
-    expect(NAMES.filter((name) => isHeld(standing, name))).toEqual(['b', 'c']);
+    const health = applyUpdates(up, down, [member('a', 'down', true), ...down.slice(1)]);
+    expect(NAMES.filter((name) => isKeptByFailOpen(health, name))).toEqual(['b', 'c']);
   });
 });

@@ -1,26 +1,26 @@
 import { expect, it } from 'vitest';
-import { inTurn } from '../../../../src/agent/checks/probes/endpoint-mutex.ts';
+import { withEndpointLock } from '../../../../src/agent/checks/probes/endpoint-mutex.ts';
 
 it('begins the next between the same ends when the one before is over, however that ended', async () => {
-  const begun: string[] = [];
+  const started: string[] = [];
   const ends = new Map<string, (error?: Error) => void>();
-  const talk = (name: string) => () =>
+  const task = (name: string) => () =>
     new Promise<string>((resolve, reject) => {
-      begun.push(name);
+      started.push(name);
       ends.set(name, (error) => (error === undefined ? resolve(name) : reject(error)));
     });
   const all = [
-    inTurn('a', talk('one')),
-    inTurn('a', talk('two')),
-    inTurn('b', talk('other')),
-    inTurn('a', talk('three')),
+    withEndpointLock('a', task('one')),
+    withEndpointLock('a', task('two')),
+    withEndpointLock('b', task('other')),
+    withEndpointLock('a', task('three')),
   ];
-  expect(begun).toEqual(['one', 'other']);
+  expect(started).toEqual(['one', 'other']);
   ends.get('one')?.(new Error('broken'));
   await expect(all[0]).rejects.toThrow('broken');
-  await expect.poll(() => begun).toEqual(['one', 'other', 'two']);
+  await expect.poll(() => started).toEqual(['one', 'other', 'two']);
   ends.get('two')?.();
-  await expect.poll(() => begun).toEqual(['one', 'other', 'two', 'three']);
+  await expect.poll(() => started).toEqual(['one', 'other', 'two', 'three']);
   for (const end of ends.values()) end();
   expect(await Promise.all(all.slice(1))).toEqual(['two', 'other', 'three']);
 });

@@ -132,7 +132,7 @@ describe('a response', () => {
             bytes(`HTTP/1.1 ${status} R\r\n${lines.join('')}${framing}\r\n\r\n`),
             ...(isChunked ? chunks : [whole]),
           ]);
-          const edges = [...at.map((one) => Math.min(one, text.length)), 0, text.length].sort((a, b) => a - b);
+          const edges = [...at.map((item) => Math.min(item, text.length)), 0, text.length].sort((a, b) => a - b);
           const seen = read(edges.slice(1).map((edge, index) => text.subarray(edges[index], edge)));
           expect(seen).toMatchObject({
             head: { status },

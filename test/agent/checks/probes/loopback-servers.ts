@@ -1,21 +1,21 @@
 /** TCP servers of tests on loopback, and all of their connections, closed together. */
 import { createServer, type Server, type Socket } from 'node:net';
 
-export class Servers {
+export class LoopbackServers {
   readonly sockets = new Set<Socket>();
   readonly #servers: Server[] = [];
 
   /** @returns its port */
   async serve(onConnection: (socket: Socket) => void): Promise<number> {
     const server = createServer({ allowHalfOpen: true }, (socket) => {
-      this.keep(socket);
+      this.track(socket);
       onConnection(socket);
     });
     return this.listen(server);
   }
 
   /** A connection that goes with the others. */
-  keep(socket: Socket): void {
+  track(socket: Socket): void {
     this.sockets.add(socket);
     socket.on('error', () => {});
     socket.on('close', () => this.sockets.delete(socket));

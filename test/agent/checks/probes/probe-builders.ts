@@ -1,10 +1,10 @@
 /** Checks and probes for tests: what a case does not name is the default. */
 
 import type { ProbeSpec } from '../../../../src/agent/checks/health/probe-plan.ts';
-import { type Probe, probeMaker } from '../../../../src/agent/checks/probes/probe-factory.ts';
+import { createProbeFactory, type Probe } from '../../../../src/agent/checks/probes/probe-factory.ts';
 import type { CheckConfig, CheckTiming, HttpExpectation } from '../../../../src/model/config/virtual-service.ts';
-import { FakePeerSockets } from '../../kernel/fakes/fake-probe-sockets.ts';
-import { FakeStreams } from '../../kernel/fakes/fake-tcp-connector.ts';
+import { FakeProbeSockets } from '../../kernel/fakes/fake-probe-sockets.ts';
+import { FakeTcpConnector } from '../../kernel/fakes/fake-tcp-connector.ts';
 
 export const TIMING: CheckTiming = {
   intervalMs: 5_000,
@@ -28,7 +28,7 @@ const EXPECTATION: HttpExpectation = {
   body: null,
 };
 
-export function checkOf(
+export function buildCheck(
   check: { kind: CheckConfig['kind']; readonly [option: string]: unknown },
   timing: Partial<CheckTiming> = {},
 ): CheckConfig {
@@ -37,13 +37,13 @@ export function checkOf(
   return { ...expectation, ...tls, ...check, timing: { ...TIMING, ...timing }, target: TARGET } as CheckConfig;
 }
 
-export function specOf(check: CheckConfig, port: number, address = '127.0.0.1'): ProbeSpec {
+export function buildSpec(check: CheckConfig, port: number, address = '127.0.0.1'): ProbeSpec {
   return { key: 'k', check, address, port, timing: check.timing };
 }
 
 /** Where neither datagrams nor scripts matter. */
-export const probeOf: (spec: ProbeSpec) => Probe = probeMaker({
-  streams: new FakeStreams(),
-  sockets: new FakePeerSockets(),
+export const createTestProbe: (spec: ProbeSpec) => Probe = createProbeFactory({
+  streams: new FakeTcpConnector(),
+  sockets: new FakeProbeSockets(),
   runScript: () => Promise.resolve({ exitCode: null, problem: 'there are no scripts here' }),
 });

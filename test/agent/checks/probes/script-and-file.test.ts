@@ -3,23 +3,23 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { probeMaker } from '../../../../src/agent/checks/probes/probe-factory.ts';
-import type { RunScript, ScriptEnd } from '../../../../src/agent/checks/probes/script.ts';
+import { createProbeFactory } from '../../../../src/agent/checks/probes/probe-factory.ts';
+import type { RunScript, ScriptOutcome } from '../../../../src/agent/checks/probes/script.ts';
 import type { CheckConfig } from '../../../../src/model/config/virtual-service.ts';
-import { FakePeerSockets } from '../../kernel/fakes/fake-probe-sockets.ts';
-import { FakeStreams } from '../../kernel/fakes/fake-tcp-connector.ts';
-import { checkOf, specOf } from './probe-builders.ts';
+import { FakeProbeSockets } from '../../kernel/fakes/fake-probe-sockets.ts';
+import { FakeTcpConnector } from '../../kernel/fakes/fake-tcp-connector.ts';
+import { buildCheck, buildSpec } from './probe-builders.ts';
 
-const ask = (check: CheckConfig, runScript: RunScript) =>
-  probeMaker({ sockets: new FakePeerSockets(), streams: new FakeStreams(), runScript })(specOf(check, 0, '192.0.2.21'))(
-    new AbortController().signal,
-  );
+const runProbe = (check: CheckConfig, runScript: RunScript) =>
+  createProbeFactory({ sockets: new FakeProbeSockets(), streams: new FakeTcpConnector(), runScript })(
+    buildSpec(check, 0, '192.0.2.21'),
+  )(new AbortController().signal);
 
 describe('script', () => {
   const check = (setsWeight: boolean) =>
-    checkOf({ kind: 'script', run: ['/bin/check', '-v'], user: 'nobody', setsWeight });
+    buildCheck({ kind: 'script', run: ['/bin/check', '-v'], user: 'nobody', setsWeight });
   const ended = (exitCode: number | null): RunScript => {
-    const end: ScriptEnd = { exitCode, problem: exitCode === 0 ? undefined : `/bin/check ended with ${exitCode}` };
+    const end: ScriptOutcome = { exitCode, problem: exitCode === 0 ? undefined : `/bin/check ended with ${exitCode}` };
     return () => Promise.resolve(end);
   };
 
@@ -36,16 +36,16 @@ describe('script', () => {
     [255, true, { ok: true, weight: 253 }],
     [null, true, { ok: false }],
   ])('that ends with %j, its weight counting: %j, is %j', async (exitCode, setsWeight, result) => {
-    expect(await ask(check(setsWeight), ended(exitCode))).toMatchObject(result);
+    expect(await runProbe(check(setsWeight), ended(exitCode))).toMatchObject(result);
   });
 
   it('wants no weight with 0', async () => {
-    expect(await ask(check(true), ended(0))).not.toHaveProperty('weight');
+    expect(await runProbe(check(true), ended(0))).not.toHaveProperty('weight');
   });
 
   it('is run as its user, with its timeout, and told whom it is about', async () => {
     const seen: unknown[] = [];
-    await ask(check(false), (script) => {
+    await runProbe(check(false), (script) => {
       seen.push(script);
       return Promise.resolve({ exitCode: 0, problem: undefined });
     });
@@ -59,20 +59,21 @@ describe('file', () => {
   const folder = mkdtempSync(join(tmpdir(), 'file-check-'));
   afterAll(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'up');
-  const look = (one: string) => ask(checkOf({ kind: 'file', path: one }), () => Promise.reject(new Error('not asked')));
+  const probeFile = (item: string) =>
+    runProbe(buildCheck({ kind: 'file', path: item }), () => Promise.reject(new Error('not asked')));
 
   it('is up while it is there', async () => {
-    expect(await look(path)).toMatchObject({ ok: false, error: `${path} is not there` });
+    expect(await probeFile(path)).toMatchObject({ ok: false, error: `${path} is not there` });
     writeFileSync(path, '');
-    expect(await look(path)).toMatchObject({ ok: true });
+    expect(await probeFile(path)).toMatchObject({ ok: true });
     rmSync(path);
-    expect(await look(path)).toMatchObject({ ok: false });
+    expect(await probeFile(path)).toMatchObject({ ok: false });
   });
 
   it('is down where it cannot be looked at', async () => {
-    expect(await look(`${folder}/none/up`)).toMatchObject({ ok: false, error: `${folder}/none/up is not there` });
+    expect(await probeFile(`${folder}/none/up`)).toMatchObject({ ok: false, error: `${folder}/none/up is not there` });
     const long = `${folder}/${'x'.repeat(300)}`;
-    expect(await look(long)).toMatchObject({
+    expect(await probeFile(long)).toMatchObject({
       ok: false,
       error: expect.stringMatching(/ cannot be looked at: ENAMETOO/),
     });
@@ -80,7 +81,7 @@ describe('file', () => {
 
   it('is looked at by many at once', async () => {
     writeFileSync(path, '');
-    const results = await Promise.all(Array.from({ length: 50 }, () => look(path)));
+    const results = await Promise.all(Array.from({ length: 50 }, () => probeFile(path)));
     expect(results.every(({ ok }) => ok)).toBe(true);
   });
 });

@@ -1,19 +1,19 @@
 import type { Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { ReplyReader } from '../../../../src/agent/checks/probes/smtp-reply.ts';
-import { Servers } from './loopback-servers.ts';
-import { checkOf, probeOf, specOf } from './probe-builders.ts';
+import { LoopbackServers } from './loopback-servers.ts';
+import { buildCheck, buildSpec, createTestProbe } from './probe-builders.ts';
 
-const servers = new Servers();
+const servers = new LoopbackServers();
 afterEach(() => servers.close());
 
-const ask = (port: number) =>
-  probeOf(specOf(checkOf({ kind: 'smtp', helo: 'lb.example' }, { timeoutMs: 200 }), port))(
+const runProbe = (port: number) =>
+  createTestProbe(buildSpec(buildCheck({ kind: 'smtp', helo: 'lb.example' }, { timeoutMs: 200 }), port))(
     new AbortController().signal,
   );
 
 /** Says these lines, each after the next line of the client; what comes after them is the end of the connection. */
-function saying(greeting: string, ...replies: string[]) {
+function replying(greeting: string, ...replies: string[]) {
   return (socket: Socket): void => {
     socket.write(greeting);
     socket.on('data', () => {
@@ -28,42 +28,46 @@ const READY = '220 mail ESMTP\r\n';
 
 describe('smtp', () => {
   it.each<[string, (socket: Socket) => void]>([
-    ['in single lines', saying(READY, '250 hello\r\n', '221 bye\r\n')],
-    ['in many lines', saying('220-mail\r\n220-no spam\r\n220 here\r\n', '250-mail\r\n250 SIZE\r\n', '221 bye\r\n')],
-    ['without a text', saying('220\r\n', '250\r\n', '221\r\n')],
-    ['to all but QUIT, and closes then', saying(READY, '250 hello\r\n')],
+    ['in single lines', replying(READY, '250 hello\r\n', '221 bye\r\n')],
+    ['in many lines', replying('220-mail\r\n220-no spam\r\n220 here\r\n', '250-mail\r\n250 SIZE\r\n', '221 bye\r\n')],
+    ['without a text', replying('220\r\n', '250\r\n', '221\r\n')],
+    ['to all but QUIT, and closes then', replying(READY, '250 hello\r\n')],
   ])('passes a server that answers %s', async (_title, behave) => {
-    expect(await ask(await servers.serve(behave))).toMatchObject({ ok: true });
+    expect(await runProbe(await servers.serve(behave))).toMatchObject({ ok: true });
   });
 
   it('says HELO with the name of the check, and QUIT, each when it may', async () => {
-    const heard: string[] = [];
+    const received: string[] = [];
     const port = await servers.serve((socket) => {
-      socket.on('data', (data) => heard.push(data.toString()));
-      saying(READY, '250 hello\r\n', '221 bye\r\n')(socket);
+      socket.on('data', (data) => received.push(data.toString()));
+      replying(READY, '250 hello\r\n', '221 bye\r\n')(socket);
     });
-    expect(await ask(port)).toMatchObject({ ok: true });
-    expect(heard).toEqual(['HELO lb.example\r\n', 'QUIT\r\n']);
+    expect(await runProbe(port)).toMatchObject({ ok: true });
+    expect(received).toEqual(['HELO lb.example\r\n', 'QUIT\r\n']);
   });
 
   it.each<[string, (socket: Socket) => void, RegExp]>([
     ['accepts and says nothing', () => {}, /did not answer within 200 ms \(.* accepted, but no greeting came\)$/],
-    ['is busy', saying('421 4.3.2 too many connections\r\n'), /answered 421 4\.3\.2 too many connections as its greet/],
-    ['takes no mail', saying('554 go away\r\n'), /answered 554 go away as its greeting$/],
-    ['does not like the name', saying(READY, '550 who?\r\n'), /answered 550 who\? to HELO$/],
-    ['does not like QUIT', saying(READY, '250 hello\r\n', '500 what?\r\n'), /answered 500 what\? to QUIT$/],
+    [
+      'is busy',
+      replying('421 4.3.2 too many connections\r\n'),
+      /answered 421 4\.3\.2 too many connections as its greet/,
+    ],
+    ['takes no mail', replying('554 go away\r\n'), /answered 554 go away as its greeting$/],
+    ['does not like the name', replying(READY, '550 who?\r\n'), /answered 550 who\? to HELO$/],
+    ['does not like QUIT', replying(READY, '250 hello\r\n', '500 what?\r\n'), /answered 500 what\? to QUIT$/],
     ['says nothing to HELO', (socket) => socket.write(READY), /did not answer within 200 ms \(after HELO\)$/],
     ['stops in the greeting', (socket) => socket.write('220-mail\r\n22'), /did not answer within 200 ms/],
     ['answers after the timeout', late, /did not answer within 200 ms/],
     ['closes without a word', (socket) => socket.end(), /closed the connection \(the connection was accepted/],
-    ['closes in the middle', saying(READY), /closed the connection \(after HELO\)$/],
+    ['closes in the middle', replying(READY), /closed the connection \(after HELO\)$/],
     ['closes in its greeting', (socket) => socket.end('220-mail\r\n22'), /closed the connection \(the connection/],
     ['resets', (socket) => socket.resetAndDestroy(), /reset the connection|closed the connection/],
     ['speaks SSH', (socket) => socket.write('SSH-2.0-OpenSSH_9.2\r\n'), /does not speak SMTP \(/],
     ['greets without an end', (socket) => socket.write('220-mail\r\n'.repeat(1_000)), /more than 8192 bytes \(/],
   ])('fails a server that %s', async (_title, behave, error) => {
     const port = await servers.serve(behave);
-    const result = await ask(port);
+    const result = await runProbe(port);
     expect(result).toMatchObject({ ok: false, error: expect.stringMatching(error) });
     expect(result).toMatchObject({ error: expect.stringMatching(new RegExp(`^127\\.0\\.0\\.1:${port} `)) });
   });
@@ -73,7 +77,7 @@ describe('smtp', () => {
   }
 
   it('leaves no connection behind', async () => {
-    await ask(await servers.serve(() => {}));
+    await runProbe(await servers.serve(() => {}));
     await expect.poll(() => servers.sockets.size).toBe(0);
   });
 });

@@ -7,16 +7,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { probeMaker } from '../../../../src/agent/checks/probes/probe-factory.ts';
+import { createProbeFactory } from '../../../../src/agent/checks/probes/probe-factory.ts';
 import type { Address } from '../../../../src/model/address.ts';
 import type { CheckConfig } from '../../../../src/model/config/virtual-service.ts';
-import { FakePeerSockets } from '../../kernel/fakes/fake-probe-sockets.ts';
-import { FakeStreams } from '../../kernel/fakes/fake-tcp-connector.ts';
-import { Servers } from './loopback-servers.ts';
-import { checkOf, probeOf, specOf } from './probe-builders.ts';
+import { FakeProbeSockets } from '../../kernel/fakes/fake-probe-sockets.ts';
+import { FakeTcpConnector } from '../../kernel/fakes/fake-tcp-connector.ts';
+import { LoopbackServers } from './loopback-servers.ts';
+import { buildCheck, buildSpec, createTestProbe } from './probe-builders.ts';
 
 /** Servers that fail in the ways that real ones do. */
-const servers = new Servers();
+const servers = new LoopbackServers();
 const { sockets } = servers;
 afterEach(() => servers.close());
 
@@ -27,14 +27,15 @@ function answering(bytes: string | Buffer, after: (socket: Socket) => void = (so
   };
 }
 
-const ask = (check: CheckConfig, port: number) => probeOf(specOf(check, port))(new AbortController().signal);
+const runProbe = (check: CheckConfig, port: number) =>
+  createTestProbe(buildSpec(check, port))(new AbortController().signal);
 const OK = 'HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nweb1\n';
 
 describe('tcp', () => {
   it('passes where somebody accepts, and leaves no connection there', async () => {
     const closed = Promise.withResolvers<void>();
     const port = await servers.serve((socket) => socket.on('close', () => closed.resolve()));
-    expect(await ask(checkOf({ kind: 'tcp' }), port)).toMatchObject({ ok: true });
+    expect(await runProbe(buildCheck({ kind: 'tcp' }), port)).toMatchObject({ ok: true });
     await closed.promise;
     expect(sockets.size).toBe(0);
   });
@@ -42,7 +43,7 @@ describe('tcp', () => {
   it('says that the connection was refused', async () => {
     const port = await servers.serve(() => {});
     await servers.close();
-    expect(await ask(checkOf({ kind: 'tcp' }), port)).toMatchObject({
+    expect(await runProbe(buildCheck({ kind: 'tcp' }), port)).toMatchObject({
       ok: false,
       error: `127.0.0.1:${port} refused the connection`,
     });
@@ -60,7 +61,7 @@ describe('tcp', () => {
       const port = Number(String(line));
       for (let index = 0; index < 4; index++) sockets.add(connect(port, '127.0.0.1').on('error', () => {}));
       await expect
-        .poll(() => ask(checkOf({ kind: 'tcp' }, { timeoutMs: 100 }), port))
+        .poll(() => runProbe(buildCheck({ kind: 'tcp' }, { timeoutMs: 100 }), port))
         .toMatchObject({ ok: false, error: `127.0.0.1:${port} did not answer within 100 ms (while connecting)` });
     } finally {
       child.kill('SIGKILL');
@@ -69,7 +70,9 @@ describe('tcp', () => {
 
   it('ends at once when it is aborted', async () => {
     const aborter = new AbortController();
-    const pending = probeOf(specOf(checkOf({ kind: 'http' }), await servers.serve(() => {})))(aborter.signal);
+    const pending = createTestProbe(buildSpec(buildCheck({ kind: 'http' }), await servers.serve(() => {})))(
+      aborter.signal,
+    );
     aborter.abort();
     expect(await pending).toMatchObject({ ok: false, error: 'the probe was stopped' });
   });
@@ -94,7 +97,7 @@ describe('http', () => {
     ['a status without a reason', 'HTTP/1.1 200\r\nContent-Length: 0\r\n\r\n', {}],
   ])('passes %s', async (_title, bytes, want) => {
     const port = await servers.serve(answering(bytes));
-    expect(await ask(checkOf({ kind: 'http', ...want }), port)).toMatchObject({ ok: true });
+    expect(await runProbe(buildCheck({ kind: 'http', ...want }), port)).toMatchObject({ ok: true });
   });
 
   it.each<[string, (socket: Socket) => void, RegExp, Partial<Extract<CheckConfig, { kind: 'http' }>>?]>([
@@ -144,7 +147,7 @@ describe('http', () => {
     ['lacks the text', answering(OK), /does not match \/web2\/$/, { body: 'web2' }],
   ])('fails a server that %s', async (_title, behave, error, want = {}) => {
     const port = await servers.serve(behave);
-    const result = await ask(checkOf({ kind: 'http', ...want }, { timeoutMs: 1_000 }), port);
+    const result = await runProbe(buildCheck({ kind: 'http', ...want }, { timeoutMs: 1_000 }), port);
     expect(result.ok).toBe(false);
     expect(!result.ok && result.error).toMatch(error);
     expect(!result.ok && result.error).toMatch(new RegExp(`^127\\.0\\.0\\.1:${port} `));
@@ -152,7 +155,7 @@ describe('http', () => {
 
   it('does not blame the server for a stall of this process', async () => {
     const port = await servers.serve(answering(OK));
-    const pending = ask(checkOf({ kind: 'tcp' }, { timeoutMs: 20 }), port);
+    const pending = runProbe(buildCheck({ kind: 'tcp' }, { timeoutMs: 20 }), port);
     const until = performance.now() + 60;
     while (performance.now() < until);
     expect(await pending).toMatchObject({ ok: true });
@@ -162,7 +165,7 @@ describe('http', () => {
     const port = await servers.serve(
       answering(`HTTP/1.1 200 OK\r\nContent-Length: 99999999\r\n\r\n${'x'.repeat(400_000)}`, () => {}),
     );
-    expect(await ask(checkOf({ kind: 'http' }), port)).toMatchObject({ ok: true });
+    expect(await runProbe(buildCheck({ kind: 'http' }), port)).toMatchObject({ ok: true });
   });
 
   it('sends one request, with the host, the headers and the method of the check', async () => {
@@ -172,7 +175,7 @@ describe('http', () => {
       answering(OK)(socket);
     });
     const headers = { 'X-Probe': 'a\r\nInjected: b', accept: 'text/plain' };
-    await ask(checkOf({ kind: 'http', host: 'shop.example', method: 'OPTIONS', path: '/h?x', headers }), port);
+    await runProbe(buildCheck({ kind: 'http', host: 'shop.example', method: 'OPTIONS', path: '/h?x', headers }), port);
     expect(await seen.promise).toBe(
       'OPTIONS /h?x HTTP/1.1\r\nHost: shop.example\r\nUser-Agent: lvs-agent\r\naccept: text/plain\r\n' +
         'X-Probe: a Injected: b\r\nConnection: close\r\n\r\n',
@@ -186,7 +189,7 @@ describe('http', () => {
       answering(OK)(socket);
     });
     const target = { address: null, port: null, from: { address: '127.0.0.77', port: 0 }, mark: null, via: 'rip' };
-    await ask({ ...checkOf({ kind: 'http' }), target } as CheckConfig, port);
+    await runProbe({ ...buildCheck({ kind: 'http' }), target } as CheckConfig, port);
     expect(await seen.promise).toBe('127.0.0.77');
   });
 });
@@ -218,23 +221,25 @@ describe('https', () => {
   it('passes with verification off, and sends the name asked for', async () => {
     const seen = Promise.withResolvers<string | false>();
     const port = await serveTls(seen.resolve);
-    expect(await ask(checkOf({ ...unverified, sni: 'shop.example', body: 'web1' }), port)).toMatchObject({ ok: true });
+    expect(await runProbe(buildCheck({ ...unverified, sni: 'shop.example', body: 'web1' }), port)).toMatchObject({
+      ok: true,
+    });
     expect(await seen.promise).toBe('shop.example');
   });
 
   it('refuses a self-signed certificate', async () => {
-    const result = await ask(checkOf({ kind: 'https', sni: 'shop.example' }), await serveTls());
+    const result = await runProbe(buildCheck({ kind: 'https', sni: 'shop.example' }), await serveTls());
     expect(!result.ok && result.error).toMatch(/has a self-signed certificate \(DEPTH_ZERO_SELF_SIGNED_CERT\)$/);
   });
 
   it('refuses a certificate that expires soon', async () => {
-    const check = checkOf({ ...unverified, expiresWithinMs: 30 * 86_400_000 });
-    const result = await ask(check, await serveTls());
+    const check = buildCheck({ ...unverified, expiresWithinMs: 30 * 86_400_000 });
+    const result = await runProbe(check, await serveTls());
     expect(!result.ok && result.error).toMatch(/has a certificate that expires on \d{4}-\d\d-\d\d$/);
   });
 
   it('says that a server which accepts and says nothing hangs in the handshake', async () => {
-    const result = await ask(checkOf(unverified, { timeoutMs: 1_000 }), await servers.serve(() => {}));
+    const result = await runProbe(buildCheck(unverified, { timeoutMs: 1_000 }), await servers.serve(() => {}));
     expect(!result.ok && result.error).toMatch(/did not answer within 1000 ms \(during the TLS handshake\)$/);
   });
 
@@ -243,22 +248,27 @@ describe('https', () => {
     ['resets', (socket) => socket.once('data', () => socket.resetAndDestroy())],
     ['speaks plain HTTP', (socket) => socket.once('data', () => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'))],
   ])('fails a server that %s in the handshake', async (_title, behave) => {
-    const result = await ask(checkOf(unverified, { timeoutMs: 8_000 }), await servers.serve(behave));
+    const result = await runProbe(buildCheck(unverified, { timeoutMs: 8_000 }), await servers.serve(behave));
     expect(result.ok).toBe(false);
     expect(!result.ok && result.error).not.toMatch(/within 8000 ms/);
   });
 });
 
 it('with a mark asks by sockets that can have one, and says the same', async () => {
-  const streams = new FakeStreams();
-  const means = { streams, sockets: new FakePeerSockets(), runScript: () => Promise.reject(new Error('no scripts')) };
-  const check = checkOf({ kind: 'http', path: '/' });
+  const streams = new FakeTcpConnector();
+  const dependencies = {
+    streams,
+    sockets: new FakeProbeSockets(),
+    runScript: () => Promise.reject(new Error('no scripts')),
+  };
+  const check = buildCheck({ kind: 'http', path: '/' });
   const target = { ...check.target, mark: 7, from: { address: '127.0.0.1' as Address, port: 0 } };
-  const asked = (port: number) => probeMaker(means)(specOf({ ...check, target }, port))(new AbortController().signal);
+  const runMarked = (port: number) =>
+    createProbeFactory(dependencies)(buildSpec({ ...check, target }, port))(new AbortController().signal);
   const port = await servers.serve((socket) =>
     socket.once('data', () => socket.end('HTTP/1.1 204 No Content\r\n\r\n')),
   );
-  expect(await asked(port)).toMatchObject({ ok: true });
+  expect(await runMarked(port)).toMatchObject({ ok: true });
   expect(streams.targets).toEqual([{ address: '127.0.0.1', port, mark: 7, from: { address: '127.0.0.1', port: 0 } }]);
-  expect(await asked(9)).toMatchObject({ ok: false, error: '127.0.0.1:9 refused the connection' });
+  expect(await runMarked(9)).toMatchObject({ ok: false, error: '127.0.0.1:9 refused the connection' });
 });

@@ -1,32 +1,40 @@
 import { expect, it } from 'vitest';
-import { desiredTable, type Judgement, type Policy } from '../../../../src/agent/ipvs/table/desired-table.ts';
-import { KeptDesired } from '../../../../src/agent/ipvs/table/desired-table-cache.ts';
+import {
+  buildDesiredTable,
+  type RealserverHealth,
+  type ServicePolicy,
+} from '../../../../src/agent/ipvs/table/desired-table.ts';
+import { DesiredTableCache } from '../../../../src/agent/ipvs/table/desired-table-cache.ts';
 import { storedConfig, webTopology } from '../../stored-config-fixture.ts';
 
 /** What is asked of it again and again, as time passes since all were given connections, or failed. */
-function asked(service: string, verdict: Judgement['verdict'] = 'up') {
+function createCacheHarness(service: string, verdict: RealserverHealth['verdict'] = 'up') {
   const { services } = storedConfig(webTopology({ ports: [80, 80], service })).config;
-  const kept = new KeptDesired();
-  let basis = {};
-  let table = kept.table([], { judge: () => ({ verdict, forMs: 0 }), overrides: [], wallMs: 0 }, () => basis);
+  const cache = new DesiredTableCache();
+  let revision = {};
+  let table = cache.getTable(
+    [],
+    { getHealth: () => ({ verdict, forMs: 0 }), overrides: [], wallMs: 0 },
+    () => revision,
+  );
   return {
     change: () => {
-      basis = {};
+      revision = {};
     },
     /** @returns whether it is the same object as before; it always says what is worked out anew */
     after(ms: number): boolean {
-      const policy: Policy = { isHeld: () => false, servedMs: () => ms, sorryServes: false };
-      const circumstances = { judge: () => ({ verdict, forMs: ms }), policy: () => policy, overrides: [], wallMs: 0 };
+      const policy: ServicePolicy = { isFailOpen: () => false, servedMs: () => ms, isSorryActive: false };
+      const inputs = { getHealth: () => ({ verdict, forMs: ms }), policy: () => policy, overrides: [], wallMs: 0 };
       const before = table;
-      table = kept.table(services, circumstances, () => basis);
-      expect(table).toEqual(desiredTable({ services }, circumstances));
+      table = cache.getTable(services, inputs, () => revision);
+      expect(table).toEqual(buildDesiredTable({ services }, inputs));
       return table === before;
     },
   };
 }
 
 it('is worked out anew when something has changed, and not before', () => {
-  const { after, change } = asked('');
+  const { after, change } = createCacheHarness('');
   expect([after(0), after(500), after(1_000)]).toEqual([false, true, true]);
   change();
   expect([after(1_500), after(2_000)]).toEqual([false, true]);
@@ -36,18 +44,18 @@ it.each([
   ['a slow start', '    slow_start: 2s\n', 'up'],
   ['a removal that waits', '    on_fail: { action: remove, after: 2s }\n', 'down'],
 ] as const)('follows %s to its end', (_title, service, verdict) => {
-  const { after } = asked(service, verdict);
+  const { after } = createCacheHarness(service, verdict);
   // once more when it is over: that was not known before
   expect([0, 500, 1_999, 2_000, 2_500, 3_000].map(after)).toEqual([false, false, false, false, true, true]);
 });
 
 it('with services beside those of the configuration', () => {
   const { services } = storedConfig(webTopology({ ports: [80] })).config;
-  const circumstances = { judge: () => ({ verdict: 'up', forMs: 0 }) as const, overrides: [], wallMs: 0 };
-  const kept = new KeptDesired();
-  const others = desiredTable({ services }, circumstances);
-  const table = kept.table(services, circumstances, () => null, others);
+  const inputs = { getHealth: () => ({ verdict: 'up', forMs: 0 }) as const, overrides: [], wallMs: 0 };
+  const cache = new DesiredTableCache();
+  const others = buildDesiredTable({ services }, inputs);
+  const table = cache.getTable(services, inputs, () => null, others);
   expect(table).toHaveLength(2);
-  expect(kept.table(services, circumstances, () => null, others)).toBe(table);
-  expect(kept.table(services, circumstances, () => null, [])).toHaveLength(1);
+  expect(cache.getTable(services, inputs, () => null, others)).toBe(table);
+  expect(cache.getTable(services, inputs, () => null, [])).toHaveLength(1);
 });

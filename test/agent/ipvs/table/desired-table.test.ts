@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { desiredTable, type Judgement } from '../../../../src/agent/ipvs/table/desired-table.ts';
-import { markings } from '../../../../src/agent/ipvs/table/fwmark-rules.ts';
+import { buildDesiredTable, type RealserverHealth } from '../../../../src/agent/ipvs/table/desired-table.ts';
+import { listFwmarkRules } from '../../../../src/agent/ipvs/table/fwmark-rules.ts';
 import type { Override } from '../../../../src/agent/ipvs/table/override.ts';
 import { serviceKey } from '../../../../src/agent/wire/ipvs.ts';
 import { storedConfig } from '../../stored-config-fixture.ts';
@@ -21,26 +21,26 @@ services:
 `;
 
 interface Case {
-  readonly judgement?: Judgement;
+  readonly judgement?: RealserverHealth;
   readonly overrides?: readonly Partial<Override>[];
 }
 
-function tableOf(text: string, { judgement = { verdict: 'up', forMs: 0 }, overrides = [] }: Case = {}) {
+function buildTable(text: string, { judgement = { verdict: 'up', forMs: 0 }, overrides = [] }: Case = {}) {
   const whole = { realserver: 'web1', service: null, weight: 0, owner: 'x', reason: null, since: 0, until: null };
-  return desiredTable(storedConfig(text).config, {
-    judge: () => judgement,
-    overrides: overrides.map((one) => ({ ...whole, ...one })),
+  return buildDesiredTable(storedConfig(text).config, {
+    getHealth: () => judgement,
+    overrides: overrides.map((override) => ({ ...whole, ...override })),
     wallMs: 1_000,
   });
 }
-const first = (text: string, given?: Case) => tableOf(text, given)[0]!;
+const firstService = (text: string, given?: Case) => buildTable(text, given)[0]!;
 
-const DOWN: Judgement = { verdict: 'down', forMs: 0 };
+const DOWN: RealserverHealth = { verdict: 'down', forMs: 0 };
 const WAITING = ', persistence: 5m, drain: { persistent: wait }';
 
 describe('the desired table', () => {
   it('has a kernel service a listener, with its port on the realserver', () => {
-    const table = tableOf(topology('scheduler: rr', 'dr', "['10.77.1.100:80', '10.77.1.100:443/udp']"));
+    const table = buildTable(topology('scheduler: rr', 'dr', "['10.77.1.100:80', '10.77.1.100:443/udp']"));
     expect(table.map(({ service }) => serviceKey(service.id))).toEqual(['tcp 10.77.1.100:80', 'udp 10.77.1.100:443']);
     expect(table.map(({ destinations }) => destinations[0]?.port)).toEqual([80, 443]);
   });
@@ -51,11 +51,11 @@ describe('the desired table', () => {
       'dr',
       "['10.77.1.100:80', '10.77.1.100:443']",
     );
-    expect(first(text)).toMatchObject({
+    expect(firstService(text)).toMatchObject({
       service: { id: { kind: 'mark', mark: 6, family: 4 } },
       destinations: [{ port: 0, forward: 'dr' }],
     });
-    expect(markings(storedConfig(text).config).map(({ port, mark }) => [port, mark])).toEqual([
+    expect(listFwmarkRules(storedConfig(text).config).map(({ port, mark }) => [port, mark])).toEqual([
       [80, 6],
       [443, 6],
     ]);
@@ -63,15 +63,15 @@ describe('the desired table', () => {
 
   it('translates the port for NAT only', () => {
     const nat = topology('scheduler: rr, realservers: [{ name: web1, port: 8080 }]', 'nat');
-    expect(first(nat).destinations).toMatchObject([{ port: 8080, forward: 'nat', tunnel: null }]);
-    expect(first(topology('scheduler: rr', 'tun')).destinations).toMatchObject([
+    expect(firstService(nat).destinations).toMatchObject([{ port: 8080, forward: 'nat', tunnel: null }]);
+    expect(firstService(topology('scheduler: rr', 'tun')).destinations).toMatchObject([
       { port: 80, forward: 'tun', tunnel: { type: 'ipip', port: 0, checksum: 'none' } },
     ]);
   });
 
   it('sets flags 1 and 2 for sh and mh only', () => {
     const flags = (scheduler: string) => {
-      const { schedulerFallback, schedulerPort } = first(topology(`scheduler: ${scheduler}`)).service;
+      const { schedulerFallback, schedulerPort } = firstService(topology(`scheduler: ${scheduler}`)).service;
       return [schedulerFallback, schedulerPort];
     };
     expect(flags('{ name: mh, flags: [port] }')).toEqual([true, true]);
@@ -81,7 +81,7 @@ describe('the desired table', () => {
 
   it('gives persistence with the prefix length of its mask', () => {
     const persistent = topology('scheduler: rr, persistence: { timeout: 2s, netmask: 255.255.255.0 }');
-    expect(first(persistent).service.persistence).toEqual({ timeoutMs: 2_000, prefixLength: 24 });
+    expect(firstService(persistent).service.persistence).toEqual({ timeoutMs: 2_000, prefixLength: 24 });
   });
 
   it.each<[string, string, Case, number | 'removed']>([
@@ -135,9 +135,9 @@ describe('the desired table', () => {
       0,
     ],
   ])('%s', (_title, options, given, weight) => {
-    const { destinations, removed } = first(topology(`scheduler: rr${options}`), given);
+    const { destinations, removed } = firstService(topology(`scheduler: rr${options}`), given);
     if (weight === 'removed') expect([destinations.length, removed.length]).toEqual([0, 1]);
-    else expect(destinations.map((one) => one.weight)).toEqual([weight]);
+    else expect(destinations.map((destination) => destination.weight)).toEqual([weight]);
   });
 
   it.each<[string, string, string, Case, string]>([
@@ -150,7 +150,7 @@ describe('the desired table', () => {
     ['TCP that fails', '', '', { judgement: DOWN }, '0'],
   ])('%s: senders must not go on to the dead', (_title, protocol, options, given, found) => {
     const text = topology(`scheduler: rr${options}`, 'dr', `'10.77.1.100:53${protocol}'`);
-    const { destinations, removed } = first(text, given);
+    const { destinations, removed } = firstService(text, given);
     expect([...destinations.map(({ weight }) => `${weight}`), ...removed.map(() => 'removed')]).toEqual([found]);
   });
 });

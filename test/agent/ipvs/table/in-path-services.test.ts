@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { inPathService, isWhole, probeMark } from '../../../../src/agent/ipvs/table/in-path-services.ts';
+import { buildInPathService, getProbeMark, isPathIntact } from '../../../../src/agent/ipvs/table/in-path-services.ts';
 import { type DestinationEntry, type IpvsDestination, serviceKey } from '../../../../src/agent/wire/ipvs.ts';
 import type { Address } from '../../../../src/model/address.ts';
 import type { ProbePath } from '../../../../src/model/config/in-path-probes.ts';
 
 const PATH: ProbePath = { family: 4, address: '10.77.1.21' as Address, port: 0, mode: 'dr', tunnel: null };
-const [DESTINATION] = inPathService(PATH, 7).destinations;
+const [DESTINATION] = buildInPathService(PATH, 7).destinations;
 const stats = { connections: 0, inPackets: 0, outPackets: 0, inBytes: 0, outBytes: 0 };
 
 function entry(change: Partial<IpvsDestination> = {}): DestinationEntry {
@@ -15,7 +15,7 @@ function entry(change: Partial<IpvsDestination> = {}): DestinationEntry {
 
 describe('the service of an in-path probe', () => {
   it('is on its mark and has one destination, of weight 1, that is let go at once', () => {
-    const service = inPathService(PATH, 7);
+    const service = buildInPathService(PATH, 7);
     expect(serviceKey(service.service.id)).toBe('fwm 7');
     expect(service).toMatchObject({ destinations: [{ port: 0, forward: 'dr', weight: 1 }], drain: { timeoutMs: 0 } });
     expect(service.service.persistence).toBeNull();
@@ -23,12 +23,12 @@ describe('the service of an in-path probe', () => {
 
   it('forwards as the service does', () => {
     const tunnel = { type: 'gue', port: 6080, checksum: false } as const;
-    expect(inPathService({ ...PATH, mode: 'tun', tunnel }, 7).destinations[0]).toMatchObject({
+    expect(buildInPathService({ ...PATH, mode: 'tun', tunnel }, 7).destinations[0]).toMatchObject({
       forward: 'tun',
       tunnel: { type: 'gue', port: 6080, checksum: 'none' },
     });
-    expect(inPathService({ ...PATH, mode: 'nat', port: 8080 }, 7).destinations[0]).toMatchObject({ port: 8080 });
-    expect(serviceKey(inPathService({ ...PATH, family: 6 }, 7).service.id)).toBe('fwm6 7');
+    expect(buildInPathService({ ...PATH, mode: 'nat', port: 8080 }, 7).destinations[0]).toMatchObject({ port: 8080 });
+    expect(serviceKey(buildInPathService({ ...PATH, family: 6 }, 7).service.id)).toBe('fwm6 7');
   });
 
   it.each<[string, boolean, readonly DestinationEntry[]]>([
@@ -41,11 +41,11 @@ describe('the service of an in-path probe', () => {
     ['forwarded otherwise', false, [entry({ forward: 'nat' })]],
     ['at another port', false, [entry({ port: 81 })]],
   ])('is whole %s: %s', (_title, whole, found) => {
-    expect(isWhole(PATH, found)).toBe(whole);
+    expect(isPathIntact(PATH, found)).toBe(whole);
   });
 
   it('has a mark below those of relays', () => {
     const config = { ipvs: { probeMarks: { base: 0x100, prefixLength: 30 } }, instances: [1, 2] } as never;
-    expect([0, 1, 2].map((number) => probeMark(config, number))).toEqual([0x100, 0x101, undefined]);
+    expect([0, 1, 2].map((number) => getProbeMark(config, number))).toEqual([0x100, 0x101, undefined]);
   });
 });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { instanceConnections } from '../../../../src/agent/ipvs/table/instance-connections.ts';
+import { countInstanceConnections } from '../../../../src/agent/ipvs/table/instance-connections.ts';
 import type { ServiceEntry, ServiceId } from '../../../../src/agent/wire/ipvs.ts';
 import type { Address } from '../../../../src/model/address.ts';
 import { storedConfig, webTopology } from '../../stored-config-fixture.ts';
@@ -33,6 +33,6 @@ it("counts what is open or closing on the instance's addresses and their marks, 
     entry(at('10.77.1.101'), 32, 64),
     entry({ kind: 'mark', mark: 7, family: 4 }, 128, 256),
   ];
-  expect(instanceConnections(config, 'public', entries)).toBe(31);
-  expect(instanceConnections(config, 'gone', entries)).toBe(0);
+  expect(countInstanceConnections(config, 'public', entries)).toBe(31);
+  expect(countInstanceConnections(config, 'gone', entries)).toBe(0);
 });

@@ -3,15 +3,15 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Override } from '../../../../src/agent/ipvs/table/override.ts';
 import {
-  merged,
-  REMEMBERED_MS,
-  removalsOf,
-  renewed,
-  type Said,
-  saidText,
+  createTombstones,
+  mergeOverrides,
+  type OverrideSet,
+  serializeOverrideSet,
+  stampOverrides,
+  TOMBSTONE_TTL_MS,
 } from '../../../../src/agent/ipvs/table/override-set.ts';
 
-const NOTHING: Said = { overrides: [], removals: [] };
+const EMPTY: OverrideSet = { overrides: [], removals: [] };
 const NOW = 1_000;
 const drain = (since: number, change: Partial<Override> = {}): Override => ({
   realserver: 'web1',
@@ -23,49 +23,52 @@ const drain = (since: number, change: Partial<Override> = {}): Override => ({
   until: null,
   ...change,
 });
-const of = (...overrides: Override[]): Said => ({ overrides, removals: [] });
-const gone = (since: number): Said => ({ overrides: [], removals: [{ realserver: 'web1', service: null, since }] });
-const weights = ({ overrides }: Said): string =>
+const setWith = (...overrides: Override[]): OverrideSet => ({ overrides, removals: [] });
+const tombstoneAt = (since: number): OverrideSet => ({
+  overrides: [],
+  removals: [{ realserver: 'web1', service: null, since }],
+});
+const weights = ({ overrides }: OverrideSet): string =>
   overrides.map(({ realserver, service, weight }) => `${realserver}/${service}=${weight}`).join(' ');
 
 describe('of what was said of a realserver and service', () => {
   it('the newest counts, each for itself', () => {
-    const left = of(drain(1), drain(5, { realserver: 'web2' }));
-    const right = of(
+    const left = setWith(drain(1), drain(5, { realserver: 'web2' }));
+    const right = setWith(
       drain(2, { weight: 7 }),
       drain(4, { realserver: 'web2', weight: 3 }),
       drain(1, { service: 'http' }),
     );
-    expect(weights(merged(left, right, NOW))).toBe('web1/null=7 web2/null=0 web1/http=0');
+    expect(weights(mergeOverrides(left, right, NOW))).toBe('web1/null=7 web2/null=0 web1/http=0');
   });
 
   it('a removal counts like a word of its time, and before one of the same moment', () => {
-    expect(weights(merged(of(drain(1)), gone(2), NOW))).toBe('');
-    expect(weights(merged(gone(2), of(drain(3)), NOW))).toBe('web1/null=0');
-    expect(weights(merged(of(drain(2)), gone(2), NOW))).toBe('');
+    expect(weights(mergeOverrides(setWith(drain(1)), tombstoneAt(2), NOW))).toBe('');
+    expect(weights(mergeOverrides(tombstoneAt(2), setWith(drain(3)), NOW))).toBe('web1/null=0');
+    expect(weights(mergeOverrides(setWith(drain(2)), tombstoneAt(2), NOW))).toBe('');
   });
 
   it('what has run out is as good as taken back, and does not let an older word come up again', () => {
-    const both = merged(of(drain(1)), of(drain(5, { until: NOW })), NOW);
+    const both = mergeOverrides(setWith(drain(1)), setWith(drain(5, { until: NOW })), NOW);
     expect(both).toEqual({ overrides: [], removals: [{ realserver: 'web1', service: null, since: 5 }] });
-    expect(weights(merged(both, of(drain(1)), NOW))).toBe('');
+    expect(weights(mergeOverrides(both, setWith(drain(1)), NOW))).toBe('');
   });
 
   it('a removal is remembered for 30 days', () => {
-    const old = gone(NOW - REMEMBERED_MS + 1);
-    expect(merged(old, NOTHING, NOW)).toEqual(old);
-    expect(merged(old, NOTHING, NOW + 1)).toEqual(NOTHING);
+    const old = tombstoneAt(NOW - TOMBSTONE_TTL_MS + 1);
+    expect(mergeOverrides(old, EMPTY, NOW)).toEqual(old);
+    expect(mergeOverrides(old, EMPTY, NOW + 1)).toEqual(EMPTY);
   });
 
   it('what is said now is newer than what was known, whatever the clocks say', () => {
-    const ahead = of(drain(500));
-    expect(removalsOf(ahead.overrides, 100)).toEqual([{ realserver: 'web1', service: null, since: 501 }]);
-    expect(renewed([drain(100)], gone(501))).toEqual([drain(502)]);
-    expect(renewed([drain(600)], gone(501))).toEqual([drain(600)]);
+    const ahead = setWith(drain(500));
+    expect(createTombstones(ahead.overrides, 100)).toEqual([{ realserver: 'web1', service: null, since: 501 }]);
+    expect(stampOverrides([drain(100)], tombstoneAt(501))).toEqual([drain(502)]);
+    expect(stampOverrides([drain(600)], tombstoneAt(501))).toEqual([drain(600)]);
   });
 });
 
-const word = fc.record({
+const anyEntry = fc.record({
   realserver: fc.constantFrom('web1', 'web2'),
   service: fc.constantFrom(null, 'http'),
   since: fc.nat(6),
@@ -73,28 +76,28 @@ const word = fc.record({
   isRemoval: fc.boolean(),
   until: fc.option(fc.integer({ min: NOW - 1, max: NOW + 1 })),
 });
-const said = fc.array(word, { maxLength: 8 }).map((words) =>
-  merged(
+const anyOverrideSet = fc.array(anyEntry, { maxLength: 8 }).map((entries) =>
+  mergeOverrides(
     {
-      overrides: words.filter((one) => !one.isRemoval).map(({ isRemoval: _, ...one }) => drain(one.since, one)),
-      removals: words
-        .filter((one) => one.isRemoval)
+      overrides: entries.filter((word) => !word.isRemoval).map(({ isRemoval: _, ...one }) => drain(one.since, one)),
+      removals: entries
+        .filter((word) => word.isRemoval)
         .map(({ realserver, service, since }) => ({ realserver, service, since })),
     },
-    NOTHING,
+    EMPTY,
     NOW,
   ),
 );
-const text = (one: Said): string => saidText(one, NOW);
+const text = (said: OverrideSet): string => serializeOverrideSet(said, NOW);
 
 describe('directors that tell each other all they know', () => {
   it('know the same afterwards, in whatever order and however often they are told', () => {
     fc.assert(
-      fc.property(said, said, said, (a, b, c) => {
-        const one = merged(merged(a, b, NOW), c, NOW);
-        const other = merged(merged(c, a, NOW), merged(b, c, NOW), NOW);
+      fc.property(anyOverrideSet, anyOverrideSet, anyOverrideSet, (a, b, c) => {
+        const one = mergeOverrides(mergeOverrides(a, b, NOW), c, NOW);
+        const other = mergeOverrides(mergeOverrides(c, a, NOW), mergeOverrides(b, c, NOW), NOW);
         expect(text(one)).toBe(text(other));
-        expect(text(merged(one, other, NOW))).toBe(text(one));
+        expect(text(mergeOverrides(one, other, NOW))).toBe(text(one));
       }),
       { numRuns: 2_000 },
     );
@@ -102,13 +105,13 @@ describe('directors that tell each other all they know', () => {
 
   it('lose nothing by telling it in pieces', () => {
     fc.assert(
-      fc.property(said, said, (a, b) => {
+      fc.property(anyOverrideSet, anyOverrideSet, (a, b) => {
         const pieces = [
-          ...b.overrides.map((one): Said => of(one)),
-          ...b.removals.map((one): Said => ({ overrides: [], removals: [one] })),
+          ...b.overrides.map((override): OverrideSet => setWith(override)),
+          ...b.removals.map((removal): OverrideSet => ({ overrides: [], removals: [removal] })),
         ];
-        const last = pieces.reduce((known, piece) => merged(known, piece, NOW), a);
-        expect(text(last)).toBe(text(merged(a, b, NOW)));
+        const last = pieces.reduce((known, piece) => mergeOverrides(known, piece, NOW), a);
+        expect(text(last)).toBe(text(mergeOverrides(a, b, NOW)));
       }),
       { numRuns: 2_000 },
     );

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import {
-  directorAt,
+  buildRelayServices,
+  countRelayedConnections,
+  findDirectorBySource,
   isRelayed,
   isReservedMark,
-  type RelayOrder,
-  relayedConnections,
-  relayMarkings,
-  relayServices,
+  listRelayMarkRules,
+  type RelayRequest,
 } from '../../../../src/agent/ipvs/table/relay.ts';
 import { type ServiceEntry, serviceKey } from '../../../../src/agent/wire/ipvs.ts';
 import type { Address } from '../../../../src/model/address.ts';
@@ -19,7 +19,7 @@ const SERVICES = `
   marked: { listen: ['10.77.1.100:8080', '10.77.1.100:8443'], fwmark: 6, mode: tun, scheduler: rr, checks: [{ tcp: 80 }] }
   other: { listen: '10.77.1.101:80', mode: dr, scheduler: rr }`;
 
-function configOf(services = SERVICES) {
+function buildConfig(services = SERVICES) {
   return storedConfig(`
 cluster: test
 directors:
@@ -36,30 +36,35 @@ services:${services}
 
 const UDP = "\n  dns: { listen: '10.77.1.100:53/udp', mode: dr, scheduler: rr, checks: [{ tcp: 53 }] }";
 const withMode = (mode: Mode): Config => ({
-  ...configOf(),
-  services: configOf().services.map((one) => ({ ...one, mode })),
+  ...buildConfig(),
+  services: buildConfig().services.map((service) => ({ ...service, mode })),
 });
-const order = (instance: string, to: string): RelayOrder => {
-  const [source, config] = [to as Address, configOf()];
-  return { instance, director: directorAt(config, 'nobody', instance, source) ?? 'nobody', to: source, since: 0 };
+const relayRequest = (instance: string, to: string): RelayRequest => {
+  const [source, config] = [to as Address, buildConfig()];
+  return {
+    instance,
+    director: findDirectorBySource(config, 'nobody', instance, source) ?? 'nobody',
+    to: source,
+    since: 0,
+  };
 };
-const FROM_LB1 = order('public', '10.77.2.11');
+const FROM_LB1 = relayRequest('public', '10.77.2.11');
 const LAST = 0x4c56_ffff;
 
 describe('the relay', () => {
   it('takes what opens no connection, of TCP listeners on the VIPs of the instance, and nothing else', () => {
-    const markings = relayMarkings(configOf(), new Set(['public']));
+    const markings = listRelayMarkRules(buildConfig(), new Set(['public']));
     expect(markings.map(({ address, port }) => `${address}:${port}`)).toEqual([
       '10.77.1.100:80',
       '10.77.1.100:443',
       '10.77.1.100:8080',
       '10.77.1.100:8443',
     ]);
-    for (const one of markings) expect(one).toMatchObject({ protocol: 'tcp', midstream: true, mark: LAST });
+    for (const marking of markings) expect(marking).toMatchObject({ protocol: 'tcp', midstream: true, mark: LAST });
   });
 
   it('goes to the other director on the network of the VIP, persistently, and nothing is left when it ends', () => {
-    const services = relayServices(configOf(), [FROM_LB1]);
+    const services = buildRelayServices(buildConfig(), [FROM_LB1]);
     expect(services).toMatchObject([
       {
         service: {
@@ -74,30 +79,30 @@ describe('the relay', () => {
   });
 
   it('has a mark an instance, whoever it is taken from and whichever others there are', () => {
-    const both = relayServices(configOf(), [FROM_LB1, order('second', '10.77.2.11')]);
+    const both = buildRelayServices(buildConfig(), [FROM_LB1, relayRequest('second', '10.77.2.11')]);
     expect(both.map(({ service }) => serviceKey(service.id))).toEqual([`fwm ${LAST}`, `fwm ${LAST - 1}`]);
-    expect(relayServices(configOf(), [order('second', '10.77.2.11')])).toEqual(both.slice(1));
-    expect(relayMarkings(configOf(), new Set(['second'])).map(({ mark }) => mark)).toEqual([LAST - 1]);
+    expect(buildRelayServices(buildConfig(), [relayRequest('second', '10.77.2.11')])).toEqual(both.slice(1));
+    expect(listRelayMarkRules(buildConfig(), new Set(['second'])).map(({ mark }) => mark)).toEqual([LAST - 1]);
   });
 
   it('has no marks where nobody else could have the role', () => {
-    const config = configOf();
-    const alone = config.instances.map((one) => ({ ...one, speakers: one.speakers.slice(0, 1) }));
-    expect(relayMarkings({ ...config, instances: alone }, new Set(['public']))).toEqual([]);
+    const config = buildConfig();
+    const alone = config.instances.map((instance) => ({ ...instance, speakers: instance.speakers.slice(0, 1) }));
+    expect(listRelayMarkRules({ ...config, instances: alone }, new Set(['public']))).toEqual([]);
   });
 
   it.each([
-    ['an instance that is not there', order('gone', '10.77.2.11'), configOf()],
-    ['a speaker that is no director', order('public', '10.77.2.99'), configOf()],
+    ['an instance that is not there', relayRequest('gone', '10.77.2.11'), buildConfig()],
+    ['a speaker that is no director', relayRequest('public', '10.77.2.99'), buildConfig()],
     ['services in NAT', FROM_LB1, withMode('nat')],
-    ['UDP', FROM_LB1, configOf(UDP)],
-  ])('is none for %s', (_what, one, config) => {
-    expect(relayServices(config, [one])).toEqual([]);
-    expect(isRelayed(config, one)).toBe(false);
+    ['UDP', FROM_LB1, buildConfig(UDP)],
+  ])('is none for %s', (_what, relayOrder, config) => {
+    expect(buildRelayServices(config, [relayOrder])).toEqual([]);
+    expect(isRelayed(config, relayOrder)).toBe(false);
   });
 
   it('counts the connections that go there', () => {
-    const [service] = relayServices(configOf(), [FROM_LB1]);
+    const [service] = buildRelayServices(buildConfig(), [FROM_LB1]);
     if (service === undefined) throw new Error('no service');
     const stats = { connections: 0, inPackets: 0, outPackets: 0, inBytes: 0, outBytes: 0 };
     const destinations = service.destinations.map((destination) => ({
@@ -108,25 +113,25 @@ describe('the relay', () => {
       persistent: 1,
     }));
     const entries: ServiceEntry[] = [{ service: service.service, stats, destinations }];
-    expect(relayedConnections(configOf(), FROM_LB1, entries)).toBe(7);
-    expect(relayedConnections(configOf(), order('second', '10.77.2.12'), entries)).toBe(0);
+    expect(countRelayedConnections(buildConfig(), FROM_LB1, entries)).toBe(7);
+    expect(countRelayedConnections(buildConfig(), relayRequest('second', '10.77.2.12'), entries)).toBe(0);
   });
 });
 
 it('reserved marks are those of the range, its ends included', () => {
-  const config = configOf();
+  const config = buildConfig();
   const marks = [0x4c55_ffff, 0x4c56_0000, LAST, 0x4c57_0000];
   expect(marks.map((mark) => isReservedMark(config, mark))).toEqual([false, true, true, false]);
 });
 
 describe('the director at an address', () => {
-  const config = configOf();
+  const config = buildConfig();
   const multicast: Config = {
     ...config,
-    instances: config.instances.map((one) => ({
-      ...one,
+    instances: config.instances.map((instance) => ({
+      ...instance,
       foreignPeers: ['fe80::9' as Address],
-      speakers: one.speakers.map((speaker) => ({ ...speaker, source: null })),
+      speakers: instance.speakers.map((speaker) => ({ ...speaker, source: null })),
     })),
   };
 
@@ -138,12 +143,12 @@ describe('the director at an address', () => {
     [multicast, 'fe80::9', undefined],
   ] as const)(
     'is the one that advertises from there, or the only one that does so from a link-local one: %#',
-    (one, at, name) => {
-      expect(directorAt(one, 'lb2', 'public', at as Address)).toBe(name);
+    (item, at, name) => {
+      expect(findDirectorBySource(item, 'lb2', 'public', at as Address)).toBe(name);
     },
   );
 
   it('is not guessed where two might be meant', () => {
-    expect(directorAt(multicast, 'lb3', 'public', 'fe80::1' as Address)).toBeUndefined();
+    expect(findDirectorBySource(multicast, 'lb3', 'public', 'fe80::1' as Address)).toBeUndefined();
   });
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { desiredTable } from '../../../../src/agent/ipvs/table/desired-table.ts';
-import { keepsReusedPorts } from '../../../../src/agent/ipvs/table/reused-ports.ts';
-import { plan } from '../../../../src/agent/ipvs/table/table-diff.ts';
+import { buildDesiredTable } from '../../../../src/agent/ipvs/table/desired-table.ts';
+import { hasEntriesAtZeroWeight } from '../../../../src/agent/ipvs/table/reused-ports.ts';
+import { planTableChanges } from '../../../../src/agent/ipvs/table/table-diff.ts';
 import { destinationKey, serviceKey } from '../../../../src/agent/wire/ipvs.ts';
 import { FakeIpvs } from '../../kernel/fakes/fake-ipvs.ts';
 import { storedConfig, webTopology } from '../../stored-config-fixture.ts';
@@ -20,14 +20,14 @@ it.each([
 ])('whether reused ports must be turned away from a destination %s', async (_title, difference, must) => {
   const { protocol, weight, active, inactive, isOurs, isRemoved } = { ...DRAINED, ...difference };
   const { config } = storedConfig(webTopology({ ports: [1], listen: `10.77.1.100:53${protocol}` }));
-  const one = desiredTable(config, {
-    judge: () => ({ verdict: 'up', forMs: 0, weight }),
+  const one = buildDesiredTable(config, {
+    getHealth: () => ({ verdict: 'up', forMs: 0, weight }),
     overrides: [],
     wallMs: 0,
   })[0]!;
   const ipvs = new FakeIpvs();
-  await ipvs.apply(plan([one], [], {}, 0).changes);
+  await ipvs.apply(planTableChanges([one], [], {}, 0).changes);
   ipvs.setCounters(serviceKey(one.service.id), destinationKey(one.destinations[0]!), { active, inactive });
   const desired = isRemoved ? { ...one, destinations: [], removed: one.destinations } : one;
-  expect(keepsReusedPorts(await ipvs.read(), [desired], () => isOurs)).toBe(must);
+  expect(hasEntriesAtZeroWeight(await ipvs.read(), [desired], () => isOurs)).toBe(must);
 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { desiredTable, type Policy } from '../../../../src/agent/ipvs/table/desired-table.ts';
+import { buildDesiredTable, type ServicePolicy } from '../../../../src/agent/ipvs/table/desired-table.ts';
 import type { Override } from '../../../../src/agent/ipvs/table/override.ts';
 import { destinationKey } from '../../../../src/agent/wire/ipvs.ts';
 import { storedConfig, webTopology } from '../../stored-config-fixture.ts';
 
-const SERVES: Policy = { isHeld: () => false, servedMs: () => 0, sorryServes: true };
+const SERVES: ServicePolicy = { isFailOpen: () => false, servedMs: () => 0, isSorryActive: true };
 const DRAINED: Override = {
   realserver: 'web1',
   service: null,
@@ -23,8 +23,10 @@ function table(
   const { config } = storedConfig(webTopology({ ports: [80, 80], service }));
   const judge = (_service: string, realserver: string) =>
     ({ verdict: down.includes(realserver) ? 'down' : 'up', forMs: 0 }) as const;
-  const [first] = desiredTable(config, { judge, policy: () => policy, overrides, wallMs: 0 });
-  return (first?.destinations ?? []).map((one) => `${destinationKey(one)} ${one.forward} ${one.weight}`);
+  const [first] = buildDesiredTable(config, { getHealth: judge, policy: () => policy, overrides, wallMs: 0 });
+  return (first?.destinations ?? []).map(
+    (destination) => `${destinationKey(destination)} ${destination.forward} ${destination.weight}`,
+  );
 }
 
 describe('a sorry server', () => {
@@ -53,7 +55,7 @@ describe('a sorry server', () => {
   });
 
   it('is not in the table while the realservers serve', () => {
-    const policy = { ...SERVES, servedMs: () => Number.POSITIVE_INFINITY, sorryServes: false };
+    const policy = { ...SERVES, servedMs: () => Number.POSITIVE_INFINITY, isSorryActive: false };
     expect(table(host(), { policy })).toEqual(['127.0.0.21:80 dr 1', '127.0.0.22:80 dr 2']);
   });
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { desiredTable } from '../../../../src/agent/ipvs/table/desired-table.ts';
-import { strandsUdp } from '../../../../src/agent/ipvs/table/stale-udp-flows.ts';
-import { plan } from '../../../../src/agent/ipvs/table/table-diff.ts';
+import { buildDesiredTable } from '../../../../src/agent/ipvs/table/desired-table.ts';
+import { leavesStaleUdpFlows } from '../../../../src/agent/ipvs/table/stale-udp-flows.ts';
+import { planTableChanges } from '../../../../src/agent/ipvs/table/table-diff.ts';
 import { destinationKey, serviceKey } from '../../../../src/agent/wire/ipvs.ts';
 import { FakeIpvs } from '../../kernel/fakes/fake-ipvs.ts';
 import { storedConfig, webTopology } from '../../stored-config-fixture.ts';
@@ -16,15 +16,17 @@ it.each([
   'whether deleting a destination at weight 0 strands anybody: %s',
   async (_title, protocol, service, inactive, strands) => {
     const { config } = storedConfig(webTopology({ ports: [1], listen: `10.77.1.100:53${protocol}`, service }));
-    const desired = desiredTable(config, {
-      judge: () => ({ verdict: 'up', forMs: 0, weight: 0 }),
+    const desired = buildDesiredTable(config, {
+      getHealth: () => ({ verdict: 'up', forMs: 0, weight: 0 }),
       overrides: [],
       wallMs: 0,
     });
     const [id, destination] = [desired[0]!.service.id, desired[0]!.destinations[0]!];
     const ipvs = new FakeIpvs();
-    await ipvs.apply(plan(desired, [], {}, 0).changes);
+    await ipvs.apply(planTableChanges(desired, [], {}, 0).changes);
     ipvs.setCounters(serviceKey(id), destinationKey(destination), { inactive });
-    expect(strandsUdp([{ op: 'delete-destination', id, destination }], desired, await ipvs.read())).toBe(strands);
+    expect(leavesStaleUdpFlows([{ op: 'delete-destination', id, destination }], desired, await ipvs.read())).toBe(
+      strands,
+    );
   },
 );

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type Role, standingBy } from '../../../../src/agent/ipvs/table/standby-services.ts';
-import { plan } from '../../../../src/agent/ipvs/table/table-diff.ts';
+import { type InstanceRole, listStandbyServices } from '../../../../src/agent/ipvs/table/standby-services.ts';
+import { planTableChanges } from '../../../../src/agent/ipvs/table/table-diff.ts';
 import { FakeIpvs } from '../../kernel/fakes/fake-ipvs.ts';
 import { storedConfig } from '../../stored-config-fixture.ts';
 
@@ -22,10 +22,12 @@ services:
   always: { listen: 10.77.1.100:81, mode: dr }
 `);
 
-const waiting = (roles: readonly Role[] | null, self = 'lb1') => [...standingBy(config, self, roles, [])];
+const listStandby = (roles: readonly InstanceRole[] | null, self = 'lb1') => [
+  ...listStandbyServices(config, self, roles, []),
+];
 
 describe('services for the MASTER only', () => {
-  it.each<[string, Role[], string[]]>([
+  it.each<[string, InstanceRole[], string[]]>([
     [
       'BACKUP of all',
       [
@@ -45,11 +47,11 @@ describe('services for the MASTER only', () => {
     ['lame duck', [{ name: 'public', state: 'BACKUP', lameDuckUntil: 1 }], ['other']],
     ['no instance at all', [], ['web', 'extra', 'other']],
   ])('%s', (_title, roles, expected) => {
-    expect(waiting(roles)).toEqual(expected);
+    expect(listStandby(roles)).toEqual(expected);
   });
 
   it('wait on a director that has not their address either', () => {
-    expect(waiting([], 'lb2')).toEqual(['web', 'extra', 'other', 'own']);
+    expect(listStandby([], 'lb2')).toEqual(['web', 'extra', 'other', 'own']);
   });
 
   it('go on as the kernel has them while roles are not known', async () => {
@@ -58,9 +60,9 @@ describe('services for the MASTER only', () => {
     const id = { kind: 'address', protocol: 'tcp', address: config.services[0]!.listen[0]!.address, port: 80 } as const;
     await ipvs.apply([{ op: 'new-service', service: { id, scheduler: 'rr', ...flags } }]);
     const kernel = await ipvs.read();
-    expect([...standingBy(config, 'lb1', null, kernel)]).toEqual(['extra', 'other', 'own']);
+    expect([...listStandbyServices(config, 'lb1', null, kernel)]).toEqual(['extra', 'other', 'own']);
     const owned = { 'tcp 10.77.1.100:80': { drain: { timeoutMs: 600_000, waitForPersistent: true }, leaving: {} } };
-    expect(plan([], kernel, owned, 0, new Set(['tcp 10.77.1.100:80']))).toMatchObject({
+    expect(planTableChanges([], kernel, owned, 0, new Set(['tcp 10.77.1.100:80']))).toMatchObject({
       changes: [{ op: 'delete-service' }],
       owned: {},
     });

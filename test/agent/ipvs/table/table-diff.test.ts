@@ -1,8 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { DesiredService } from '../../../../src/agent/ipvs/table/desired-table.ts';
-import type { Ownership } from '../../../../src/agent/ipvs/table/ownership.ts';
-import { isSameDestination, isSameService, type Plan, plan } from '../../../../src/agent/ipvs/table/table-diff.ts';
+import type { TableOwnership } from '../../../../src/agent/ipvs/table/ownership.ts';
+import {
+  isSameDestination,
+  isSameService,
+  planTableChanges,
+  type TablePlan,
+} from '../../../../src/agent/ipvs/table/table-diff.ts';
 import {
   destinationKey,
   type IpvsDestination,
@@ -51,23 +56,28 @@ const desired = (
 /** A kernel with this in it. */
 async function kernelWith(...services: DesiredService[]): Promise<FakeIpvs> {
   const ipvs = new FakeIpvs();
-  await ipvs.apply(plan(services, [], {}, 0).changes);
+  await ipvs.apply(planTableChanges(services, [], {}, 0).changes);
   ipvs.changes.length = 0;
   return ipvs;
 }
 
-async function step(ipvs: FakeIpvs, wanted: readonly DesiredService[], owned: Ownership, wallMs = 0): Promise<Plan> {
-  const next = plan(wanted, await ipvs.read(), owned, wallMs);
+async function step(
+  ipvs: FakeIpvs,
+  wanted: readonly DesiredService[],
+  owned: TableOwnership,
+  wallMs = 0,
+): Promise<TablePlan> {
+  const next = planTableChanges(wanted, await ipvs.read(), owned, wallMs);
   expect((await ipvs.apply(next.changes)).filter((error) => error !== undefined)).toEqual([]);
   return next;
 }
 
-const ownedBy = (...services: DesiredService[]): Ownership =>
+const ownedBy = (...services: DesiredService[]): TableOwnership =>
   Object.fromEntries(services.map(({ service: { id }, drain }) => [serviceKey(id), { drain, leaving: {} }]));
 
 describe('the plan', () => {
   it('makes what is missing, the service before its destinations', () => {
-    const { changes } = plan([desired(80, [destination(1, 1), destination(2, 0)])], [], {}, 0);
+    const { changes } = planTableChanges([desired(80, [destination(1, 1), destination(2, 0)])], [], {}, 0);
     expect(changes.map(({ op }) => op)).toEqual(['new-service', 'new-destination', 'new-destination']);
   });
 
@@ -77,7 +87,7 @@ describe('the plan', () => {
       service: service(80, { persistence: { timeoutMs: 60_000, prefixLength: 24 } }),
     });
     const kernel = copy(await (await kernelWith(one)).read());
-    expect(plan([copy(one)], kernel, ownedBy(one), 0).changes).toEqual([]);
+    expect(planTableChanges([copy(one)], kernel, ownedBy(one), 0).changes).toEqual([]);
   });
 
   it.each<[string, Partial<IpvsService>]>([
@@ -88,7 +98,7 @@ describe('the plan', () => {
     ['persistence', { persistence: { timeoutMs: 1_000, prefixLength: 32 } }],
   ])('edits another %s', async (_what, other) => {
     const ipvs = await kernelWith(desired(80, [destination(1, 1)]));
-    const { changes } = plan(
+    const { changes } = planTableChanges(
       [desired(80, [destination(1, 1)], { service: service(80, other) })],
       await ipvs.read(),
       {},
@@ -105,7 +115,7 @@ describe('the plan', () => {
     ['tunnel', { forward: 'tun', tunnel: { type: 'ipip', port: 0, checksum: 'none' } }],
   ])('edits another %s', async (_what, other) => {
     const ipvs = await kernelWith(desired(80, [destination(1, 1)]));
-    const { changes } = plan([desired(80, [destination(1, 1, other)])], await ipvs.read(), {}, 0);
+    const { changes } = planTableChanges([desired(80, [destination(1, 1, other)])], await ipvs.read(), {}, 0);
     expect(changes.map(({ op }) => op)).toEqual(['set-destination']);
   });
 
@@ -202,29 +212,29 @@ describe('whatever the two tables', () => {
       },
     )
     .map((list) =>
-      list.map((one) =>
+      list.map((item) =>
         desired(
-          one.port,
-          one.destinations.map(({ host, weight, forward }) =>
+          item.port,
+          item.destinations.map(({ host, weight, forward }) =>
             destination(host, weight, { forward: forward as 'dr' | 'nat' }),
           ),
-          { service: service(one.port, { scheduler: one.scheduler }) },
+          { service: service(item.port, { scheduler: item.scheduler }) },
         ),
       ),
     );
 
-  const same = (wanted: readonly DesiredService[], kernel: readonly ServiceEntry[]): boolean =>
+  const matchesKernel = (wanted: readonly DesiredService[], kernel: readonly ServiceEntry[]): boolean =>
     wanted.length === kernel.length &&
-    wanted.every((one) => {
-      const entry = kernel.find(({ service: { id } }) => serviceKey(id) === serviceKey(one.service.id));
+    wanted.every((item) => {
+      const entry = kernel.find(({ service: { id } }) => serviceKey(id) === serviceKey(item.service.id));
       return (
         entry !== undefined &&
-        isSameService(entry.service, one.service) &&
-        entry.destinations.length === one.destinations.length &&
-        one.destinations.every((wish) =>
+        isSameService(entry.service, item.service) &&
+        entry.destinations.length === item.destinations.length &&
+        item.destinations.every((expected) =>
           entry.destinations.some(
             ({ destination: found }) =>
-              destinationKey(found) === destinationKey(wish) && isSameDestination(found, wish),
+              destinationKey(found) === destinationKey(expected) && isSameDestination(found, expected),
           ),
         )
       );
@@ -236,7 +246,7 @@ describe('whatever the two tables', () => {
         const ipvs = await kernelWith(...before);
         const { owned } = await step(ipvs, after, ownedBy(...before));
         const second = await step(ipvs, after, owned);
-        expect(same(after, await ipvs.read())).toBe(true);
+        expect(matchesKernel(after, await ipvs.read())).toBe(true);
         const third = await step(ipvs, copy(after), copy(second.owned));
         expect(third.changes).toEqual([]);
         expect(third.leaving).toEqual([]);
@@ -248,18 +258,18 @@ describe('whatever the two tables', () => {
     await fc.assert(
       fc.asyncProperty(services, services, async (before, after) => {
         const ipvs = await kernelWith(...before);
-        for (const change of plan(after, await ipvs.read(), ownedBy(...before), 0).changes) {
+        for (const change of planTableChanges(after, await ipvs.read(), ownedBy(...before), 0).changes) {
           await ipvs.apply([change]);
           const kernel = await ipvs.read();
-          for (const one of before) {
-            const next = after.find(({ service: { id } }) => serviceKey(id) === serviceKey(one.service.id));
-            const kept = one.destinations.filter((old) =>
-              next?.destinations.some((wish) => destinationKey(wish) === destinationKey(old)),
+          for (const item of before) {
+            const next = after.find(({ service: { id } }) => serviceKey(id) === serviceKey(item.service.id));
+            const kept = item.destinations.filter((old) =>
+              next?.destinations.some((expected) => destinationKey(expected) === destinationKey(old)),
             );
-            const found = kernel.find(({ service: { id } }) => serviceKey(id) === serviceKey(one.service.id));
-            for (const wish of kept) {
-              expect(found?.destinations.map(({ destination: has }) => destinationKey(has))).toContain(
-                destinationKey(wish),
+            const found = kernel.find(({ service: { id } }) => serviceKey(id) === serviceKey(item.service.id));
+            for (const expected of kept) {
+              expect(found?.destinations.map(({ destination: actual }) => destinationKey(actual))).toContain(
+                destinationKey(expected),
               );
             }
           }

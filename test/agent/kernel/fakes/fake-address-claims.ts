@@ -1,15 +1,15 @@
 /** Neighbours that a test speaks for. */
 
-import type { Claim, ClaimListener } from '../../../../src/agent/kernel/address-claims.ts';
+import type { AddressClaim, ClaimListener } from '../../../../src/agent/kernel/address-claims.ts';
 import type { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
 import type { Family } from '../../../../src/model/address.ts';
 
 export class FakeClaims implements ClaimListener {
-  readonly #open = new Map<string, (claim: Claim) => void>();
+  readonly #open = new Map<string, (claim: AddressClaim) => void>();
   /** Why nobody can be heard. */
   problem: KernelError | undefined;
 
-  listen(interfaceName: string, family: Family, onClaim: (claim: Claim) => void): (() => void) | KernelError {
+  listen(interfaceName: string, family: Family, onClaim: (claim: AddressClaim) => void): (() => void) | KernelError {
     if (this.problem !== undefined) return this.problem;
     const key = `${interfaceName} ${family}`;
     this.#open.set(key, onClaim);
@@ -21,7 +21,7 @@ export class FakeClaims implements ClaimListener {
     return [...this.#open.keys()].sort();
   }
 
-  say(claim: Claim): void {
+  emit(claim: AddressClaim): void {
     const family = claim.address.includes(':') ? 6 : 4;
     this.#open.get(`${claim.interface} ${family}`)?.(claim);
   }

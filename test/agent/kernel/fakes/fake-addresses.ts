@@ -9,7 +9,7 @@ import type {
 } from '../../../../src/agent/kernel/addresses.ts';
 import type { Clock } from '../../../../src/agent/kernel/clock.ts';
 import { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
-import { familyOf } from '../../../../src/model/address.ts';
+import { getFamily } from '../../../../src/model/address.ts';
 
 const ETHERNET: Omit<Link, 'index' | 'name'> = {
   up: true,
@@ -33,15 +33,15 @@ export class FakeAddresses implements Addresses {
 
   /** Creates or changes an interface and tells the watchers; up and running with a carrier unless said. */
   setLink(link: Pick<Link, 'index' | 'name'> & Partial<Link>): void {
-    const whole: Link = { ...ETHERNET, ...link };
-    this.#links = [...this.#links.filter(({ index }) => index !== whole.index), whole];
-    for (const watcher of this.#watchers) watcher.onLink(whole, 'new');
+    const complete: Link = { ...ETHERNET, ...link };
+    this.#links = [...this.#links.filter(({ index }) => index !== complete.index), complete];
+    for (const watcher of this.#watchers) watcher.onLink(complete, 'new');
   }
 
   deleteLink(name: string): void {
-    const link = this.#links.find((one) => one.name === name);
+    const link = this.#links.find((linkMessage) => linkMessage.name === name);
     if (link === undefined) return;
-    this.#links = this.#links.filter((one) => one !== link);
+    this.#links = this.#links.filter((linkMessage) => linkMessage !== link);
     for (const address of this.addresses()) if (address.ifindex === link.index) this.#delete(address);
     for (const watcher of this.#watchers) watcher.onLink(link, 'deleted');
     for (const { name: above, macvlan } of this.#links) if (macvlan?.baseIndex === link.index) this.deleteLink(above);
@@ -60,10 +60,10 @@ export class FakeAddresses implements Addresses {
     const remaining = (seconds: number | null, sinceMs: number): number | null =>
       seconds === null ? null : Math.max(0, seconds - Math.floor((nowMs - sinceMs) / 1000));
     return this.#addresses
-      .map((one) => ({
-        ...one,
-        validSeconds: remaining(one.validSeconds, one.refreshedAtMs),
-        preferredSeconds: remaining(one.preferredSeconds, one.refreshedAtMs),
+      .map((address) => ({
+        ...address,
+        validSeconds: remaining(address.validSeconds, address.refreshedAtMs),
+        preferredSeconds: remaining(address.preferredSeconds, address.refreshedAtMs),
       }))
       .filter(({ validSeconds }) => validSeconds === null || validSeconds > 0);
   }
@@ -73,25 +73,27 @@ export class FakeAddresses implements Addresses {
     const target = `${request.address}/${request.prefixLength} dev ${request.interface}`;
     if (link === undefined) return new KernelError({ operation: 'add address', target, errno: 19 });
     const nowMs = this.#clock.now();
-    const old = this.addresses().find((one) => one.ifindex === link.index && one.address === request.address);
+    const old = this.addresses().find(
+      (candidate) => candidate.ifindex === link.index && candidate.address === request.address,
+    );
     const address: KernelAddress = {
       ifindex: link.index,
-      family: familyOf(request.address),
+      family: getFamily(request.address),
       address: request.address,
       prefixLength: request.prefixLength,
       scope: request.scope,
-      label: request.label ?? (familyOf(request.address) === 4 ? request.interface : null),
+      label: request.label ?? (getFamily(request.address) === 4 ? request.interface : null),
       broadcast: request.broadcast,
       secondary: false,
       tentative: false,
       dadFailed: false,
       protocol: 0,
       validSeconds: request.validSeconds,
-      preferredSeconds: familyOf(request.address) === 6 ? 0 : request.validSeconds,
+      preferredSeconds: getFamily(request.address) === 6 ? 0 : request.validSeconds,
       createdAtMs: old?.createdAtMs ?? nowMs,
       refreshedAtMs: nowMs,
     };
-    this.#addresses = [...this.#addresses.filter((one) => !sameAddress(one, address)), address];
+    this.#addresses = [...this.#addresses.filter((candidate) => !isSameAddress(candidate, address)), address];
     for (const watcher of this.#watchers) watcher.onAddress(address, 'new');
     return undefined;
   }
@@ -104,8 +106,10 @@ export class FakeAddresses implements Addresses {
   remove(target: Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>): KernelError | undefined {
     const link = this.#links.find(({ name }) => name === target.interface);
     const found = this.#addresses.find(
-      (one) =>
-        one.ifindex === link?.index && one.address === target.address && one.prefixLength === target.prefixLength,
+      (address) =>
+        address.ifindex === link?.index &&
+        address.address === target.address &&
+        address.prefixLength === target.prefixLength,
     );
     if (found !== undefined) this.#delete(found);
     return undefined;
@@ -121,11 +125,11 @@ export class FakeAddresses implements Addresses {
   }
 
   #delete(address: KernelAddress): void {
-    this.#addresses = this.#addresses.filter((one) => !sameAddress(one, address));
+    this.#addresses = this.#addresses.filter((candidate) => !isSameAddress(candidate, address));
     for (const watcher of this.#watchers) watcher.onAddress(address, 'deleted');
   }
 }
 
-function sameAddress(left: KernelAddress, right: KernelAddress): boolean {
+function isSameAddress(left: KernelAddress, right: KernelAddress): boolean {
   return left.ifindex === right.ifindex && left.address === right.address && left.prefixLength === right.prefixLength;
 }

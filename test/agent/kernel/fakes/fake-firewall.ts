@@ -1,5 +1,5 @@
 /** Keeps the rules. */
-import { type Firewall, type MarkRule, sameRules } from '../../../../src/agent/kernel/firewall.ts';
+import { areSameRules, type Firewall, type MarkRule } from '../../../../src/agent/kernel/firewall.ts';
 import type { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
 
 export class FakeFirewall implements Firewall {
@@ -16,7 +16,7 @@ export class FakeFirewall implements Firewall {
     return this.rules;
   }
 
-  async holds(rules: readonly MarkRule[]): Promise<boolean> {
-    return sameRules(this.rules, rules);
+  async hasExactly(rules: readonly MarkRule[]): Promise<boolean> {
+    return areSameRules(this.rules, rules);
   }
 }

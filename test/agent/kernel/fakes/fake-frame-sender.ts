@@ -12,7 +12,7 @@ export class FakeFrameSender implements FrameSender {
     return undefined;
   }
 
-  macOf(interfaceName: string): Uint8Array | undefined {
+  getMac(interfaceName: string): Uint8Array | undefined {
     return this.macs.get(interfaceName);
   }
 

@@ -1,7 +1,7 @@
 /** An IPVS table in memory that refuses what the kernel refuses. */
 
 import type { Ipvs, IpvsInfo } from '../../../../src/agent/kernel/ipvs.ts';
-import { changeError } from '../../../../src/agent/kernel/ipvs-error.ts';
+import { toChangeError } from '../../../../src/agent/kernel/ipvs-error.ts';
 import { IpvsNotLoadedError, KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
 import {
   type DestinationEntry,
@@ -37,12 +37,12 @@ export class FakeIpvs implements Ipvs {
   #daemons: SyncDaemon[] = [];
 
   async info(): Promise<IpvsInfo> {
-    this.#mustBeLoaded('read IPVS info');
+    this.#assertLoaded('read IPVS info');
     return { version: '1.2.1', connectionTableSize: 4096 };
   }
 
   async read(): Promise<readonly ServiceEntry[]> {
-    this.#mustBeLoaded('read IPVS table');
+    this.#assertLoaded('read IPVS table');
     this.#entries ??= [...this.#services.values()].map(({ entry, destinations }) => ({
       ...entry,
       destinations: [...destinations.values()],
@@ -51,19 +51,19 @@ export class FakeIpvs implements Ipvs {
   }
 
   async destinations(id: ServiceId): Promise<readonly DestinationEntry[]> {
-    this.#mustBeLoaded('read IPVS destinations');
+    this.#assertLoaded('read IPVS destinations');
     return [...(this.#services.get(serviceKey(id))?.destinations.values() ?? [])];
   }
 
   async apply(changes: readonly IpvsChange[]): Promise<readonly (KernelError | undefined)[]> {
-    this.#mustBeLoaded('change IPVS table');
+    this.#assertLoaded('change IPVS table');
     this.changes.push(...changes);
     this.#entries = null;
     return changes.map((change) => this.#change(change));
   }
 
   async flush(): Promise<void> {
-    this.#mustBeLoaded('flush IPVS table');
+    this.#assertLoaded('flush IPVS table');
     this.#entries = null;
     this.#services.clear();
   }
@@ -106,13 +106,13 @@ export class FakeIpvs implements Ipvs {
     this.#entries = null;
   }
 
-  #mustBeLoaded(operation: string): void {
+  #assertLoaded(operation: string): void {
     if (!this.loaded) throw new IpvsNotLoadedError(operation);
   }
 
   #change(change: IpvsChange): KernelError | undefined {
     const key = serviceKey('service' in change ? change.service.id : change.id);
-    const refuse = (errno: number): KernelError | undefined => changeError(change, { errno, text: undefined });
+    const refuse = (errno: number): KernelError | undefined => toChangeError(change, { errno, text: undefined });
     const found = this.#services.get(key);
     if (change.op === 'new-service') {
       if (found !== undefined) return refuse(EEXIST);

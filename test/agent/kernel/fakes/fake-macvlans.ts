@@ -19,31 +19,31 @@ export class FakeMacvlans implements Macvlans {
     const fail = (errno: number, detail?: string): KernelError =>
       new KernelError({ operation: 'make interface', target: `${name} on ${base}`, errno, detail });
     if (!this.isSupported) return fail(EOPNOTSUPP, 'this kernel has no macvlan');
-    const on = this.#named(base);
-    if (on === undefined) return fail(ENODEV);
-    if (this.#named(name) !== undefined) return fail(EEXIST);
+    const baseLink = this.#findLink(base);
+    if (baseLink === undefined) return fail(ENODEV);
+    if (this.#findLink(name) !== undefined) return fail(EEXIST);
     this.#lastIndex += 1;
-    const macvlan = { baseIndex: on.index, isVepa: true };
+    const macvlan = { baseIndex: baseLink.index, isVepa: true };
     this.#kernel.setLink({ index: this.#lastIndex, name, mac, alias, macvlan, up: false, running: false });
     return undefined;
   }
 
   setUp(name: string, up: boolean): KernelError | undefined {
-    const link = this.#named(name);
+    const link = this.#findLink(name);
     if (link === undefined) return new KernelError({ operation: 'set up interface', target: name, errno: ENODEV });
     this.#kernel.setLink({ ...link, up, running: up });
     return undefined;
   }
 
   remove(index: number): KernelError | undefined {
-    const link = this.#kernel.links().find((one) => one.index === index);
+    const link = this.#kernel.links().find((linkMessage) => linkMessage.index === index);
     if (link !== undefined) this.#kernel.deleteLink(link.name);
     return undefined;
   }
 
   close(): void {}
 
-  #named(name: string): Link | undefined {
+  #findLink(name: string): Link | undefined {
     return this.#kernel.links().find((link) => link.name === name);
   }
 }

@@ -1,18 +1,23 @@
 /** {@link PeerSockets} for tests: what a peer answers is a function of what it is sent. */
-import type { Peer, PeerHandlers, PeerSocket, PeerSockets } from '../../../../src/agent/kernel/probe-sockets.ts';
+import type {
+  ProbePeer,
+  ProbeSocket,
+  ProbeSocketHandlers,
+  ProbeSockets,
+} from '../../../../src/agent/kernel/probe-sockets.ts';
 
 /** Datagrams that come back, in order; the name of an error; nothing. */
 export type FakeAnswer = readonly Uint8Array[] | string;
 
-export class FakePeerSockets implements PeerSockets {
-  readonly peers: Peer[] = [];
-  readonly #answer: (request: Uint8Array, peer: Peer) => FakeAnswer;
+export class FakeProbeSockets implements ProbeSockets {
+  readonly peers: ProbePeer[] = [];
+  readonly #answer: (request: Uint8Array, peer: ProbePeer) => FakeAnswer;
 
-  constructor(answer: (request: Uint8Array, peer: Peer) => FakeAnswer = () => []) {
+  constructor(answer: (request: Uint8Array, peer: ProbePeer) => FakeAnswer = () => []) {
     this.#answer = answer;
   }
 
-  open(peer: Peer, { onData, onError }: PeerHandlers): PeerSocket {
+  open(peer: ProbePeer, { onData, onError }: ProbeSocketHandlers): ProbeSocket {
     this.peers.push(peer);
     let isOpen = true;
     return {
@@ -23,7 +28,7 @@ export class FakePeerSockets implements PeerSockets {
           onError(answer, false);
           return;
         }
-        for (const one of answer) setImmediate(() => isOpen && onData(one));
+        for (const uint8Array of answer) setImmediate(() => isOpen && onData(uint8Array));
       },
       close: () => {
         isOpen = false;

@@ -2,22 +2,22 @@
 import type { ServiceManager } from '../../../../src/agent/kernel/systemd-notify.ts';
 
 export class FakeServiceManager implements ServiceManager {
-  readonly told: string[] = [];
+  readonly notifications: string[] = [];
   watchdogIntervalMs: number | null = null;
 
   ready(): void {
-    this.told.push('READY=1');
+    this.notifications.push('READY=1');
   }
 
   watchdog(): void {
-    this.told.push('WATCHDOG=1');
+    this.notifications.push('WATCHDOG=1');
   }
 
   status(line: string): void {
-    this.told.push(`STATUS=${line}`);
+    this.notifications.push(`STATUS=${line}`);
   }
 
   stopping(): void {
-    this.told.push('STOPPING=1');
+    this.notifications.push('STOPPING=1');
   }
 }

@@ -1,39 +1,39 @@
 /** {@link Streams} for tests: by Node's own sockets, to wherever a function says that what is marked goes. */
 import { connect } from 'node:net';
 import type {
-  PendingStream,
-  ReachHandlers,
-  StreamHandlers,
-  Streams,
-  StreamTarget,
-  TalkHandlers,
+  ConnectOnlyHandlers,
+  PendingConnection,
+  RawConnectionHandlers,
+  SocketHandlers,
+  TcpConnector,
+  TcpTarget,
 } from '../../../../src/agent/kernel/tcp-connector.ts';
 
-export interface FakeEnd {
+export interface FakeEndpoint {
   readonly host: string;
   readonly port: number;
 }
 
-export class FakeStreams implements Streams {
-  readonly targets: StreamTarget[] = [];
-  readonly #route: (target: StreamTarget) => FakeEnd | string;
+export class FakeTcpConnector implements TcpConnector {
+  readonly targets: TcpTarget[] = [];
+  readonly #route: (target: TcpTarget) => FakeEndpoint | string;
 
   /** @param route - where it ends; the name of an error: nothing is sent. As the target says unless given */
-  constructor(route: (target: StreamTarget) => FakeEnd | string = ({ address, port }) => ({ host: address, port })) {
+  constructor(route: (target: TcpTarget) => FakeEndpoint | string = ({ address, port }) => ({ host: address, port })) {
     this.#route = route;
   }
 
-  reach(target: StreamTarget, { onReached, onError }: ReachHandlers): PendingStream {
-    const onOpen: StreamHandlers['onOpen'] = (socket) => {
+  connectOnly(target: TcpTarget, { onConnected, onError }: ConnectOnlyHandlers): PendingConnection {
+    const onOpen: SocketHandlers['onOpen'] = (socket) => {
       socket.on('error', () => {}).resetAndDestroy();
-      onReached();
+      onConnected();
     };
     return this.open(target, { onOpen, onError });
   }
 
-  talk(target: StreamTarget, { onOpen, onError }: TalkHandlers): PendingStream {
+  openRaw(target: TcpTarget, { onOpen, onError }: RawConnectionHandlers): PendingConnection {
     let end = (): void => {};
-    const onSocket: StreamHandlers['onOpen'] = (socket) => {
+    const onSocket: SocketHandlers['onOpen'] = (socket) => {
       socket.on('error', () => {});
       end = () => void socket.removeAllListeners('data').resetAndDestroy();
       onOpen(socket);
@@ -47,7 +47,7 @@ export class FakeStreams implements Streams {
     };
   }
 
-  open(target: StreamTarget, { onOpen, onError }: StreamHandlers): PendingStream {
+  open(target: TcpTarget, { onOpen, onError }: SocketHandlers): PendingConnection {
     const isMarked = target.mark !== null;
     if (isMarked) this.targets.push(target);
     const end = isMarked ? this.#route(target) : { host: target.address, port: target.port };

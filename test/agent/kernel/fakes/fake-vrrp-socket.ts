@@ -58,7 +58,7 @@ export class FakeLan {
     }
     this.sent.push({ host: from.host, payload, destination, atMs: this.#clock.now() });
     for (const to of this.#members) {
-      if (to.host === from.host || this.cut.has(to.host) || !hears(to, destination)) continue;
+      if (to.host === from.host || this.cut.has(to.host) || !receives(to, destination)) continue;
       for (const delayMs of this.delaysMs(from.host, to.host)) this.#deliver(from, to, payload, destination, delayMs);
     }
     return undefined;
@@ -76,7 +76,7 @@ export class FakeLan {
   }
 }
 
-function hears({ options }: Member, destination: Address): boolean {
+function receives({ options }: Member, destination: Address): boolean {
   if (options.sendsOnly) return false;
   return destination === options.source || (options.transport === 'multicast' && destination === options.group);
 }

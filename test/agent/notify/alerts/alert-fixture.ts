@@ -1,14 +1,14 @@
 /** Alerts for tests. */
-import { alertOf, type Happening } from '../../../../src/agent/notify/alerts/alert-builder.ts';
+import { type AlertEvent, buildAlert } from '../../../../src/agent/notify/alerts/alert-builder.ts';
 import type { Alert } from '../../../../src/model/status/alert.ts';
 
-export const WHERE = { cluster: 'shop', director: 'lb1' };
+export const ORIGIN = { cluster: 'shop', director: 'lb1' };
 
-export function happening(change: Partial<Happening> = {}): Happening {
+export function alertEvent(change: Partial<AlertEvent> = {}): AlertEvent {
   const what = { kind: 'instance', name: 'public', service: null, from: 'BACKUP', to: 'MASTER' } as const;
   return { ...what, cause: '10.77.1.12 is not heard any more', at: 1_795_253_930_000, late: false, ...change };
 }
 
-export function alert(id: string, change: Partial<Happening> = {}): Alert {
-  return alertOf(happening(change), WHERE, id);
+export function alert(id: string, change: Partial<AlertEvent> = {}): Alert {
+  return buildAlert(alertEvent(change), ORIGIN, id);
 }

@@ -1,34 +1,34 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { happeningOfMove, happeningOfVerdict } from '../../../../src/agent/notify/alerts/alert-builder.ts';
-import { mailText } from '../../../../src/agent/notify/alerts/mail-text.ts';
-import { masked } from '../../../../src/agent/notify/alerts/redact-secrets.ts';
-import { retryDelayMs } from '../../../../src/agent/notify/alerts/retry-backoff.ts';
-import { subjectsOf } from '../../../../src/agent/notify/vrrp-subject.ts';
+import { healthChangeToEvent, stateChangeToEvent } from '../../../../src/agent/notify/alerts/alert-builder.ts';
+import { formatMail } from '../../../../src/agent/notify/alerts/mail-text.ts';
+import { redactSecrets } from '../../../../src/agent/notify/alerts/redact-secrets.ts';
+import { getRetryDelayMs } from '../../../../src/agent/notify/alerts/retry-backoff.ts';
+import { listVrrpSubjects } from '../../../../src/agent/notify/vrrp-subject.ts';
 import { alert as alertSchema } from '../../../../src/model/status/alert.ts';
 import { configuration, instance } from '../../vrrp/protocol/config-fixtures.ts';
-import { alert, happening } from './alert-fixture.ts';
+import { alert, alertEvent } from './alert-fixture.ts';
 
 describe('an alert', () => {
   const both = { name: 'both', members: ['public'], notify: instance().notify, alert: true };
-  const [public_, group] = subjectsOf(configuration([instance()], { syncGroups: [both] }), 'a');
+  const [public_, group] = listVrrpSubjects(configuration([instance()], { syncGroups: [both] }), 'a');
   const move = { to: 'FAULT', cause: 'interface eth1 is down', priority: 100, at: 5, seen: 'found' } as const;
 
   it.each([
     [
-      happeningOfMove({ ...move, subject: public_! }, 'MASTER'),
+      stateChangeToEvent({ ...move, subject: public_! }, 'MASTER'),
       'public is FAULT on lb1, was MASTER: interface eth1 is down (found when the agent came back)',
     ],
     [
-      happeningOfMove({ ...move, subject: group!, seen: 'transition' }, null),
+      stateChangeToEvent({ ...move, subject: group!, seen: 'transition' }, null),
       'sync group both is FAULT on lb1: interface eth1 is down',
     ],
     [
-      happeningOfVerdict({ realserver: 'web1', service: 'http', from: 'up', to: 'down', cause: 'refused' }, 5),
+      healthChangeToEvent({ realserver: 'web1', service: 'http', from: 'up', to: 'down', cause: 'refused' }, 5),
       'web1 is down in http, seen from lb1, was up: refused',
     ],
     [
-      happeningOfVerdict({ realserver: null, service: 'http', from: null, to: 'down', cause: 'nobody' }, 5),
+      healthChangeToEvent({ realserver: null, service: 'http', from: null, to: 'down', cause: 'nobody' }, 5),
       'service http is down on lb1: nobody',
     ],
   ])('says all of it in one sentence, and has the form that is promised', (what, message) => {
@@ -40,7 +40,7 @@ describe('an alert', () => {
 
 describe('a mail', () => {
   it('of one alert says it in its subject', () => {
-    expect(mailText([alert('1')])).toEqual({
+    expect(formatMail([alert('1')])).toEqual({
       subject: '[shop] public is MASTER on lb1, was BACKUP: 10.77.1.12 is not heard any more',
       text: `2026-11-21 09:38:50 UTC  public is MASTER on lb1, was BACKUP: 10.77.1.12 is not heard any more
 
@@ -51,7 +51,7 @@ Cluster shop, director lb1. What it looks like now: lvsctl status
 
   it('of many is a digest, a line each, and its subject stays short', () => {
     const alerts = Array.from({ length: 50 }, (_, index) => alert(String(index), { cause: 'x'.repeat(index * 10) }));
-    const { subject, text } = mailText(alerts);
+    const { subject, text } = formatMail(alerts);
     expect(subject).toMatch(/^\[shop\] 50 alerts of lb1, the last: public is MASTER on lb1.*…$/);
     expect(subject.length).toBeLessThanOrEqual(160);
     expect(text.split('\n')).toHaveLength(53);
@@ -61,25 +61,25 @@ Cluster shop, director lb1. What it looks like now: lvsctl status
 describe('a secret', () => {
   it('is masked in what others say of us, also as SMTP sends it', () => {
     const plain = Buffer.from('\0lvs\0hunter2').toString('base64');
-    expect(masked(`500 what is hunter2, or ${plain}, or aHVudGVyMg==?`, ['hunter2', '\0lvs\0hunter2', ''])).toBe(
+    expect(redactSecrets(`500 what is hunter2, or ${plain}, or aHVudGVyMg==?`, ['hunter2', '\0lvs\0hunter2', ''])).toBe(
       '500 what is ***, or ***, or ***?',
     );
   });
 
   it('that is a part of another does not give the rest of that away', () => {
-    expect(masked('Bearer abcdef', ['abc', 'abcdef'])).toBe('Bearer ***');
+    expect(redactSecrets('Bearer abcdef', ['abc', 'abcdef'])).toBe('Bearer ***');
   });
 });
 
 describe('the pause before the next try', () => {
   it('doubles from some seconds to some minutes, and never runs away', () => {
-    expect([1, 2, 3, 8, 50, 5_000].map((failures) => retryDelayMs(failures, 0))).toEqual([
+    expect([1, 2, 3, 8, 50, 5_000].map((failures) => getRetryDelayMs(failures, 0))).toEqual([
       2_500, 5_000, 10_000, 300_000, 300_000, 300_000,
     ]);
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 1e6 }), fc.double({ min: 0, max: 0.999, noNaN: true }), (n, random) => {
-        const delayMs = retryDelayMs(n, random);
-        expect(delayMs).toBeGreaterThanOrEqual(retryDelayMs(n, 0));
+        const delayMs = getRetryDelayMs(n, random);
+        expect(delayMs).toBeGreaterThanOrEqual(getRetryDelayMs(n, 0));
         expect(delayMs).toBeLessThanOrEqual(600_000);
       }),
     );
@@ -88,6 +88,6 @@ describe('the pause before the next try', () => {
 
 it('what is sent is made of nothing but what has happened', () => {
   expect(Object.keys(alert('1')).sort()).toEqual(
-    [...Object.keys(happening()), 'schema', 'id', 'cluster', 'director', 'message'].sort(),
+    [...Object.keys(alertEvent()), 'schema', 'id', 'cluster', 'director', 'message'].sort(),
   );
 });

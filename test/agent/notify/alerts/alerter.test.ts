@@ -5,18 +5,18 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Alerter } from '../../../../src/agent/notify/alerts/alerter.ts';
 import { Spool } from '../../../../src/agent/notify/alerts/spool.ts';
-import { ToldStore } from '../../../../src/agent/notify/last-notified-store.ts';
-import type { Move } from '../../../../src/agent/notify/state-changes.ts';
-import { type Subject, subjectsOf, type Told } from '../../../../src/agent/notify/vrrp-subject.ts';
+import { LastNotifiedStore } from '../../../../src/agent/notify/last-notified-store.ts';
+import type { StateChange } from '../../../../src/agent/notify/state-changes.ts';
+import { listVrrpSubjects, type NotifiedState, type VrrpSubject } from '../../../../src/agent/notify/vrrp-subject.ts';
 import { Journal } from '../../../../src/agent/runtime/journal.ts';
 import type { AlertsConfig } from '../../../../src/model/config/config.ts';
 import { FakeClock } from '../../kernel/fakes/fake-clock.ts';
 import { configuration, instance } from '../../vrrp/protocol/config-fixtures.ts';
-import { WHERE } from './alert-fixture.ts';
+import { ORIGIN } from './alert-fixture.ts';
 
 const WEBHOOK: AlertsConfig = { smtp: null, webhook: { url: 'http://127.0.0.1:9/', headers: {} } };
 const OFF: AlertsConfig = { smtp: null, webhook: null };
-const subjectOf = (alert: boolean): Subject => subjectsOf(configuration([instance({ alert })]), 'a')[0]!;
+const createSubject = (alert: boolean): VrrpSubject => listVrrpSubjects(configuration([instance({ alert })]), 'a')[0]!;
 
 let folder: string;
 let spool: Spool;
@@ -24,24 +24,28 @@ beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'alerter-'));
 });
 afterEach(async () => {
-  await spool.settled();
+  await spool.flush();
   rmSync(folder, { recursive: true });
 });
 
 /** As after a start of the agent, with a clock that stands: nothing is sent. */
-function started(alerts = WEBHOOK): Alerter {
+function createAlerter(alerts = WEBHOOK): Alerter {
   const clock = new FakeClock();
   const journal = new Journal(
     () => {},
     () => 0,
   );
   spool = new Spool({ folder: join(folder, 'alerts'), journal, wall: () => 0 });
-  const told = new ToldStore(join(folder, 'alerted.json'), journal);
-  const alerter = new Alerter({ clock, random: () => 0, journal, spool, told });
-  alerter.configure(WHERE, alerts);
+  const lastNotified = new LastNotifiedStore(join(folder, 'alerted.json'), journal);
+  const alerter = new Alerter({ clock, random: () => 0, journal, spool, lastNotified });
+  alerter.configure(ORIGIN, alerts);
   return alerter;
 }
-const move = (to: Told, seen: Move['seen'] = 'transition', subject = subjectOf(true)): Move => ({
+const stateChange = (
+  to: NotifiedState,
+  seen: StateChange['seen'] = 'transition',
+  subject = createSubject(true),
+): StateChange => ({
   subject,
   to,
   cause: 'test',
@@ -53,65 +57,66 @@ const waiting = () => spool.pending('webhook').map(({ from, to, late }) => `${fr
 
 describe('alerts', () => {
   it('tell each move once, from what to what', () => {
-    const alerter = started();
-    for (const to of ['BACKUP', 'MASTER', 'MASTER', 'FAULT', 'BACKUP', 'STOP'] as const) alerter.take(move(to));
+    const alerter = createAlerter();
+    for (const to of ['BACKUP', 'MASTER', 'MASTER', 'FAULT', 'BACKUP', 'STOP'] as const)
+      alerter.onStateChange(stateChange(to));
     expect(waiting()).toEqual(['BACKUP → MASTER', 'MASTER → FAULT', 'FAULT → BACKUP', 'BACKUP → STOP']);
   });
 
   it('tell the first word of a director only where it is news', () => {
-    const alerter = started();
+    const alerter = createAlerter();
     for (const to of ['MASTER', 'FAULT', 'BACKUP', 'STOP'] as const)
-      alerter.take(move(to, 'found', { ...subjectOf(true), name: to }));
+      alerter.onStateChange(stateChange(to, 'found', { ...createSubject(true), name: to }));
     expect(waiting()).toEqual(['null → MASTER late', 'null → FAULT late']);
   });
 
   it('do not tell what is not to be told, but remember it', () => {
-    const alerter = started();
-    alerter.take(move('MASTER', 'transition', subjectOf(false)));
-    alerter.take(move('MASTER', 'found'));
+    const alerter = createAlerter();
+    alerter.onStateChange(stateChange('MASTER', 'transition', createSubject(false)));
+    alerter.onStateChange(stateChange('MASTER', 'found'));
     expect(waiting()).toEqual([]);
-    alerter.take(move('BACKUP'));
+    alerter.onStateChange(stateChange('BACKUP'));
     expect(waiting()).toEqual(['MASTER → BACKUP']);
   });
 
   it('are none where nobody is to be told', async () => {
-    const alerter = started(OFF);
-    alerter.take(move('MASTER'));
-    alerter.takeVerdict({ realserver: 'web1', service: 'http', from: 'up', to: 'down', cause: 'x' }, 0);
+    const alerter = createAlerter(OFF);
+    alerter.onStateChange(stateChange('MASTER'));
+    alerter.onHealthChange({ realserver: 'web1', service: 'http', from: 'up', to: 'down', cause: 'x' }, 0);
     await alerter.stop(false);
-    expect(started().isOn).toBe(true);
+    expect(createAlerter().isEnabled).toBe(true);
     expect(waiting()).toEqual([]);
   });
 
   it('are abandoned when the channel leaves the configuration', () => {
-    const alerter = started();
-    alerter.take(move('MASTER'));
-    alerter.configure(WHERE, OFF);
-    expect([waiting(), alerter.isOn]).toEqual([[], false]);
+    const alerter = createAlerter();
+    alerter.onStateChange(stateChange('MASTER'));
+    alerter.configure(ORIGIN, OFF);
+    expect([waiting(), alerter.isEnabled]).toEqual([[], false]);
   });
 });
 
 describe('a restart', () => {
   it('tells what came about meanwhile, and nothing twice', async () => {
-    const first = started();
-    first.take(move('MASTER'));
+    const first = createAlerter();
+    first.onStateChange(stateChange('MASTER'));
     await first.stop(false);
-    const second = started();
-    second.take(move('MASTER', 'found'));
+    const second = createAlerter();
+    second.onStateChange(stateChange('MASTER', 'found'));
     expect(waiting()).toEqual(['null → MASTER']);
-    second.take(move('BACKUP', 'found'));
+    second.onStateChange(stateChange('BACKUP', 'found'));
     expect(waiting()).toEqual(['null → MASTER', 'MASTER → BACKUP late']);
   });
 
   it('between the two writes does not tell it again', async () => {
-    const first = started();
-    first.take(move('BACKUP'));
+    const first = createAlerter();
+    first.onStateChange(stateChange('BACKUP'));
     await first.stop(false);
     const before = '{"INSTANCE public":{"state":"BACKUP","left":[]}}';
-    first.take(move('MASTER'));
+    first.onStateChange(stateChange('MASTER'));
     await first.stop(false);
     writeFileSync(join(folder, 'alerted.json'), before);
-    started().take(move('MASTER', 'found'));
+    createAlerter().onStateChange(stateChange('MASTER', 'found'));
     expect(waiting()).toEqual(['BACKUP → MASTER']);
   });
 });

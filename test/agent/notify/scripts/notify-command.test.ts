@@ -1,17 +1,24 @@
 import { expect, it } from 'vitest';
-import { commandsFor } from '../../../../src/agent/notify/scripts/notify-command.ts';
-import type { Move } from '../../../../src/agent/notify/state-changes.ts';
-import { subjectsOf } from '../../../../src/agent/notify/vrrp-subject.ts';
+import { buildNotifyCommands } from '../../../../src/agent/notify/scripts/notify-command.ts';
+import type { StateChange } from '../../../../src/agent/notify/state-changes.ts';
+import { listVrrpSubjects } from '../../../../src/agent/notify/vrrp-subject.ts';
 import { configuration, instance } from '../../vrrp/protocol/config-fixtures.ts';
 
 const notify = { master: ['/m', 'up'], backup: null, fault: null, stop: ['/s'], any: ['/any', 'x'], user: 'joe' };
 const group = { name: 'g', members: ['public'], notify: { ...notify, any: null }, alert: false };
-const subjects = subjectsOf(configuration([instance({ notify })], { syncGroups: [group] }), 'a');
-const move: Move = { subject: subjects[0]!, to: 'MASTER', cause: 'a\n\0b', priority: 110, at: 0, seen: 'transition' };
+const subjects = listVrrpSubjects(configuration([instance({ notify })], { syncGroups: [group] }), 'a');
+const move: StateChange = {
+  subject: subjects[0]!,
+  to: 'MASTER',
+  cause: 'a\n\0b',
+  priority: 110,
+  at: 0,
+  seen: 'transition',
+};
 const where = { cluster: 'shop', director: 'lb1' };
 
 it('runs the command of the state as it is written, then any with the four arguments of keepalived', () => {
-  const commands = commandsFor(move, 'BACKUP', where);
+  const commands = buildNotifyCommands(move, 'BACKUP', where);
   expect(commands.map(({ name, program }) => [name, program.run, program.user])).toEqual([
     ['master', ['/m', 'up'], 'joe'],
     ['any', ['/any', 'x', 'INSTANCE', 'public', 'MASTER', '110'], 'joe'],
@@ -31,10 +38,10 @@ it('runs the command of the state as it is written, then any with the four argum
 });
 
 it('runs nothing where nothing is said', () => {
-  expect(commandsFor({ ...move, to: 'BACKUP' }, null, where).map(({ name }) => name)).toEqual(['any']);
+  expect(buildNotifyCommands({ ...move, to: 'BACKUP' }, null, where).map(({ name }) => name)).toEqual(['any']);
   const ofGroup = { ...move, subject: subjects[1]! };
-  expect(commandsFor({ ...ofGroup, to: 'FAULT' }, null, where)).toEqual([]);
-  expect(commandsFor({ ...ofGroup, to: 'STOP' }, null, where)[0]?.program.environment).toMatchObject({
+  expect(buildNotifyCommands({ ...ofGroup, to: 'FAULT' }, null, where)).toEqual([]);
+  expect(buildNotifyCommands({ ...ofGroup, to: 'STOP' }, null, where)[0]?.program.environment).toMatchObject({
     LVS_TYPE: 'GROUP',
     LVS_FROM: '',
   });

@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
-  type Member,
-  type ServiceStanding,
-  startingStanding,
+  createServiceHealth,
+  type ServiceHealth,
+  type ServiceMember,
 } from '../../../../src/agent/checks/health/service-health.ts';
-import { fewAtOnce } from '../../../../src/agent/notify/scripts/concurrency-limit.ts';
-import { ServiceNotices } from '../../../../src/agent/notify/scripts/service-notifier.ts';
+import { limitConcurrency } from '../../../../src/agent/notify/scripts/concurrency-limit.ts';
+import { ServiceNotifier } from '../../../../src/agent/notify/scripts/service-notifier.ts';
 import { Journal } from '../../../../src/agent/runtime/journal.ts';
-import type { Ended, Program } from '../../../../src/agent/runtime/script-runner.ts';
+import type { Program, ProgramResult } from '../../../../src/agent/runtime/script-runner.ts';
 import { FakeClock } from '../../kernel/fakes/fake-clock.ts';
 import { storedConfig, webTopology } from '../../stored-config-fixture.ts';
 
@@ -21,67 +21,67 @@ const COMMANDS = `
 `;
 
 let folder: string;
-let begun: Program[];
+let startedPrograms: Program[];
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'services-'));
-  begun = [];
+  startedPrograms = [];
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-const words = () =>
-  begun.splice(0).map(({ run, environment }) => [...run, environment?.['LVS_REALSERVER']].join(' ').trim());
-const turn = () => new Promise((resolve) => setImmediate(resolve));
+const takeCommandLines = () =>
+  startedPrograms.splice(0).map(({ run, environment }) => [...run, environment?.['LVS_REALSERVER']].join(' ').trim());
+const nextTick = () => new Promise((resolve) => setImmediate(resolve));
 const { config } = storedConfig(webTopology({ ports: [80, 80], service: COMMANDS }));
 const service = config.services[0]!;
 
 /** As after a start of the agent. */
-function started(): ServiceNotices {
+function createNotifier(): ServiceNotifier {
   const journal = new Journal(
     () => {},
     () => 0,
   );
-  const runProgram = async (program: Program): Promise<Ended> => {
-    begun.push(program);
+  const runProgram = async (program: Program): Promise<ProgramResult> => {
+    startedPrograms.push(program);
     return { problem: undefined, exitCode: 0, output: '' };
   };
-  const notices = new ServiceNotices({ clock: new FakeClock(), journal, runProgram, runtimeFolder: folder });
-  notices.configure({ cluster: 'c', director: 'lb1' }, config);
-  return notices;
+  const notifier = new ServiceNotifier({ clock: new FakeClock(), journal, runProgram, runtimeFolder: folder });
+  notifier.configure({ cluster: 'c', director: 'lb1' }, config);
+  return notifier;
 }
 
 /** `u` up, `d` down, `p` presumed down, `?` unknown. */
-function members(letters: string): Member[] {
+function members(letters: string): ServiceMember[] {
   return [...letters].map((letter, index) => ({
     name: `web${index + 1}`,
     verdict: letter === 'u' ? 'up' : letter === '?' ? 'unknown' : 'down',
     isPresumed: letter === 'p',
-    isMeant: false,
+    isDeliberate: false,
     sinceMs: 0,
     weight: 1,
     error: letter === 'd' ? 'is refused' : null,
   }));
 }
 
-async function look(notices: ServiceNotices, letters: string, standing: Partial<ServiceStanding>): Promise<string[]> {
-  notices.look(service, members(letters), startingStanding(0, standing));
-  await turn();
-  await turn();
-  return words();
+async function evaluate(notifier: ServiceNotifier, letters: string, health: Partial<ServiceHealth>): Promise<string[]> {
+  notifier.onEvaluated(service, members(letters), createServiceHealth(0, health));
+  await nextTick();
+  await nextTick();
+  return takeCommandLines();
 }
 
 describe('commands of a service', () => {
   it('run when the quorum and realservers come and go, and never twice', async () => {
-    const notices = started();
-    expect(await look(notices, '??', { quorum: 'unknown' })).toEqual([]);
-    expect(await look(notices, 'uu', { quorum: 'up' })).toEqual(['/q up', '/rs up web1', '/rs up web2']);
-    expect(await look(notices, 'uu', { quorum: 'up' })).toEqual([]);
-    expect(await look(notices, 'du', { quorum: 'down' })).toEqual(['/q down', '/rs down web1']);
+    const notifier = createNotifier();
+    expect(await evaluate(notifier, '??', { quorum: 'unknown' })).toEqual([]);
+    expect(await evaluate(notifier, 'uu', { quorum: 'up' })).toEqual(['/q up', '/rs up web1', '/rs up web2']);
+    expect(await evaluate(notifier, 'uu', { quorum: 'up' })).toEqual([]);
+    expect(await evaluate(notifier, 'du', { quorum: 'down' })).toEqual(['/q down', '/rs down web1']);
   });
 
   it('say in their environment what they speak of', async () => {
-    started().look(service, members('d'), startingStanding(0, { quorum: 'up' }));
-    await turn();
-    expect(begun.find(({ run }) => run[0] === '/rs')).toMatchObject({
+    createNotifier().onEvaluated(service, members('d'), createServiceHealth(0, { quorum: 'up' }));
+    await nextTick();
+    expect(startedPrograms.find(({ run }) => run[0] === '/rs')).toMatchObject({
       user: 'announcer',
       environment: {
         LVS_TYPE: 'REALSERVER',
@@ -96,39 +96,39 @@ describe('commands of a service', () => {
   });
 
   it('are not run for what is only presumed, nor for whoever is served though it fails', async () => {
-    const notices = started();
-    expect(await look(notices, 'pu', { quorum: 'up' })).toEqual(['/q up', '/rs up web2']);
+    const notifier = createNotifier();
+    expect(await evaluate(notifier, 'pu', { quorum: 'up' })).toEqual(['/q up', '/rs up web2']);
     const failOpen = {
       up: new Set<string>(),
-      fellMs: new Map(),
-      open: { sinceMs: 0, held: new Set(['web2']), calmMs: null },
+      failedAtMs: new Map(),
+      open: { sinceMs: 0, held: new Set(['web2']), belowShareSinceMs: null },
     };
-    expect(await look(notices, 'pd', { quorum: 'up', failOpen })).toEqual([]);
-    expect(await look(notices, 'pd', { quorum: 'up' })).toEqual(['/rs down web2']);
+    expect(await evaluate(notifier, 'pd', { quorum: 'up', failOpen })).toEqual([]);
+    expect(await evaluate(notifier, 'pd', { quorum: 'up' })).toEqual(['/rs down web2']);
   });
 
   it('are remembered over a restart, which runs nothing again', async () => {
-    const former = started();
-    await look(former, 'ud', { quorum: 'down' });
-    await former.stop(false);
-    expect(words()).toEqual([]);
-    const notices = started();
-    expect(notices.toldQuorum('http')).toBe('down');
-    expect(await look(notices, 'ud', { quorum: 'down' })).toEqual([]);
-    expect(await look(notices, 'uu', { quorum: 'up' })).toEqual(['/q up', '/rs up web2']);
+    const previous = createNotifier();
+    await evaluate(previous, 'ud', { quorum: 'down' });
+    await previous.stop(false);
+    expect(takeCommandLines()).toEqual([]);
+    const notifier = createNotifier();
+    expect(notifier.getNotifiedQuorum('http')).toBe('down');
+    expect(await evaluate(notifier, 'ud', { quorum: 'down' })).toEqual([]);
+    expect(await evaluate(notifier, 'uu', { quorum: 'up' })).toEqual(['/q up', '/rs up web2']);
   });
 
   it('say down when the agent is stopped for good, once', async () => {
-    const former = started();
-    await look(former, 'uu', { quorum: 'up' });
-    await former.stop(true);
-    expect(words()).toEqual(['/q down']);
-    const notices = started();
-    expect(await look(notices, 'uu', { quorum: 'down' })).toEqual([]);
-    expect(await look(notices, 'uu', { quorum: 'up' })).toEqual(['/q up']);
-    await look(notices, 'uu', { quorum: 'down' });
-    await notices.stop(true);
-    expect(words()).toEqual([]);
+    const previous = createNotifier();
+    await evaluate(previous, 'uu', { quorum: 'up' });
+    await previous.stop(true);
+    expect(takeCommandLines()).toEqual(['/q down']);
+    const notifier = createNotifier();
+    expect(await evaluate(notifier, 'uu', { quorum: 'down' })).toEqual([]);
+    expect(await evaluate(notifier, 'uu', { quorum: 'up' })).toEqual(['/q up']);
+    await evaluate(notifier, 'uu', { quorum: 'down' });
+    await notifier.stop(true);
+    expect(takeCommandLines()).toEqual([]);
   });
 });
 
@@ -136,21 +136,21 @@ describe('few at once', () => {
   it('starts the next when one has ended, in order', async () => {
     const ends: (() => void)[] = [];
     const names: string[] = [];
-    const run = fewAtOnce((program) => {
+    const run = limitConcurrency((program) => {
       names.push(program.run[0] ?? '');
       return new Promise((resolve) => ends.push(() => resolve({ problem: undefined, exitCode: 0, output: '' })));
     }, 2);
     const all = ['a', 'b', 'c', 'd'].map((name) =>
       run({ run: [name], user: 'x', timeoutMs: 1 }, new AbortController().signal),
     );
-    await turn();
+    await nextTick();
     expect(names).toEqual(['a', 'b']);
     ends[1]?.();
-    await turn();
+    await nextTick();
     expect(names).toEqual(['a', 'b', 'c']);
     ends[0]?.();
     ends[2]?.();
-    await turn();
+    await nextTick();
     ends[3]?.();
     await Promise.all(all);
     expect(names).toEqual(['a', 'b', 'c', 'd']);

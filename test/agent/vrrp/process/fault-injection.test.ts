@@ -28,10 +28,10 @@
  */
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
-import { masterDownMs, PROBED_MS, skewMs } from '../../../../src/agent/vrrp/protocol/timer-intervals.ts';
+import { masterDownMs, PROBE_ROUND_MS, skewMs } from '../../../../src/agent/vrrp/protocol/timer-intervals.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
 import { address, configuration, instance, vip } from '../protocol/config-fixtures.ts';
-import { Director, FrailSegment, QUIET } from './faulty-segment.ts';
+import { Director, FaultySegment, NO_NOISE } from './faulty-segment.ts';
 
 /** Ten thousand runs take minutes. */
 const SOAK_MS = 1_800_000;
@@ -47,24 +47,24 @@ const RANKS = {
 const WEIGHT = -30;
 const VIPS = { public: '10.9.0.100', inside: '10.9.1.100' };
 
-type Act = (segment: FrailSegment, director: Director, forMs: number) => void;
+type InjectFault = (segment: FaultySegment, director: Director, forMs: number) => void;
 
-const later = (segment: FrailSegment, forMs: number, fn: () => void): void => {
+const later = (segment: FaultySegment, forMs: number, fn: () => void): void => {
   segment.clock.setTimer(segment.clock.now() + forMs, fn);
 };
 
 /** `forMs` after some of them, the process comes back. */
-const FAULTS: Readonly<Record<string, Act>> = {
+const FAULTS: Readonly<Record<string, InjectFault>> = {
   cut: ({ lan }, { name }) => lan.cut.add(name),
-  heal: ({ lan, deaf }, { name }) => {
+  heal: ({ lan, blockedPaths }, { name }) => {
     lan.cut.delete(name);
-    for (const pair of [...deaf]) if (pair.includes(name)) deaf.delete(pair);
+    for (const pair of [...blockedPaths]) if (pair.includes(name)) blockedPaths.delete(pair);
   },
-  'deaf to all': ({ deaf }, { name }) => {
-    for (const other of NAMES) deaf.add(`${other} ${name}`);
+  'deaf to all': ({ blockedPaths }, { name }) => {
+    for (const other of NAMES) blockedPaths.add(`${other} ${name}`);
   },
-  'unheard by all': ({ deaf }, { name }) => {
-    for (const other of NAMES) deaf.add(`${name} ${other}`);
+  'unheard by all': ({ blockedPaths }, { name }) => {
+    for (const other of NAMES) blockedPaths.add(`${name} ${other}`);
   },
   'link down': (_segment, director) => director.link(false),
   'link up': (_segment, director) => director.link(true),
@@ -90,14 +90,19 @@ const FAULTS: Readonly<Record<string, Act>> = {
     director.powerOff();
     later(segment, forMs, () => director.start());
   },
-  yield: (_segment, director) => director.take({ type: 'yield', instance: 'public' }),
+  yield: (_segment, director) => director.handleMessage({ type: 'yield', instance: 'public' }),
   'address deleted': (_segment, director) => director.deleteAddress(VIPS.public),
   held: (segment, director, forMs) => {
     const untilMs = segment.clock.now() + forMs;
-    director.take({ type: 'holds', holds: [{ instance: null, reason: 'x', untilMs, endsAlone: forMs % 2 === 0 }] });
+    director.handleMessage({
+      type: 'holds',
+      holds: [{ instance: null, reason: 'x', untilMs, endsAlone: forMs % 2 === 0 }],
+    });
   },
-  'script fails': (_segment, director) => director.take({ type: 'tracking', scripts: { x: 'down' }, services: {} }),
-  'script succeeds': (_segment, director) => director.take({ type: 'tracking', scripts: { x: 'up' }, services: {} }),
+  'script fails': (_segment, director) =>
+    director.handleMessage({ type: 'tracking', scripts: { x: 'down' }, services: {} }),
+  'script succeeds': (_segment, director) =>
+    director.handleMessage({ type: 'tracking', scripts: { x: 'up' }, services: {} }),
 };
 
 const scenario = fc.record({
@@ -130,39 +135,47 @@ const scenario = fc.record({
 type Scenario = typeof scenario extends fc.Arbitrary<infer Value> ? Value : never;
 
 /** Version 2 counts in seconds. */
-const intervalOf = ({ version, intervalMs }: Scenario): number => (version === 2 ? 1000 : intervalMs);
+const getIntervalMs = ({ version, intervalMs }: Scenario): number => (version === 2 ? 1000 : intervalMs);
 
-function configOf(one: Scenario): Config {
+function buildConfig(item: Scenario): Config {
   const speakers = (on: string, net: number) =>
-    NAMES.slice(0, one.count).map((director, index) => ({
+    NAMES.slice(0, item.count).map((director, index) => ({
       director,
       interface: on,
       source: address(`10.9.${net}.${index + 1}`),
-      priority: RANKS[one.ranks][index] ?? 0,
+      priority: RANKS[item.ranks][index] ?? 0,
     }));
-  const { version, transport, preempt, preemptDelayMs, linkUpMs } = one;
+  const { version, transport, preempt, preemptDelayMs, linkUpMs } = item;
   const track = { interfaces: [], scripts: [{ name: 'x', weight: WEIGHT }], services: [], files: [] };
   const startAfter = { linkUpMs, verdicts: false };
-  const common = { version, transport, preempt, preemptDelayMs, startAfter, track, advertIntervalMs: intervalOf(one) };
+  const common = {
+    version,
+    transport,
+    preempt,
+    preemptDelayMs,
+    startAfter,
+    track,
+    advertIntervalMs: getIntervalMs(item),
+  };
   const outside = instance({ ...common, speakers: speakers('eth1', 0) });
-  if (!one.isGroup) return configuration([outside]);
+  if (!item.isGroup) return configuration([outside]);
   const inside = { name: 'inside', vrid: 52, vips: [vip(VIPS.inside)], speakers: speakers('eth2', 1) };
   const syncGroups = [{ name: 'g', members: ['public', 'inside'], notify: outside.notify, alert: false }];
   return configuration([outside, instance({ ...common, ...inside })], { syncGroups });
 }
 
 class Run {
-  readonly #segment: FrailSegment;
+  readonly #segment: FaultySegment;
   readonly #scenario: Scenario;
   readonly #directors: readonly Director[];
   readonly #instances: readonly (keyof typeof VIPS)[];
 
-  constructor(one: Scenario) {
-    const config = configOf(one);
-    this.#scenario = one;
-    this.#segment = new FrailSegment(one.noiseSeed);
-    this.#instances = one.isGroup ? ['public', 'inside'] : ['public'];
-    this.#directors = NAMES.slice(0, one.count).map((name, index) => {
+  constructor(item: Scenario) {
+    const config = buildConfig(item);
+    this.#scenario = item;
+    this.#segment = new FaultySegment(item.noiseSeed);
+    this.#instances = item.isGroup ? ['public', 'inside'] : ['public'];
+    this.#directors = NAMES.slice(0, item.count).map((name, index) => {
       return new Director(this.#segment, name, `10.9.0.${index + 1}`, config);
     });
   }
@@ -175,22 +188,22 @@ class Run {
       const director = this.#directors.find(({ name }) => name === on);
       if (director !== undefined) FAULTS[kind]?.(this.#segment, director, forMs);
     }
-    this.#mend();
+    this.#repairAll();
     this.#settle();
   }
 
   /** Until T. */
-  #mend(): void {
+  #repairAll(): void {
     const segment = this.#segment;
-    segment.noise = QUIET;
-    segment.deaf.clear();
+    segment.noise = NO_NOISE;
+    segment.blockedPaths.clear();
     segment.lan.cut.clear();
     segment.clock.advance(this.#scenario.noise.delayMs);
     for (const director of this.#directors) {
       director.wake();
       director.start();
-      director.take({ type: 'tracking', scripts: { x: 'up' }, services: {} });
-      director.take({ type: 'holds', holds: [] });
+      director.handleMessage({ type: 'tracking', scripts: { x: 'up' }, services: {} });
+      director.handleMessage({ type: 'holds', holds: [] });
       for (const index of [2, 3]) director.link(true, index);
     }
   }
@@ -198,15 +211,16 @@ class Run {
   #settle(): void {
     const { preemptDelayMs, linkUpMs, version, faults, isGroup, ranks } = this.#scenario;
     const preempt = this.#scenario.preempt || ranks === 'owner';
-    const intervalMs = intervalOf(this.#scenario);
+    const intervalMs = getIntervalMs(this.#scenario);
     const lowest = Math.min(...RANKS[this.#scenario.ranks]);
     const downMs = masterDownMs(version, lowest, intervalMs);
     const afterZeroMs = isGroup ? skewMs(version, lowest, intervalMs) : 0;
-    const settleMs = Math.max(downMs, Math.max(linkUpMs, PROBED_MS) + intervalMs) + 2 * QUIET.delayMs + afterZeroMs;
+    const settleMs =
+      Math.max(downMs, Math.max(linkUpMs, PROBE_ROUND_MS) + intervalMs) + 2 * NO_NOISE.delayMs + afterZeroMs;
     const wasHandedOver = this.#isHandedOver();
     this.#segment.clock.advance(settleMs);
     // the change that preempt_delay is there for may be happening right now
-    if (preemptDelayMs > 0 && this.#masters('public').length > 1) this.#segment.clock.advance(2 * QUIET.delayMs);
+    if (preemptDelayMs > 0 && this.#masters('public').length > 1) this.#segment.clock.advance(2 * NO_NOISE.delayMs);
     this.#checkOne('in time');
     if (preempt && preemptDelayMs > 0) {
       this.#segment.clock.advance(preemptDelayMs + intervalMs + settleMs);
@@ -217,14 +231,16 @@ class Run {
       this.#checkOne('after a hand-over');
     }
     if (preempt && !faults.some(({ kind }) => kind === 'yield')) this.#checkRank();
-    const before = this.#story().length;
+    const before = this.#history().length;
     this.#segment.clock.advance(5 * downMs);
     this.#checkOne('later');
-    this.#expect(this.#story().length, before, 'no transition any more');
+    this.#expect(this.#history().length, before, 'no transition any more');
   }
 
   #isHandedOver(): boolean {
-    const instances = this.#directors.flatMap((one) => this.#instances.flatMap((name) => one.says(name) ?? []));
+    const instances = this.#directors.flatMap((director) =>
+      this.#instances.flatMap((name) => director.getReport(name) ?? []),
+    );
     return instances.some(({ handingOver }) => handingOver !== undefined);
   }
 
@@ -232,7 +248,7 @@ class Run {
     for (const name of this.#instances) {
       const masters = this.#masters(name);
       this.#expect(masters.length, 1, `one MASTER of ${name} ${when}`);
-      const holders = this.#directors.filter((one) => one.has(VIPS[name])).map((one) => one.name);
+      const holders = this.#directors.filter((director) => director.has(VIPS[name])).map((director) => director.name);
       this.#expect(holders.join(), masters.join(), `it alone has the address of ${name} ${when}`);
     }
   }
@@ -240,28 +256,30 @@ class Run {
   #checkRank(): void {
     const best = Math.max(...RANKS[this.#scenario.ranks].slice(0, this.#scenario.count));
     const master = this.#directors.find(({ name }) => this.#masters('public').includes(name));
-    this.#expect(master?.says()?.priority, best, 'the MASTER has the highest priority');
+    this.#expect(master?.getReport()?.priority, best, 'the MASTER has the highest priority');
   }
 
   #masters(name: string): string[] {
-    return this.#directors.filter((one) => one.says(name)?.state === 'MASTER').map((one) => one.name);
+    return this.#directors
+      .filter((director) => director.getReport(name)?.state === 'MASTER')
+      .map((director) => director.name);
   }
 
   #expect(seen: unknown, wanted: unknown, what: string): void {
     if (seen === wanted) return;
-    const lines = this.#story();
+    const lines = this.#history();
     const fromMs = lines[0]?.at ?? 0;
     const story = lines.map(({ at, text }) => `  ${(at - fromMs).toFixed(3)} ms ${text}`);
     expect.fail(`${what}: expected ${wanted}, have ${seen}\n${story.join('\n')}`);
   }
 
-  #story(): ReturnType<Director['history']> {
-    return this.#directors.flatMap((one) => one.history()).sort((left, right) => left.at - right.at);
+  #history(): ReturnType<Director['history']> {
+    return this.#directors.flatMap((director) => director.history()).sort((left, right) => left.at - right.at);
   }
 }
 
 /** What was found once. */
-const FOUND: readonly Scenario[] = [
+const REGRESSIONS: readonly Scenario[] = [
   // one gives its role away and does not hear that it is taken; the other gives it away, too
   ...[false, true].map(
     (isGroup): Scenario => ({
@@ -331,8 +349,8 @@ describe('directors that fail', () => {
     `are one MASTER again in time, and for good, in ${RUNS} runs`,
     () => {
       fc.assert(
-        fc.property(scenario, (one) => new Run(one).play()),
-        { numRuns: RUNS, examples: FOUND.map((one): [Scenario] => [one]) },
+        fc.property(scenario, (item) => new Run(item).play()),
+        { numRuns: RUNS, examples: REGRESSIONS.map((item): [Scenario] => [item]) },
       );
     },
     SOAK_MS,

@@ -2,7 +2,7 @@
  * Directors that fail: a process that can stand still, be killed, restarted, stopped or lose its power, on a segment that can lose,
  * delay, reorder and duplicate packets and be cut in one direction. Everything hangs on one clock and one seed.
  */
-import type { Machinery } from '../../../../src/agent/vrrp/process/event-loop.ts';
+import type { LoopDependencies } from '../../../../src/agent/vrrp/process/event-loop.ts';
 import type { InstanceReport } from '../../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
 import type { FakeAddresses } from '../../kernel/fakes/fake-addresses.ts';
@@ -11,7 +11,7 @@ import { type Random, seededRandom } from '../protocol/seeded-random.ts';
 import { type Host, Segment } from './simulated-segment.ts';
 
 /** A process's way to the kernel: shut, everything that would wake the process waits; dead, nothing comes through any more. */
-class Door {
+class EventGate {
   #waiting: { readonly fn: () => void; readonly isPacket: boolean }[] = [];
   #isShut = false;
   #isDead = false;
@@ -39,7 +39,7 @@ class Door {
     else fn();
   }
 
-  around({ clock, addresses, network, ...rest }: Machinery): Machinery {
+  wrap({ clock, addresses, network, ...rest }: LoopDependencies): LoopDependencies {
     return {
       ...rest,
       clock: {
@@ -64,7 +64,7 @@ class Door {
         watch: (events) =>
           addresses.watch({
             onLink: (link, change) => this.pass(() => events.onLink(link, change)),
-            onAddress: (one, change) => this.pass(() => events.onAddress(one, change)),
+            onAddress: (item, change) => this.pass(() => events.onAddress(item, change)),
             onLost: () => this.pass(() => events.onLost()),
           }),
       },
@@ -83,15 +83,15 @@ class Door {
 export class Director {
   readonly name: string;
   readonly own: string;
-  readonly #segment: FrailSegment;
+  readonly #segment: FaultySegment;
   readonly #config: Config;
   #kernel: FakeAddresses;
-  #door = new Door();
+  #gate = new EventGate();
   #host: Host | undefined;
   #isStopping = false;
-  readonly #lives: Host['transitions'][] = [];
+  readonly #transitionsByProcess: Host['transitions'][] = [];
 
-  constructor(segment: FrailSegment, name: string, own: string, config: Config) {
+  constructor(segment: FaultySegment, name: string, own: string, config: Config) {
     this.#segment = segment;
     this.name = name;
     this.own = own;
@@ -103,16 +103,20 @@ export class Director {
   start(): void {
     if (this.#isStopping) this.kill();
     if (this.#host !== undefined) return;
-    this.#door = new Door();
-    this.#host = this.#segment.host(this.name, this.own, this.#config, this.#kernel, (one) => this.#door.around(one));
-    this.#lives.push(this.#host.transitions);
-    this.#host.loop.take({ type: 'ready' });
+    this.#gate = new EventGate();
+    this.#host = this.#segment.host(this.name, this.own, this.#config, this.#kernel, (machinery) =>
+      this.#gate.wrap(machinery),
+    );
+    this.#transitionsByProcess.push(this.#host.transitions);
+    this.#host.loop.handleMessage({ type: 'ready' });
   }
 
   /** Every transition of all its processes. */
   history(): { readonly at: number; readonly text: string }[] {
-    const told = this.#lives.flatMap((transitions, life) => transitions.map((one) => ({ ...one, life })));
-    return told.map(({ at, life, instance, from, to, cause }) => ({
+    const all = this.#transitionsByProcess.flatMap((transitions, life) =>
+      transitions.map((transition) => ({ ...transition, life })),
+    );
+    return all.map(({ at, life, instance, from, to, cause }) => ({
       at,
       text: `${this.name} (process ${life + 1}) ${instance}: ${from} → ${to}, ${cause}`,
     }));
@@ -126,32 +130,32 @@ export class Director {
     return this.#host !== undefined;
   }
 
-  says(instance = 'public'): InstanceReport | undefined {
-    return this.#host?.says(instance);
+  getReport(instance = 'public'): InstanceReport | undefined {
+    return this.#host?.getReport(instance);
   }
 
   /** Tells it something, as the supervisor does; a process that stands still hears it later. */
-  take(message: Parameters<Host['loop']['take']>[0]): void {
+  handleMessage(message: Parameters<Host['loop']['handleMessage']>[0]): void {
     const host = this.#host;
-    if (host !== undefined) this.#door.pass(() => host.loop.take(message));
+    if (host !== undefined) this.#gate.pass(() => host.loop.handleMessage(message));
   }
 
   /** Where others see it: not on the loopback, as a lame duck. */
   has(vip: string): boolean {
-    return this.#kernel.addresses().some((one) => one.address === vip && one.ifindex !== 1);
+    return this.#kernel.addresses().some((candidate) => candidate.address === vip && candidate.ifindex !== 1);
   }
 
   stall(): void {
-    this.#door.shut();
+    this.#gate.shut();
   }
 
   wake(): void {
-    this.#door.open();
+    this.#gate.open();
   }
 
   /** SIGKILL: nothing is said, what is in the kernel stays. */
   kill(): void {
-    this.#door.kill();
+    this.#gate.kill();
     this.#host = undefined;
     this.#isStopping = false;
   }
@@ -191,19 +195,19 @@ export interface Noise {
 }
 
 /** A segment in good order. */
-export const QUIET: Noise = { lost: 0, doubled: 0, delayMs: 2 };
+export const NO_NOISE: Noise = { lost: 0, doubled: 0, delayMs: 2 };
 
-export class FrailSegment extends Segment {
+export class FaultySegment extends Segment {
   readonly #random: Random;
-  noise: Noise = QUIET;
+  noise: Noise = NO_NOISE;
   /** `from to`: nothing passes that way. */
-  readonly deaf = new Set<string>();
+  readonly blockedPaths = new Set<string>();
 
   constructor(seed: number) {
     super();
     this.#random = seededRandom(seed);
     this.lan.delaysMs = (from, to) => {
-      if (this.deaf.has(`${from} ${to}`)) return [];
+      if (this.blockedPaths.has(`${from} ${to}`)) return [];
       const { lost, doubled, delayMs } = this.noise;
       if (this.#random(100) < lost) return [];
       const delay = (): number => (delayMs === 0 ? 0 : 1 + this.#random(delayMs));

@@ -16,7 +16,7 @@ describe('the queue of announcements', () => {
   it('gives every address its first round before any its second', () => {
     const queue = new AnnouncementQueue();
     queue.add(vips(3), 2, 0);
-    expect(queue.take(0).map((one) => one.address)).toEqual([
+    expect(queue.takeDue(0).map((item) => item.address)).toEqual([
       '10.9.0.0',
       '10.9.0.1',
       '10.9.0.2',
@@ -36,7 +36,7 @@ describe('the queue of announcements', () => {
     const taken: [number, string][] = [];
     for (let next = queue.nextAtMs(); next !== null; next = queue.nextAtMs()) {
       const nowMs = Math.max(1000, next);
-      for (const one of queue.take(nowMs)) taken.push([nowMs - 1000, `${one.address}`]);
+      for (const item of queue.takeDue(nowMs)) taken.push([nowMs - 1000, `${item.address}`]);
     }
     expect(taken).toEqual([
       [0, '10.9.0.1'],
@@ -52,18 +52,18 @@ describe('the queue of announcements', () => {
     const queue = new AnnouncementQueue();
     for (let count = 0; count < 1000; count++) queue.add([vip(1)], 3, 1000);
     let taken = 0;
-    for (let nowMs = 0; nowMs < 100_000; nowMs += 1000) taken += queue.take(nowMs).length;
+    for (let nowMs = 0; nowMs < 100_000; nowMs += 1000) taken += queue.takeDue(nowMs).length;
     expect(taken).toBe(3);
   });
 
   it('forgets addresses that are no longer ours', () => {
     const queue = new AnnouncementQueue();
     queue.add(vips(2), 5, 1000);
-    queue.take(0);
-    queue.forget([vip(0), vip(1, 'eth2')]);
-    expect(queue.take(1000)).toEqual([vip(1)]);
-    queue.forget(vips(2));
-    expect([queue.take(2000), queue.nextAtMs()]).toEqual([[], null]);
+    queue.takeDue(0);
+    queue.remove([vip(0), vip(1, 'eth2')]);
+    expect(queue.takeDue(1000)).toEqual([vip(1)]);
+    queue.remove(vips(2));
+    expect([queue.takeDue(2000), queue.nextAtMs()]).toEqual([[], null]);
   });
 });
 
@@ -72,7 +72,11 @@ describe('the announcer', () => {
     const clock = new FakeClock(1000);
     const frames = new FakeFrameSender();
     frames.macs.set('eth1', Uint8Array.from([2, 0, 0, 0, 0, 1]));
-    return { clock, frames, announcer: new Announcer({ frames, clock, log: () => undefined, beforeTurn }) };
+    return {
+      clock,
+      frames,
+      announcer: new Announcer({ frames, clock, log: () => undefined, beforeBatch: beforeTurn }),
+    };
   }
 
   it('sends the first at once and a burst of many in pieces, so that timers get their turn', () => {
@@ -87,7 +91,7 @@ describe('the announcer', () => {
 
   it('asks before each later turn, and sends nothing of what was forgotten then', () => {
     const held = vips(3);
-    const { clock, frames, announcer: one } = announcer(() => one.forget(held));
+    const { clock, frames, announcer: one } = announcer(() => one.cancel(held));
     one.announce(held, 5, 100);
     clock.advance(10_000);
     expect(frames.frames.length).toBe(1);

@@ -11,84 +11,95 @@ const YIELD = { type: 'yield', instance: 'public' } as const;
 const READY: Exclude<ToVrrp, { type: 'config' }> = { type: 'relay-ready', instance: 'public' };
 
 /** a is MASTER. */
-function elected(more: Partial<InstanceConfig> = {}, withinMs = 5000): { segment: Segment; a: Host; b: Host } {
+function electMaster(more: Partial<InstanceConfig> = {}, withinMs = 5000): { segment: Segment; a: Host; b: Host } {
   const segment = new Segment();
   const config = configuration([instance(more)]);
   const a = segment.host('a', '10.9.0.1', config);
   const b = segment.host('b', '10.9.0.2', config);
   segment.clock.advance(withinMs);
-  expect([a.says().state, b.says().state]).toEqual(['MASTER', 'BACKUP']);
+  expect([a.getReport().state, b.getReport().state]).toEqual(['MASTER', 'BACKUP']);
   return { segment, a, b };
 }
 
-const owners = (...hosts: readonly Host[]): string => hosts.map((host) => (host.has(VIP) ? 'X' : '.')).join('');
+const showVipHolders = (...hosts: readonly Host[]): string => hosts.map((host) => (host.has(VIP) ? 'X' : '.')).join('');
 /** Priorities that a host has sent. */
 const sent = (segment: Segment, host: string): (number | undefined)[] =>
-  segment.lan.sent.filter((one) => one.host === host).map(({ payload }) => payload[2]);
+  segment.lan.sent.filter((sentPacket) => sentPacket.host === host).map(({ payload }) => payload[2]);
 
 describe('the old MASTER', () => {
   it('keeps its addresses until the successor has them, and then has them on the loopback only', () => {
-    const { segment, a, b } = elected();
-    a.loop.take(YIELD);
+    const { segment, a, b } = electMaster();
+    a.loop.handleMessage(YIELD);
     segment.clock.advance(609);
-    expect([owners(a, b), a.says().state]).toEqual(['X.', 'MASTER']);
+    expect([showVipHolders(a, b), a.getReport().state]).toEqual(['X.', 'MASTER']);
     segment.clock.advance(1);
-    expect([owners(a, b), a.says().state, b.says().state]).toEqual(['.X', 'BACKUP', 'MASTER']);
-    expect([a.silent(VIP), b.silent(VIP)]).toEqual([600, undefined]);
-    expect(a.says().lameDuckUntil).toBeCloseTo(segment.clock.wall() + 600_000, -1);
+    expect([showVipHolders(a, b), a.getReport().state, b.getReport().state]).toEqual(['.X', 'BACKUP', 'MASTER']);
+    expect([a.getLoopbackLifetime(VIP), b.getLoopbackLifetime(VIP)]).toEqual([600, undefined]);
+    expect(a.getReport().lameDuckUntil).toBeCloseTo(segment.clock.wall() + 600_000, -1);
     segment.clock.advance(600_000);
-    expect([a.silent(VIP), a.says().lameDuckUntil]).toEqual([undefined, undefined]);
+    expect([a.getLoopbackLifetime(VIP), a.getReport().lameDuckUntil]).toEqual([undefined, undefined]);
   });
 
   it('announces nothing while it hands over and afterwards', () => {
-    const { segment, a } = elected({ garp: { ...instance().garp, refreshMs: 500 } });
-    a.loop.take(YIELD);
+    const { segment, a } = electMaster({ garp: { ...instance().garp, refreshMs: 500 } });
+    a.loop.handleMessage(YIELD);
     const before = a.frames.frames.length;
     segment.clock.advance(10_000);
     expect(a.frames.frames.length).toBe(before);
   });
 
   it('ends its silence when told that no connection is left', () => {
-    const { segment, a } = elected();
-    a.loop.take(YIELD);
+    const { segment, a } = electMaster();
+    a.loop.handleMessage(YIELD);
     segment.clock.advance(1000);
-    a.loop.take({ type: 'end-lame-duck', instance: 'public' });
-    expect([a.silent(VIP), a.says().lameDuckUntil]).toEqual([undefined, undefined]);
+    a.loop.handleMessage({ type: 'end-lame-duck', instance: 'public' });
+    expect([a.getLoopbackLifetime(VIP), a.getReport().lameDuckUntil]).toEqual([undefined, undefined]);
   });
 
   it('takes over again with its addresses where they belong', () => {
-    const { segment, a, b } = elected();
-    a.loop.take(YIELD);
+    const { segment, a, b } = electMaster();
+    a.loop.handleMessage(YIELD);
     segment.clock.advance(2000);
     segment.lan.cut.add('b');
     segment.clock.advance(5000);
-    expect([a.says().state, a.has(VIP), a.silent(VIP), b.says().state]).toEqual(['MASTER', true, undefined, 'MASTER']);
+    expect([a.getReport().state, a.has(VIP), a.getLoopbackLifetime(VIP), b.getReport().state]).toEqual([
+      'MASTER',
+      true,
+      undefined,
+      'MASTER',
+    ]);
   });
 
   it('goes on when nobody takes it, and says so', () => {
-    const { segment, a, b } = elected();
+    const { segment, a, b } = electMaster();
     segment.lan.cut.add('b');
     segment.lan.sent.length = 0;
-    a.loop.take(YIELD);
+    a.loop.handleMessage(YIELD);
     segment.clock.advance(6000);
-    expect(a.says()).toMatchObject({ state: 'MASTER', handingOver: { cause: 'given away on request' } });
+    expect(a.getReport()).toMatchObject({ state: 'MASTER', handingOver: { cause: 'given away on request' } });
     segment.clock.advance(3000);
-    expect(a.says()).toMatchObject({ state: 'MASTER', cause: expect.stringContaining('nobody took it over within') });
-    expect(a.says().handingOver).toBeUndefined();
+    expect(a.getReport()).toMatchObject({
+      state: 'MASTER',
+      cause: expect.stringContaining('nobody took it over within'),
+    });
+    expect(a.getReport().handingOver).toBeUndefined();
     expect(sent(segment, 'a')).toEqual([0, 0, 0, 0, 0, 0, 0, 110, 110, 110]);
-    expect(a.news.flatMap((one) => (one.type === 'hand-over' ? [one.outcome] : []))).toEqual(['begun', 'kept']);
+    expect(a.notifications.flatMap((news) => (news.type === 'hand-over' ? [news.outcome] : []))).toEqual([
+      'begun',
+      'kept',
+    ]);
     expect(a.has(VIP)).toBe(true);
-    expect(b.says().state).toBe('MASTER'); // it hears nobody
+    expect(b.getReport().state).toBe('MASTER'); // it hears nobody
   });
 
   it('goes on where there is nobody else', () => {
-    const { a } = elected();
+    const { a } = electMaster();
     const segment = new Segment();
     const speakers = instance().speakers.slice(0, 1);
     const alone = segment.host('a', '10.9.0.1', configuration([instance({ speakers })]));
     segment.clock.advance(5000);
-    alone.loop.take(YIELD);
-    expect(alone.says()).toMatchObject({
+    alone.loop.handleMessage(YIELD);
+    expect(alone.getReport()).toMatchObject({
       state: 'MASTER',
       cause: expect.stringContaining('nobody else speaks for it'),
     });
@@ -96,13 +107,13 @@ describe('the old MASTER', () => {
   });
 
   it('says priority 0 again each interval: a lost one costs nothing', () => {
-    const { segment, a, b } = elected();
+    const { segment, a, b } = electMaster();
     segment.lan.cut.add('a');
-    a.loop.take(YIELD);
+    a.loop.handleMessage(YIELD);
     segment.clock.advance(500);
     segment.lan.cut.delete('a');
     segment.clock.advance(500 + 610);
-    expect([owners(a, b), a.says().state, b.says().state]).toEqual(['.X', 'BACKUP', 'MASTER']);
+    expect([showVipHolders(a, b), a.getReport().state, b.getReport().state]).toEqual(['.X', 'BACKUP', 'MASTER']);
   });
 
   it('is silenced, too, when a director pre-empts it; a speaker that is none has it delete', () => {
@@ -114,7 +125,11 @@ describe('the old MASTER', () => {
       segment.clock.advance(5000);
       const a = segment.host('a', '10.9.0.1', configuration([instance({ preempt: true })]));
       segment.clock.advance(5000);
-      expect([a.says().state, owners(a, b), b.silent(VIP) === undefined]).toEqual(['MASTER', 'X.', isForeign]);
+      expect([a.getReport().state, showVipHolders(a, b), b.getLoopbackLifetime(VIP) === undefined]).toEqual([
+        'MASTER',
+        'X.',
+        isForeign,
+      ]);
     }
   });
 
@@ -129,105 +144,108 @@ describe('the old MASTER', () => {
     segment.clock.advance(5000);
     const b = segment.host('b', '10.9.0.2', configuration([instance()]));
     segment.clock.advance(2000);
-    a.loop.take(YIELD);
-    expect(owners(a, b)).toBe('X.');
+    a.loop.handleMessage(YIELD);
+    expect(showVipHolders(a, b)).toBe('X.');
     segment.clock.advance(610);
-    expect([owners(a, b), a.silent(VIP)]).toEqual(['.X', undefined]);
+    expect([showVipHolders(a, b), a.getLoopbackLifetime(VIP)]).toEqual(['.X', undefined]);
   });
 });
 
 describe('a stop for good', () => {
   it('waits for the successor, and leaves the rest to the kernel for a minute', async () => {
-    const { segment, a, b } = elected();
+    const { segment, a, b } = electMaster();
     let isOver = false;
     const stopped = a.loop.stop(true).then(() => {
       isOver = true;
     });
     segment.clock.advance(600);
     await Promise.resolve();
-    expect([isOver, owners(a, b)]).toEqual([false, 'X.']);
+    expect([isOver, showVipHolders(a, b)]).toEqual([false, 'X.']);
     segment.clock.advance(10);
     await stopped;
-    expect([owners(a, b), a.silent(VIP), b.says().state]).toEqual(['.X', 60, 'MASTER']);
+    expect([showVipHolders(a, b), a.getLoopbackLifetime(VIP), b.getReport().state]).toEqual(['.X', 60, 'MASTER']);
     segment.clock.advance(60_000);
-    expect(a.silent(VIP)).toBeUndefined();
+    expect(a.getLoopbackLifetime(VIP)).toBeUndefined();
   });
 
   it('waits 5 s at most when nobody takes it, and then lets go', async () => {
-    const { segment, a, b } = elected({ advertIntervalMs: 5000 }, 30_000);
+    const { segment, a, b } = electMaster({ advertIntervalMs: 5000 }, 30_000);
     segment.lan.cut.add('b');
     const stopped = a.loop.stop(true);
     segment.clock.advance(4999);
     expect(a.has(VIP)).toBe(true);
     segment.clock.advance(1);
     await stopped;
-    expect([a.has(VIP), a.silent(VIP), b.has(VIP)]).toEqual([false, undefined, false]);
+    expect([a.has(VIP), a.getLoopbackLifetime(VIP), b.has(VIP)]).toEqual([false, undefined, false]);
   });
 
   it('of a lame duck shortens its time', async () => {
-    const { segment, a } = elected();
-    a.loop.take(YIELD);
+    const { segment, a } = electMaster();
+    a.loop.handleMessage(YIELD);
     segment.clock.advance(2000);
     await a.loop.stop(true);
-    expect(a.silent(VIP)).toBe(60);
+    expect(a.getLoopbackLifetime(VIP)).toBe(60);
   });
 
   it('goes on to the end whatever configuration comes meanwhile', async () => {
-    const { segment, a, b } = elected();
+    const { segment, a, b } = electMaster();
     const stopped = a.loop.stop(true);
     a.loop.configure(configuration([]), 'a');
     segment.clock.advance(700);
     await stopped;
-    expect(owners(a, b)).toBe('.X');
+    expect(showVipHolders(a, b)).toBe('.X');
   });
 });
 
 describe('a restart', () => {
   it('of a lame duck finds its silent addresses, and ends them in time', () => {
-    const { segment, a, b } = elected();
-    a.loop.take(YIELD);
+    const { segment, a, b } = electMaster();
+    a.loop.handleMessage(YIELD);
     segment.clock.advance(10_000);
     void a.loop.stop(false);
     const again = segment.host('a', '10.9.0.1', configuration([instance()]), a.kernel);
-    expect(again.says()).toMatchObject({ state: 'BACKUP', lameDuckUntil: expect.any(Number) });
-    again.loop.take({ type: 'end-lame-duck', instance: 'public' });
-    expect([again.silent(VIP), owners(again, b)]).toEqual([undefined, '.X']);
+    expect(again.getReport()).toMatchObject({ state: 'BACKUP', lameDuckUntil: expect.any(Number) });
+    again.loop.handleMessage({ type: 'end-lame-duck', instance: 'public' });
+    expect([again.getLoopbackLifetime(VIP), showVipHolders(again, b)]).toEqual([undefined, '.X']);
   });
 
   it('of one that hands over goes on as MASTER: nobody has taken it yet', () => {
-    const { segment, a, b } = elected();
-    a.loop.take(YIELD);
+    const { segment, a, b } = electMaster();
+    a.loop.handleMessage(YIELD);
     segment.clock.advance(100);
     void a.loop.stop(false);
     const again = segment.host('a', '10.9.0.1', configuration([instance()]), a.kernel);
     segment.clock.advance(5000);
-    expect([again.says().state, b.says().state]).toEqual(['MASTER', 'BACKUP']);
+    expect([again.getReport().state, b.getReport().state]).toEqual(['MASTER', 'BACKUP']);
   });
 });
 
 describe('an address that a realserver has on the loopback of the same host for ever', () => {
   it('stays there, with its lifetime, before and after', () => {
-    const { segment, a } = elected();
+    const { segment, a } = electMaster();
     a.kernel.add({ interface: 'lo', address: address(VIP), prefixLength: 32, scope: 'global', label: null, broadcast: null, validSeconds: null }); // biome-ignore format: short
-    a.loop.take(YIELD);
+    a.loop.handleMessage(YIELD);
     segment.clock.advance(2000);
-    a.loop.take({ type: 'end-lame-duck', instance: 'public' });
-    const left = a.kernel.addresses().filter((one) => one.address === VIP);
+    a.loop.handleMessage({ type: 'end-lame-duck', instance: 'public' });
+    const left = a.kernel.addresses().filter((candidate) => candidate.address === VIP);
     expect(left).toMatchObject([{ ifindex: 1, validSeconds: null }]);
   });
 });
 
 describe('the successor', () => {
   it('waits for its supervisor to have prepared the relay', () => {
-    const { segment, a, b } = elected();
+    const { segment, a, b } = electMaster();
     b.isSupervised = true;
-    a.loop.take(YIELD);
-    expect(b.news.at(-1)).toEqual({ type: 'relay', instance: 'public', to: '10.9.0.1' });
+    a.loop.handleMessage(YIELD);
+    expect(b.notifications.at(-1)).toEqual({ type: 'relay', instance: 'public', to: '10.9.0.1' });
     segment.clock.advance(900);
-    expect([owners(a, b), b.says().state]).toEqual(['X.', 'BACKUP']);
-    b.loop.take(READY);
+    expect([showVipHolders(a, b), b.getReport().state]).toEqual(['X.', 'BACKUP']);
+    b.loop.handleMessage(READY);
     segment.clock.advance(0);
-    expect([owners(a, b), b.says()]).toMatchObject(['.X', { state: 'MASTER', cause: '10.9.0.1 hands over' }]);
+    expect([showVipHolders(a, b), b.getReport()]).toMatchObject([
+      '.X',
+      { state: 'MASTER', cause: '10.9.0.1 hands over' },
+    ]);
   });
 
   it('asks also when priority 0 is the first that it hears', () => {
@@ -237,26 +255,26 @@ describe('the successor', () => {
     segment.clock.advance(5000);
     const b = segment.host('b', '10.9.0.2', config);
     b.isSupervised = true;
-    a.loop.take(YIELD);
-    expect(b.news.at(-1)).toEqual({ type: 'relay', instance: 'public', to: '10.9.0.1' });
+    a.loop.handleMessage(YIELD);
+    expect(b.notifications.at(-1)).toEqual({ type: 'relay', instance: 'public', to: '10.9.0.1' });
     segment.clock.advance(2900);
-    expect(owners(a, b)).toBe('X.');
+    expect(showVipHolders(a, b)).toBe('X.');
   });
 
   it('asks once, however often priority 0 is said, and gives up waiting after three seconds', () => {
-    const { segment, a, b } = elected({ advertIntervalMs: 100 });
+    const { segment, a, b } = electMaster({ advertIntervalMs: 100 });
     b.isSupervised = true;
-    a.loop.take(YIELD);
+    a.loop.handleMessage(YIELD);
     segment.clock.advance(2999);
-    expect(owners(a, b)).toBe('X.');
+    expect(showVipHolders(a, b)).toBe('X.');
     segment.clock.advance(1);
-    expect(owners(a, b)).toBe('.X');
-    expect(b.news.filter(({ type }) => type === 'relay').length).toBe(1);
+    expect(showVipHolders(a, b)).toBe('.X');
+    expect(b.notifications.filter(({ type }) => type === 'relay').length).toBe(1);
   });
 
   it('announces once more when the other has fallen silent', () => {
-    const { segment, a, b } = elected();
-    a.loop.take(YIELD);
+    const { segment, a, b } = electMaster();
+    a.loop.handleMessage(YIELD);
     segment.clock.advance(700);
     const before = b.frames.frames.length;
     segment.clock.advance(250);
@@ -276,12 +294,15 @@ describe('the successor', () => {
     if (a === undefined || b === undefined || c === undefined) throw new Error('three hosts');
     segment.clock.advance(5000);
     const untilMs = segment.clock.now() + 15_000;
-    b.loop.take({ type: 'holds', holds: [{ instance: 'public', reason: 'c takes it', untilMs, endsAlone: false }] });
-    a.loop.take(YIELD);
+    b.loop.handleMessage({
+      type: 'holds',
+      holds: [{ instance: 'public', reason: 'c takes it', untilMs, endsAlone: false }],
+    });
+    a.loop.handleMessage(YIELD);
     segment.clock.advance(700);
-    expect([owners(a, b, c), b.says().waitingFor]).toEqual(['..X', 'c takes it']);
+    expect([showVipHolders(a, b, c), b.getReport().waitingFor]).toEqual(['..X', 'c takes it']);
     segment.clock.advance(20_000);
-    expect([owners(a, b, c), b.says().waitingFor]).toEqual(['..X', null]);
+    expect([showVipHolders(a, b, c), b.getReport().waitingFor]).toEqual(['..X', null]);
   });
 });
 
@@ -290,11 +311,11 @@ describe('whatever is lost or late on the way', () => {
   const script = (x: 'up' | 'down') => ({ type: 'tracking', scripts: { x }, services: {} }) as const;
   const ACTS: Readonly<Record<string, (a: Host, b: Host) => void>> = {
     nothing: () => undefined,
-    'yield a': (a) => a.loop.take(YIELD),
-    'yield b': (_a, b) => b.loop.take(YIELD),
-    'relay ready': (_a, b) => b.loop.take(READY),
-    'script down': (a) => a.loop.take(script('down')),
-    'script up': (a) => a.loop.take(script('up')),
+    'yield a': (a) => a.loop.handleMessage(YIELD),
+    'yield b': (_a, b) => b.loop.handleMessage(YIELD),
+    'relay ready': (_a, b) => b.loop.handleMessage(READY),
+    'script down': (a) => a.loop.handleMessage(script('down')),
+    'script up': (a) => a.loop.handleMessage(script('up')),
   };
   const turn = fc.record({
     advanceMs: fc.integer({ min: 0, max: 700 }),
@@ -305,7 +326,7 @@ describe('whatever is lost or late on the way', () => {
   it('somebody has the address at every moment of a hand-over', { timeout: 300_000 }, () => {
     fc.assert(
       fc.property(fc.boolean(), fc.array(turn, { maxLength: 30 }), (isSupervised, turns) => {
-        const { segment, a, b } = elected({ track, advertIntervalMs: 200 }, 15_000);
+        const { segment, a, b } = electMaster({ track, advertIntervalMs: 200 }, 15_000);
         b.isSupervised = isSupervised;
         for (const { advanceMs, cut, act } of turns) {
           segment.lan.cut.clear();
@@ -313,7 +334,7 @@ describe('whatever is lost or late on the way', () => {
           act(a, b);
           for (let passed = 0; passed < advanceMs; passed += 10) {
             segment.clock.advance(10);
-            expect(owners(a, b)).not.toBe('..');
+            expect(showVipHolders(a, b)).not.toBe('..');
           }
         }
       }),

@@ -1,22 +1,22 @@
 /** Directors that sign, on an imagined segment: who is believed, and that no clock silences anybody. */
 import { createHmac } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { type RecordingLine, recordingWriter } from '../../../../src/agent/vrrp/protocol/recording-format.ts';
+import { createRecordingSerializer, type RecordingLine } from '../../../../src/agent/vrrp/protocol/recording-format.ts';
 import { type Advertisement, encodeAdvertisement } from '../../../../src/agent/wire/vrrp.ts';
-import { trailerOf } from '../../../../src/agent/wire/vrrp-hmac.ts';
+import { buildTrailer } from '../../../../src/agent/wire/vrrp-hmac.ts';
 import type { Address } from '../../../../src/model/address.ts';
 import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.ts';
 import type { SentPacket } from '../../kernel/fakes/fake-vrrp-socket.ts';
 import { address, instance6 } from '../protocol/config-fixtures.ts';
 import { firstDifference, readRecording } from '../protocol/replay-recording.ts';
-import { Director, elected, hmac, type Pair } from './signing-directors.ts';
+import { Director, electMaster, hmac, type Pair } from './signing-directors.ts';
 import { Segment } from './simulated-segment.ts';
 
 const TRAILER = 28;
 const VIP = '10.9.0.100';
 
 /** Sends to b as if it were a. */
-function forger(segment: Segment, source = '10.9.0.1'): (payload: Uint8Array) => void {
+function createForger(segment: Segment, source = '10.9.0.1'): (payload: Uint8Array) => void {
   const options = {
     interface: 'eth1',
     family: 4,
@@ -41,7 +41,7 @@ const advert = (more: Partial<Advertisement> = {}): Advertisement => ({
   ...more,
 });
 
-const of = (host: string, { segment }: Pick<Pair, 'segment'>): SentPacket[] =>
+const listSentBy = (host: string, { segment }: Pick<Pair, 'segment'>): SentPacket[] =>
   segment.lan.sent.filter((packet) => packet.host === host);
 
 describe('two directors that sign', () => {
@@ -53,16 +53,16 @@ describe('two directors that sign', () => {
     ['IPv6 by unicast', instance6(), 24],
     ['IPv6 by multicast', instance6({ transport: 'multicast' }), 24],
   ])('%s: one is MASTER, and every packet has a trailer', (_name, more, length) => {
-    const { segment, b } = elected({ ...more, ...hmac() });
+    const { segment, b } = electMaster({ ...more, ...hmac() });
     segment.clock.advance(60_000);
     expect(b.state).toBe('BACKUP');
     expect(b.dropped).toEqual({});
     expect(new Set(segment.lan.sent.map(({ payload }) => payload.length))).toEqual(new Set([length + TRAILER]));
-    expect(b.host.says().hmac).toEqual({ mode: 'enforce', keyId: 7, signsWith: 7, agreed: true, settled: true, formerAt: null }); // biome-ignore format: short
+    expect(b.host.getReport().hmac).toEqual({ mode: 'enforce', keyId: 7, signsWith: 7, agreed: true, settled: true, formerAt: null }); // biome-ignore format: short
   });
 
   it('one that gives the role away signs that, too', () => {
-    const { segment, a, b } = elected();
+    const { segment, a, b } = electMaster();
     void a.host.loop.stop(true);
     segment.clock.advance(700);
     expect(b.state).toBe('MASTER');
@@ -89,29 +89,31 @@ describe('two directors that sign', () => {
     const b = new Director(segment, 'b', '10.9.0.2', {});
     segment.clock.advance(10_000);
     expect(b.dropped['length']).toBeGreaterThan(3);
-    expect(b.host.says().hmac).toBeNull();
+    expect(b.host.getReport().hmac).toBeNull();
   });
 
   it.each<[string, 'receive' | 'permissive' | 'enforce', boolean, boolean]>([
     ['receive', 'receive', false, true],
     ['permissive', 'permissive', true, true],
     ['enforce', 'enforce', true, false],
-  ])('%s', (_name, mode, signs, believes) => {
-    const pair = elected(hmac(mode));
-    expect(of('a', pair).every(({ payload }) => (payload.length === 12 + TRAILER) === signs)).toBe(true);
-    forger(pair.segment)(encodeAdvertisement(advert({ priority: 0 }), 'plain', { source: address('10.9.0.1'), destination: address('10.9.0.2') })); // biome-ignore format: short
-    expect(pair.b.dropped['hmac-missing'] ?? 0).toBe(believes ? 0 : 1);
+  ])('%s', (_name, mode, signs, acceptsUnsigned) => {
+    const pair = electMaster(hmac(mode));
+    expect(listSentBy('a', pair).every(({ payload }) => (payload.length === 12 + TRAILER) === signs)).toBe(true);
+    createForger(pair.segment)(encodeAdvertisement(advert({ priority: 0 }), 'plain', { source: address('10.9.0.1'), destination: address('10.9.0.2') })); // biome-ignore format: short
+    expect(pair.b.dropped['hmac-missing'] ?? 0).toBe(acceptsUnsigned ? 0 : 1);
   });
 });
 
 describe('an enemy without the key', () => {
   it('that says priority 255, unsigned or with a trailer of its own making, changes nothing', () => {
-    const { segment, a, b } = elected();
-    const send = forger(segment, '10.9.0.2');
-    const sendAsA = forger(segment);
+    const { segment, a, b } = electMaster();
+    const send = createForger(segment, '10.9.0.2');
+    const sendAsA = createForger(segment);
     const wrong = (source: Address) => (message: Uint8Array) =>
-      trailerOf(message, { source, keyId: 7, key: new Uint8Array(32), sequence: 0x6553f10000000000n }, (key, bytes) =>
-        createHmac('sha256', key).update(bytes).digest(),
+      buildTrailer(
+        message,
+        { source, keyId: 7, key: new Uint8Array(32), sequence: 0x6553f10000000000n },
+        (key, bytes) => createHmac('sha256', key).update(bytes).digest(),
       );
     for (let count = 0; count < 20; count++) {
       for (const [source, forge] of [
@@ -134,12 +136,12 @@ describe('an enemy without the key', () => {
   });
 
   it('that repeats all a dead MASTER ever said, neither keeps its successor waiting nor disturbs it', () => {
-    const pair = elected();
+    const pair = electMaster();
     const { segment, b } = pair;
     segment.clock.advance(30_000);
-    const recorded = of('a', pair).map(({ payload }) => payload);
+    const recorded = listSentBy('a', pair).map(({ payload }) => payload);
     segment.lan.cut.add('a');
-    const send = forger(segment);
+    const send = createForger(segment);
     for (let index = 0; index < 40; index++) {
       send(recorded[index % recorded.length]!);
       segment.clock.advance(100);
@@ -152,13 +154,13 @@ describe('an enemy without the key', () => {
   });
 
   it('that repeats it to one that has just started is heard no longer than its recording lasts', () => {
-    const pair = elected();
+    const pair = electMaster();
     const { segment, b } = pair;
     segment.clock.advance(600_000);
-    const recorded = of('a', pair).slice(0, 20).map(({ payload }) => payload); // biome-ignore format: short
+    const recorded = listSentBy('a', pair).slice(0, 20).map(({ payload }) => payload); // biome-ignore format: short
     segment.lan.cut.add('a');
     b.restart(hmac(), 'another');
-    const send = forger(segment);
+    const send = createForger(segment);
     for (let second = 0; second < 60 && b.state === 'BACKUP'; second++) {
       send(recorded[second % recorded.length]!);
       segment.clock.advance(1000);
@@ -184,7 +186,7 @@ describe('clocks', () => {
   ];
 
   it.each(STEPS)("the MASTER's is set by %d ms, and nobody notices", (step) => {
-    const { segment, a, b } = elected();
+    const { segment, a, b } = electMaster();
     a.wallOffsetMs += step;
     for (let minute = 0; minute < 10; minute++) segment.clock.advance(60_000);
     expect([a.state, b.state, b.host.transitions.length]).toEqual(['MASTER', 'BACKUP', 1]);
@@ -192,17 +194,17 @@ describe('clocks', () => {
   });
 
   it.each(STEPS)("the BACKUP's is set by %d ms, and nobody notices; it takes over, and is heard", (step) => {
-    const { segment, a, b } = elected();
+    const { segment, a, b } = electMaster();
     b.wallOffsetMs += step;
     segment.clock.advance(600_000);
     expect([a.state, b.state, b.host.transitions.length]).toEqual(['MASTER', 'BACKUP', 1]);
-    a.host.loop.take({ type: 'yield', instance: 'public' });
+    a.host.loop.handleMessage({ type: 'yield', instance: 'public' });
     segment.clock.advance(60_000);
     expect([a.state, b.state]).toEqual(['BACKUP', 'MASTER']);
   });
 
   it.each(STEPS)("the MASTER's is set by %d ms while its process restarts, again and again", (step) => {
-    const { segment, a, b } = elected();
+    const { segment, a, b } = electMaster();
     segment.clock.advance(30_000);
     for (let count = 0; count < 5; count++) {
       a.wallOffsetMs += step / 5;
@@ -214,7 +216,7 @@ describe('clocks', () => {
   });
 
   it.each(STEPS)("the BACKUP's is set by %d ms while its process restarts", (step) => {
-    const { segment, a, b } = elected();
+    const { segment, a, b } = electMaster();
     segment.clock.advance(30_000);
     b.wallOffsetMs += step;
     b.restart(hmac());
@@ -226,7 +228,7 @@ describe('clocks', () => {
   it.each(STEPS)(
     'a director boots with a clock that is off by %d ms: it does not become a second MASTER, and takes over from a dead one',
     (step) => {
-      const { segment, a, b } = elected();
+      const { segment, a, b } = electMaster();
       segment.clock.advance(30_000);
       b.wallOffsetMs = step;
       b.restart(hmac(), 'another');
@@ -247,7 +249,7 @@ describe('clocks', () => {
     a.wallOffsetMs = 0;
     segment.clock.advance(60_000);
     expect([a.state, b.state]).toEqual(['MASTER', 'BACKUP']);
-    expect(b.host.says()).toMatchObject({ master: '10.9.0.1' });
+    expect(b.host.getReport()).toMatchObject({ master: '10.9.0.1' });
   });
 
   it('half a window apart are told, once', () => {
@@ -265,11 +267,11 @@ describe('a recording of directors that sign', () => {
     const segment = new Segment();
     const a = new Director(segment, 'a', '10.9.0.1', hmac(), 3_600_000);
     const b = new Director(segment, 'b', '10.9.0.2', hmac());
-    const write = recordingWriter();
+    const write = createRecordingSerializer();
     const recordings = [a, b].map(({ host }) => {
       const lines: string[] = [];
       const put = (line: RecordingLine): number => lines.push(write(line));
-      host.loop.witness((router, atMs) => {
+      host.loop.attachObserver((router, atMs) => {
         put({ type: 'start', format: 1, atMs, router });
         return { step: (event, effects, at) => put({ type: 'step', atMs: at, event, effects }) };
       });
@@ -280,7 +282,7 @@ describe('a recording of directors that sign', () => {
     segment.clock.advance(60_000);
     expect([a.state, b.state]).toEqual(['MASTER', 'BACKUP']);
     for (const { host, lines, put } of recordings) {
-      host.loop.dismiss((router, atMs) => put({ type: 'end', atMs, reason: 'asked', router }));
+      host.loop.detachObserver((router, atMs) => put({ type: 'end', atMs, reason: 'asked', router }));
       expect(lines.join('')).not.toMatch(/0f0f|a5a5/);
       expect(firstDifference(readRecording(lines.join('')))).toBeUndefined();
     }

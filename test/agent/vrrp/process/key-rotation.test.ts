@@ -1,9 +1,14 @@
 /** Another key, and signing that begins or ends, on an imagined segment: no advertisement is lost by it. */
 import { describe, expect, it } from 'vitest';
-import { agreed, protectionOf, ringFor, settled } from '../../../../src/agent/vrrp/protocol/key-rotation.ts';
+import {
+  finishRotation,
+  getHmacSettings,
+  startRotation,
+  switchToWantedKey,
+} from '../../../../src/agent/vrrp/protocol/key-rotation.ts';
 import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.ts';
 import { instance } from '../protocol/config-fixtures.ts';
-import { elected, hmac, type Pair } from './signing-directors.ts';
+import { electMaster, hmac, type Pair } from './signing-directors.ts';
 
 describe('a change of protection, one director after the other', () => {
   const OTHER = `9 hex:${'a5'.repeat(32)}`;
@@ -18,15 +23,21 @@ describe('a change of protection, one director after the other', () => {
   ];
 
   /** The steps of an apply, a director at a time, and what the supervisors then learn. */
-  function stepsOf({ a, b }: Pair, before: Partial<InstanceConfig>, after: Partial<InstanceConfig>): (() => void)[] {
-    const all = agreed(ringFor(ringFor(undefined, protectionOf(instance(before))), protectionOf(instance(after))));
+  function listRotationSteps(
+    { a, b }: Pair,
+    before: Partial<InstanceConfig>,
+    after: Partial<InstanceConfig>,
+  ): (() => void)[] {
+    const all = switchToWantedKey(
+      startRotation(startRotation(undefined, getHmacSettings(instance(before))), getHmacSettings(instance(after))),
+    );
     return [
       () => b.configure(after),
       () => a.configure(after),
-      () => a.host.loop.protect({ public: all }),
-      () => b.host.loop.protect({ public: all }),
-      () => a.host.loop.protect({ public: settled(all) }),
-      () => b.host.loop.protect({ public: settled(all) }),
+      () => a.host.loop.setKeyRotations({ public: all }),
+      () => b.host.loop.setKeyRotations({ public: all }),
+      () => a.host.loop.setKeyRotations({ public: finishRotation(all) }),
+      () => b.host.loop.setKeyRotations({ public: finishRotation(all) }),
     ];
   }
 
@@ -41,8 +52,8 @@ describe('a change of protection, one director after the other', () => {
   }
 
   it.each(CHANGES)('%s: nothing is dropped, and nobody moves', (_name, before, after) => {
-    const pair = elected(before);
-    for (const step of stepsOf(pair, before, after)) {
+    const pair = electMaster(before);
+    for (const step of listRotationSteps(pair, before, after)) {
       step();
       pair.segment.clock.advance(5000);
     }
@@ -50,13 +61,13 @@ describe('a change of protection, one director after the other', () => {
     expect([a.state, b.state, b.host.transitions.length]).toEqual(['MASTER', 'BACKUP', 1]);
     expect([a.dropped, b.dropped]).toEqual([{}, {}]);
     const mode = after.hmac?.mode;
-    const told = mode === undefined ? null : expect.objectContaining({ mode, agreed: true, settled: true });
-    expect(b.host.says().hmac).toEqual(told);
+    const expected = mode === undefined ? null : expect.objectContaining({ mode, agreed: true, settled: true });
+    expect(b.host.getReport().hmac).toEqual(expected);
   });
 
   it.each(CHANGES)('%s: at every step a dead MASTER is replaced, and heard when it is back', (_name, before, after) => {
-    const pair = elected(before);
-    for (const step of stepsOf(pair, before, after)) {
+    const pair = electMaster(before);
+    for (const step of listRotationSteps(pair, before, after)) {
       step();
       pair.segment.clock.advance(2000);
       crash(pair);
@@ -65,10 +76,10 @@ describe('a change of protection, one director after the other', () => {
   });
 
   it('tells which key is in use, and when the former was last believed', () => {
-    const { segment, b } = elected();
+    const { segment, b } = electMaster();
     b.configure(hmac('enforce', OTHER));
     segment.clock.advance(2000);
-    expect(b.host.says().hmac).toMatchObject({ keyId: 9, signsWith: 7, agreed: false, settled: false });
-    expect(segment.clock.wall() - (b.host.says().hmac?.formerAt ?? 0)).toBeLessThanOrEqual(1000);
+    expect(b.host.getReport().hmac).toMatchObject({ keyId: 9, signsWith: 7, agreed: false, settled: false });
+    expect(segment.clock.wall() - (b.host.getReport().hmac?.formerAt ?? 0)).toBeLessThanOrEqual(1000);
   });
 });

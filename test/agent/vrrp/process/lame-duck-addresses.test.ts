@@ -1,7 +1,7 @@
 /** An IPv6 address that moves between its interface and the loopback is the host's own at every moment, and before it is announced. */
 import { expect, it, vi } from 'vitest';
 import type { Announcer } from '../../../../src/agent/vrrp/process/garp-announcer.ts';
-import { SilentAddresses } from '../../../../src/agent/vrrp/process/lame-duck-addresses.ts';
+import { LameDuckAddresses } from '../../../../src/agent/vrrp/process/lame-duck-addresses.ts';
 import { VirtualAddresses } from '../../../../src/agent/vrrp/process/virtual-addresses.ts';
 import type { VirtualAddress } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import { FakeAddresses } from '../../kernel/fakes/fake-addresses.ts';
@@ -12,28 +12,28 @@ const VIPS = [{ address: '2001:db8::100', prefixLength: 128, interface: 'eth1' }
 function host(isUsable = true) {
   const steps: string[] = [];
   const kernel = new FakeAddresses(new FakeClock());
-  vi.spyOn(kernel, 'add').mockImplementation((one) => void steps.push(`add ${one.interface}`));
-  vi.spyOn(kernel, 'remove').mockImplementation((one) => void steps.push(`remove ${one.interface}`));
+  vi.spyOn(kernel, 'add').mockImplementation((request) => void steps.push(`add ${request.interface}`));
+  vi.spyOn(kernel, 'remove').mockImplementation((item) => void steps.push(`remove ${item.interface}`));
   vi.spyOn(kernel, 'awaitUsable').mockImplementation(() => {
     steps.push('wait');
     return isUsable;
   });
   const log = vi.fn();
-  const announcer = { announce: () => steps.push('announce'), forget: vi.fn() } as unknown as Announcer;
+  const announcer = { announce: () => steps.push('announce'), cancel: vi.fn() } as unknown as Announcer;
   const virtual = new VirtualAddresses(kernel, announcer, log);
-  return { steps, log, virtual, silent: new SilentAddresses(kernel, virtual, vi.fn()) };
+  return { steps, log, virtual, silent: new LameDuckAddresses(kernel, virtual, vi.fn()) };
 }
 
 it('leaves its interface when it is usable on the loopback', () => {
   const { steps, silent } = host();
-  silent.silence(VIPS, 60);
+  silent.moveToLoopback(VIPS, 60);
   expect(steps).toEqual(['add lo', 'wait', 'remove eth1']);
 });
 
 it('leaves the loopback when it is usable on its interface', () => {
   const { steps, virtual, silent } = host();
-  virtual.hold(VIPS, 4);
-  silent.unsilence(VIPS);
+  virtual.addOrRenew(VIPS, 4);
+  silent.removeFromLoopback(VIPS);
   expect(steps).toEqual(['add eth1', 'wait', 'remove lo']);
 });
 
@@ -48,8 +48,8 @@ it.each([true, false])('is announced whether the wait succeeded (%s), and only a
 
 it('is announced when it is usable, and renewed without a wait', () => {
   const { steps, virtual } = host();
-  virtual.hold(VIPS, 4);
+  virtual.addOrRenew(VIPS, 4);
   virtual.announce(VIPS, 1, 0);
-  virtual.hold(VIPS, 4);
+  virtual.addOrRenew(VIPS, 4);
   expect(steps).toEqual(['add eth1', 'wait', 'announce', 'add eth1']);
 });

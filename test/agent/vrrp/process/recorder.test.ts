@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Recorder } from '../../../../src/agent/vrrp/process/recorder.ts';
-import { RecordingSwitch } from '../../../../src/agent/vrrp/process/recording-control.ts';
+import { RecordingControl } from '../../../../src/agent/vrrp/process/recording-control.ts';
 import { newRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import { configuration, instance } from '../protocol/config-fixtures.ts';
 import { firstDifference, readRecording } from '../protocol/replay-recording.ts';
@@ -24,11 +24,11 @@ beforeEach(() => {
 afterEach(() => rmSync(state, { recursive: true }));
 
 const folder = (): string => join(state, 'recordings');
-const recordingOf = (host: Host, wallMs = WALL_MS): RecordingSwitch =>
-  new RecordingSwitch(host.loop, () => ({ folder: folder(), log, wallMs }));
+const createRecordingControl = (host: Host, wallMs = WALL_MS): RecordingControl =>
+  new RecordingControl(host.loop, () => ({ folder: folder(), log, wallMs }));
 const read = (path: string | null): ReturnType<typeof readRecording> => readRecording(readFileSync(path ?? '', 'utf8'));
 
-function pair(): { segment: Segment; a: Host; b: Host } {
+function createPair(): { segment: Segment; a: Host; b: Host } {
   const segment = new Segment();
   const pass = { pass: { source: 'literal', value: 's3cret' } } as const;
   const config = configuration([instance({ version: 2, authentication: pass })]);
@@ -37,9 +37,9 @@ function pair(): { segment: Segment; a: Host; b: Host } {
 
 describe('a recording of the loop', () => {
   it('begins and ends when asked, in the middle of things, and replays', async () => {
-    const { segment, b } = pair();
+    const { segment, b } = createPair();
     segment.clock.advance(5000);
-    const recording = recordingOf(b);
+    const recording = createRecordingControl(b);
     const { path, error } = recording.start();
     expect([path, error]).toEqual([join(folder(), '2026-11-21T11-00-58-123Z.jsonl'), null]);
     segment.lan.cut.add('a');
@@ -49,31 +49,31 @@ describe('a recording of the loop', () => {
     const ended = await recording.end('asked');
     expect(ended).toMatchObject({ path, error: null, bytes: statSync(path ?? '').size });
     segment.clock.advance(5000);
-    const read_ = read(path);
-    expect(firstDifference(read_)).toBeUndefined();
-    expect(read_.end).toMatchObject({ reason: 'asked', router: { instances: { public: { state: 'BACKUP' } } } });
-    const effects = read_.steps.flatMap((step) => step.effects);
-    expect(effects.flatMap((one) => (one.type === 'transition' ? one.to : []))).toEqual(['MASTER', 'BACKUP']);
+    const recorded = read(path);
+    expect(firstDifference(recorded)).toBeUndefined();
+    expect(recorded.end).toMatchObject({ reason: 'asked', router: { instances: { public: { state: 'BACKUP' } } } });
+    const effects = recorded.steps.flatMap((step) => step.effects);
+    expect(effects.flatMap((effect) => (effect.type === 'transition' ? effect.to : []))).toEqual(['MASTER', 'BACKUP']);
     expect(readFileSync(path ?? '', 'utf8')).not.toContain('s3cret');
   });
 
   it('is for root alone', async () => {
-    const recording = recordingOf(pair().a);
+    const recording = createRecordingControl(createPair().a);
     const { path } = recording.start();
     await recording.end('stopped');
     expect([statSync(folder()).mode & 0o777, statSync(path ?? '').mode & 0o777]).toEqual([0o700, 0o600]);
   });
 
   it('runs once at a time, and says so when none runs or none can be', async () => {
-    const { a } = pair();
-    const recording = recordingOf(a);
+    const { a } = createPair();
+    const recording = createRecordingControl(a);
     expect(await recording.end('asked')).toMatchObject({ path: null, error: 'nothing is recorded' });
     const { path } = recording.start();
     expect(recording.start()).toMatchObject({ path, error: 'a recording runs already' });
     await recording.end('asked');
     expect(recording.start().error).toMatch(/EEXIST/); // never over one that is there
     writeFileSync(join(state, 'file'), '');
-    const nowhere = new RecordingSwitch(a.loop, () => ({ folder: join(state, 'file/x'), log, wallMs: WALL_MS }));
+    const nowhere = new RecordingControl(a.loop, () => ({ folder: join(state, 'file/x'), log, wallMs: WALL_MS }));
     expect(nowhere.start().error).toMatch(/ENOTDIR/);
   });
 
@@ -81,7 +81,7 @@ describe('a recording of the loop', () => {
     mkdirSync(folder());
     for (const name of ['notes.txt', '2026.jsonl']) writeFileSync(join(folder(), name), '');
     for (let count = 0; count < 10; count++) {
-      const recording = recordingOf(pair().a, WALL_MS + count);
+      const recording = createRecordingControl(createPair().a, WALL_MS + count);
       recording.start();
       await recording.end('asked');
     }
@@ -94,7 +94,7 @@ describe('a recording of the loop', () => {
 
 describe('a recorder', () => {
   const router = newRouter(0);
-  const made = (longestBytes?: number): Recorder => {
+  const createRecorder = (longestBytes?: number): Recorder => {
     const bound = longestBytes === undefined ? {} : { longestBytes };
     return new Recorder({ folder: folder(), log, wallMs: WALL_MS, ...bound }, router, 0);
   };
@@ -103,7 +103,7 @@ describe('a recorder', () => {
   };
 
   it('ends by itself when it is full', async () => {
-    const recorder = made(10_000);
+    const recorder = createRecorder(10_000);
     fill(recorder, 1000);
     expect(recorder.isEnded).toBe(true);
     await recorder.end('asked', 1, router);
@@ -115,7 +115,7 @@ describe('a recorder', () => {
   });
 
   it('ends by itself rather than wait for the disk or remember without end', async () => {
-    const recorder = made();
+    const recorder = createRecorder();
     fill(recorder, 200_000); // in one turn of the loop, so nothing is written meanwhile
     expect(recorder.isEnded).toBe(true);
     expect(recorder.bytes).toBeLessThan(2 * 1024 * 1024);

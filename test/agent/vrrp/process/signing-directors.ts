@@ -1,7 +1,7 @@
 /** Directors on an imagined segment that sign: each with a wall clock that can be set, and processes that follow each other. */
 import { expect } from 'vitest';
-import type { Clocks, KeptClocks } from '../../../../src/agent/vrrp/process/clock-offset-store.ts';
-import type { Machinery } from '../../../../src/agent/vrrp/process/event-loop.ts';
+import type { ClockOffsetStore, ClockOffsets } from '../../../../src/agent/vrrp/process/clock-offset-store.ts';
+import type { LoopDependencies } from '../../../../src/agent/vrrp/process/event-loop.ts';
 import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.ts';
 import { configuration, instance } from '../protocol/config-fixtures.ts';
 import { type Host, Segment } from './simulated-segment.ts';
@@ -14,7 +14,7 @@ export const hmac = (mode: 'receive' | 'permissive' | 'enforce' = 'enforce', val
 /** A host whose wall clock can be set, and that keeps what it knows of clocks. */
 export class Director {
   wallOffsetMs: number;
-  kept: Clocks | undefined;
+  savedOffsets: ClockOffsets | undefined;
   host: Host;
   readonly #segment: Segment;
   readonly #name: string;
@@ -31,7 +31,7 @@ export class Director {
   /** Another process in place of the first, of the same boot unless it is said to be of another. */
   restart(more: Partial<InstanceConfig>, boot: 'same' | 'another' = 'same'): void {
     void this.host.loop.stop(false);
-    if (boot === 'another') this.kept = undefined;
+    if (boot === 'another') this.savedOffsets = undefined;
     this.host = this.#start(more, boot === 'same' ? this.host.kernel : undefined);
   }
 
@@ -40,19 +40,19 @@ export class Director {
   }
 
   get state(): string {
-    return this.host.says().state;
+    return this.host.getReport().state;
   }
 
   get dropped(): Readonly<Record<string, number>> {
-    return this.host.says().dropped;
+    return this.host.getReport().dropped;
   }
 
   #start(more: Partial<InstanceConfig>, kernel = this.#segment.kernel(this.#own)): Host {
     const { clock } = this.#segment;
-    const clocks: KeptClocks = {
-      read: () => this.kept,
-      write: (known) => {
-        this.kept = known;
+    const clocks: ClockOffsetStore = {
+      read: () => this.savedOffsets,
+      write: (offsets) => {
+        this.savedOffsets = offsets;
       },
     };
     const skewed = {
@@ -60,8 +60,12 @@ export class Director {
       wall: () => clock.wall() + this.wallOffsetMs,
       setTimer: (atMs: number, fn: () => void) => clock.setTimer(atMs, fn),
     };
-    const around = (machinery: Machinery): Machinery => ({ ...machinery, clock: skewed, clocks });
-    return this.#segment.host(this.#name, this.#own, configuration([instance(more)]), kernel, around);
+    const wrapDependencies = (dependencies: LoopDependencies): LoopDependencies => ({
+      ...dependencies,
+      clock: skewed,
+      clocks,
+    });
+    return this.#segment.host(this.#name, this.#own, configuration([instance(more)]), kernel, wrapDependencies);
   }
 }
 
@@ -71,7 +75,7 @@ export interface Pair {
   readonly b: Director;
 }
 
-export function elected(more: Partial<InstanceConfig> = hmac()): Pair {
+export function electMaster(more: Partial<InstanceConfig> = hmac()): Pair {
   const segment = new Segment();
   const a = new Director(segment, 'a', '10.9.0.1', more);
   const b = new Director(segment, 'b', '10.9.0.2', more);

@@ -1,7 +1,7 @@
 /** Hosts on one imagined segment, each with the real loop on fake kernel parts and one clock: hours pass in milliseconds. */
 
-import type { News } from '../../../../src/agent/vrrp/process/effect-executor.ts';
-import { type Machinery, VrrpLoop } from '../../../../src/agent/vrrp/process/event-loop.ts';
+import type { SupervisorNotification } from '../../../../src/agent/vrrp/process/effect-executor.ts';
+import { type LoopDependencies, VrrpLoop } from '../../../../src/agent/vrrp/process/event-loop.ts';
 import type { FromVrrp, InstanceReport } from '../../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import type { Address } from '../../../../src/model/address.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
@@ -20,15 +20,15 @@ export interface Host {
   readonly lines: string[];
   readonly transitions: Extract<FromVrrp, { type: 'transition' }>[];
   /** All that its supervisor would hear, if it has one. */
-  readonly news: News[];
+  readonly notifications: SupervisorNotification[];
   isSupervised: boolean;
   /** On an interface where others see it. */
   has(address: string): boolean;
   /** Frames that tell who has an address, without those that ask. */
   announced(): readonly Uint8Array[];
   /** Seconds that it stays on the loopback. */
-  silent(address: string): number | undefined;
-  says(instance?: string): InstanceReport;
+  getLoopbackLifetime(address: string): number | undefined;
+  getReport(instance?: string): InstanceReport;
 }
 
 /** No sender: 0.0.0.0 in ARP, :: in IPv6. */
@@ -50,14 +50,14 @@ export class Segment {
     own: string,
     config: Config,
     kernel = this.kernel(own),
-    around = (machinery: Machinery): Machinery => machinery,
+    wrapDependencies = (dependencies: LoopDependencies): LoopDependencies => dependencies,
   ): Host {
     const frames = new FakeFrameSender();
     for (const link of ['eth1', 'eth2']) frames.macs.set(link, Uint8Array.from([2, 0, 0, 0, 0, 1]));
     const claims = new FakeClaims();
     const lines: string[] = [];
     const transitions: Host['transitions'] = [];
-    const machinery = {
+    const dependencies = {
       clock: this.clock,
       addresses: kernel,
       macvlans: new FakeMacvlans(kernel),
@@ -69,15 +69,15 @@ export class Segment {
       afterInput: (fn: () => void) => fn(),
       release: 'aa',
     };
-    const news: News[] = [];
-    const loop = new VrrpLoop(around(machinery), (one) => {
-      news.push(one);
-      if (one.type === 'transition') transitions.push(one);
+    const notifications: SupervisorNotification[] = [];
+    const loop = new VrrpLoop(wrapDependencies(dependencies), (news) => {
+      notifications.push(news);
+      if (news.type === 'transition') transitions.push(news);
       return host.isSupervised;
     });
     const host: Host = {
       loop,
-      news,
+      notifications,
       isSupervised: false,
       kernel,
       frames,
@@ -85,11 +85,13 @@ export class Segment {
       lines,
       transitions,
       announced: () => frames.frames.map(({ frame }) => frame).filter((frame) => !isProbe(frame)),
-      has: (address) => kernel.addresses().some((one) => one.address === address && one.ifindex !== 1),
-      silent: (address) =>
-        kernel.addresses().find((one) => one.address === address && one.ifindex === 1)?.validSeconds ?? undefined,
-      says: (instance = 'public') => {
-        const report = loop.report().instances.find((one) => one.name === instance);
+      has: (address) =>
+        kernel.addresses().some((candidate) => candidate.address === address && candidate.ifindex !== 1),
+      getLoopbackLifetime: (address) =>
+        kernel.addresses().find((candidate) => candidate.address === address && candidate.ifindex === 1)
+          ?.validSeconds ?? undefined,
+      getReport: (instance = 'public') => {
+        const report = loop.report().instances.find((candidate) => candidate.name === instance);
         if (report === undefined) throw new Error(`${name} has no instance ${instance}`);
         return report;
       },
@@ -111,11 +113,11 @@ export class Segment {
       ['eth1', `fe80::${number}`, 64],
       ['eth2', `fd19::${number}`, 64],
     ] as const)
-      this.give(kernel, on, address, prefixLength);
+      this.addAddress(kernel, on, address, prefixLength);
     return kernel;
   }
 
-  give(kernel: FakeAddresses, on: string, address: string, prefixLength: number): void {
+  addAddress(kernel: FakeAddresses, on: string, address: string, prefixLength: number): void {
     kernel.add({ interface: on, address: address as Address, prefixLength, scope: 'global', label: null, broadcast: null, validSeconds: null }); // biome-ignore format: short
   }
 }

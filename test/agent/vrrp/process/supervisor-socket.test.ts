@@ -33,7 +33,7 @@ afterEach(() => {
 });
 
 /** A supervisor, and what it has heard. */
-function connected(): { socket: Socket; heard: () => string } {
+function connectSupervisor(): { socket: Socket; output: () => string } {
   const socket = createConnection(join(dir, 'vrrp.sock'));
   sockets.push(socket);
   let text = '';
@@ -41,18 +41,18 @@ function connected(): { socket: Socket; heard: () => string } {
     text += more;
   });
   socket.on('error', () => undefined);
-  return { socket, heard: () => text };
+  return { socket, output: () => text };
 }
 
 describe('the link of the VRRP process', () => {
   it('replaces what a dead process left, is for root alone, and greets with a report', async () => {
-    const { heard } = connected();
-    await vi.waitFor(() => expect(heard()).toBe(`${JSON.stringify(GREETING)}\n`));
+    const { output } = connectSupervisor();
+    await vi.waitFor(() => expect(output()).toBe(`${JSON.stringify(GREETING)}\n`));
     expect(statSync(join(dir, 'vrrp.sock')).mode & 0o777).toBe(0o600);
   });
 
   it('understands messages however they are split, several in one piece, and passes over rubbish', async () => {
-    const { socket } = connected();
+    const { socket } = connectSupervisor();
     const text = '{"type":"ready"}\nrubbish\n{"type":"yield"}\n\n{"type":"yield","instance":"public"}\n{"type":"re';
     for (const character of text) socket.write(character);
     socket.write('ady"}\n');
@@ -61,17 +61,17 @@ describe('the link of the VRRP process', () => {
   });
 
   it('answers who asked, and tells everybody the rest', async () => {
-    const [one, two] = [connected(), connected()];
-    await vi.waitFor(() => expect(two.heard()).not.toBe(''));
+    const [one, two] = [connectSupervisor(), connectSupervisor()];
+    await vi.waitFor(() => expect(two.output()).not.toBe(''));
     one.socket.write('{"type":"config","config":{}}\n');
-    await vi.waitFor(() => expect(one.heard()).toContain('configured'));
-    server.tell({ type: 'transition', instance: 'public', from: 'BACKUP', to: 'MASTER', cause: 'x', at: 1 });
-    await vi.waitFor(() => expect(two.heard()).toContain('transition'));
-    expect(two.heard()).not.toContain('configured');
+    await vi.waitFor(() => expect(one.output()).toContain('configured'));
+    server.broadcast({ type: 'transition', instance: 'public', from: 'BACKUP', to: 'MASTER', cause: 'x', at: 1 });
+    await vi.waitFor(() => expect(two.output()).toContain('transition'));
+    expect(two.output()).not.toContain('configured');
   });
 
   it('cuts off a line without end', async () => {
-    const { socket } = connected();
+    const { socket } = connectSupervisor();
     let isClosed = false;
     socket.on('close', () => {
       isClosed = true;

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { Strangers } from '../../../../src/agent/vrrp/process/unknown-router-table.ts';
-import type { Stranger } from '../../../../src/agent/vrrp/protocol/unknown-router.ts';
+import { UnknownRouterTable } from '../../../../src/agent/vrrp/process/unknown-router-table.ts';
+import type { UnknownRouter } from '../../../../src/agent/vrrp/protocol/unknown-router.ts';
 import { address } from '../protocol/config-fixtures.ts';
 
-const stranger = (more: Partial<Stranger> = {}): Stranger => ({
+const unknownRouter = (more: Partial<UnknownRouter> = {}): UnknownRouter => ({
   source: address('10.9.0.99'),
   isKnown: false,
   version: 3,
@@ -13,41 +13,41 @@ const stranger = (more: Partial<Stranger> = {}): Stranger => ({
 });
 
 it('are told from their first packet on, until a minute after the last', () => {
-  const strangers = new Strangers();
-  strangers.take('public', stranger(), 1000);
-  strangers.take('public', stranger({ priority: 90 }), 2000);
-  expect(strangers.of('public', 61_999)).toEqual([{ ...stranger({ priority: 90 }), sinceMs: 1000, atMs: 2000 }]);
-  expect([strangers.of('public', 62_000), strangers.of('inside', 2000)]).toEqual([[], []]);
+  const table = new UnknownRouterTable();
+  table.record('public', unknownRouter(), 1000);
+  table.record('public', unknownRouter({ priority: 90 }), 2000);
+  expect(table.list('public', 61_999)).toEqual([{ ...unknownRouter({ priority: 90 }), sinceMs: 1000, atMs: 2000 }]);
+  expect([table.list('public', 62_000), table.list('inside', 2000)]).toEqual([[], []]);
 });
 
 it('that came back after that are new', () => {
-  const strangers = new Strangers();
-  strangers.take('public', stranger(), 0);
-  strangers.take('public', stranger(), 70_000);
-  expect(strangers.of('public', 70_000)[0]?.sinceMs).toBe(70_000);
+  const table = new UnknownRouterTable();
+  table.record('public', unknownRouter(), 0);
+  table.record('public', unknownRouter(), 70_000);
+  expect(table.list('public', 70_000)[0]?.sinceMs).toBe(70_000);
 });
 
 it('are of us: told when they say something else for a minute, as while a configuration goes round', () => {
-  const strangers = new Strangers();
+  const table = new UnknownRouterTable();
   for (let nowMs = 0; nowMs < 60_000; nowMs += 1000) {
-    strangers.take('public', stranger({ isKnown: true }), nowMs);
-    expect(strangers.of('public', nowMs)).toEqual([]);
+    table.record('public', unknownRouter({ isKnown: true }), nowMs);
+    expect(table.list('public', nowMs)).toEqual([]);
   }
-  expect(strangers.of('public', 60_000)).toHaveLength(1);
+  expect(table.list('public', 60_000)).toHaveLength(1);
 });
 
 it('are eight at the most, the last ones', () => {
-  const strangers = new Strangers();
+  const table = new UnknownRouterTable();
   for (let last = 1; last <= 200; last++)
-    strangers.take('public', stranger({ source: address(`10.9.0.${last}`) }), last);
-  expect(strangers.of('public', 200).map(({ source }) => source)).toEqual(
+    table.record('public', unknownRouter({ source: address(`10.9.0.${last}`) }), last);
+  expect(table.list('public', 200).map(({ source }) => source)).toEqual(
     Array.from({ length: 8 }, (_, index) => `10.9.0.${193 + index}`),
   );
 });
 
 it('of an instance that has gone are forgotten', () => {
-  const strangers = new Strangers();
-  strangers.take('public', stranger(), 0);
-  strangers.keep(new Set(['inside']));
-  expect(strangers.of('public', 0)).toEqual([]);
+  const table = new UnknownRouterTable();
+  table.record('public', unknownRouter(), 0);
+  table.retainOnly(new Set(['inside']));
+  expect(table.list('public', 0)).toEqual([]);
 });

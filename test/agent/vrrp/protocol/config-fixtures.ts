@@ -1,7 +1,7 @@
 /** Configurations for tests: the defaults of the product, changed where a test says so. */
 
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
-import { type Address, hostPrefix } from '../../../../src/model/address.ts';
+import { type Address, getHostPrefix } from '../../../../src/model/address.ts';
 import type { Config, DirectorConfig, VipConfig } from '../../../../src/model/config/config.ts';
 import type { GarpConfig, InstanceConfig, NotifyConfig } from '../../../../src/model/config/vrrp-instance.ts';
 
@@ -22,7 +22,7 @@ const NO_NOTIFY: NotifyConfig = { master: null, backup: null, fault: null, stop:
 export function vip(text: string, more: Partial<VipConfig> = {}): VipConfig {
   return {
     address: address(text),
-    prefixLength: hostPrefix(address(text)),
+    prefixLength: getHostPrefix(address(text)),
     interface: null,
     label: null,
     scope: 'global',

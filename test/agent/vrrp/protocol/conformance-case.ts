@@ -16,14 +16,14 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { InstanceSetup, VirtualAddress } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import {
   type Effect,
-  type Found,
+  type FoundAddressState,
   type Instance,
   newInstance,
 } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
 import { acceptPacket } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
 import { newRouter, type Router, type RouterEvent, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import { encodeAdvertisement } from '../../../../src/agent/wire/vrrp.ts';
-import { type Address, familyOf } from '../../../../src/model/address.ts';
+import { type Address, getFamily } from '../../../../src/model/address.ts';
 import { instanceSetup } from './config-fixtures.ts';
 import type { Recording } from './replay-recording.ts';
 
@@ -46,8 +46,11 @@ export interface Packet {
 }
 
 export type Input = { readonly atMs: number } & (
-  | { readonly start: Found; readonly probes?: boolean }
-  | { readonly configure: readonly Partial<InstanceSetup>[]; readonly found?: Readonly<Record<string, Found>> }
+  | { readonly start: FoundAddressState; readonly probes?: boolean }
+  | {
+      readonly configure: readonly Partial<InstanceSetup>[];
+      readonly found?: Readonly<Record<string, FoundAddressState>>;
+    }
   | { readonly packet: Packet }
   | { readonly event: RouterEvent }
 );
@@ -97,15 +100,15 @@ function jsonLines(values: readonly object[]): string {
 }
 
 /** A recording as a case: its steps, split in two. */
-export function caseOf(
+export function recordingToCase(
   { start, steps, end }: Recording,
   name: string,
-  says: Pick<CaseSetup, 'rfc' | 'asks' | 'ours'>,
+  description: Pick<CaseSetup, 'rfc' | 'asks' | 'ours'>,
 ): ConformanceCase {
-  const last = end === undefined ? {} : { state: stateOf(end.router) };
+  const last = end === undefined ? {} : { state: summarizeRouter(end.router) };
   return {
     name,
-    setup: { ...says, router: start.router },
+    setup: { ...description, router: start.router },
     inputs: steps.map(({ atMs, event }) => ({ atMs, event })),
     outputs: steps.map(({ effects }, index) => ({ effects, ...(index === steps.length - 1 ? last : {}) })),
   };
@@ -113,27 +116,31 @@ export function caseOf(
 
 /** What comes of every input, effects in words where the expectation has words. */
 export function play({ setup, inputs, outputs }: ConformanceCase): Output[] {
-  const setups = (setup.instances ?? [{}]).map((one) => instanceSetup(one));
-  let router = setup.router === undefined ? newRouter(setup.startedAtMs ?? 0) : completed(setup.router);
+  const setups = (setup.instances ?? [{}]).map((instance) => instanceSetup(instance));
+  let router = setup.router === undefined ? newRouter(setup.startedAtMs ?? 0) : fillMissingFields(setup.router);
   return inputs.map((input, index) => {
-    const { events, packet } = eventsOf(input, router, setups);
+    const { events, packet } = toEvents(input, router, setups);
     const effects: (string | Effect)[] = [];
     const expected = outputs[index]?.effects ?? [];
     for (const event of events) {
       const { router: after, effects: more } = stepRouter(router, event, input.atMs);
       for (const effect of more) {
         const isWhole = typeof expected[effects.length] === 'object';
-        effects.push(isWhole ? effect : wordOf(effect, router, after));
+        effects.push(isWhole ? effect : formatEffect(effect, router, after));
       }
       router = after;
     }
     const isRecorded = outputs[index] !== undefined && outputs[index].state === undefined;
-    return { ...(packet === undefined ? {} : { packet }), effects, ...(isRecorded ? {} : { state: stateOf(router) }) };
+    return {
+      ...(packet === undefined ? {} : { packet }),
+      effects,
+      ...(isRecorded ? {} : { state: summarizeRouter(router) }),
+    };
   });
 }
 
 /** A recording of an older release lacks what instances and setups have learned since. */
-function completed(router: Router): Router {
+function fillMissingFields(router: Router): Router {
   const instances = Object.entries(router.instances).map(([name, one]) => {
     const setup = instanceSetup(one.setup);
     return [name, { ...newInstance(setup, 0), ...one, setup }];
@@ -141,21 +148,23 @@ function completed(router: Router): Router {
   return { ...router, instances: Object.fromEntries(instances) };
 }
 
-function eventsOf(
+function toEvents(
   input: Input,
   router: Router,
   setups: readonly InstanceSetup[],
 ): Pick<Output, 'packet'> & { events: RouterEvent[] } {
   if ('event' in input) return { events: [input.event] };
-  if ('packet' in input) return received(input.packet, router);
+  if ('packet' in input) return receivePacket(input.packet, router);
   if ('configure' in input)
     return {
-      events: [{ type: 'config', setups: input.configure.map((one) => instanceSetup(one)), found: input.found ?? {} }],
+      events: [
+        { type: 'config', setups: input.configure.map((item) => instanceSetup(item)), found: input.found ?? {} },
+      ],
     };
-  const names = new Set(setups.map((one) => one.interface));
+  const names = new Set(setups.map((setup) => setup.interface));
   const up = (on: string) => ({
     up: true,
-    addresses: setups.filter((one) => one.interface === on).flatMap((one) => one.source ?? []),
+    addresses: setups.filter((setup) => setup.interface === on).flatMap((setup) => setup.source ?? []),
   });
   const interfaces = Object.fromEntries([...names].map((name) => [name, up(name)]));
   const found = Object.fromEntries(setups.map(({ name }) => [name, input.start]));
@@ -168,13 +177,13 @@ function eventsOf(
 }
 
 /** As src/agent/vrrp/process/event-loop.ts does; the socket hears one interface and one family. */
-function received(
+function receivePacket(
   { interface: on = 'eth1', hex, ...envelope }: Packet,
   router: Router,
 ): Pick<Output, 'packet'> & { events: RouterEvent[] } {
   const setups = Object.values(router.instances)
     .map(({ setup }) => setup)
-    .filter((one) => one.interface === on && one.family === familyOf(envelope.source));
+    .filter((setup) => setup.interface === on && setup.family === getFamily(envelope.source));
   const accepted = acceptPacket({ ...envelope, payload: Uint8Array.from(Buffer.from(hex, 'hex')) }, setups);
   if (accepted.verdict === 'foreign') return { packet: `foreign: ${accepted.reason}`, events: [] };
   const { instance } = accepted;
@@ -188,14 +197,14 @@ function received(
 }
 
 /** One effect as a line that an RFC can be held against; of several instances, with its name. */
-function wordOf(effect: Effect, before: Router, after: Router): string {
+function formatEffect(effect: Effect, before: Router, after: Router): string {
   const several = Object.keys({ ...before.instances, ...after.instances }).length > 1;
   const who = several ? `${effect.instance}: ` : '';
   const list = (addresses: readonly VirtualAddress[]): string =>
-    addresses.map((one) => `${one.address}/${one.prefixLength} on ${one.interface}`).join(' ');
+    addresses.map((address) => `${address.address}/${address.prefixLength} on ${address.interface}`).join(' ');
   switch (effect.type) {
     case 'send':
-      return `${who}send ${sent(effect, before, after)}`;
+      return `${who}send ${formatSentPacket(effect, before, after)}`;
     case 'add-addresses':
       return `${who}add ${list(effect.addresses)} for ${effect.lifetimeSeconds} s`;
     case 'refresh-addresses':
@@ -224,7 +233,11 @@ function wordOf(effect: Effect, before: Router, after: Router): string {
 }
 
 /** `BYTES to DESTINATION`, for each destination. */
-function sent({ instance, advertisement }: Extract<Effect, { type: 'send' }>, before: Router, after: Router): string {
+function formatSentPacket(
+  { instance, advertisement }: Extract<Effect, { type: 'send' }>,
+  before: Router,
+  after: Router,
+): string {
   const setup = [after, before]
     .flatMap(({ instances }) => instances[instance]?.setup ?? [])
     .find(({ vrid }) => vrid === advertisement.vrid);
@@ -238,14 +251,14 @@ function sent({ instance, advertisement }: Extract<Effect, { type: 'send' }>, be
     .join(' ');
 }
 
-function stateOf({ instances }: Router): Record<string, object> {
-  return Object.fromEntries(Object.entries(instances).map(([name, instance]) => [name, shown(instance)]));
+function summarizeRouter({ instances }: Router): Record<string, object> {
+  return Object.fromEntries(Object.entries(instances).map(([name, instance]) => [name, summarizeInstance(instance)]));
 }
 
 /** What is at rest is left out. */
-function shown(instance: Instance): object {
+function summarizeInstance(instance: Instance): object {
   const { setup, state, holdsAddresses } = instance;
-  const rest: Partial<Instance> = {
+  const defaults: Partial<Instance> = {
     priority: setup.basePriority,
     faults: [],
     waitingFor: null,
@@ -261,9 +274,9 @@ function shown(instance: Instance): object {
     relay: null,
     dropped: {},
   };
-  const told = Object.entries(rest).filter(
+  const changed = Object.entries(defaults).filter(
     ([key, value]) => JSON.stringify(instance[key as keyof Instance]) !== JSON.stringify(value),
   );
   const leftOver = holdsAddresses && state !== 'MASTER' ? { holdsAddresses } : {};
-  return { state, ...Object.fromEntries(told.map(([key]) => [key, instance[key as keyof Instance]])), ...leftOver };
+  return { state, ...Object.fromEntries(changed.map(([key]) => [key, instance[key as keyof Instance]])), ...leftOver };
 }

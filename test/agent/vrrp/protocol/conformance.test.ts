@@ -1,27 +1,30 @@
 /** Every folder of test/agent/vrrp/protocol/conformance, played; LVSCTL_TEST_REWRITE=1 writes what came out as what is expected. */
 import { describe, expect, it } from 'vitest';
-import type { ForgeryReason } from '../../../../src/agent/vrrp/protocol/hmac-verification.ts';
+import type { HmacDropReason } from '../../../../src/agent/vrrp/protocol/hmac-verification.ts';
 import type { DropReason } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
 import { play, readCases, rewrite } from './conformance-case.ts';
 
 const CASES = readCases();
 
 describe('conformance', () => {
-  it.each(CASES.map((one) => [one.name, one] as const))('%s', (_name, one) => {
-    const outputs = play(one);
-    if (process.env['LVSCTL_TEST_REWRITE'] === '1') rewrite(one, outputs);
-    else expect(outputs).toEqual(one.outputs);
+  it.each(CASES.map((item) => [item.name, item] as const))('%s', (_name, item) => {
+    const outputs = play(item);
+    if (process.env['LVSCTL_TEST_REWRITE'] === '1') rewrite(item, outputs);
+    else expect(outputs).toEqual(item.outputs);
   });
 
-  it.each(CASES.map((one) => [one.name, one.setup] as const))('%s says whence it is', (_name, { rfc, asks, ours }) => {
-    expect(rfc).toMatch(/^RFC (9568|5798|3768|2338|5227|4862) section \d+(\.\d+)*(, erratum \d+)?$|^none$/);
-    expect(asks).toMatch(/^[A-Z].*\.$/);
-    if (rfc === 'none') expect(ours).toMatch(/\.$/);
-  });
+  it.each(CASES.map((item) => [item.name, item.setup] as const))(
+    '%s says whence it is',
+    (_name, { rfc, asks, ours }) => {
+      expect(rfc).toMatch(/^RFC (9568|5798|3768|2338|5227|4862) section \d+(\.\d+)*(, erratum \d+)?$|^none$/);
+      expect(asks).toMatch(/^[A-Z].*\.$/);
+      if (rfc === 'none') expect(ours).toMatch(/\.$/);
+    },
+  );
 });
 
 /** Every one of the type: a new reason needs a case. Those of signatures hang on keys and clocks: authenticity.test.ts. */
-const REASONS: Readonly<Record<Exclude<DropReason, ForgeryReason>, true>> = {
+const REASONS: Readonly<Record<Exclude<DropReason, HmacDropReason>, true>> = {
   truncated: true,
   version: true,
   type: true,
@@ -39,7 +42,7 @@ const REASONS: Readonly<Record<Exclude<DropReason, ForgeryReason>, true>> = {
   'interval-mismatch': true,
 };
 
-const MOVES = [
+const TRANSITIONS = [
   'INIT -> BACKUP',
   'INIT -> MASTER',
   'INIT -> FAULT',
@@ -54,7 +57,7 @@ const MOVES = [
 ];
 
 describe('the cases', () => {
-  const outputs = CASES.flatMap((one) => one.outputs);
+  const outputs = CASES.flatMap((item) => item.outputs);
   it('have every reason for which a packet is not believed', () => {
     const seen = outputs.flatMap(({ packet }) => packet?.replace(/^(dropped|foreign): /, '') ?? []);
     expect(Object.keys(REASONS).filter((reason) => !seen.includes(reason))).toEqual([]);
@@ -62,6 +65,6 @@ describe('the cases', () => {
 
   it('have every move between states', () => {
     const seen = outputs.flatMap(({ effects }) => effects.map(String));
-    expect(MOVES.filter((move) => !seen.includes(move))).toEqual([]);
+    expect(TRANSITIONS.filter((move) => !seen.includes(move))).toEqual([]);
   });
 });

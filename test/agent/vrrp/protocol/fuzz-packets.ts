@@ -4,9 +4,9 @@
  */
 import { createHmac } from 'node:crypto';
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
-import type { Received } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
+import type { ReceivedPacket } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
 import { encodeAdvertisement } from '../../../../src/agent/wire/vrrp.ts';
-import { trailerOf } from '../../../../src/agent/wire/vrrp-hmac.ts';
+import { buildTrailer as trailerOf } from '../../../../src/agent/wire/vrrp-hmac.ts';
 import { type Address, addressFromBytes } from '../../../../src/model/address.ts';
 import type { HmacKey } from '../../../../src/model/config/hmac-key.ts';
 import { address, instanceSetup, VIRTUAL_ADDRESS } from './config-fixtures.ts';
@@ -14,7 +14,7 @@ import { onesSum, pseudoHeader } from './reference-validator.ts';
 import { pick, type Random } from './seeded-random.ts';
 
 /** A virtual router of ours, and a peer whose packets it believes. */
-export interface Form {
+export interface PacketVariant {
   readonly name: string;
   readonly setup: InstanceSetup;
   readonly peer: Address;
@@ -30,7 +30,7 @@ const many = (count: number): InstanceSetup['addresses'] =>
   Array.from({ length: count }, (_, index) => ({ ...VIRTUAL_ADDRESS, address: address(`10.9.1.${index}`) }));
 const holding = (addresses: InstanceSetup['addresses']): Partial<InstanceSetup> => ({
   addresses,
-  advertised: addresses.map((one) => one.address),
+  advertised: addresses.map((item) => item.address),
 });
 const V6: Partial<InstanceSetup> = {
   family: 6,
@@ -42,14 +42,15 @@ const V6: Partial<InstanceSetup> = {
 };
 const unicast = (peer: string): Partial<InstanceSetup> => ({ transport: 'unicast', peers: [address(peer)] });
 
-const form = (name: string, more: Partial<InstanceSetup> = {}, peer = '10.9.0.1'): Form => ({
+const form = (name: string, more: Partial<InstanceSetup> = {}, peer = '10.9.0.1'): PacketVariant => ({
   name,
   setup: instanceSetup({ preempt: true, ...more }),
   peer: address(peer),
 });
-const v6 = (name: string, more: Partial<InstanceSetup> = {}): Form => form(name, { ...V6, ...more }, 'fe80::1');
+const v6 = (name: string, more: Partial<InstanceSetup> = {}): PacketVariant =>
+  form(name, { ...V6, ...more }, 'fe80::1');
 
-export const FORMS: readonly Form[] = [
+export const PACKET_VARIANTS: readonly PacketVariant[] = [
   form('version 3'),
   form('version 3, plain checksum', { checksum: 'plain' }),
   form('version 3, unicast', unicast('10.9.0.1')),
@@ -77,7 +78,11 @@ function nextSequence(): bigint {
 }
 
 /** What the peer itself would send. @param sequence of one that is signed */
-export function validPacket({ setup, peer: source, hmac }: Form, random: Random, sequence = nextSequence()): Received {
+export function validPacket(
+  { setup, peer: source, hmac }: PacketVariant,
+  random: Random,
+  sequence = nextSequence(),
+): ReceivedPacket {
   const { version, vrid, transport, group, checksum, password } = setup;
   const destination = transport === 'multicast' ? group : setup.source!;
   const advertIntervalMs = version === 2 ? setup.advertIntervalMs : pick(random, [10, 200, 1000, 40_950]);
@@ -86,12 +91,12 @@ export function validPacket({ setup, peer: source, hmac }: Form, random: Random,
   const addresses = setup.advertised;
   const value = { version, vrid, priority, addresses, advertIntervalMs };
   const whole = { ...value, authentication: version === 2 ? authentication : null };
-  const sign = hmac && ((message: Uint8Array) => signed(message, source, hmac.key, sequence));
+  const sign = hmac && ((message: Uint8Array) => buildTrailer(message, source, hmac.key, sequence));
   const payload = encodeAdvertisement(whole, checksum, { source, destination }, sign);
   return { payload, source, destination, ttl: 255 };
 }
 
-function signed(
+function buildTrailer(
   message: Uint8Array,
   source: Address,
   { id: keyId, bytes: key }: HmacKey,
@@ -102,7 +107,7 @@ function signed(
   );
 }
 
-type Change = (packet: Received, form: Form, random: Random) => Received;
+type Change = (packet: ReceivedPacket, form: PacketVariant, random: Random) => ReceivedPacket;
 
 const withPayload =
   (change: (payload: Uint8Array, random: Random) => Uint8Array): Change =>
@@ -184,17 +189,21 @@ const SIGNED_CHANGES: readonly Change[] = [
 ];
 
 /** One to four changes, or none at all once in sixteen. */
-export function hostilePacket(form: Form, random: Random): Received {
+export function fuzzPacket(form: PacketVariant, random: Random): ReceivedPacket {
   let packet = validPacket(form, random);
   if (random(16) === 0) return packet;
   if (form.hmac && random(2) === 0) return pick(random, SIGNED_CHANGES)(packet, form, random);
   for (let count = pick(random, [1, 1, 1, 1, 2, 4]); count > 0; count--)
     packet = pick(random, CHANGES)(packet, form, random);
-  return random(2) === 0 ? packet : mended(packet, form, random);
+  return random(2) === 0 ? packet : fixChecksum(packet, form, random);
 }
 
 /** With the checksum that its bytes ask for. */
-function mended({ payload, ...envelope }: Received, { setup }: Form, random: Random): Received {
+function fixChecksum(
+  { payload, ...envelope }: ReceivedPacket,
+  { setup }: PacketVariant,
+  random: Random,
+): ReceivedPacket {
   if (payload.length < 8) return { payload, ...envelope };
   const bytes = payload.slice();
   bytes.fill(0, 6, 8);

@@ -3,7 +3,7 @@ import type { Instance } from '../../../../src/agent/vrrp/protocol/instance-stat
 import { nextDeadlineMs, type Router } from '../../../../src/agent/vrrp/protocol/router.ts';
 
 /** What does not hold, or undefined. */
-export function brokenRule(router: Router): string | undefined {
+export function findBrokenInvariant(router: Router): string | undefined {
   for (const [name, instance] of Object.entries(router.instances)) {
     const broken = RULES.find(({ holds }) => !holds(instance));
     if (broken !== undefined) return `${name}: ${broken.rule}: ${JSON.stringify({ ...instance, setup: undefined })}`;
@@ -26,37 +26,45 @@ const isLeaving = ({ handingOver }: Instance): boolean => handingOver !== null &
 const RULES: readonly { readonly rule: string; readonly holds: (instance: Instance) => boolean }[] = [
   {
     rule: 'the timers of a MASTER run, all of them and only there',
-    holds: (one) =>
-      [one.advertAtMs, one.addressRefreshAtMs, one.lastAdvertMs].every((atMs) => (atMs !== null) === isMaster(one)) &&
-      (isMaster(one) || (one.announceAtMs.length === 0 && one.announceRefreshAtMs === null)),
+    holds: (instance) =>
+      [instance.advertAtMs, instance.addressRefreshAtMs, instance.lastAdvertMs].every(
+        (atMs) => (atMs !== null) === isMaster(instance),
+      ) &&
+      (isMaster(instance) || (instance.announceAtMs.length === 0 && instance.announceRefreshAtMs === null)),
   },
   {
     rule: 'a BACKUP waits for its MASTER or for its sync group, nobody else does',
-    holds: (one) =>
-      isBackup(one)
-        ? (one.masterDownAtMs !== null) !== one.wantsMaster && (!one.wantsMaster || one.setup.syncGroup !== null)
-        : one.masterDownAtMs === null && !one.wantsMaster,
+    holds: (instance) =>
+      isBackup(instance)
+        ? (instance.masterDownAtMs !== null) !== instance.wantsMaster &&
+          (!instance.wantsMaster || instance.setup.syncGroup !== null)
+        : instance.masterDownAtMs === null && !instance.wantsMaster,
   },
-  { rule: 'a MASTER holds its addresses', holds: (one) => !isMaster(one) || one.holdsAddresses },
+  { rule: 'a MASTER holds its addresses', holds: (instance) => !isMaster(instance) || instance.holdsAddresses },
   {
     rule: 'a FAULT has a reason, and no other that runs has one, unless it hands over',
-    holds: (one) => one.state === 'INIT' || one.faults.length > 0 === (one.state === 'FAULT') || isLeaving(one),
+    holds: (instance) =>
+      instance.state === 'INIT' || instance.faults.length > 0 === (instance.state === 'FAULT') || isLeaving(instance),
   },
   {
     rule: 'a MASTER alone hands over, and has its addresses on no loopback; a BACKUP alone awaits a relay',
-    holds: (one) =>
-      (one.handingOver === null || isMaster(one)) &&
-      (one.lameDuck === null || !isMaster(one)) &&
-      (one.relay === null || isBackup(one)),
+    holds: (instance) =>
+      (instance.handingOver === null || isMaster(instance)) &&
+      (instance.lameDuck === null || !isMaster(instance)) &&
+      (instance.relay === null || isBackup(instance)),
   },
-  { rule: 'a MASTER follows nobody', holds: (one) => !isMaster(one) || (one.master === null && !one.yielded) },
+  {
+    rule: 'a MASTER follows nobody',
+    holds: (instance) => !isMaster(instance) || (instance.master === null && !instance.yielded),
+  },
   {
     rule: 'announcements are in order',
     holds: ({ announceAtMs }) => announceAtMs.every((atMs, index) => atMs >= (announceAtMs[index - 1] ?? atMs)),
   },
   {
     rule: 'every time is a number',
-    holds: (one) => Object.entries(one).every(([key, value]) => !key.endsWith('Ms') || [value].flat().every(isTime)),
+    holds: (instance) =>
+      Object.entries(instance).every(([key, value]) => !key.endsWith('Ms') || [value].flat().every(isTime)),
   },
 ];
 
@@ -65,7 +73,9 @@ function isTime(value: unknown): boolean {
 }
 
 /** Every state but INIT and FAULT can leave by itself, so something is armed. */
-export function isWaitingForNothing(router: Router, nowMs: number): boolean {
-  const waits = Object.values(router.instances).some((one) => isMaster(one) || (isBackup(one) && !one.wantsMaster));
+export function isStuckWithoutTimer(router: Router, nowMs: number): boolean {
+  const waits = Object.values(router.instances).some(
+    (instance) => isMaster(instance) || (isBackup(instance) && !instance.wantsMaster),
+  );
   return waits && nextDeadlineMs(router, nowMs) === null;
 }

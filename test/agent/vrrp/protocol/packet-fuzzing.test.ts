@@ -1,14 +1,14 @@
 /** Hostile packets against parser, acceptance and router, with a second reading of the RFC as the judge of what is to be dropped. */
 import { createHmac } from 'node:crypto';
 import { describe, expect, inject, it } from 'vitest';
-import { authenticityOf } from '../../../../src/agent/vrrp/protocol/hmac-verification.ts';
+import { verifyHmac } from '../../../../src/agent/vrrp/protocol/hmac-verification.ts';
 import type { Instance } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
 import {
   type Authenticate,
   acceptPacket,
-  type Received,
+  type ReceivedPacket,
 } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
-import { type Sender, setBackMs } from '../../../../src/agent/vrrp/protocol/replay-protection.ts';
+import { getSetBackThresholdMs, type SenderState } from '../../../../src/agent/vrrp/protocol/replay-protection.ts';
 import {
   newRouter,
   nextDeadlineMs,
@@ -17,9 +17,9 @@ import {
   stepRouter,
 } from '../../../../src/agent/vrrp/protocol/router.ts';
 import type { Address } from '../../../../src/model/address.ts';
-import { FORMS, type Form, hostilePacket, validPacket, WALL_MS } from './fuzz-packets.ts';
-import { brokenRule } from './invariants.ts';
-import { mayBeBelieved } from './reference-validator.ts';
+import { fuzzPacket, PACKET_VARIANTS, type PacketVariant, validPacket, WALL_MS } from './fuzz-packets.ts';
+import { findBrokenInvariant } from './invariants.ts';
+import { isValidPacket } from './reference-validator.ts';
 import { pick, seededRandom } from './seeded-random.ts';
 
 const COUNT = inject('soak') ? 2_000_000 : 50_000;
@@ -54,7 +54,7 @@ const VERDICTS = [
 ];
 
 /** A router that starts: BACKUP, MASTER as adopted, or in FAULT. */
-function started({ setup }: Form, as: 'BACKUP' | 'MASTER' | 'FAULT'): Router {
+function startRouter({ setup }: PacketVariant, as: 'BACKUP' | 'MASTER' | 'FAULT'): Router {
   const interfaces = { [setup.interface]: { up: as !== 'FAULT', addresses: [setup.source!] } };
   const found = { [setup.name]: as === 'MASTER' ? ('fresh' as const) : ('absent' as const) };
   const events: RouterEvent[] = [
@@ -65,7 +65,7 @@ function started({ setup }: Form, as: 'BACKUP' | 'MASTER' | 'FAULT'): Router {
 }
 
 /** As src/agent/vrrp/process/event-loop.ts makes it of a packet; none for a foreign one. */
-function eventOf(packet: Received, accepted: ReturnType<typeof acceptPacket>): RouterEvent | undefined {
+function toEvent(packet: ReceivedPacket, accepted: ReturnType<typeof acceptPacket>): RouterEvent | undefined {
   if (accepted.verdict === 'foreign') return undefined;
   const { instance } = accepted;
   if (accepted.verdict === 'dropped') {
@@ -85,31 +85,31 @@ function isUntouched(before: Router, after: Router, isAlive: boolean): boolean {
   );
 }
 
-type Senders = Map<Address, Sender>;
+type Senders = Map<Address, SenderState>;
 
 /** The wall clock stands still: what is believed is of one moment. */
-function authenticating(hmac: Form['hmac'], senders: Senders): Authenticate {
+function createAuthenticator(hmac: PacketVariant['hmac'], senders: Senders): Authenticate {
   if (hmac === undefined) return () => undefined;
   const guard = {
     keys: [hmac.key],
     unsigned: hmac.unsigned,
-    tolerance: { windowMs: 5_000, intervalMs: 1_000, setBackMs: setBackMs(true, 5_000) },
+    tolerance: { windowMs: 5_000, intervalMs: 1_000, setBackMs: getSetBackThresholdMs(true, 5_000) },
     senders,
   };
   return (_instance, signed) =>
-    authenticityOf(signed, guard, { nowMs: 0, wallMs: WALL_MS }, (key, bytes) =>
+    verifyHmac(signed, guard, { nowMs: 0, wallMs: WALL_MS }, (key, bytes) =>
       createHmac('sha256', key).update(bytes).digest(),
     );
 }
 
 /** As src/agent/vrrp/process/hmac-authenticator.ts does. */
-function remember(accepted: ReturnType<typeof acceptPacket>, { source }: Received, senders: Senders): void {
+function remember(accepted: ReturnType<typeof acceptPacket>, { source }: ReceivedPacket, senders: Senders): void {
   const sender = accepted.verdict === 'accepted' ? accepted.signed?.sender : undefined;
   const known = accepted.verdict === 'dropped' ? accepted.sender : sender;
   if (known !== undefined) senders.set(source, known);
 }
 
-interface Judged {
+interface CheckResult {
   readonly router: Router;
   readonly verdict: string;
   /** What should not have happened. */
@@ -117,7 +117,13 @@ interface Judged {
 }
 
 /** Timers are looked at first, so what follows is the packet's doing. */
-function judge({ setup, hmac }: Form, packet: Received, router: Router, nowMs: number, senders: Senders): Judged {
+function checkPacket(
+  { setup, hmac }: PacketVariant,
+  packet: ReceivedPacket,
+  router: Router,
+  nowMs: number,
+  senders: Senders,
+): CheckResult {
   const before = stepRouter(router, { type: 'time' }, nowMs).router;
   const rule = hmac && {
     keyId: hmac.key.id,
@@ -125,25 +131,25 @@ function judge({ setup, hmac }: Form, packet: Received, router: Router, nowMs: n
     isRequired: hmac.unsigned === 'refused',
     wallSeconds: WALL_MS / 1000,
     windowSeconds: 5,
-    last: senders.get(packet.source)?.mark ?? null,
+    last: senders.get(packet.source)?.lastSequence ?? null,
   };
-  const accepted = acceptPacket(packet, [setup], authenticating(hmac, senders));
+  const accepted = acceptPacket(packet, [setup], createAuthenticator(hmac, senders));
   const verdict = 'reason' in accepted ? accepted.reason : accepted.verdict;
   remember(accepted, packet, senders);
-  const isBelieved = accepted.verdict === 'accepted';
+  const isAccepted = accepted.verdict === 'accepted';
   const isAlive = accepted.verdict === 'dropped' && accepted.isAlive === true;
-  const event = eventOf(packet, accepted);
+  const event = toEvent(packet, accepted);
   const { router: after, effects } =
     event === undefined ? { router: before, effects: [] } : stepRouter(before, event, nowMs);
   const problems = [
-    isBelieved !== mayBeBelieved(setup, packet, rule) && `${verdict}, wrongly`,
-    !isBelieved &&
+    isAccepted !== isValidPacket(setup, packet, rule) && `${verdict}, wrongly`,
+    !isAccepted &&
       (effects.length > 0 || !isUntouched(before, after, isAlive)) &&
       `${verdict}, and it changed something`,
     effects.some(({ type }) => type === 'unexpected') && 'the event was refused',
-    brokenRule(after),
+    findBrokenInvariant(after),
   ];
-  return { router: after, verdict, problem: problems.find((one) => typeof one === 'string') };
+  return { router: after, verdict, problem: problems.find((problem) => typeof problem === 'string') };
 }
 
 /** Sends `count` packets; @returns how often each verdict was given. */
@@ -151,25 +157,25 @@ function flood(count: number): Map<string, number> {
   const random = seededRandom(inject('seed'));
   const verdicts = new Map<string, number>();
   for (let index = 0; index < count; ) {
-    const form = pick(random, FORMS);
-    let router = started(form, pick(random, ['BACKUP', 'MASTER', 'FAULT']));
+    const form = pick(random, PACKET_VARIANTS);
+    let router = startRouter(form, pick(random, ['BACKUP', 'MASTER', 'FAULT']));
     const senders: Senders = new Map();
     let nowMs = 0;
     for (const end = index + CHAIN; index < end; index++) {
       // some packets come in one moment, the others up to half a second apart, no timer missed between
       if (random(4) === 0)
         nowMs = Math.min(nowMs + random(500), nextDeadlineMs(router, nowMs) ?? Number.POSITIVE_INFINITY);
-      const packet = hostilePacket(form, random);
-      const judged = judge(form, packet, router, nowMs, senders);
-      if (judged.problem !== undefined) expect.fail(`${judged.problem}: ${shown(form, packet)}`);
-      router = judged.router;
-      verdicts.set(judged.verdict, (verdicts.get(judged.verdict) ?? 0) + 1);
+      const packet = fuzzPacket(form, random);
+      const result = checkPacket(form, packet, router, nowMs, senders);
+      if (result.problem !== undefined) expect.fail(`${result.problem}: ${formatPacket(form, packet)}`);
+      router = result.router;
+      verdicts.set(result.verdict, (verdicts.get(result.verdict) ?? 0) + 1);
     }
   }
   return verdicts;
 }
 
-const shown = (form: Form, { payload, ...envelope }: Received): string =>
+const formatPacket = (form: PacketVariant, { payload, ...envelope }: ReceivedPacket): string =>
   `${form.name}: ${JSON.stringify({ ...envelope, hex: Buffer.from(payload).toString('hex') })} (seed ${inject('seed')})`;
 
 describe('hostile packets', () => {
@@ -184,9 +190,9 @@ describe('hostile packets', () => {
     SOAK_MS,
   );
 
-  it.each(FORMS)('$name: valid ones are believed, and none of which one bit is turned', (form) => {
+  it.each(PACKET_VARIANTS)('$name: valid ones are believed, and none of which one bit is turned', (form) => {
     const random = seededRandom(inject('seed'));
-    const authenticate = authenticating(form.hmac, new Map());
+    const authenticate = createAuthenticator(form.hmac, new Map());
     for (let count = 0; count < 20; count++)
       expect(acceptPacket(validPacket(form, random), [form.setup], authenticate).verdict).toBe('accepted');
     const packet = validPacket(form, random);

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { type RecordingLine, recordingWriter } from '../../../../src/agent/vrrp/protocol/recording-format.ts';
+import { createRecordingSerializer, type RecordingLine } from '../../../../src/agent/vrrp/protocol/recording-format.ts';
 import { newRouter, type RouterEvent, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import { address, instanceSetup } from './config-fixtures.ts';
-import { caseOf, play } from './conformance-case.ts';
+import { play, recordingToCase } from './conformance-case.ts';
 import { firstDifference, readRecording } from './replay-recording.ts';
 
 const [FIRST, SECOND] = ['s3cret-1', 'other-pw'];
@@ -17,7 +17,7 @@ const up: RouterEvent = {
 
 /** MASTER whose password changes to `then`. */
 function recorded(then: string | null): string {
-  const write = recordingWriter();
+  const write = createRecordingSerializer();
   let router = newRouter(0);
   const lines: RecordingLine[] = [{ type: 'start', format: 1, atMs: 0, router }];
   const events: (readonly [number, RouterEvent])[] = [
@@ -62,7 +62,7 @@ describe('a recording', () => {
   });
 
   it('is a conformance case as it stands', () => {
-    const one = caseOf(readRecording(recorded(SECOND)), 'x', { rfc: 'none', asks: 'X.', ours: 'X.' });
+    const one = recordingToCase(readRecording(recorded(SECOND)), 'x', { rfc: 'none', asks: 'X.', ours: 'X.' });
     expect(JSON.parse(JSON.stringify(play(one)))).toEqual(one.outputs);
     expect(one.outputs.at(-1)?.state).toMatchObject({ public: { state: 'MASTER', handingOver: { yielded: true } } });
   });

@@ -6,7 +6,7 @@
  * to have. Where that differs, write down what ought to happen and mend the machine until the case passes.
  */
 import { readFileSync } from 'node:fs';
-import { caseOf, writeCase } from './conformance-case.ts';
+import { recordingToCase, writeCase } from './conformance-case.ts';
 import { firstDifference, readRecording } from './replay-recording.ts';
 
 const [path, name, rfc, asks, ours] = process.argv.slice(2);
@@ -16,4 +16,4 @@ if (path === undefined || name === undefined || rfc === undefined || asks === un
 const recording = readRecording(readFileSync(path, 'utf8'));
 const difference = firstDifference(recording);
 if (difference !== undefined) throw new Error(`it does not replay: ${JSON.stringify(difference)}`);
-writeCase(caseOf(recording, name, { rfc, asks, ...(ours === undefined ? {} : { ours }) }));
+writeCase(recordingToCase(recording, name, { rfc, asks, ...(ours === undefined ? {} : { ours }) }));

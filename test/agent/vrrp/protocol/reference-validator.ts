@@ -4,8 +4,8 @@
  */
 import { createHmac } from 'node:crypto';
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
-import type { Received } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
-import { addressBytes } from '../../../../src/model/address.ts';
+import type { ReceivedPacket } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
+import { addressToBytes } from '../../../../src/model/address.ts';
 
 /** What else is asked of advertisements that are signed. */
 export interface SignatureRule {
@@ -18,17 +18,17 @@ export interface SignatureRule {
   readonly last: bigint | null;
 }
 
-export function mayBeBelieved(setup: InstanceSetup, packet: Received, rule?: SignatureRule): boolean {
+export function isValidPacket(setup: InstanceSetup, packet: ReceivedPacket, rule?: SignatureRule): boolean {
   const length = 8 + (packet.payload[3] ?? 0) * (setup.family === 4 ? 4 : 16) + (setup.version === 2 ? 8 : 0);
   const isSigned = rule !== undefined && packet.payload.length === length + 28;
   if (!isSigned) return rule?.isRequired !== true && isAdvertisement(setup, packet, packet.payload.length);
-  return isAdvertisement(setup, packet, length) && isGenuine(packet, length, rule);
+  return isAdvertisement(setup, packet, length) && hasValidSignature(packet, length, rule);
 }
 
 /** draft-cassen-vrrp-auth-hmac: type 1 and nothing reserved; the key by its number; of about now; after the last. */
-function isGenuine({ payload, source }: Received, length: number, rule: SignatureRule): boolean {
+function hasValidSignature({ payload, source }: ReceivedPacket, length: number, rule: SignatureRule): boolean {
   const trailer = Buffer.from(payload.subarray(length));
-  const address = addressBytes(source);
+  const address = addressToBytes(source);
   const covered = Buffer.concat([
     Buffer.from([address.length === 4 ? 4 : 6, (payload[0] ?? 0) >> 4, payload[1] ?? 0, 0]),
     Buffer.concat([address], 16),
@@ -49,7 +49,7 @@ function isGenuine({ payload, source }: Received, length: number, rule: Signatur
 }
 
 /** @param length of the message: what follows is a trailer, and part of the checksum over IPv6 only */
-function isAdvertisement(setup: InstanceSetup, received: Received, length: number): boolean {
+function isAdvertisement(setup: InstanceSetup, received: ReceivedPacket, length: number): boolean {
   const { source, destination, ttl } = received;
   const payload = received.payload.subarray(0, length);
   const summed = setup.family === 6 ? received.payload : payload;
@@ -93,9 +93,16 @@ export function onesSum(...parts: readonly Uint8Array[]): number {
 
 /** RFC 5798 section 5.2.8 over IPv4, RFC 8200 section 8.1 over IPv6; the sum is the same wherever the length stands. */
 export function pseudoHeader(
-  source: Received['source'],
-  destination: Received['destination'],
+  source: ReceivedPacket['source'],
+  destination: ReceivedPacket['destination'],
   length: number,
 ): Uint8Array {
-  return Uint8Array.from([...addressBytes(source), ...addressBytes(destination), 0, 112, length >> 8, length & 0xff]);
+  return Uint8Array.from([
+    ...addressToBytes(source),
+    ...addressToBytes(destination),
+    0,
+    112,
+    length >> 8,
+    length & 0xff,
+  ]);
 }

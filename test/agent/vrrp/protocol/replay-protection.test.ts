@@ -1,28 +1,28 @@
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
-import { aheadMs, following, isAfter, sequenceAt } from '../../../../src/agent/vrrp/protocol/hmac-sequence.ts';
+import { aheadMs, incrementSequence, isAfter, sequenceAt } from '../../../../src/agent/vrrp/protocol/hmac-sequence.ts';
 import { nextSequence, type SigningClock } from '../../../../src/agent/vrrp/protocol/hmac-signing-clock.ts';
 import {
-  freshnessOf,
-  type Sender,
-  senderFrom,
-  setBackMs,
+  checkFreshness,
+  getSetBackThresholdMs,
+  restoreSenderState,
+  type SenderState,
 } from '../../../../src/agent/vrrp/protocol/replay-protection.ts';
 
 const SOAK_MS = 300_000;
 const WALL = 1_795_000_000_000;
-const TOLERANCE = { windowMs: 5_000, intervalMs: 1_000, setBackMs: setBackMs(true, 5_000) };
+const TOLERANCE = { windowMs: 5_000, intervalMs: 1_000, setBackMs: getSetBackThresholdMs(true, 5_000) };
 const at = (ms: number) => ({ nowMs: ms, wallMs: WALL + ms });
 
-function verdict(sender: Sender | undefined, sequence: bigint, ms = 0): string {
-  const judged = freshnessOf(sender, sequence, at(ms), TOLERANCE);
-  if (judged.fresh) return 'fresh';
-  return `${judged.reason}${judged.isAlive ? ', alive' : ''}`;
+function verdict(sender: SenderState | undefined, sequence: bigint, ms = 0): string {
+  const result = checkFreshness(sender, sequence, at(ms), TOLERANCE);
+  if (result.fresh) return 'fresh';
+  return `${result.reason}${result.isAlive ? ', alive' : ''}`;
 }
 /** Known by one advertisement of its own time, at 0. */
-function known(aheadByMs = 0): Sender {
+function knownSender(aheadByMs = 0): SenderState {
   const sequence = sequenceAt(WALL + aheadByMs);
-  const { sender } = freshnessOf(senderFrom(WALL + aheadByMs - 1, 0), sequence, at(0), TOLERANCE);
+  const { sender } = checkFreshness(restoreSenderState(WALL + aheadByMs - 1, 0), sequence, at(0), TOLERANCE);
   return sender!;
 }
 
@@ -30,11 +30,11 @@ describe('a sequence', () => {
   it('is seconds, fraction and counter, and wraps without anybody noticing', () => {
     expect(sequenceAt(1_500)).toBe(0x0000_0001_8000_0000n);
     const last = 2n ** 64n - 1n;
-    expect([following(last), isAfter(following(last), last), isAfter(last, following(last))]).toEqual([
-      0n,
-      true,
-      false,
-    ]);
+    expect([
+      incrementSequence(last),
+      isAfter(incrementSequence(last), last),
+      isAfter(last, incrementSequence(last)),
+    ]).toEqual([0n, true, false]);
     expect(aheadMs(sequenceAt(2 ** 32 * 1000 + 2_000), 2 ** 32 * 1000 - 1_000)).toBeCloseTo(3_000, 0);
   });
 
@@ -61,9 +61,9 @@ describe('an advertisement of somebody new', () => {
 
   it('that is of another time keeps somebody alive once only', () => {
     const sequence = sequenceAt(WALL - 60_000);
-    const { sender } = freshnessOf(undefined, sequence, at(0), TOLERANCE);
+    const { sender } = checkFreshness(undefined, sequence, at(0), TOLERANCE);
     expect(verdict(sender, sequence)).toBe('hmac-stale');
-    expect(verdict(sender, following(sequence))).toBe('hmac-stale, alive');
+    expect(verdict(sender, incrementSequence(sequence))).toBe('hmac-stale, alive');
     expect(verdict(sender, sequenceAt(WALL))).toBe('fresh');
   });
 });
@@ -77,43 +77,43 @@ describe('an advertisement of somebody who is known', () => {
     ['an old one, an hour later', sequenceAt(WALL), 3_600_000, 'hmac-replayed'],
     ['one that it kept for an hour', sequenceAt(WALL + 1), 3_600_000, 'hmac-stale, alive'],
   ])('%s', (_name, sequence, ms, expected) => {
-    expect(verdict(known(), sequence, ms)).toBe(expected);
+    expect(verdict(knownSender(), sequence, ms)).toBe(expected);
   });
 
   it('is followed by the monotonic clock, whatever our wall clock does', () => {
     const later = sequenceAt(WALL + 2_000);
     for (const wallMs of [WALL - 86_400_000, WALL, WALL + 86_400_000])
-      expect(freshnessOf(known(), later, { nowMs: 2_000, wallMs }, TOLERANCE).fresh).toBe(true);
+      expect(checkFreshness(knownSender(), later, { nowMs: 2_000, wallMs }, TOLERANCE).fresh).toBe(true);
   });
 
   it('counts from today when its clock was far ahead and was set back, once it has stopped saying so', () => {
-    const far = { ...known(), mark: sequenceAt(WALL + 86_400_000), offsetMs: WALL + 86_400_000 };
+    const far = { ...knownSender(), lastSequence: sequenceAt(WALL + 86_400_000), offsetMs: WALL + 86_400_000 };
     expect(verdict(far, sequenceAt(WALL + 1_000), 1_000)).toBe('hmac-replayed');
     expect(verdict(far, sequenceAt(WALL + 1_500), 1_500)).toBe('fresh');
-    const hour = { ...known(), mark: sequenceAt(WALL + 3_600_000), offsetMs: WALL + 3_600_000 };
+    const hour = { ...knownSender(), lastSequence: sequenceAt(WALL + 3_600_000), offsetMs: WALL + 3_600_000 };
     expect(verdict(hour, sequenceAt(WALL + 1_500), 1_500)).toBe('hmac-replayed');
   });
 
   it('is not believed again when another that was ahead is out of the window', () => {
-    let sender: Sender | undefined;
+    let sender: SenderState | undefined;
     for (const ahead of [0, 1_501, 6_501]) {
-      const judged = freshnessOf(sender, sequenceAt(WALL + ahead), at(0), TOLERANCE);
-      expect(judged.fresh).toBe(true);
-      sender = judged.sender;
+      const result = checkFreshness(sender, sequenceAt(WALL + ahead), at(0), TOLERANCE);
+      expect(result.fresh).toBe(true);
+      sender = result.sender;
     }
     expect(verdict(sender, sequenceAt(WALL), 1_500)).toBe('hmac-replayed');
   });
 
   it('that is keepalived counts from today as soon as what it said is out of the window', () => {
-    const foreign = { ...TOLERANCE, setBackMs: setBackMs(false, TOLERANCE.windowMs) };
-    const counts = (aheadBy: number): boolean =>
-      freshnessOf(
-        { ...known(), mark: sequenceAt(WALL + aheadBy), offsetMs: WALL + aheadBy },
+    const foreign = { ...TOLERANCE, setBackMs: getSetBackThresholdMs(false, TOLERANCE.windowMs) };
+    const isAccepted = (aheadBy: number): boolean =>
+      checkFreshness(
+        { ...knownSender(), lastSequence: sequenceAt(WALL + aheadBy), offsetMs: WALL + aheadBy },
         sequenceAt(WALL + 1_500),
         at(1_500),
         foreign,
       ).fresh;
-    expect([counts(3_000), counts(6_000), counts(7_000)]).toEqual([false, false, true]);
+    expect([isAccepted(3_000), isAccepted(6_000), isAccepted(7_000)]).toEqual([false, false, true]);
   });
 
   it(
@@ -125,15 +125,15 @@ describe('an advertisement of somebody who is known', () => {
       });
       fc.assert(
         fc.property(fc.array(arrival, { maxLength: 60 }), (arrivals) => {
-          let [ms, sender] = [0, undefined as Sender | undefined];
-          const believed = new Set<bigint>();
+          let [ms, sender] = [0, undefined as SenderState | undefined];
+          const accepted = new Set<bigint>();
           for (const { sent, afterMs } of arrivals) {
             ms += afterMs;
             const sequence = sequenceAt(WALL + sent);
-            const judged = freshnessOf(sender, sequence, at(ms), TOLERANCE);
-            if (judged.fresh) expect(believed.has(sequence)).toBe(false);
-            if (judged.fresh) believed.add(sequence);
-            sender = judged.sender;
+            const result = checkFreshness(sender, sequence, at(ms), TOLERANCE);
+            if (result.fresh) expect(accepted.has(sequence)).toBe(false);
+            if (result.fresh) accepted.add(sequence);
+            sender = result.sender;
           }
         }),
         { numRuns: inject('soak') ? 100_000 : 3_000, seed: inject('seed') },
@@ -150,7 +150,7 @@ class Pair {
   #nowMs = 0;
   #walls: readonly [number, number] = [WALL, WALL];
   #clock: SigningClock | undefined;
-  #sender: Sender | undefined;
+  #sender: SenderState | undefined;
 
   constructor(intervalMs: number) {
     this.#tolerance = { ...TOLERANCE, windowMs: Math.max(3 * intervalMs, 5_000), intervalMs };
@@ -170,21 +170,21 @@ class Pair {
   }
 
   /** The last one sent. @returns whether it counts */
-  hear(): boolean {
+  receive(): boolean {
     const moment = { nowMs: this.#nowMs, wallMs: this.#walls[1] + this.#nowMs };
-    const judged = freshnessOf(this.#sender, this.#sent.at(-1)!, moment, this.#tolerance);
-    this.#sender = judged.sender;
-    return judged.fresh;
+    const result = checkFreshness(this.#sender, this.#sent.at(-1)!, moment, this.#tolerance);
+    this.#sender = result.sender;
+    return result.fresh;
   }
 
   /** Another process in place of one of them, which knows what was kept. */
   restart(which: number): void {
     if (which === 0) this.#clock = { ...this.#clock!, last: null };
-    if (which === 1) this.#sender = senderFrom(this.#sender!.offsetMs, this.#nowMs);
+    if (which === 1) this.#sender = restoreSenderState(this.#sender!.offsetMs, this.#nowMs);
   }
 
   get grows(): boolean {
-    return this.#sent.every((one, index) => index === 0 || isAfter(one, this.#sent[index - 1]!));
+    return this.#sent.every((item, index) => index === 0 || isAfter(item, this.#sent[index - 1]!));
   }
 }
 
@@ -202,11 +202,11 @@ describe('a sender and a receiver', () => {
       fc.assert(
         fc.property(fc.array(turn, { maxLength: 80 }), fc.integer({ min: 10, max: 10_000 }), (turns, intervalMs) => {
           const pair = new Pair(intervalMs);
-          for (const one of turns) {
-            pair.set(one.sender, one.receiver);
-            for (let count = 0; count <= one.lost; count++) pair.send();
-            expect(pair.hear()).toBe(true);
-            pair.restart(one.restarts);
+          for (const item of turns) {
+            pair.set(item.sender, item.receiver);
+            for (let count = 0; count <= item.lost; count++) pair.send();
+            expect(pair.receive()).toBe(true);
+            pair.restart(item.restarts);
           }
           expect(pair.grows).toBe(true);
         }),

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { setupsFor } from '../../../../src/agent/vrrp/protocol/resolve-setups.ts';
+import { resolveSetups } from '../../../../src/agent/vrrp/protocol/resolve-setups.ts';
 import { address, configuration, instance, instance6, vip } from './config-fixtures.ts';
 
 const HOST = [
@@ -10,11 +10,15 @@ const HOST = [
 
 describe('the setups of one director', () => {
   it('are none for a director that takes no part', () => {
-    expect(setupsFor(configuration([instance()]), 'c', HOST)).toEqual({ instances: [], held: [] });
+    expect(resolveSetups(configuration([instance()]), 'c', HOST)).toEqual({ instances: [], held: [] });
   });
 
   it('have the own speaker, and the others and foreign ones as peers', () => {
-    const [setup] = setupsFor(configuration([instance({ foreignPeers: [address('10.9.0.9')] })]), 'b', HOST).instances;
+    const [setup] = resolveSetups(
+      configuration([instance({ foreignPeers: [address('10.9.0.9')] })]),
+      'b',
+      HOST,
+    ).instances;
     expect(setup).toMatchObject({
       source: '10.9.0.2',
       interface: 'eth1',
@@ -28,9 +32,9 @@ describe('the setups of one director', () => {
 
   it('move the extra VIPs and do not advertise them', () => {
     const config = configuration([instance({ extraVips: [vip('192.0.2.9', { interface: 'lo', scope: 'host' })] })]);
-    const [setup] = setupsFor(config, 'a', HOST).instances;
+    const [setup] = resolveSetups(config, 'a', HOST).instances;
     expect(setup?.advertised).toEqual(['10.9.0.100']);
-    expect(setup?.addresses.map((one) => `${one.address} ${one.interface} ${one.scope}`)).toEqual([
+    expect(setup?.addresses.map((item) => `${item.address} ${item.interface} ${item.scope}`)).toEqual([
       '10.9.0.100 eth1 global',
       '192.0.2.9 lo host',
     ]);
@@ -42,18 +46,24 @@ describe('the setups of one director', () => {
     ['10.9.0.77', 'eth1', 'the narrowest of two'],
     ['192.0.2.1', 'eth1', 'none: the interface of the instance'],
   ])('put %s on %s: %s', (text, on) => {
-    const [setup] = setupsFor(configuration([instance({ vips: [vip(text)] })]), 'a', HOST).instances;
+    const [setup] = resolveSetups(configuration([instance({ vips: [vip(text)] })]), 'a', HOST).instances;
     expect(setup?.addresses[0]?.interface).toBe(on);
   });
 
   it('speak from the link-local address of the interface for IPv6 over multicast, but never from a VIP', () => {
     const config = configuration([instance6({ transport: 'multicast', vips: [vip('fe80::100'), vip('fd09::100')] })]);
     const on = (name: string, text: string) => ({ interface: name, address: address(text), prefixLength: 64 });
-    const setupOf = (...more: ReturnType<typeof on>[]) => setupsFor(config, 'a', [...HOST, ...more]).instances[0];
-    expect(setupOf(on('eth2', 'fe80::2'), on('eth1', 'fd09::1'), on('eth1', 'fe80::100'))?.source).toBeNull();
-    const found = setupOf(on('eth2', 'fe80::2'), on('eth1', 'fe80::100'), on('eth1', 'fe80::1'), on('eth1', 'fe80::3'));
+    const resolveWith = (...more: ReturnType<typeof on>[]) =>
+      resolveSetups(config, 'a', [...HOST, ...more]).instances[0];
+    expect(resolveWith(on('eth2', 'fe80::2'), on('eth1', 'fd09::1'), on('eth1', 'fe80::100'))?.source).toBeNull();
+    const found = resolveWith(
+      on('eth2', 'fe80::2'),
+      on('eth1', 'fe80::100'),
+      on('eth1', 'fe80::1'),
+      on('eth1', 'fe80::3'),
+    );
     expect(found).toMatchObject({ source: 'fe80::1', peers: [], group: 'ff02::12' });
-    expect(found?.addresses.map((one) => `${one.address}/${one.prefixLength} ${one.interface}`)).toEqual([
+    expect(found?.addresses.map((item) => `${item.address}/${item.prefixLength} ${item.interface}`)).toEqual([
       'fe80::100/128 eth1',
       'fd09::100/128 eth1',
     ]);
@@ -62,17 +72,17 @@ describe('the setups of one director', () => {
   it('never take a VIP that is already there for a network of the host', () => {
     const wide = { interface: 'eth2', address: address('10.9.5.100'), prefixLength: 24 };
     const vips = [vip('10.9.5.100', { prefixLength: 24 }), vip('10.9.5.101')];
-    const [setup] = setupsFor(configuration([instance({ vips })]), 'a', [...HOST.slice(0, 2), wide]).instances;
-    expect(setup?.addresses.map((one) => one.interface)).toEqual(['eth1', 'eth1']);
+    const [setup] = resolveSetups(configuration([instance({ vips })]), 'a', [...HOST.slice(0, 2), wide]).instances;
+    expect(setup?.addresses.map((item) => item.interface)).toEqual(['eth1', 'eth1']);
   });
 
   it('with a virtual MAC are on an interface of their own, but for addresses that belong elsewhere', () => {
     const virtualMac = { enabled: true, transmitFrom: 'virtual' } as const;
     const vips = [vip('10.9.0.100'), vip('192.0.2.1', { interface: 'eth1' }), vip('192.0.2.2', { interface: 'lo' })];
-    const [setup] = setupsFor(configuration([instance({ virtualMac, vips })]), 'a', HOST).instances;
+    const [setup] = resolveSetups(configuration([instance({ virtualMac, vips })]), 'a', HOST).instances;
     expect(setup?.virtualMac).toEqual({ interface: 'vrrp.51', mac: '00:00:5e:00:01:33', transmitFrom: 'virtual' });
     expect(setup?.interface).toBe('eth1');
-    expect(setup?.addresses.map((one) => one.interface)).toEqual(['vrrp.51', 'vrrp.51', 'lo']);
+    expect(setup?.addresses.map((item) => item.interface)).toEqual(['vrrp.51', 'vrrp.51', 'lo']);
   });
 
   it('track what the configuration tracks: reversed scripts turned round, a state to start from, files by path', () => {
@@ -84,7 +94,7 @@ describe('the setups of one director', () => {
       services: [{ name: 'http', weight: 0 }],
       files: [{ path: '/run/hold', weight: -60 }],
     };
-    const [setup] = setupsFor(configuration([instance({ track })], { scripts }), 'a', HOST).instances;
+    const [setup] = resolveSetups(configuration([instance({ track })], { scripts }), 'a', HOST).instances;
     expect(setup?.track).toEqual({
       interfaces: [{ name: 'eth2', weight: -20, reverse: false }],
       scripts: [
@@ -103,7 +113,7 @@ describe('the setups of one director', () => {
     const config = configuration([instance({ track, preempt: true, preemptDelayMs: 5000 }), inside], {
       syncGroups: [group],
     });
-    for (const setup of setupsFor(config, 'a', HOST).instances)
+    for (const setup of resolveSetups(config, 'a', HOST).instances)
       expect(setup).toMatchObject({
         preempt: true,
         preemptDelayMs: 5000,
@@ -112,9 +122,9 @@ describe('the setups of one director', () => {
   });
 
   it('wait for verdicts only where there are services', () => {
-    const bare = setupsFor(configuration([instance()]), 'a', HOST).instances[0];
+    const bare = resolveSetups(configuration([instance()]), 'a', HOST).instances[0];
     expect(bare?.startAfter.verdicts).toBe(false);
-    const service = setupsFor(configuration([instance()], { services: [{} as never] }), 'a', HOST).instances[0];
+    const service = resolveSetups(configuration([instance()], { services: [{} as never] }), 'a', HOST).instances[0];
     expect(service?.startAfter.verdicts).toBe(true);
   });
 });

@@ -8,18 +8,18 @@ import {
   type RouterEvent,
   stepRouter,
 } from '../../../../src/agent/vrrp/protocol/router.ts';
-import { brokenRule } from './invariants.ts';
+import { findBrokenInvariant } from './invariants.ts';
 
-export class Driven {
+export class RouterDriver {
   nowMs = 0;
   router: Router = newRouter(0);
   readonly effects: (Effect & { readonly atMs: number })[] = [];
 
-  take(event: RouterEvent): this {
+  dispatch(event: RouterEvent): this {
     const { router, effects } = stepRouter(this.router, event, this.nowMs);
     this.router = router;
     this.effects.push(...effects.map((effect) => ({ ...effect, atMs: this.nowMs })));
-    expect(brokenRule(router)).toBeUndefined();
+    expect(findBrokenInvariant(router)).toBeUndefined();
     return this;
   }
 
@@ -28,7 +28,7 @@ export class Driven {
       const dueMs = nextDeadlineMs(this.router, this.nowMs);
       if (dueMs === null || dueMs > atMs) break;
       this.nowMs = Math.max(this.nowMs, dueMs);
-      this.take({ type: 'time' });
+      this.dispatch({ type: 'time' });
     }
     this.nowMs = atMs;
     return this;

@@ -2,9 +2,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
-import type { Effect, Found, Instance } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
+import type { Effect, FoundAddressState, Instance } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
 import { acceptPacket } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
-import { setupsFor } from '../../../../src/agent/vrrp/protocol/resolve-setups.ts';
+import { resolveSetups } from '../../../../src/agent/vrrp/protocol/resolve-setups.ts';
 import {
   newRouter,
   nextDeadlineMs,
@@ -15,7 +15,7 @@ import {
 import { step } from '../../../../src/agent/vrrp/protocol/state-machine.ts';
 import { encodeAdvertisement } from '../../../../src/agent/wire/vrrp.ts';
 import { address, configuration, GARP, instance, vip } from './config-fixtures.ts';
-import { brokenRule, isWaitingForNothing } from './invariants.ts';
+import { findBrokenInvariant, isStuckWithoutTimer } from './invariants.ts';
 
 const speakers = [
   { director: 'a', interface: 'eth2', source: address('10.9.1.1'), priority: 110 },
@@ -36,28 +36,28 @@ const HOST = [
   { interface: 'eth1', address: address('10.9.0.2'), prefixLength: 24 },
   { interface: 'eth2', address: address('10.9.1.2'), prefixLength: 24 },
 ];
-const { instances: SETUPS } = setupsFor(config, 'b', HOST);
+const { instances: SETUPS } = resolveSetups(config, 'b', HOST);
 
 /** What an operator may change while it runs. */
 const CHANGED: readonly (readonly InstanceSetup[])[] = [
   SETUPS,
-  SETUPS.map((one) => ({ ...one, advertIntervalMs: 100, preempt: true })),
-  SETUPS.map((one) => ({
-    ...one,
+  SETUPS.map((setup) => ({ ...setup, advertIntervalMs: 100, preempt: true })),
+  SETUPS.map((setup) => ({
+    ...setup,
     preempt: true,
     preemptDelayMs: 4000,
     startAfter: { linkUpMs: 3000, verdicts: true },
   })),
-  SETUPS.map((one) => ({ ...one, version: 2 as const, basePriority: 255 })),
-  SETUPS.map((one) => ({
-    ...one,
+  SETUPS.map((setup) => ({ ...setup, version: 2 as const, basePriority: 255 })),
+  SETUPS.map((setup) => ({
+    ...setup,
     syncGroup: null,
     garp: { ...GARP, againAfterMs: 0, intervalMs: 30, refreshMs: 700 },
   })),
-  SETUPS.map((one, index) => (index === 0 ? { ...one, vrid: 54 } : one)),
-  SETUPS.map((one, index) => ({
-    ...one,
-    addresses: [{ ...one.addresses[0]!, address: address(`10.9.0.11${index}`) }],
+  SETUPS.map((setup, index) => (index === 0 ? { ...setup, vrid: 54 } : setup)),
+  SETUPS.map((setup, index) => ({
+    ...setup,
+    addresses: [{ ...setup.addresses[0]!, address: address(`10.9.0.11${index}`) }],
   })),
   SETUPS.slice(1),
 ];
@@ -69,7 +69,7 @@ const interfaces = (up1: boolean, up2: boolean): RouterEvent => ({
     eth2: { up: up2, addresses: [address('10.9.1.2')] },
   },
 });
-const configured = (found: Found, setups = SETUPS): RouterEvent => ({
+const configured = (found: FoundAddressState, setups = SETUPS): RouterEvent => ({
   type: 'config',
   setups,
   found: { public: found, inside: found, alone: found },
@@ -126,12 +126,15 @@ const pause = fc.oneof(
   fc.integer({ min: 0, max: 20_000 }),
 );
 const history = fc.tuple(
-  fc.constantFrom<Found>('absent', 'stale', 'fresh'),
+  fc.constantFrom<FoundAddressState>('absent', 'stale', 'fresh'),
   fc.array(fc.tuple(pause, event), { maxLength: 60 }),
 );
 
 /** Plays a history and shows each step to `check`. */
-function play([found, steps]: [Found, (readonly [number, RouterEvent])[]], check: (step: Played) => void): void {
+function play(
+  [found, steps]: [FoundAddressState, (readonly [number, RouterEvent])[]],
+  check: (step: StepResult) => void,
+): void {
   let nowMs = 1000;
   let router = newRouter(nowMs);
   for (const [waitMs, one] of [[0, interfaces(true, true)], [0, configured(found)], ...steps] as [
@@ -147,7 +150,7 @@ function play([found, steps]: [Found, (readonly [number, RouterEvent])[]], check
   }
 }
 
-interface Played {
+interface StepResult {
   readonly before: Router;
   readonly after: Router;
   readonly effects: ReturnType<typeof stepRouter>['effects'];
@@ -155,8 +158,8 @@ interface Played {
   readonly nowMs: number;
 }
 
-const label = (one: { readonly interface: string; readonly address: string }): string =>
-  `${one.interface} ${one.address}`;
+const label = (item: { readonly interface: string; readonly address: string }): string =>
+  `${item.interface} ${item.address}`;
 
 /** What the kernel has: addresses on their interfaces, and on the loopback. */
 interface Kernel {
@@ -165,9 +168,9 @@ interface Kernel {
 }
 
 /** Follows what the effects put into the kernel and take out of it. */
-function hold({ held, silent }: Kernel, { effects }: Played): void {
+function hold({ held, silent }: Kernel, { effects }: StepResult): void {
   const [adds, removes] = [held.add.bind(held), held.delete.bind(held)];
-  const moves: Partial<Record<Effect['type'], readonly ((one: string) => unknown)[]>> = {
+  const moves: Partial<Record<Effect['type'], readonly ((item: string) => unknown)[]>> = {
     'add-addresses': [adds],
     'delete-addresses': [removes],
     'silence-addresses': [removes, silent.add.bind(silent)],
@@ -176,45 +179,46 @@ function hold({ held, silent }: Kernel, { effects }: Played): void {
   for (const effect of effects) {
     expect(effect.type).not.toBe('unexpected');
     const labels = 'addresses' in effect && effect.type !== 'probe' ? effect.addresses.map(label) : [];
-    for (const move of moves[effect.type] ?? []) for (const one of labels) move(one);
+    for (const move of moves[effect.type] ?? []) for (const item of labels) move(item);
   }
 }
 
 /** A MASTER has all of its addresses, and none on the loopback; whatever else is there, somebody knows of. */
-function checkHolders({ held, silent }: Kernel, { after }: Played): void {
+function checkHolders({ held, silent }: Kernel, { after }: StepResult): void {
   const instances = Object.values(after.instances);
   if (instances.length === 0) return; // not configured yet: what is there, a predecessor left
   const ofMasters = instances.filter(({ state: is }) => is === 'MASTER').flatMap(({ setup }) => setup.addresses);
-  expect(ofMasters.filter((one) => !held.has(label(one)))).toEqual([]);
+  expect(ofMasters.filter((master) => !held.has(label(master)))).toEqual([]);
   const known = instances
     .filter(({ holdsAddresses }) => holdsAddresses)
     .flatMap(({ setup }) => setup.addresses.map(label));
-  expect([...held].filter((one) => !known.includes(one))).toEqual([]);
+  expect([...held].filter((candidate) => !known.includes(candidate))).toEqual([]);
   const lame = instances.filter(({ lameDuck }) => lameDuck !== null).flatMap(({ setup }) => setup.addresses.map(label));
-  expect([...silent].filter((one) => !lame.includes(one))).toEqual([]);
-  expect(ofMasters.filter((one) => silent.has(label(one)))).toEqual([]);
+  expect([...silent].filter((candidate) => !lame.includes(candidate))).toEqual([]);
+  expect(ofMasters.filter((master) => silent.has(label(master)))).toEqual([]);
 }
 
-function checkTransitions({ before, after, effects, event: one }: Played): void {
+function checkTransitions({ before, after, effects, event: one }: StepResult): void {
   if (one.type === 'config' || (one.type === 'stop' && !one.release)) return;
   for (const [member, { state: is }] of Object.entries(after.instances)) {
-    const told = effects.some((effect) => effect.type === 'transition' && effect.instance === member);
-    if (before.instances[member]?.state !== is) expect(told).toBe(true);
+    const hasTransition = effects.some((effect) => effect.type === 'transition' && effect.instance === member);
+    if (before.instances[member]?.state !== is) expect(hasTransition).toBe(true);
   }
 }
 
 /** Those that say how things are rather than what happened: told twice, they are no news. */
-const LEVELS: readonly RouterEvent['type'][] = ['config', 'interfaces', 'tracking', 'ready', 'yield'];
+const IDEMPOTENT_EVENTS: readonly RouterEvent['type'][] = ['config', 'interfaces', 'tracking', 'ready', 'yield'];
 
 describe('after every event', { timeout: 300_000 }, () => {
-  const everyStep = (check: (step: Played) => void): void => fc.assert(fc.property(history, (one) => play(one, check)));
+  const everyStep = (check: (step: StepResult) => void): void =>
+    fc.assert(fc.property(history, (item) => play(item, check)));
 
   it('every instance is in one state, with the timers of that state; a sync group is MASTER as a whole or not at all', () => {
-    everyStep(({ after }) => expect(brokenRule(after)).toBeUndefined());
+    everyStep(({ after }) => expect(findBrokenInvariant(after)).toBeUndefined());
   });
 
   it('a timer is armed while anything can still happen by itself', () => {
-    everyStep(({ after, nowMs }) => expect(isWaitingForNothing(after, nowMs)).toBe(false));
+    everyStep(({ after, nowMs }) => expect(isStuckWithoutTimer(after, nowMs)).toBe(false));
   });
 
   it('nothing is refused', () => {
@@ -231,7 +235,7 @@ describe('after every event', { timeout: 300_000 }, () => {
 
   it('the same news once more asks for nothing and changes nothing', () => {
     everyStep(({ after, event: one, nowMs }) => {
-      if (!LEVELS.includes(one.type)) return;
+      if (!IDEMPOTENT_EVENTS.includes(one.type)) return;
       const again = stepRouter(after, one, nowMs);
       expect(again.effects).toEqual([]);
       expect(again.router).toEqual(after);
@@ -248,10 +252,10 @@ describe('after every event', { timeout: 300_000 }, () => {
 
   it('addresses are held by a MASTER only, and every change of state is told', () => {
     fc.assert(
-      fc.property(history, (one) => {
-        const held = one[0] === 'absent' ? [] : SETUPS.flatMap(({ addresses }) => addresses.map(label));
+      fc.property(history, (item) => {
+        const held = item[0] === 'absent' ? [] : SETUPS.flatMap(({ addresses }) => addresses.map(label));
         const kernel: Kernel = { held: new Set(held), silent: new Set() };
-        play(one, (step) => {
+        play(item, (step) => {
           hold(kernel, step);
           checkHolders(kernel, step);
           checkTransitions(step);
@@ -262,8 +266,8 @@ describe('after every event', { timeout: 300_000 }, () => {
 
   it('nobody becomes MASTER who is held without an end', () => {
     fc.assert(
-      fc.property(history, (one) => {
-        play(one, ({ before, after, event: each }) => {
+      fc.property(history, (item) => {
+        play(item, ({ before, after, event: each }) => {
           const isHeld = (member: string): boolean =>
             [before, after].every(({ holds }) =>
               holds.some(
@@ -295,8 +299,8 @@ describe('after every event', { timeout: 300_000 }, () => {
 
   it('state and effects are JSON, and replaying them from JSON gives the same', () => {
     fc.assert(
-      fc.property(history, (one) => {
-        play(one, ({ before, after, effects, event: each, nowMs }) => {
+      fc.property(history, (item) => {
+        play(item, ({ before, after, effects, event: each, nowMs }) => {
           const again = stepRouter(JSON.parse(JSON.stringify(before)) as Router, each, nowMs);
           expect(JSON.parse(JSON.stringify(again))).toEqual(JSON.parse(JSON.stringify({ router: after, effects })));
         });
@@ -306,24 +310,27 @@ describe('after every event', { timeout: 300_000 }, () => {
 });
 
 /** All MASTER, and what each event has brought about since. */
-function masters(): { say: (event: RouterEvent, atMs: number) => string[]; of: (name: string) => Instance } {
+function startAsMaster(): {
+  dispatch: (event: RouterEvent, atMs: number) => string[];
+  getInstance: (name: string) => Instance;
+} {
   let router = newRouter(0);
-  const say = (one: RouterEvent, atMs: number): string[] => {
-    const stepped = stepRouter(router, one, atMs);
+  const dispatch = (routerEvent: RouterEvent, atMs: number): string[] => {
+    const stepped = stepRouter(router, routerEvent, atMs);
     router = stepped.router;
     return stepped.effects.map((effect) => `${effect.type} ${effect.instance}`);
   };
-  const of = (member: string): Instance => {
+  const getInstance = (member: string): Instance => {
     const found = router.instances[member];
     if (found === undefined) throw new Error(`there is no ${member}`);
     return found;
   };
-  say(interfaces(true, true), 0);
-  say(configured('fresh'), 0);
-  return { say, of };
+  dispatch(interfaces(true, true), 0);
+  dispatch(configured('fresh'), 0);
+  return { dispatch, getInstance };
 }
 
-const spoken = (member: string, priority: number): RouterEvent => ({
+const advertEvent = (member: string, priority: number): RouterEvent => ({
   type: 'advertisement',
   instance: member,
   advertisement: {
@@ -339,44 +346,53 @@ const spoken = (member: string, priority: number): RouterEvent => ({
 
 describe('the hand-over of a sync group', () => {
   it('is one of all members, with one deadline; all are silenced when a successor of one is heard', () => {
-    const { say, of } = masters();
-    expect(say({ type: 'yield', instance: 'inside' }, 100)).toEqual(
+    const { dispatch, getInstance } = startAsMaster();
+    expect(dispatch({ type: 'yield', instance: 'inside' }, 100)).toEqual(
       ['public', 'inside'].flatMap((member) => [`send ${member}`, `hand-over ${member}`]),
     );
-    expect(of('public').handingOver?.deadlineMs).toBe(of('inside').handingOver?.deadlineMs);
-    const effects = say(spoken('inside', 110), 700);
+    expect(getInstance('public').handingOver?.deadlineMs).toBe(getInstance('inside').handingOver?.deadlineMs);
+    const effects = dispatch(advertEvent('inside', 110), 700);
     expect(effects).toEqual(
       ['inside', 'public'].flatMap((member) => [`silence-addresses ${member}`, `transition ${member}`]),
     );
-    expect([of('public').state, of('inside').state, of('alone').state]).toEqual(['BACKUP', 'BACKUP', 'MASTER']);
-    expect([of('public').yielded, of('inside').yielded]).toEqual([true, true]);
+    expect([getInstance('public').state, getInstance('inside').state, getInstance('alone').state]).toEqual([
+      'BACKUP',
+      'BACKUP',
+      'MASTER',
+    ]);
+    expect([getInstance('public').yielded, getInstance('inside').yielded]).toEqual([true, true]);
   });
 
   it('goes on as a whole when nobody takes it', () => {
-    const { say, of } = masters();
-    say({ type: 'yield', instance: 'public' }, 100);
-    const deadlineMs = of('public').handingOver?.deadlineMs ?? 0;
-    for (let atMs = 500; atMs <= deadlineMs + 500; atMs += 500) say({ type: 'time' }, atMs);
-    for (const member of ['public', 'inside']) expect(of(member)).toMatchObject({ state: 'MASTER', handingOver: null });
+    const { dispatch, getInstance } = startAsMaster();
+    dispatch({ type: 'yield', instance: 'public' }, 100);
+    const deadlineMs = getInstance('public').handingOver?.deadlineMs ?? 0;
+    for (let atMs = 500; atMs <= deadlineMs + 500; atMs += 500) dispatch({ type: 'time' }, atMs);
+    for (const member of ['public', 'inside'])
+      expect(getInstance(member)).toMatchObject({ state: 'MASTER', handingOver: null });
   });
 
   it('keeps what can still serve when another member cannot', () => {
-    const { say, of } = masters();
-    say(interfaces(true, false), 100);
-    expect([of('public').state, of('inside').state]).toEqual(['MASTER', 'FAULT']);
-    expect(of('public').handingOver?.towards).toBe('FAULT');
-    say(spoken('public', 110), 700);
-    expect(of('public')).toMatchObject({ state: 'FAULT', lameDuck: { untilMs: 600_700 } });
+    const { dispatch, getInstance } = startAsMaster();
+    dispatch(interfaces(true, false), 100);
+    expect([getInstance('public').state, getInstance('inside').state]).toEqual(['MASTER', 'FAULT']);
+    expect(getInstance('public').handingOver?.towards).toBe('FAULT');
+    dispatch(advertEvent('public', 110), 700);
+    expect(getInstance('public')).toMatchObject({ state: 'FAULT', lameDuck: { untilMs: 600_700 } });
   });
 
   it('waits for every successor when it stops for good', () => {
-    const { say, of } = masters();
-    say({ type: 'stop', release: true }, 100);
-    expect(['public', 'inside', 'alone'].map((member) => of(member).state)).toEqual(['MASTER', 'MASTER', 'MASTER']);
-    say(spoken('alone', 110), 200);
-    expect(of('alone').state).toBe('INIT');
-    say(spoken('public', 110), 700);
-    expect(['public', 'inside'].map((member) => of(member).state)).toEqual(['INIT', 'INIT']);
+    const { dispatch, getInstance } = startAsMaster();
+    dispatch({ type: 'stop', release: true }, 100);
+    expect(['public', 'inside', 'alone'].map((member) => getInstance(member).state)).toEqual([
+      'MASTER',
+      'MASTER',
+      'MASTER',
+    ]);
+    dispatch(advertEvent('alone', 110), 200);
+    expect(getInstance('alone').state).toBe('INIT');
+    dispatch(advertEvent('public', 110), 700);
+    expect(['public', 'inside'].map((member) => getInstance(member).state)).toEqual(['INIT', 'INIT']);
   });
 });
 
@@ -409,7 +425,11 @@ describe('packets', () => {
       acceptPacket({ ...envelope, payload: toGroup }, [{ ...publicSetup!, vrid: 99 }]),
       acceptPacket({ ...envelope, payload: toGroup }, [{ ...publicSetup!, version: 2 }]),
     ];
-    expect(seen.map((one) => ('reason' in one ? `${one.verdict} ${one.reason}` : one.verdict))).toEqual([
+    expect(
+      seen.map((acceptance) =>
+        'reason' in acceptance ? `${acceptance.verdict} ${acceptance.reason}` : acceptance.verdict,
+      ),
+    ).toEqual([
       'accepted',
       'accepted',
       'dropped transport',

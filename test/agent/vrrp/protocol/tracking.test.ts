@@ -1,22 +1,22 @@
 /** What an instance tracks, in every state, turned into priority, faults and the gate; and how states are carried over. */
 import { describe, expect, it } from 'vitest';
 import type { InstanceSetup, Tracker } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
-import { setupsFor } from '../../../../src/agent/vrrp/protocol/resolve-setups.ts';
+import { resolveSetups } from '../../../../src/agent/vrrp/protocol/resolve-setups.ts';
 import type { TrackerState } from '../../../../src/agent/vrrp/protocol/supervisor-messages.ts';
-import { WAIT_FOR_VERDICTS_MS } from '../../../../src/agent/vrrp/protocol/timer-intervals.ts';
+import { FIRST_RESULTS_TIMEOUT_MS } from '../../../../src/agent/vrrp/protocol/timer-intervals.ts';
 import {
-  known,
-  lossCountsMs,
-  type Surroundings,
-  standingOf,
-  upSince,
-  watchedBy,
+  evaluateTrackers,
+  getAddressLossDeadlineMs,
+  listTrackerStatuses,
+  mergeTrackerStates,
+  type TrackedState,
+  updateInterfaceFacts,
 } from '../../../../src/agent/vrrp/protocol/tracking.ts';
 import { address, configuration, instance } from './config-fixtures.ts';
 
-const [base] = setupsFor(configuration([instance()]), 'a', []).instances;
+const [base] = resolveSetups(configuration([instance()]), 'a', []).instances;
 const NOTHING: InstanceSetup['track'] = { interfaces: [], scripts: [], services: [], files: [] };
-const LATE = WAIT_FOR_VERDICTS_MS + 1;
+const LATE = FIRST_RESULTS_TIMEOUT_MS + 1;
 
 const tracking = (track: Partial<InstanceSetup['track']>): InstanceSetup => ({
   ...base!,
@@ -28,7 +28,7 @@ const tracker = (name: string, weight: number, more: Partial<Tracker> = {}): Tra
   reverse: false,
   ...more,
 });
-const around = (more: Partial<Surroundings> = {}): Surroundings => ({
+const trackedState = (more: Partial<TrackedState> = {}): TrackedState => ({
   interfaces: {
     eth1: { upSinceMs: 0, addresses: [address('10.9.0.1')] },
     eth0: { upSinceMs: 0, addresses: [] },
@@ -43,7 +43,7 @@ const around = (more: Partial<Surroundings> = {}): Surroundings => ({
 });
 
 describe('a tracker', () => {
-  it.each<[string, Partial<InstanceSetup['track']>, Partial<Surroundings>, number, readonly string[]]>([
+  it.each<[string, Partial<InstanceSetup['track']>, Partial<TrackedState>, number, readonly string[]]>([
     ['interface with a weight, up', { interfaces: [tracker('eth0', -20)] }, {}, 110, []],
     ['interface with a weight, down', { interfaces: [tracker('eth2', -20)] }, {}, 90, []],
     ['interface with a positive weight, up', { interfaces: [tracker('eth0', 20)] }, {}, 130, []],
@@ -110,7 +110,7 @@ describe('a tracker', () => {
       [],
     ],
   ])('%s', (_name, track, more, priority, faults) => {
-    expect(standingOf(tracking(track), around(more), LATE)).toEqual({
+    expect(evaluateTrackers(tracking(track), trackedState(more), LATE)).toEqual({
       priority,
       faults,
       waitingFor: null,
@@ -125,7 +125,7 @@ describe('a tracker', () => {
       services: [tracker('http', -50)],
       files: [tracker('/run/x', -60)],
     });
-    const seen = watchedBy(setup, around({ scripts: { x: 'up' }, files: { '/run/x': 'up' } }));
+    const seen = listTrackerStatuses(setup, trackedState({ scripts: { x: 'up' }, files: { '/run/x': 'up' } }));
     expect(seen.map(({ kind, name, state, isDown }) => `${kind} ${name} ${state} ${isDown}`)).toEqual([
       'interface eth2 down true',
       'script x up true',
@@ -138,38 +138,42 @@ describe('a tracker', () => {
 describe('the own address', () => {
   const OWN = address('10.9.0.1');
   const [has, lacks] = [[OWN], []].map((addresses) => ({ eth1: { up: true, addresses } }));
-  const faultsAt = (interfaces: Surroundings['interfaces'], nowMs: number, advertIntervalMs = 1_000) =>
-    standingOf({ ...tracking({}), advertIntervalMs }, around({ interfaces }), nowMs).faults;
+  const faultsAt = (interfaces: TrackedState['interfaces'], nowMs: number, advertIntervalMs = 1_000) =>
+    evaluateTrackers({ ...tracking({}), advertIntervalMs }, trackedState({ interfaces }), nowMs).faults;
   const LOST = [`address ${OWN} is not on interface eth1`];
 
   it('may be lost for 200 ms, and for two intervals at most', () => {
-    const lost = upSince(upSince({}, has!, 0), lacks!, 1_000);
+    const lost = updateInterfaceFacts(updateInterfaceFacts({}, has!, 0), lacks!, 1_000);
     expect([faultsAt(lost, 1_000), faultsAt(lost, 1_199), faultsAt(lost, 1_200)]).toEqual([[], [], LOST]);
     expect([faultsAt(lost, 1_019, 10), faultsAt(lost, 1_020, 10)]).toEqual([[], LOST]);
     const setup = tracking({});
-    expect(lossCountsMs(setup, around({ interfaces: lost }), 1_199)).toBe(1_200);
-    expect(lossCountsMs(setup, around({ interfaces: lost }), 1_200)).toBeNull();
+    expect(getAddressLossDeadlineMs(setup, trackedState({ interfaces: lost }), 1_199)).toBe(1_200);
+    expect(getAddressLossDeadlineMs(setup, trackedState({ interfaces: lost }), 1_200)).toBeNull();
   });
 
   it('counts from its loss on, however often the interface is read', () => {
-    const again = upSince(upSince(upSince({}, has!, 0), lacks!, 1_000), lacks!, 1_150);
+    const again = updateInterfaceFacts(
+      updateInterfaceFacts(updateInterfaceFacts({}, has!, 0), lacks!, 1_000),
+      lacks!,
+      1_150,
+    );
     expect(faultsAt(again, 1_200)).toEqual(LOST);
-    expect(upSince(again, lacks!, 1_200)).toEqual({ eth1: { upSinceMs: 0, addresses: [] } });
-    expect(upSince(again, has!, 1_160)).toEqual({ eth1: { upSinceMs: 0, addresses: [OWN] } });
+    expect(updateInterfaceFacts(again, lacks!, 1_200)).toEqual({ eth1: { upSinceMs: 0, addresses: [] } });
+    expect(updateInterfaceFacts(again, has!, 1_160)).toEqual({ eth1: { upSinceMs: 0, addresses: [OWN] } });
   });
 
   it('was never there, or not since the link is up: a fault at once', () => {
-    expect(faultsAt(upSince({}, lacks!, 1_000), 1_000)).toEqual(LOST);
-    const down = upSince({}, { eth1: { up: false, addresses: [OWN] } }, 0);
-    expect(faultsAt(upSince(down, lacks!, 1_000), 1_000)).toEqual(LOST);
+    expect(faultsAt(updateInterfaceFacts({}, lacks!, 1_000), 1_000)).toEqual(LOST);
+    const down = updateInterfaceFacts({}, { eth1: { up: false, addresses: [OWN] } }, 0);
+    expect(faultsAt(updateInterfaceFacts(down, lacks!, 1_000), 1_000)).toEqual(LOST);
   });
 });
 
 describe('an interface that only addresses are on', () => {
   const withVipOn = (name: string, track: Partial<InstanceSetup['track']> = {}): readonly string[] => {
     const setup = tracking(track);
-    const addresses = setup.addresses.map((one) => ({ ...one, interface: name }));
-    return standingOf({ ...setup, addresses }, around(), LATE).faults;
+    const addresses = setup.addresses.map((item) => ({ ...item, interface: name }));
+    return evaluateTrackers({ ...setup, addresses }, trackedState(), LATE).faults;
   };
 
   it('is a fault when it is down or not there, unless it is tracked for what it is worth', () => {
@@ -181,7 +185,7 @@ describe('an interface that only addresses are on', () => {
 });
 
 describe('the gate', () => {
-  it.each<[string, Partial<InstanceSetup['track']>, Partial<Surroundings>, string | null]>([
+  it.each<[string, Partial<InstanceSetup['track']>, Partial<TrackedState>, string | null]>([
     ['waits for a script of weight 0', { scripts: [tracker('x', 0)] }, {}, 'the first result of script x'],
     ['waits for a script with a weight', { scripts: [tracker('x', -5)] }, {}, 'the first result of script x'],
     ['waits for a file', { files: [tracker('/run/x', 0)] }, {}, 'the first result of file /run/x'],
@@ -195,9 +199,9 @@ describe('the gate', () => {
     ['leaves services to the first verdicts', { services: [tracker('http', 0)] }, {}, null],
   ])('%s', (_name, track, more, waitingFor) => {
     const setup = tracking(track);
-    const opensAtMs = waitingFor === null ? null : WAIT_FOR_VERDICTS_MS;
-    expect(standingOf(setup, around(more), 5)).toMatchObject({ waitingFor, opensAtMs });
-    expect(standingOf(setup, around(more), LATE)).toMatchObject({ waitingFor: null, opensAtMs: null });
+    const opensAtMs = waitingFor === null ? null : FIRST_RESULTS_TIMEOUT_MS;
+    expect(evaluateTrackers(setup, trackedState(more), 5)).toMatchObject({ waitingFor, opensAtMs });
+    expect(evaluateTrackers(setup, trackedState(more), LATE)).toMatchObject({ waitingFor: null, opensAtMs: null });
   });
 });
 
@@ -209,10 +213,10 @@ describe('what is known', () => {
     [undefined, 'unknown', 'unknown'],
     ['unknown', 'down', 'down'],
   ])('%s, then %s: %s', (before, after, expected) => {
-    expect(known(before === undefined ? {} : { x: before }, { x: after })).toEqual({ x: expected });
+    expect(mergeTrackerStates(before === undefined ? {} : { x: before }, { x: after })).toEqual({ x: expected });
   });
 
   it('goes with the tracker', () => {
-    expect(known({ x: 'down' }, {})).toEqual({});
+    expect(mergeTrackerStates({ x: 'down' }, {})).toEqual({});
   });
 });

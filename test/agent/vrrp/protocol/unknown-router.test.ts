@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import type { DropReason } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
-import { setupsFor } from '../../../../src/agent/vrrp/protocol/resolve-setups.ts';
-import { strangerIn } from '../../../../src/agent/vrrp/protocol/unknown-router.ts';
+import { resolveSetups } from '../../../../src/agent/vrrp/protocol/resolve-setups.ts';
+import { detectUnknownRouter } from '../../../../src/agent/vrrp/protocol/unknown-router.ts';
 import type { Advertisement } from '../../../../src/agent/wire/vrrp.ts';
 import { address, configuration, instance, instance6, instanceSetup } from './config-fixtures.ts';
 
@@ -17,12 +17,12 @@ const advertisement = (more: Partial<Advertisement> = {}): Advertisement => ({
   authentication: null,
   ...more,
 });
-const said = (source: string, more: Partial<Advertisement> = {}, reason: DropReason | null = null, one = setup()) =>
-  strangerIn(address(source), advertisement(more), reason, one);
+const detect = (source: string, more: Partial<Advertisement> = {}, reason: DropReason | null = null, item = setup()) =>
+  detectUnknownRouter(address(source), advertisement(more), reason, item);
 
 describe('a stranger', () => {
   it('is whoever speaks for our VRID and is neither a director nor a peer, even if it says what we would say', () => {
-    expect(said('10.9.0.99')).toEqual({
+    expect(detect('10.9.0.99')).toEqual({
       source: '10.9.0.99',
       isKnown: false,
       version: 3,
@@ -34,25 +34,25 @@ describe('a stranger', () => {
   it.each<DropReason>(['transport', 'unknown-source', 'version-mismatch', 'password', 'interval-mismatch'])(
     'is known although its packet is dropped: %s',
     (reason) => {
-      expect(said('10.9.0.99', {}, reason)?.source).toBe('10.9.0.99');
+      expect(detect('10.9.0.99', {}, reason)?.source).toBe('10.9.0.99');
     },
   );
 
   it.each<DropReason>(['ttl', 'own-source'])('is nobody whose packet does not come from this link: %s', (reason) => {
-    expect(said('10.9.0.99', {}, reason)).toBeUndefined();
+    expect(detect('10.9.0.99', {}, reason)).toBeUndefined();
   });
 
   it('is a director or peer that says something else', () => {
-    expect(said('10.9.0.1')).toBeUndefined();
-    expect(said('10.9.0.1', { version: 2 }, 'version-mismatch')).toMatchObject({ isKnown: true, version: 2 });
-    expect(said('10.9.0.1', { addresses: [address('10.9.0.101')] })).toMatchObject({ isKnown: true });
+    expect(detect('10.9.0.1')).toBeUndefined();
+    expect(detect('10.9.0.1', { version: 2 }, 'version-mismatch')).toMatchObject({ isKnown: true, version: 2 });
+    expect(detect('10.9.0.1', { addresses: [address('10.9.0.101')] })).toMatchObject({ isKnown: true });
   });
 
   it('is none that only orders its addresses otherwise, or has no password or interval of ours', () => {
     const [one, other] = [address('10.9.0.100'), address('10.9.0.101')];
     const two = setup({ advertised: [one, other] });
-    expect(said('10.9.0.1', { addresses: [other, one] }, null, two)).toBeUndefined();
-    expect(said('10.9.0.1', { advertIntervalMs: 2000 }, 'interval-mismatch')).toBeUndefined();
+    expect(detect('10.9.0.1', { addresses: [other, one] }, null, two)).toBeUndefined();
+    expect(detect('10.9.0.1', { advertIntervalMs: 2000 }, 'interval-mismatch')).toBeUndefined();
   });
 });
 
@@ -69,16 +69,16 @@ describe('who is known', () => {
 
   it('are the other directors, by every address of theirs, and the peers', () => {
     const config = configuration([instance({ foreignPeers: [address('10.9.0.7')] })], { directors });
-    const [one] = setupsFor(config, 'a', host).instances;
+    const [one] = resolveSetups(config, 'a', host).instances;
     expect(one).toMatchObject({ neighbours: ['10.9.0.2', '10.9.0.7', '10.9.1.2'], unnamed: 0 });
   });
 
   it('is any link-local address where a director speaks from one that only it knows', () => {
     const config = configuration([instance6({ transport: 'multicast' })], { directors });
-    const [one] = setupsFor(config, 'a', host).instances;
+    const [one] = resolveSetups(config, 'a', host).instances;
     expect(one).toMatchObject({ neighbours: ['10.9.0.2', '10.9.1.2'], unnamed: 1 });
     const same = { addresses: [address('fd09::100')] };
-    expect(said('fe80::99', same, null, one)).toBeUndefined();
-    expect(said('fd09::99', same, null, one)?.isKnown).toBe(false);
+    expect(detect('fe80::99', same, null, one)).toBeUndefined();
+    expect(detect('fd09::99', same, null, one)?.isKnown).toBe(false);
   });
 });

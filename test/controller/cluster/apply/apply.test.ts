@@ -1,8 +1,8 @@
 /** Applies against models of hosts: what is sent, in which order, and what is never true on the way. */
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { topology } from '../../host/desired/example-topologies.ts';
-import { ModelCluster } from '../simulated-cluster.ts';
+import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
+import { SimulatedCluster } from '../simulated-cluster.ts';
 
 const RELEASE = vi.hoisted(() => ({ hash: 'bb', node: '22', vrrpParts: 'b0' }));
 
@@ -18,21 +18,21 @@ const NAMES = ['dr', 'nat', 'tun', 'fwmark', 'dual-master'] as const;
 // Whole clusters, many times over: seconds on a busy machine.
 describe('an apply', { timeout: 60_000 }, () => {
   it.each(NAMES)('makes %s of fresh hosts, and a plan after it shows nothing', async (name) => {
-    const cluster = new ModelCluster();
-    expect((await cluster.apply(topology(name))).ended).toBe('done');
-    expect(await cluster.left(topology(name))).toEqual([]);
+    const cluster = new SimulatedCluster();
+    expect((await cluster.apply(loadExampleTopology(name))).ended).toBe('done');
+    expect(await cluster.pendingChanges(loadExampleTopology(name))).toEqual([]);
   });
 
   it('makes any topology of any other, silently all the way, and leaves nothing of the former behind', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.constantFrom(...NAMES), { minLength: 2, maxLength: 4 }), async (names) => {
-        const cluster = new ModelCluster();
+        const cluster = new SimulatedCluster();
         for (const name of names) {
-          expect((await cluster.apply(topology(name))).ended).toBe('done');
-          expect(await cluster.left(topology(name))).toEqual([]);
+          expect((await cluster.apply(loadExampleTopology(name))).ended).toBe('done');
+          expect(await cluster.pendingChanges(loadExampleTopology(name))).toEqual([]);
         }
-        const alone = new ModelCluster();
-        await alone.apply(topology(names.at(-1)!));
+        const alone = new SimulatedCluster();
+        await alone.apply(loadExampleTopology(names.at(-1)!));
         for (const name of ['web1', 'web2']) {
           const [one, other] = [cluster.host(name), alone.host(name)];
           expect(one.addresses).toEqual(other.addresses);
@@ -48,26 +48,26 @@ describe('an apply', { timeout: 60_000 }, () => {
   });
 
   it('sets what an interface lacks that the agent makes with its configuration, also before udev has', async () => {
-    const cluster = new ModelCluster();
-    await cluster.apply(topology('dr'));
+    const cluster = new SimulatedCluster();
+    await cluster.apply(loadExampleTopology('dr'));
     for (const name of ['lb1', 'lb2']) {
       const { sysctls } = cluster.host(name);
       cluster.host(name).onConfig = () =>
         sysctls.set('net.ipv6.conf.vrrp/51.accept_ra', '1').set('net.ipv6.conf.vrrp/51.autoconf', '1');
     }
-    const config = topology('dr');
+    const config = loadExampleTopology('dr');
     const virtualMac = { enabled: true, transmitFrom: 'base' } as const;
-    const virtual = { ...config, instances: config.instances.map((one) => ({ ...one, virtualMac })) };
+    const virtual = { ...config, instances: config.instances.map((instance) => ({ ...instance, virtualMac })) };
     expect((await cluster.apply(virtual)).ended).toBe('done');
     expect(cluster.host('lb2').sysctls.get('net.ipv6.conf.vrrp/51.accept_ra')).toBe('0');
-    expect(await cluster.left(virtual)).toEqual([]);
+    expect(await cluster.pendingChanges(virtual)).toEqual([]);
   });
 
   it('grows realservers first, then the directors one after the other, then the return routes', async () => {
-    const cluster = new ModelCluster();
-    await cluster.apply(topology('dr'));
+    const cluster = new SimulatedCluster();
+    await cluster.apply(loadExampleTopology('dr'));
     cluster.log.length = 0;
-    await cluster.apply(topology('nat'));
+    await cluster.apply(loadExampleTopology('nat'));
     const first = (words: string) => cluster.log.findIndex((line) => line.includes(words));
     const last = (words: string) => cluster.log.findLastIndex((line) => line.includes(words));
     expect(first('web1: return route')).toBeGreaterThan(last('lb1:'));
@@ -77,80 +77,80 @@ describe('an apply', { timeout: 60_000 }, () => {
   });
 
   it('lets directors forward no more when NAT is gone from all of them, and only then', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new SimulatedCluster();
     const forwards = () => ['lb1', 'lb2'].map((name) => cluster.host(name).sysctls.get('net.ipv4.ip_forward'));
-    await cluster.apply(topology('nat'));
+    await cluster.apply(loadExampleTopology('nat'));
     expect(forwards()).toEqual(['1', '1']);
     cluster.log.length = 0;
-    expect((await cluster.apply(topology('dr'))).ended).toBe('done');
+    expect((await cluster.apply(loadExampleTopology('dr'))).ended).toBe('done');
     expect(forwards()).toEqual(['0', '0']);
     const [former, agents] = [/^lb.: former sysctls/, /^lb.: agent/].map((words) =>
       cluster.log.flatMap((line, at) => (words.test(line) ? [at] : [])),
     );
     expect(former).toHaveLength(2);
     expect(Math.min(...former!)).toBeGreaterThan(Math.max(...agents!));
-    expect(await cluster.left(topology('dr'))).toEqual([]);
+    expect(await cluster.pendingChanges(loadExampleTopology('dr'))).toEqual([]);
   });
 
   it('sends the release to all directors before any of them changes, and again only to one that lacks it', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new SimulatedCluster();
     const [lb1, lb2] = [cluster.host('lb1'), cluster.host('lb2')];
     lb1.releases.clear();
     lb2.releases.clear();
-    expect((await cluster.apply(topology('dr'))).ended).toBe('done');
+    expect((await cluster.apply(loadExampleTopology('dr'))).ended).toBe('done');
     const sent = cluster.log.flatMap((line, at) => (line.includes('upload') ? [at] : []));
     expect(sent).toHaveLength(2);
     expect(Math.max(...sent)).toBeLessThan(
       cluster.log.findIndex((line) => line.includes('managed files') && line.startsWith('lb')),
     );
-    expect(await cluster.left(topology('dr'))).toEqual([]);
+    expect(await cluster.pendingChanges(loadExampleTopology('dr'))).toEqual([]);
     lb2.releases.clear();
     lb2.current = null;
     cluster.log.length = 0;
-    await cluster.apply(topology('dr'));
+    await cluster.apply(loadExampleTopology('dr'));
     expect(cluster.log.filter((line) => line.includes('upload'))).toEqual([expect.stringMatching(/^lb2: /)]);
   });
 
   it('touches no director when one of them cannot take the release', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new SimulatedCluster();
     cluster.host('lb2').releases.clear();
     cluster.host('lb2').failing = 'agent release';
-    const { ended, hosts } = await cluster.apply(topology('dr'));
+    const { ended, hosts } = await cluster.apply(loadExampleTopology('dr'));
     expect(ended).toBe('failed');
     expect(hosts.find(({ failure }) => failure)?.failure?.message).toMatch(/^lb2: unpacking the agent failed/);
     expect(cluster.log.filter((line) => line.startsWith('lb1'))).toEqual([]);
   });
 
   it('does the MASTER last', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new SimulatedCluster();
     cluster.host('lb1').role = () => 'BACKUP';
-    await cluster.apply(topology('tun'));
+    await cluster.apply(loadExampleTopology('tun'));
     cluster.log.length = 0;
-    await cluster.apply({ ...topology('tun'), cluster: 'renamed' });
+    await cluster.apply({ ...loadExampleTopology('tun'), cluster: 'renamed' });
     const order = cluster.log.filter((line) => line.endsWith(': agent'));
     expect(order).toEqual(['lb1: agent', 'lb2: agent']);
   });
 
   it('gives a new instance to the director that is preferred for it, if another one is MASTER', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new SimulatedCluster();
     const [lb1, lb2] = [cluster.host('lb1'), cluster.host('lb2')];
     lb2.role = () => 'BACKUP';
     const yielded: string[] = [];
     lb1.onYield = (instance) => {
       yielded.push(instance);
-      const states = lb2.state!.vrrp.instances.map((one) =>
-        one.name === instance ? { ...one, state: 'MASTER' as const } : one,
+      const states = lb2.state!.vrrp.instances.map((item) =>
+        item.name === instance ? { ...item, state: 'MASTER' as const } : item,
       );
       lb2.state = { ...lb2.state!, vrrp: { ...lb2.state!.vrrp, instances: states } };
     };
-    expect((await cluster.apply(topology('dual-master'))).ended).toBe('done');
+    expect((await cluster.apply(loadExampleTopology('dual-master'))).ended).toBe('done');
     expect(yielded).toEqual(['green']);
-    await cluster.apply({ ...topology('dual-master'), cluster: 'renamed' });
+    await cluster.apply({ ...loadExampleTopology('dual-master'), cluster: 'renamed' });
     expect(yielded).toEqual(['green']);
   });
 
   it('takes an instance of the same name with another VRID for a new one, and one that only changed for the old one', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new SimulatedCluster();
     const [lb1, lb2] = [cluster.host('lb1'), cluster.host('lb2')];
     lb1.role = () => 'BACKUP';
     const yielded: string[] = [];
@@ -160,30 +160,30 @@ describe('an apply', { timeout: 60_000 }, () => {
       lb1.state = { ...lb1.state!, vrrp: { ...lb1.state!.vrrp, instances: [{ ...one!, state: 'MASTER' }] } };
     };
     // lb2 is preferred here, and lb1 in the next.
-    await cluster.apply(topology('tun'));
+    await cluster.apply(loadExampleTopology('tun'));
     expect(yielded).toEqual([]);
-    expect((await cluster.apply(topology('fwmark'))).ended).toBe('done');
+    expect((await cluster.apply(loadExampleTopology('fwmark'))).ended).toBe('done');
     expect(yielded).toEqual(['public']);
-    await cluster.apply({ ...topology('fwmark'), cluster: 'renamed' });
+    await cluster.apply({ ...loadExampleTopology('fwmark'), cluster: 'renamed' });
     expect(yielded).toEqual(['public']);
   });
 
   it('stops at the first director that fails, and leaves the other as it was', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new SimulatedCluster();
     cluster.host('lb1').failing = 'agent';
-    const { ended, hosts } = await cluster.apply(topology('dr'));
+    const { ended, hosts } = await cluster.apply(loadExampleTopology('dr'));
     expect(ended).toBe('failed');
     expect(cluster.log.filter((line) => line.startsWith('lb2'))).toEqual([]);
     expect(hosts.find(({ failure }) => failure)?.failure?.message).toMatch(/^lb1: agent failed: no such thing \(/);
     cluster.host('lb1').failing = null;
-    expect((await cluster.apply(topology('dr'))).ended).toBe('done');
-    expect(await cluster.left(topology('dr'))).toEqual([]);
+    expect((await cluster.apply(loadExampleTopology('dr'))).ended).toBe('done');
+    expect(await cluster.pendingChanges(loadExampleTopology('dr'))).toEqual([]);
   });
 
   it('fails at a director that finds its VIP in use by somebody else, says by whom, and leaves the other as it was', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new SimulatedCluster();
     cluster.host('lb1').foreign = { mac: '02:00:00:00:00:99', forMs: 10_000 };
-    const { ended, hosts } = await cluster.apply(topology('dr'));
+    const { ended, hosts } = await cluster.apply(loadExampleTopology('dr'));
     expect(ended).toBe('failed');
     expect(cluster.log.filter((line) => line.startsWith('lb2'))).toEqual([]);
     expect(hosts.find(({ failure }) => failure)?.failure).toEqual({
@@ -195,44 +195,44 @@ describe('an apply', { timeout: 60_000 }, () => {
   });
 
   it('goes back to the former topology where one that failed has left the directors apart', async () => {
-    const cluster = new ModelCluster();
-    await cluster.apply(topology('dr'));
+    const cluster = new SimulatedCluster();
+    await cluster.apply(loadExampleTopology('dr'));
     cluster.host('lb2').failing = 'kernel modules';
-    expect((await cluster.apply(topology('fwmark'))).ended).toBe('failed');
-    expect((await cluster.apply(topology('dr'))).ended).toBe('done');
-    expect(await cluster.left(topology('dr'))).toEqual([]);
+    expect((await cluster.apply(loadExampleTopology('fwmark'))).ended).toBe('failed');
+    expect((await cluster.apply(loadExampleTopology('dr'))).ended).toBe('done');
+    expect(await cluster.pendingChanges(loadExampleTopology('dr'))).toEqual([]);
     const generations = ['lb1', 'lb2'].map((name) => cluster.host(name).state?.config.generation);
     expect(generations).toEqual([3, 3]);
   });
 
   it('touches no director when a realserver fails, and lets the other realservers finish', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new SimulatedCluster();
     cluster.host('web1').failing = 'VIPs';
-    expect((await cluster.apply(topology('dr'))).ended).toBe('failed');
+    expect((await cluster.apply(loadExampleTopology('dr'))).ended).toBe('failed');
     expect(cluster.log.filter((line) => line.startsWith('lb'))).toEqual([]);
     expect(cluster.host('web2').addresses).toEqual(new Set(['10.77.1.100/32 dev lo']));
   });
 
   it.each(NAMES)('of %s converges from wherever a failure left it', async (name) => {
-    const steps = new ModelCluster();
-    await steps.apply(topology('dr'));
+    const steps = new SimulatedCluster();
+    await steps.apply(loadExampleTopology('dr'));
     steps.log.length = 0;
-    await steps.apply(topology(name));
+    await steps.apply(loadExampleTopology(name));
     for (const line of new Set(steps.log)) {
       const [host = '', step = ''] = line.split(': ');
-      const cluster = new ModelCluster();
-      await cluster.apply(topology('dr'));
+      const cluster = new SimulatedCluster();
+      await cluster.apply(loadExampleTopology('dr'));
       cluster.host(host).failing = step;
-      await cluster.apply(topology(name));
+      await cluster.apply(loadExampleTopology(name));
       cluster.host(host).failing = null;
-      expect((await cluster.apply(topology(name))).ended).toBe('done');
-      expect(await cluster.left(topology(name))).toEqual([]);
+      expect((await cluster.apply(loadExampleTopology(name))).ended).toBe('done');
+      expect(await cluster.pendingChanges(loadExampleTopology(name))).toEqual([]);
     }
   });
 
   it('begins nothing new once it is told to stop', async () => {
-    const cluster = new ModelCluster();
-    const { ended } = await cluster.apply(topology('dr'), {
+    const cluster = new SimulatedCluster();
+    const { ended } = await cluster.apply(loadExampleTopology('dr'), {
       stopping: () => cluster.log.some((line) => line.startsWith('lb1')),
     });
     expect(ended).toBe('stopped');

@@ -1,15 +1,15 @@
 /** The trial of a new default route: what is asked over which connection, and what is said when nobody comes by it. */
 import { expect, it } from 'vitest';
-import { moveHostRoute } from '../../../../src/controller/cluster/apply/default-route.ts';
+import { switchDefaultRoute } from '../../../../src/controller/cluster/apply/default-route.ts';
 import type { HostRun, Run } from '../../../../src/controller/cluster/apply/run.ts';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
 import type { ScriptResult, Step } from '../../../../src/controller/transport/shell/step.ts';
 import type { Connection } from '../../../../src/controller/transport/ssh/connection.ts';
-import { topology } from '../../host/desired/example-topologies.ts';
+import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { freshFacts } from '../../host/operations/host-facts-fixture.ts';
-import { ModelHost, targetOf } from '../simulated-host.ts';
+import { createTarget, SimulatedHost } from '../simulated-host.ts';
 
-const web1 = wantedHosts(topology('nat')).find(({ host }) => host === 'web1')!;
+const web1 = buildDesiredHosts(loadExampleTopology('nat')).find(({ host }) => host === 'web1')!;
 const wanted = {
   ...web1,
   placed: { ...web1.placed, returnRoute: { ...web1.placed.returnRoute!, hostWide: true as const } },
@@ -19,7 +19,7 @@ const wanted = {
 function connection(name: string, log: string[], refuses = { left: 0 }): Connection {
   const runScript = async (steps: readonly Step[]): Promise<ScriptResult> => {
     const ran = steps.flatMap((step) => ('commands' in step ? [step.name] : []));
-    log.push(...ran.map((one) => `${name}: ${one}`));
+    log.push(...ran.map((item) => `${name}: ${item}`));
     const [first] = steps;
     const failed =
       refuses.left-- > 0 && first ? { name: first.name, exitCode: 1, failedCommand: 0, stdout: '', stderr: '' } : null;
@@ -28,16 +28,16 @@ function connection(name: string, log: string[], refuses = { left: 0 }): Connect
   return { runScript, close: async () => void log.push(`${name}: closed`) } as unknown as Connection;
 }
 
-function runOf(connect: Run['connect']): { run: Run; host: HostRun; log: string[] } {
+function createRun(connect: Run['connect']): { run: Run; host: HostRun; log: string[] } {
   const log: string[] = [];
   const host: HostRun = {
-    target: targetOf(new ModelHost('web1', [], () => {}), wanted),
+    target: createTarget(new SimulatedHost('web1', [], () => {}), wanted),
     connection: connection('first', log),
     facts: freshFacts(),
     ok: 0,
     changed: 0,
     failure: null,
-    told: '',
+    activity: '',
   };
   const run = {
     hosts: [host],
@@ -53,8 +53,8 @@ function runOf(connect: Run['connect']): { run: Run; host: HostRun; log: string[
 it('is kept after a connection made meanwhile has had an answer, and not before the route has changed', async () => {
   const refuses = { left: 1 };
   let made = 0;
-  const { run, host, log } = runOf(async () => connection(`new ${++made}`, log, refuses));
-  expect(await moveHostRoute(run, host)).toBe(true);
+  const { run, host, log } = createRun(async () => connection(`new ${++made}`, log, refuses));
+  expect(await switchDefaultRoute(run, host)).toBe(true);
   expect(log).toEqual([
     'first: host route',
     'new 1: begun',
@@ -68,10 +68,10 @@ it('is kept after a connection made meanwhile has had an answer, and not before 
 
 it('is given up when the run is ended, and says who has the route again', async () => {
   const aborter = new AbortController();
-  const { run, host } = runOf(async () => {
+  const { run, host } = createRun(async () => {
     aborter.abort();
     throw new Error('no way');
   });
-  expect(await moveHostRoute({ ...run, signal: aborter.signal }, host)).toBe(false);
+  expect(await switchDefaultRoute({ ...run, signal: aborter.signal }, host)).toBe(false);
   expect(host.failure?.message).toMatch(/nobody could reach it while its default route went by 10\.77\.2\.1/);
 });

@@ -1,9 +1,13 @@
 /** Applies without a director that is not there. */
 import { describe, expect, it, vi } from 'vitest';
-import { absentDirectors, isStuck, wantsPartial } from '../../../../src/controller/cluster/apply/partial.ts';
+import {
+  findAbsentDirectors,
+  isApplyBlocked,
+  needsPartialFlag,
+} from '../../../../src/controller/cluster/apply/partial.ts';
 import type { HostPlan } from '../../../../src/controller/cluster/plan/plan.ts';
-import { topology } from '../../host/desired/example-topologies.ts';
-import { ModelCluster } from '../simulated-cluster.ts';
+import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
+import { SimulatedCluster } from '../simulated-cluster.ts';
 
 // Building a release needs what `npm run build` makes.
 vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (original) => ({
@@ -46,43 +50,43 @@ describe('a run', () => {
     ['is stuck where all run keepalived', [keepalived('lb1'), keepalived('lb2')], true, true],
     ['of realservers alone goes on', [plan('web1')], false, false],
   ])('%s', (_title, plans, without, withPartial) => {
-    expect([isStuck(plans, false), isStuck(plans, true)]).toEqual([without, withPartial]);
-    expect(wantsPartial(plans)).toBe(without && !withPartial);
+    expect([isApplyBlocked(plans, false), isApplyBlocked(plans, true)]).toEqual([without, withPartial]);
+    expect(needsPartialFlag(plans)).toBe(without && !withPartial);
   });
 
   it('names who is absent', () => {
     const plans = [plan('lb1', 'unreachable'), plan('lb2', 'refused'), plan('web1', 'unreachable')];
-    expect(absentDirectors(plans).map(({ host }) => host)).toEqual(['lb1']);
+    expect(findAbsentDirectors(plans).map(({ host }) => host)).toEqual(['lb1']);
   });
 });
 
 describe('a partial apply', () => {
   it('changes the others, and gives them a generation that the absent one cannot have', async () => {
-    const cluster = new ModelCluster();
-    await cluster.apply(topology('dr'));
+    const cluster = new SimulatedCluster();
+    await cluster.apply(loadExampleTopology('dr'));
     cluster.host('lb2').state!.config.generation = 9;
-    expect((await cluster.apply(topology('fwmark'), { absent: ['lb2'] })).ended).toBe('done');
+    expect((await cluster.apply(loadExampleTopology('fwmark'), { absent: ['lb2'] })).ended).toBe('done');
     expect(cluster.host('lb1').state?.config.generation).toBeGreaterThan(1_795_000_000);
     expect(cluster.host('lb2').state?.config.generation).toBe(9);
   });
 
   it('leaves on realservers what the absent one may send to, until an apply has reached all', async () => {
-    const cluster = new ModelCluster();
-    await cluster.apply(topology('dr'));
-    await cluster.apply(topology('nat'), { absent: ['lb2'] });
+    const cluster = new SimulatedCluster();
+    await cluster.apply(loadExampleTopology('dr'));
+    await cluster.apply(loadExampleTopology('nat'), { absent: ['lb2'] });
     expect(cluster.host('web1').addresses).toContain('10.77.1.100/32 dev lo');
-    expect((await cluster.apply(topology('nat'))).ended).toBe('done');
+    expect((await cluster.apply(loadExampleTopology('nat'))).ended).toBe('done');
     expect(cluster.host('web1').addresses).not.toContain('10.77.1.100/32 dev lo');
-    expect(await cluster.left(topology('nat'))).toEqual([]);
+    expect(await cluster.pendingChanges(loadExampleTopology('nat'))).toEqual([]);
     const [one, other] = ['lb1', 'lb2'].map((name) => cluster.host(name).state?.config);
     expect(one).toEqual(other);
   });
 
   it('twice, with each director away once, leaves the later one newer', async () => {
-    const cluster = new ModelCluster();
-    await cluster.apply(topology('dr'));
-    await cluster.apply(topology('fwmark'), { absent: ['lb1'] });
-    await cluster.apply(topology('tun'), { absent: ['lb2'] });
+    const cluster = new SimulatedCluster();
+    await cluster.apply(loadExampleTopology('dr'));
+    await cluster.apply(loadExampleTopology('fwmark'), { absent: ['lb1'] });
+    await cluster.apply(loadExampleTopology('tun'), { absent: ['lb2'] });
     const [one, other] = ['lb1', 'lb2'].map((name) => cluster.host(name).state?.config.generation ?? 0);
     expect(one).toBeGreaterThan(other!);
   });

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { settledState } from '../../../../src/controller/cluster/apply/readiness.ts';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { checkReadiness } from '../../../../src/controller/cluster/apply/readiness.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
 import type { AgentState } from '../../../../src/model/status/agent-state.ts';
-import { topology } from '../../host/desired/example-topologies.ts';
+import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
 import { CONTEXT, runningAgent } from '../../host/operations/host-facts-fixture.ts';
 
-const lb1 = wantedHosts(topology('dr'))[0]!;
-const judge = (state: AgentState | null, wanted = lb1) =>
-  settledState(wanted, runningAgent({ state, silence: state ? null : 'it is not running' }), CONTEXT);
+const lb1 = buildDesiredHosts(loadExampleTopology('dr'))[0]!;
+const check = (state: AgentState | null, wanted = lb1) =>
+  checkReadiness(wanted, runningAgent({ state, silence: state ? null : 'it is not running' }), CONTEXT);
 const vrrp = (change: Parameters<typeof instanceState>[0]) =>
   agentState({ vrrp: { ...agentState().vrrp, instances: [instanceState(change)] } });
 
@@ -27,7 +27,7 @@ describe('a director has come up', () => {
     ['with a check that has had its ten seconds', unknownFor(10_000)],
     ['in FAULT, which waiting does not mend', vrrp({ state: 'FAULT' })],
   ])('%s', (_title, state) => {
-    expect(judge(state)).toEqual({ settled: true });
+    expect(check(state)).toEqual({ settled: true });
   });
 
   it.each<[string, AgentState | null]>([
@@ -44,7 +44,7 @@ describe('a director has come up', () => {
     ['has not begun', vrrp({ name: 'other' })],
     ['hears no MASTER and waits for the first verdicts', vrrp({ state: 'BACKUP', waitingFor: 'the first verdicts' })],
   ])('not yet: %s', (why, state) => {
-    expect(judge(state)).toMatchObject({ settled: false, final: false, why: expect.stringContaining(why) });
+    expect(check(state)).toMatchObject({ settled: false, final: false, why: expect.stringContaining(why) });
   });
 
   const owners = [{ address: '10.77.1.100', interface: 'eth1', mac: '02:00:00:00:00:99' }];
@@ -54,13 +54,13 @@ describe('a director has come up', () => {
   it('not yet while somebody else has the VIP, and never when that lasts', () => {
     const why = `VRRP instance public is in FAULT: ${cause}`;
     const hints = [expect.stringContaining('take the address off the host with that MAC')];
-    expect(judge(inUse(9_999))).toEqual({ settled: false, final: false, why, hints });
-    expect(judge(inUse(10_000))).toEqual({ settled: false, final: true, why, hints });
+    expect(check(inUse(9_999))).toEqual({ settled: false, final: false, why, hints });
+    expect(check(inUse(10_000))).toEqual({ settled: false, final: true, why, hints });
   });
 
   it('never, once the agent has gone back to its last good configuration', () => {
     const state = agentState({ config: { hash: 'old', generation: 2, error: 'generation 3 was rolled back: x' } });
-    expect(judge(state)).toEqual({ settled: false, final: true, why: expect.stringContaining('rolled back: x') });
+    expect(check(state)).toEqual({ settled: false, final: true, why: expect.stringContaining('rolled back: x') });
   });
 
   it('without IPVS and VRRP, where the topology has neither for it', () => {
@@ -69,6 +69,6 @@ describe('a director has come up', () => {
       vrrp: { ...agentState().vrrp, alive: false, instances: [] },
       ipvs: { ...agentState().ipvs, inSync: false },
     });
-    expect(judge(state, wanted)).toEqual({ settled: true });
+    expect(check(state, wanted)).toEqual({ settled: true });
   });
 });

@@ -1,8 +1,8 @@
 /** Destroying against models of hosts: what is left, in which order it went, and what was never true on the way. */
 import { describe, expect, it, vi } from 'vitest';
-import { destroyHosts, undoing } from '../../../../src/controller/cluster/destroy/destroy.ts';
-import { topology } from '../../host/desired/example-topologies.ts';
-import { ModelCluster } from '../simulated-cluster.ts';
+import { destroyHosts, planDestroy } from '../../../../src/controller/cluster/destroy/destroy.ts';
+import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
+import { SimulatedCluster } from '../simulated-cluster.ts';
 
 const RELEASE = vi.hoisted(() => ({ hash: 'bb', node: '22', vrrpParts: 'b0' }));
 
@@ -12,14 +12,14 @@ vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (
   packRelease: async () => ({ path: '/dev/null', size: 0 }),
 }));
 
-async function destroy(cluster: ModelCluster, name: string, only?: readonly string[]) {
-  const config = topology(name);
+async function destroy(cluster: SimulatedCluster, name: string, only?: readonly string[]) {
+  const config = loadExampleTopology(name);
   const { hosts, shared } = await cluster.runs(config);
   return destroyHosts({ hosts, shared, absent: [], emit: () => {}, stopping: () => false }, config, only);
 }
 
 /** What can be seen of a host. */
-function seen(cluster: ModelCluster, name: string) {
+function getHostState(cluster: SimulatedCluster, name: string) {
   const { addresses, rules, files, active, enabled, via, isTunnelUp, sysctls } = cluster.host(name);
   const own = [...sysctls].filter(([key]) => /arp_/.test(key) && !/^net.ipv4.vs/.test(key));
   const paths = [...files.keys()].filter((path) => !path.startsWith('/var/lib/lvs-agent/'));
@@ -28,18 +28,18 @@ function seen(cluster: ModelCluster, name: string) {
 
 describe('destroy', () => {
   it.each(['dr', 'nat', 'tun', 'fwmark', 'dual-master'])('leaves nothing of %s', async (name) => {
-    const cluster = new ModelCluster();
+    const cluster = new SimulatedCluster();
     const hosts = ['lb1', 'lb2', 'web1', 'web2'];
-    const before = hosts.map((host) => seen(new ModelCluster(), host));
-    await cluster.apply(topology(name));
+    const before = hosts.map((host) => getHostState(new SimulatedCluster(), host));
+    await cluster.apply(loadExampleTopology(name));
     expect(await destroy(cluster, name)).toBe('done');
-    expect(hosts.map((host) => seen(cluster, host))).toEqual(before);
+    expect(hosts.map((host) => getHostState(cluster, host))).toEqual(before);
   });
 
   it('ends whoever serves last, and touches realservers when no director sends them anything', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new SimulatedCluster();
     cluster.host('lb1').role = () => 'BACKUP';
-    await cluster.apply(topology('dr'));
+    await cluster.apply(loadExampleTopology('dr'));
     cluster.log.length = 0;
     await destroy(cluster, 'dr');
     const hosts = cluster.log.map((line) => line.split(':')[0]);
@@ -48,29 +48,29 @@ describe('destroy', () => {
   });
 
   it('undoes a host that leaves, and touches no other', async () => {
-    const cluster = new ModelCluster();
-    await cluster.apply(topology('nat'));
+    const cluster = new SimulatedCluster();
+    await cluster.apply(loadExampleTopology('nat'));
     cluster.log.length = 0;
     expect(await destroy(cluster, 'nat', ['web2'])).toBe('done');
-    expect(seen(cluster, 'web2')).toEqual(seen(new ModelCluster(), 'web2'));
+    expect(getHostState(cluster, 'web2')).toEqual(getHostState(new SimulatedCluster(), 'web2'));
     expect(new Set(cluster.log.map((line) => line.split(':')[0]))).toEqual(new Set(['web2']));
   });
 
   it('goes on from wherever a failure left it', async () => {
-    const steps = new ModelCluster();
-    await steps.apply(topology('nat'));
+    const steps = new SimulatedCluster();
+    await steps.apply(loadExampleTopology('nat'));
     steps.log.length = 0;
     await destroy(steps, 'nat');
     for (const line of new Set(steps.log)) {
       const [host = '', step = ''] = line.split(': ');
-      const cluster = new ModelCluster();
-      await cluster.apply(topology('nat'));
+      const cluster = new SimulatedCluster();
+      await cluster.apply(loadExampleTopology('nat'));
       cluster.host(host).failing = step;
       expect(await destroy(cluster, 'nat')).toBe('failed');
       cluster.host(host).failing = null;
       expect(await destroy(cluster, 'nat')).toBe('done');
-      const { hosts, shared } = await cluster.runs(topology('nat'));
-      expect(hosts.flatMap((one) => undoing(one, shared).map(({ what }) => what))).toEqual([]);
+      const { hosts, shared } = await cluster.runs(loadExampleTopology('nat'));
+      expect(hosts.flatMap((hostRun) => planDestroy(hostRun, shared).map(({ what }) => what))).toEqual([]);
     }
   });
 });

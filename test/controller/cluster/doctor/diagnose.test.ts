@@ -3,19 +3,19 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { diagnose } from '../../../../src/controller/cluster/doctor/diagnose.ts';
-import type { HostSeen, Seen } from '../../../../src/controller/cluster/doctor/evidence.ts';
-import { bundleText, masked } from '../../../../src/controller/cluster/doctor/support-bundle.ts';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
-import { type Vitals, vitalsFact } from '../../../../src/controller/host/facts/diagnostics.ts';
+import type { ClusterEvidence, HostEvidence } from '../../../../src/controller/cluster/doctor/evidence.ts';
+import { formatSupportBundle, redactSecrets } from '../../../../src/controller/cluster/doctor/support-bundle.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { diagnosticsFact, type HostDiagnostics } from '../../../../src/controller/host/facts/diagnostics.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
-import { EVERYTHING, type FilterRule, type PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';
-import { differencesOf } from '../../../../src/controller/host/operations/host-changes.ts';
-import { problemsOf } from '../../../../src/controller/host/operations/preconditions.ts';
+import { type FilterRule, MATCH_ALL, type PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';
+import { listOperationDiffs } from '../../../../src/controller/host/operations/host-changes.ts';
+import { checkPreconditions } from '../../../../src/controller/host/operations/preconditions.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 import type { AgentState } from '../../../../src/model/status/agent-state.ts';
 import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
-import { address, CONTEXT, runningAgent, satisfied } from '../../host/operations/host-facts-fixture.ts';
+import { address, CONTEXT, convergedFacts, runningAgent } from '../../host/operations/host-facts-fixture.ts';
 
 const TOPOLOGIES = resolve(import.meta.dirname, '../../../../inventory/topologies');
 
@@ -33,26 +33,29 @@ route via 10.77.1.254 dev eth1
 
 interface Changes {
   readonly facts?: (facts: HostFacts) => HostFacts;
-  readonly vitals?: (vitals: Vitals) => Vitals;
+  readonly vitals?: (vitals: HostDiagnostics) => HostDiagnostics;
   readonly state?: Partial<AgentState>;
-  readonly events?: NonNullable<HostSeen['read']>['events'];
+  readonly events?: NonNullable<HostEvidence['read']>['events'];
 }
 
 /** dr.yaml as it runs, but for what is changed on some hosts. */
-function seen(changes: Readonly<Record<string, Changes>> = {}, more: Partial<Seen> = {}): Seen {
+function buildEvidence(
+  changes: Readonly<Record<string, Changes>> = {},
+  more: Partial<ClusterEvidence> = {},
+): ClusterEvidence {
   const whole = config();
-  const hosts = wantedHosts(whole).map((wanted, index): HostSeen => {
+  const hosts = buildDesiredHosts(whole).map((wanted, index): HostEvidence => {
     const { host } = wanted;
     const {
-      facts: changed = (one: HostFacts) => one,
-      vitals = (one: Vitals) => one,
+      facts: changed = (hostFacts: HostFacts) => hostFacts,
+      vitals = (item: HostDiagnostics) => item,
       state,
       events = [],
     } = changes[host] ?? {};
     const isMaster = host === 'lb1';
     const own = wanted.director?.interfaces[0]?.address ?? wanted.serves[0]?.rip ?? '';
     const instance = instanceState({ state: isMaster ? 'MASTER' : 'BACKUP' });
-    const before = satisfied(wanted);
+    const before = convergedFacts(wanted);
     const addresses = [
       ...before.network.addresses,
       { device: 'eth1', address: address(own), prefixLength: 24 },
@@ -84,7 +87,7 @@ function seen(changes: Readonly<Record<string, Changes>> = {}, more: Partial<See
       warnings: [],
       unmanaged: false,
       failure: null,
-      problems: problemsOf(wanted, facts, 'check'),
+      problems: checkPreconditions(wanted, facts, 'check'),
     };
     return {
       host,
@@ -93,23 +96,26 @@ function seen(changes: Readonly<Record<string, Changes>> = {}, more: Partial<See
       read: {
         facts,
         events,
-        vitals: vitals(vitalsFact.parse(VITALS.replace('NN', `0${index}`))),
-        differences: wanted.director === null ? differencesOf(wanted, facts, CONTEXT) : [],
+        vitals: vitals(diagnosticsFact.parse(VITALS.replace('NN', `0${index}`))),
+        differences: wanted.director === null ? listOperationDiffs(wanted, facts, CONTEXT) : [],
       },
     };
   });
   return { config: whole, hosts, names: {}, answers: [], ...more };
 }
 
-function found(changes: Readonly<Record<string, Changes>>, more: Partial<Seen> = {}): string[] {
-  return diagnose(seen(changes, more), null).map(({ step, what, mend }) => `${step}: ${what} → ${mend[0]}`);
+function found(changes: Readonly<Record<string, Changes>>, more: Partial<ClusterEvidence> = {}): string[] {
+  return diagnose(buildEvidence(changes, more), null).map(({ step, what, mend }) => `${step}: ${what} → ${mend[0]}`);
 }
 
 const without = (part: string) => (facts: HostFacts) => ({
   ...facts,
-  network: { ...facts.network, addresses: facts.network.addresses.filter((one) => one.address !== part) },
+  network: {
+    ...facts.network,
+    addresses: facts.network.addresses.filter((hostAddress) => hostAddress.address !== part),
+  },
 });
-const EIGHTY: FilterRule = { ...EVERYTHING, protocols: ['tcp'], ports: [[80, 80]], verdict: 'drop' };
+const EIGHTY: FilterRule = { ...MATCH_ALL, protocols: ['tcp'], ports: [[80, 80]], verdict: 'drop' };
 const DROPS: PacketFilter = {
   hook: 'input',
   families: [4],
@@ -130,17 +136,24 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
   ],
   [
     'arp_ignore 0',
-    { web2: { facts: (one) => ({ ...one, sysctls: { ...one.sysctls, 'net.ipv4.conf.all.arp_ignore': '0' } }) } },
+    {
+      web2: {
+        facts: (hostFacts) => ({
+          ...hostFacts,
+          sysctls: { ...hostFacts.sysctls, 'net.ipv4.conf.all.arp_ignore': '0' },
+        }),
+      },
+    },
     /^realserver: web2 .* has another sysctl net\.ipv4\.conf\.all\.arp_ignore = 1 \(is 0; nobody else .*\) → ssh web2 sysctl -q -w net\.ipv4\.conf\.all\.arp_ignore=1$/,
   ],
   [
     'a server that does not run',
-    { web1: { vitals: (one) => ({ ...one, listening: [] }) } },
+    { web1: { vitals: (vitals) => ({ ...vitals, listening: [] }) } },
     /^realserver: nothing listens on 10\.77\.1\.100 port 80 of web1 → ssh web1 systemctl --failed/,
   ],
   [
     'a firewall',
-    { web1: { facts: (one) => ({ ...one, firewall: { filters: [DROPS] } }) } },
+    { web1: { facts: (hostFacts) => ({ ...hostFacts, firewall: { filters: [DROPS] } }) } },
     /^realserver: web1: its firewall \(iptables-legacy, chain INPUT\) drops what it needs → ssh web1 iptables-legacy -I INPUT -p tcp --dport 80 -j ACCEPT$/,
   ],
   [
@@ -164,7 +177,7 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
   ],
   [
     'an agent that does not run',
-    { lb2: { facts: (one) => ({ ...one, agent: null }) } },
+    { lb2: { facts: (hostFacts) => ({ ...hostFacts, agent: null }) } },
     /^ipvs: the agent of lb2 does not answer/,
   ],
   [
@@ -174,7 +187,7 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
   ],
   [
     'a realserver that answers ARP',
-    { lb2: { vitals: (one) => ({ ...one, neighbours: { '10.77.1.100': '02:00:00:00:00:02' } }) } },
+    { lb2: { vitals: (vitals) => ({ ...vitals, neighbours: { '10.77.1.100': '02:00:00:00:00:02' } }) } },
     /^arp: web1 answers ARP for 10\.77\.1\.100, which is lb1's → ssh web1 sysctl -w net\.ipv4\.conf\.all\.arp_ignore=1/,
   ],
   [
@@ -200,22 +213,24 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
   ],
   [
     'connection tracking that is nearly full',
-    { lb1: { vitals: (one) => ({ ...one, tracked: { count: 900, most: 1_000 } }) } },
+    { lb1: { vitals: (vitals) => ({ ...vitals, tracked: { count: 900, most: 1_000 } }) } },
     /^host: the firewall of lb1 tracks nearly as many connections as it may → ssh lb1 sysctl -w net\.netfilter\.nf_conntrack_max=2000$/,
   ],
   [
     'a smaller MTU',
-    { web2: { vitals: (one) => ({ ...one, interfaces: { eth1: { ...one.interfaces['eth1']!, mtu: 1400 } } }) } },
+    {
+      web2: { vitals: (vitals) => ({ ...vitals, interfaces: { eth1: { ...vitals.interfaces['eth1']!, mtu: 1400 } } }) },
+    },
     /^host: web2 takes smaller packets than others on 10\.77\.1\/24 → ssh web2 ip link set eth1 mtu 1500$/,
   ],
   [
     'a strict filter, and another way back',
     {
       web1: {
-        vitals: (one) => ({
-          ...one,
+        vitals: (vitals) => ({
+          ...vitals,
           defaultDevice: 'eth0',
-          interfaces: { eth1: { ...one.interfaces['eth1']!, reversePathFilter: 1 } },
+          interfaces: { eth1: { ...vitals.interfaces['eth1']!, reversePathFilter: 1 } },
         }),
       },
     },
@@ -227,17 +242,17 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
 
 it('compares names with the addresses that they shall lead to', () => {
   const whole = { ...config(), dns: { 'www.example.com': [address('10.77.1.100')] } };
-  const told = (names: Seen['names']) => found({}, { config: whole, names });
-  expect(told({ 'www.example.com': ['10.77.1.100'] })).toEqual([]);
-  expect(told({ 'www.example.com': ['192.0.2.1'] })[0]).toMatch(
+  const diagnoseNames = (names: ClusterEvidence['names']) => found({}, { config: whole, names });
+  expect(diagnoseNames({ 'www.example.com': ['10.77.1.100'] })).toEqual([]);
+  expect(diagnoseNames({ 'www.example.com': ['192.0.2.1'] })[0]).toMatch(
     /^dns: www\.example\.com does not lead to 10\.77\.1\.100 → lvsctl export dns/,
   );
-  expect(told({ 'www.example.com': 'ENOTFOUND' })).toHaveLength(1);
+  expect(diagnoseNames({ 'www.example.com': 'ENOTFOUND' })).toHaveLength(1);
 });
 
 it('that this machine has no way to a VIP is no problem of the cluster', () => {
   const answers = [{ service: 'http', listener: '10.77.1.100:80', error: 'no answer within 2 s' }];
-  expect(diagnose(seen({}, { answers }), null)).toMatchObject([{ step: 'answer', severity: 'remark' }]);
+  expect(diagnose(buildEvidence({}, { answers }), null)).toMatchObject([{ step: 'answer', severity: 'remark' }]);
 });
 
 it('reads sockets of both families as proc_net(5) has them', () => {
@@ -246,7 +261,7 @@ listens tcp 00000000000000000000000000000000:01BB
 listens udp B80D0120000000000000000001000000:0035
 listens tcp nonsense
 `;
-  expect(vitalsFact.parse(text).listening).toEqual([
+  expect(diagnosticsFact.parse(text).listening).toEqual([
     { protocol: 'tcp', address: '127.0.0.1', port: 80 },
     { protocol: 'tcp', address: '::', port: 443 },
     { protocol: 'udp', address: '2001:db8::1', port: 53 },
@@ -257,13 +272,13 @@ it('a bundle holds no secret, wherever it stands', () => {
   const smtp = { user: 'x', password: { source: 'literal', value: 'p"w\\d' } };
   const whole = { ...config(), alerts: { smtp, webhook: null } } as unknown as Config;
   const topology = `password: 'p"w\\d'`;
-  const text = bundleText(
-    seen({ lb1: { state: { alarms: ['login p"w\\d refused'] } } }, { config: whole }),
+  const text = formatSupportBundle(
+    buildEvidence({ lb1: { state: { alarms: ['login p"w\\d refused'] } } }, { config: whole }),
     [],
     topology,
     '1',
   );
   expect(JSON.parse(text)).toMatchObject({ schema: 1, topology: "password: '***'" });
   expect(text).not.toContain('w\\');
-  expect(masked('ab abc', ['ab', 'abc'])).toBe('ab ***');
+  expect(redactSecrets('ab abc', ['ab', 'abc'])).toBe('ab ***');
 });

@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import {
-  cautionsOf,
+  buildDrainBodies,
+  classifyUndrainTargets,
   type DrainRequest,
-  objectionsAt,
-  ordersFor,
-  persistentIn,
-  type Subject,
-  subjectsOf,
-  timeoutOf,
-  UnknownNames,
-  undrainable,
+  type DrainTarget,
+  findDrainObjections,
+  findDrainWarnings,
+  findPersistentServices,
+  getDrainTimeout,
+  resolveDrainTargets,
+  UnknownNamesError,
 } from '../../../../src/controller/cluster/drain/drain-plan.ts';
 import type { OverrideState } from '../../../../src/model/status/agent-state.ts';
 import { storedConfig } from '../../../agent/stored-config-fixture.ts';
 import { agentState } from '../../host/facts/agent-state-fixture.ts';
-import { drainState } from './drain-state.ts';
+import { buildDrainState } from './drain-state.ts';
 
 const { config } = storedConfig(`
 cluster: test
@@ -35,10 +35,10 @@ services:
   db: { listen: '10.77.1.100:5432', mode: dr, scheduler: wrr, realservers: [db1] }
 `);
 
-const subjects = (...names: string[]) => subjectsOf(config, { names, services: null });
-const told = (request: Partial<DrainRequest>): string[] =>
-  subjectsOf(config, { names: [], services: null, ...request }).map(
-    (one) => `${one.realserver}: ${one.services.join()}`,
+const targets = (...names: string[]) => resolveDrainTargets(config, { names, services: null });
+const describeTargets = (request: Partial<DrainRequest>): string[] =>
+  resolveDrainTargets(config, { names: [], services: null, ...request }).map(
+    (subject) => `${subject.realserver}: ${subject.services.join()}`,
   );
 
 describe('who is meant', () => {
@@ -49,7 +49,7 @@ describe('who is meant', () => {
     ['each once', { names: ['web1', 'front', 'web*'] }, ['web1: http', 'web2: http,https']],
     ['in one service only', { names: ['front'], services: ['https'] }, ['web2: https']],
   ])('%s', (_what, request, expected) => {
-    expect(told(request)).toEqual(expected);
+    expect(describeTargets(request)).toEqual(expected);
   });
 
   it.each<[Partial<DrainRequest>, string]>([
@@ -65,12 +65,12 @@ describe('who is meant', () => {
     [{ names: ['spare'] }, 'no service has a realserver spare'],
     [{ names: ['unused'] }, 'no service has a realserver unused'],
   ])('%j: %s', (request, message) => {
-    expect(() => told(request)).toThrow(message);
-    expect(() => told(request)).toThrow(UnknownNames);
+    expect(() => describeTargets(request)).toThrow(message);
+    expect(() => describeTargets(request)).toThrow(UnknownNamesError);
   });
 
   it('says what there is', () => {
-    const wrong = () => told({ names: ['x'], services: ['y'] });
+    const wrong = () => describeTargets({ names: ['x'], services: ['y'] });
     expect(wrong).toThrow(
       expect.objectContaining({
         hints: ['the topology has web1, front, web2, db1, spare, unused; services http, https, db'],
@@ -80,30 +80,35 @@ describe('who is meant', () => {
 });
 
 describe('what speaks against it', () => {
-  const lb1 = drainState('lb1', { http: { web1: {}, web2: {} }, https: { web2: {} }, db: { db1: {} } });
+  const lb1 = buildDrainState('lb1', { http: { web1: {}, web2: {} }, https: { web2: {} }, db: { db1: {} } });
 
   it('is a quorum that would be lost, in each service, with its numbers', () => {
-    expect(objectionsAt(config, [lb1, { ...lb1, director: 'lb2' }], subjects('web1'))).toEqual([]);
-    expect(objectionsAt(config, [lb1, { ...lb1, director: 'lb2' }], subjects('web2', 'db1'))).toEqual([
+    expect(findDrainObjections(config, [lb1, { ...lb1, director: 'lb2' }], targets('web1'))).toEqual([]);
+    expect(findDrainObjections(config, [lb1, { ...lb1, director: 'lb2' }], targets('web2', 'db1'))).toEqual([
       'https would keep weight 0 of 2, and its quorum is 1',
       'db would keep weight 0 of 1, and its quorum is 1',
     ]);
-    expect(objectionsAt(config, [lb1], subjectsOf(config, { names: ['web2'], services: ['http'] }))).toEqual([]);
+    expect(
+      findDrainObjections(config, [lb1], resolveDrainTargets(config, { names: ['web2'], services: ['http'] })),
+    ).toEqual([]);
   });
 
   it('is that also at one director only', () => {
-    const lb2 = drainState('lb2', { http: { web1: {}, web2: { weight: 0 } }, https: {}, db: {} });
-    expect(objectionsAt(config, [lb1, lb2], subjects('web1'))).toEqual([
+    const lb2 = buildDrainState('lb2', { http: { web1: {}, web2: { weight: 0 } }, https: {}, db: {} });
+    expect(findDrainObjections(config, [lb1, lb2], targets('web1'))).toEqual([
       'at lb2 http would keep weight 0 of 1, and its quorum is 1',
     ]);
   });
 
   it('is nothing that a drain has done already', () => {
-    const hashed = { ...config, services: config.services.map((one) => ({ ...one, scheduler: 'dh' as const })) };
+    const hashed = {
+      ...config,
+      services: config.services.map((service) => ({ ...service, scheduler: 'dh' as const })),
+    };
     const drained = { realserver: 'web1', service: null, weight: 0, owner: 'x', reason: null, since: 1, until: null };
-    const again = drainState('lb2', { http: { web1: { weight: 0 }, web2: {} } }, { overrides: [drained] });
-    expect(objectionsAt(hashed, [again], subjects('web1'))).toEqual([]);
-    expect(objectionsAt(hashed, [lb1, again], subjects('web1'))).toEqual([
+    const again = buildDrainState('lb2', { http: { web1: { weight: 0 }, web2: {} } }, { overrides: [drained] });
+    expect(findDrainObjections(hashed, [again], targets('web1'))).toEqual([]);
+    expect(findDrainObjections(hashed, [lb1, again], targets('web1'))).toEqual([
       expect.stringMatching(/^at lb1 http is scheduled by dh/),
     ]);
   });
@@ -111,22 +116,22 @@ describe('what speaks against it', () => {
 
 describe('what is cautioned of', () => {
   it('is a kernel that sends reused source ports to a drained realserver', () => {
-    expect(cautionsOf(config, subjects('web1'))).toEqual([]);
+    expect(findDrainWarnings(config, targets('web1'))).toEqual([]);
     const sysctl = { ...config.ipvs.sysctl, conn_reuse_mode: '0' };
     const careless = { ...config, ipvs: { ...config.ipvs, sysctl } };
-    expect(cautionsOf(careless, subjects('web1'))).toEqual([
+    expect(findDrainWarnings(careless, targets('web1'))).toEqual([
       expect.stringMatching(/conn_reuse_mode is 0 .*clients of http /),
     ]);
     const kernelsOwn = { ...config.ipvs, sysctl: { ...sysctl, conn_reuse_mode: '1' } };
-    expect(cautionsOf({ ...config, ipvs: kernelsOwn }, subjects('web1'))).toEqual([]);
+    expect(findDrainWarnings({ ...config, ipvs: kernelsOwn }, targets('web1'))).toEqual([]);
   });
 });
 
 it('waits as long as the services say, and for persistent clients where they say so', () => {
-  expect([timeoutOf(config, subjects('web1')), timeoutOf(config, subjects('web1', 'web2'))]).toEqual([
+  expect([getDrainTimeout(config, targets('web1')), getDrainTimeout(config, targets('web1', 'web2'))]).toEqual([
     120_000, 180_000,
   ]);
-  expect([...persistentIn(config)]).toEqual(['http']);
+  expect([...findPersistentServices(config)]).toEqual(['http']);
 });
 
 describe('what the agents are told', () => {
@@ -145,59 +150,61 @@ describe('what the agents are told', () => {
   const NOTHING = { reason: null, forMs: null };
 
   it('is one order for all that are alike', () => {
-    expect(ordersFor([state(), state()], subjects('web1', 'web2'), { reason: 'kernel', forMs: 7_200_000 })).toEqual([
-      { realservers: ['web1', 'web2'], services: null, reason: 'kernel', until: at + 7_200_000 },
-    ]);
+    expect(
+      buildDrainBodies([state(), state()], targets('web1', 'web2'), { reason: 'kernel', forMs: 7_200_000 }),
+    ).toEqual([{ realservers: ['web1', 'web2'], services: null, reason: 'kernel', until: at + 7_200_000 }]);
   });
 
   it('names the services of each where some were named', () => {
-    const some = subjectsOf(config, { names: ['front'], services: ['http', 'https'] });
-    expect(ordersFor([state()], some, NOTHING).map(({ realservers, services }) => [realservers, services])).toEqual([
+    const some = resolveDrainTargets(config, { names: ['front'], services: ['http', 'https'] });
+    expect(
+      buildDrainBodies([state()], some, NOTHING).map(({ realservers, services }) => [realservers, services]),
+    ).toEqual([
       [['web1'], ['http']],
       [['web2'], ['http', 'https']],
     ]);
   });
 
   it('is nothing where it is drained everywhere and nothing new is said', () => {
-    expect(ordersFor([state(known()), state(known())], subjects('web1'), NOTHING)).toEqual([]);
-    expect(ordersFor([state(known()), state(known())], subjects('web1'), { reason: 'x', forMs: null })).toMatchObject([
-      { reason: 'x', until: at + 99 },
-    ]);
+    expect(buildDrainBodies([state(known()), state(known())], targets('web1'), NOTHING)).toEqual([]);
+    expect(
+      buildDrainBodies([state(known()), state(known())], targets('web1'), { reason: 'x', forMs: null }),
+    ).toMatchObject([{ reason: 'x', until: at + 99 }]);
   });
 
   it('keeps reason and end where one director does not know of it', () => {
-    const [first] = ordersFor(
+    const [first] = buildDrainBodies(
       [state(known({ since: at - 9, reason: 'old' })), state(known()), state()],
-      subjects('web1'),
+      targets('web1'),
       NOTHING,
     );
     expect(first).toMatchObject({ reason: 'disk', until: at + 99 });
   });
 
   it('is said of all services though one of them is drained already', () => {
-    expect(ordersFor([state(known({ service: 'http' }))], subjects('web1'), NOTHING)).toHaveLength(1);
+    expect(buildDrainBodies([state(known({ service: 'http' }))], targets('web1'), NOTHING)).toHaveLength(1);
   });
 });
 
 describe('an undrain', () => {
-  const taken = (overrides: readonly (readonly [string, string | null])[], found: readonly Subject[]) => {
+  const classify = (overrides: readonly (readonly [string, string | null])[], found: readonly DrainTarget[]) => {
     const common = { weight: 0, owner: 'bob', reason: null, since: 1, until: null };
     const state = agentState({
       overrides: overrides.map(([realserver, service]) => ({ realserver, service, ...common })),
     });
-    const { drained, idle, whole } = undrainable([agentState(), state], found);
+    const { drained, idle, whole } = classifyUndrainTargets([agentState(), state], found);
     return [drained, idle, whole].map((list) => list.map(({ realserver }) => realserver));
   };
-  const inHttp = () => subjectsOf(config, { names: ['front'], services: ['http'] });
+  const inHttp = () => resolveDrainTargets(config, { names: ['front'], services: ['http'] });
 
   it('takes back whatever is said of a realserver, at one director or at all', () => {
-    expect(taken([['web1', null]], subjects('front'))).toEqual([['web1'], ['web2'], []]);
-    expect(taken([['web2', 'https']], subjects('front'))).toEqual([['web2'], ['web1'], []]);
+    expect(classify([['web1', null]], targets('front'))).toEqual([['web1'], ['web2'], []]);
+    expect(classify([['web2', 'https']], targets('front'))).toEqual([['web2'], ['web1'], []]);
   });
 
   it('takes back for one service what was said of it, and not what was said of all', () => {
     expect(
-      taken(
+      classify(
         [
           ['web1', 'http'],
           ['web2', 'https'],
@@ -205,6 +212,6 @@ describe('an undrain', () => {
         inHttp(),
       ),
     ).toEqual([['web1'], ['web2'], []]);
-    expect(taken([['web1', null]], inHttp())).toEqual([[], ['web2'], ['web1']]);
+    expect(classify([['web1', null]], inHttp())).toEqual([[], ['web2'], ['web1']]);
   });
 });

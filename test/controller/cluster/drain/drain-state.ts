@@ -5,7 +5,7 @@ import { agentState } from '../../host/facts/agent-state-fixture.ts';
 export type Table = Readonly<Record<string, Readonly<Record<string, Partial<DestinationState>>>>>;
 
 /** @param table - services, and their realservers, each of weight 1 and idle but for what is said */
-export function drainState(director: string, table: Table, change: Partial<AgentState> = {}): AgentState {
+export function buildDrainState(director: string, table: Table, change: Partial<AgentState> = {}): AgentState {
   const services = Object.entries(table).map(([name, realservers]): ServiceState => {
     const listener = { protocol: 'tcp' as const, address: '10.77.1.100', port: 80, mark: null };
     const destinations = Object.entries(realservers).map(([one, more]): DestinationState => {

@@ -2,12 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import type { DirectorAgent } from '../../../../src/controller/cluster/director-agent.ts';
 import { type DrainOptions, drain } from '../../../../src/controller/cluster/drain/drain.ts';
-import type { DrainOrder, Subject } from '../../../../src/controller/cluster/drain/drain-plan.ts';
-import { leftText } from '../../../../src/controller/cluster/drain/progress.ts';
+import type { DrainBody, DrainTarget } from '../../../../src/controller/cluster/drain/drain-plan.ts';
+import { formatRemaining } from '../../../../src/controller/cluster/drain/progress.ts';
 import { undrain } from '../../../../src/controller/cluster/drain/undrain.ts';
 import { HostError } from '../../../../src/controller/cluster/failure.ts';
 import type { AgentState, DestinationState, OverrideState } from '../../../../src/model/status/agent-state.ts';
-import { drainState } from './drain-state.ts';
+import { buildDrainState } from './drain-state.ts';
 
 /** Keeps overrides, and weights by them, as an agent does. */
 class FakeAgent implements DirectorAgent {
@@ -16,10 +16,10 @@ class FakeAgent implements DirectorAgent {
   /** Of web1 and web2 in service http. */
   counts: Record<string, Partial<DestinationState>> = { web1: {}, web2: {} };
   /** Thrown by the next questions. */
-  trouble: Error[] = [];
+  errors: Error[] = [];
   onPost: (path: string) => void = () => {};
   /** Others answer meanwhile. */
-  lateness = 0;
+  delayTicks = 0;
   more: Partial<AgentState> = {};
   readonly posts: string[] = [];
 
@@ -28,23 +28,23 @@ class FakeAgent implements DirectorAgent {
   }
 
   async state() {
-    for (let late = 0; late < this.lateness; late++) await undefined;
-    const error = this.trouble.shift();
+    for (let late = 0; late < this.delayTicks; late++) await undefined;
+    const error = this.errors.shift();
     if (error !== undefined) throw error;
     const drained = (name: string) => this.overrides.some(({ realserver }) => realserver === name);
     const table = Object.entries(this.counts).map(([name, one]) => [name, { weight: drained(name) ? 0 : 1, ...one }]);
-    return drainState(this.name, { http: Object.fromEntries(table) }, { overrides: this.overrides, ...this.more });
+    return buildDrainState(this.name, { http: Object.fromEntries(table) }, { overrides: this.overrides, ...this.more });
   }
 
   async post(path: string, body: object): Promise<void> {
     this.posts.push(path);
     this.onPost(path);
-    const { realservers, ...rest } = body as DrainOrder & { owner: string };
+    const { realservers, ...rest } = body as DrainBody & { owner: string };
     this.overrides = this.overrides.filter(({ realserver }) => !realservers.includes(realserver));
     if (path === '/v1/undrain') return;
     const { owner, reason, until } = rest;
-    const said = { service: null, weight: 0, owner, reason, since: 1, until };
-    this.overrides.push(...realservers.map((realserver) => ({ realserver, ...said })));
+    const fields = { service: null, weight: 0, owner, reason, since: 1, until };
+    this.overrides.push(...realservers.map((realserver) => ({ realserver, ...fields })));
   }
 
   async established(): Promise<never> {
@@ -52,10 +52,10 @@ class FakeAgent implements DirectorAgent {
   }
 }
 
-const WEB1: Subject = { realserver: 'web1', services: ['http'], isWhole: true };
-const WEB2: Subject = { ...WEB1, realserver: 'web2' };
-const order = (...realservers: string[]): DrainOrder => ({ realservers, services: null, reason: 'disk', until: null });
-const silence = (name: string) => new HostError(name, 'the agent gives no state: it is not running');
+const WEB1: DrainTarget = { realserver: 'web1', services: ['http'], isWhole: true };
+const WEB2: DrainTarget = { ...WEB1, realserver: 'web2' };
+const order = (...realservers: string[]): DrainBody => ({ realservers, services: null, reason: 'disk', until: null });
+const agentDown = (name: string) => new HostError(name, 'the agent gives no state: it is not running');
 const lost = (name: string) => Object.assign(new Error(`${name}: the connection broke`), { code: 4 });
 
 function cluster() {
@@ -91,7 +91,7 @@ describe('a drain that is not waited for', () => {
   it('is told to all, and tells what is left', async () => {
     const { lb1, lb2, run } = cluster();
     lb1.counts = { web1: { active: 2, inactive: 1 } };
-    lb1.lateness = 9;
+    lb1.delayTicks = 9;
     const { realservers, failures } = await run({ waitMs: null });
     expect([lb1, lb2].map(({ overrides }) => overrides[0])).toEqual(
       Array(2).fill(expect.objectContaining({ realserver: 'web1', owner: 'ann@ops', reason: 'disk', weight: 0 })),
@@ -120,7 +120,7 @@ describe('a drain that is not waited for', () => {
   it('names a director whose kernel keeps the weight', async () => {
     const { lb1, run } = cluster();
     lb1.counts = { web1: { weight: 1 } };
-    const ipvs = { ...drainState('lb1', { http: { web1: {} } }).ipvs, error: 'ip_vs is not there' };
+    const ipvs = { ...buildDrainState('lb1', { http: { web1: {} } }).ipvs, error: 'ip_vs is not there' };
     lb1.more = { ipvs };
     const { failures } = await run({ waitMs: null });
     expect(failures).toMatchObject([
@@ -203,7 +203,7 @@ describe('a drain that is waited for', () => {
 
   it('goes on while an agent restarts, and does not take its silence for emptiness', async () => {
     const { lb1, run, said } = cluster();
-    lb1.trouble = Array.from({ length: 4 }, () => silence('lb1'));
+    lb1.errors = Array.from({ length: 4 }, () => agentDown('lb1'));
     const { realservers, failures } = await run();
     expect({ realservers, failures }).toMatchObject({ realservers: [{ outcome: 'empty', seconds: 4 }], failures: [] });
     expect(said[0]).toBe('web1: nothing at lb2; lb1 does not answer just now');
@@ -211,7 +211,7 @@ describe('a drain that is waited for', () => {
 
   it('goes on without an agent that stays silent, and says so', async () => {
     const { lb1, run } = cluster();
-    lb1.trouble = Array.from({ length: 100 }, () => silence('lb1'));
+    lb1.errors = Array.from({ length: 100 }, () => agentDown('lb1'));
     const { realservers, failures } = await run();
     expect(realservers).toMatchObject([{ outcome: 'empty', seconds: 30 }]);
     expect(failures).toMatchObject([{ host: 'lb1', kind: 'failed', knows: true }]);
@@ -221,7 +221,7 @@ describe('a drain that is waited for', () => {
     const { lb1, lb2, run, at } = cluster();
     lb2.counts = { web1: { active: 1 } };
     at(2, () => {
-      lb1.trouble = [lost('lb1')];
+      lb1.errors = [lost('lb1')];
     });
     at(8, () => {
       lb2.counts = { web1: {} };
@@ -237,7 +237,7 @@ describe('a drain that is waited for', () => {
     let stopped = false;
     at(2, () => {
       stopped = true;
-      for (const agent of [lb1, lb2]) agent.trouble = [lost(agent.name)];
+      for (const agent of [lb1, lb2]) agent.errors = [lost(agent.name)];
     });
     expect((await run({ stopping: () => stopped })).realservers).toMatchObject([{ outcome: 'interrupted' }]);
   });
@@ -246,7 +246,7 @@ describe('a drain that is waited for', () => {
     const { lb1, run, at } = cluster();
     lb1.counts = { web1: { weight: 1 } };
     at(6, () => {
-      lb1.trouble = [lost('lb1')];
+      lb1.errors = [lost('lb1')];
     });
     const { failures } = await run();
     expect(failures).toMatchObject([
@@ -258,7 +258,7 @@ describe('a drain that is waited for', () => {
     const { lb1, lb2, run, at } = cluster();
     lb1.counts = { web1: { active: 1 } };
     at(2, () => {
-      for (const agent of [lb1, lb2]) agent.trouble = [lost(agent.name)];
+      for (const agent of [lb1, lb2]) agent.errors = [lost(agent.name)];
     });
     const { realservers, failures } = await run();
     expect(realservers).toMatchObject([{ outcome: 'unknown' }]);
@@ -298,7 +298,7 @@ describe('an undrain', () => {
 
 it('counts in words', () => {
   const left = { director: 'lb1', active: 1, inactive: 2, persistent: 3 };
-  expect(leftText([left, { ...left, director: 'lb2', active: 0, inactive: 0, persistent: 0 }])).toBe(
+  expect(formatRemaining([left, { ...left, director: 'lb2', active: 0, inactive: 0, persistent: 0 }])).toBe(
     '1 active, 2 inactive, 3 persistent at lb1; nothing at lb2',
   );
 });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { formerSubjects } from '../../../../src/controller/cluster/drain/former-realservers.ts';
+import { findFormerRealservers } from '../../../../src/controller/cluster/drain/former-realservers.ts';
 import { agentState } from '../../host/facts/agent-state-fixture.ts';
 
 const drained = (realserver: string) => {
@@ -9,10 +9,10 @@ const drained = (realserver: string) => {
 it('finds who left the topology by what some director still knows of it', () => {
   const states = [agentState(), agentState({ overrides: [drained('old1')] })];
   const names = ['old1', 'never'];
-  expect(formerSubjects(states, { names, services: null })).toEqual([
+  expect(findFormerRealservers(states, { names, services: null })).toEqual([
     { realserver: 'old1', services: [], isWhole: true },
   ]);
-  expect(formerSubjects(states, { names, services: ['http'] })).toEqual([
+  expect(findFormerRealservers(states, { names, services: ['http'] })).toEqual([
     { realserver: 'old1', services: ['http'], isWhole: false },
   ]);
 });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import {
+  FailoverRefusedError,
   type FailoverRequest,
   planFailover,
-  Unmovable,
 } from '../../../../src/controller/cluster/failover/failover-plan.ts';
 import type { AgentState, InstanceState } from '../../../../src/model/status/agent-state.ts';
 import type { DirectorView } from '../../../../src/model/status/status-tables.ts';
@@ -42,8 +42,8 @@ function view(director: string, roles: Roles, priority: number, more: Partial<Ag
   return { director, state, silence: null };
 }
 
-const views = (one: Roles = AT_LB1, two: Roles = {}, three: Roles = {}): DirectorView[] => [
-  view('lb1', one, 110),
+const views = (item: Roles = AT_LB1, two: Roles = {}, three: Roles = {}): DirectorView[] => [
+  view('lb1', item, 110),
   view('lb2', two, 100),
   view('lb3', three, 90),
 ];
@@ -52,11 +52,11 @@ const plan = (request: Partial<FailoverRequest>, found = views()) =>
 const moves = (request: Partial<FailoverRequest>, found?: DirectorView[]): string[] =>
   plan(request, found).moves.map(({ instances, from, to }) => `${instances.join('+')} ${from}→${to}`);
 
-function whyNot(request: Partial<FailoverRequest>, found?: DirectorView[]): [string, readonly string[], boolean] {
+function getRefusal(request: Partial<FailoverRequest>, found?: DirectorView[]): [string, readonly string[], boolean] {
   try {
     plan(request, found);
   } catch (error) {
-    if (error instanceof Unmovable) return [error.message, error.hints, error.isUsage];
+    if (error instanceof FailoverRefusedError) return [error.message, error.hints, error.isUsage];
     throw error;
   }
   throw new Error('it was planned');
@@ -73,7 +73,7 @@ describe('what moves', () => {
   it('passes over a BACKUP that cannot take it, unless it is named', () => {
     const found = views(AT_LB1, { public: { state: 'FAULT', cause: 'interface eth1 is down' } });
     expect(moves({ instance: 'public' }, found)).toEqual(['public lb1→lb3']);
-    expect(whyNot({ instance: 'public', to: 'lb2' }, found)[0]).toBe(
+    expect(getRefusal({ instance: 'public', to: 'lb2' }, found)[0]).toBe(
       'lb2 cannot take public: it is FAULT (interface eth1 is down)',
     );
   });
@@ -140,22 +140,22 @@ describe('what cannot be done', () => {
     ['a director that still runs keepalived', { instance: 'public', to: 'lb2' }, [...views().slice(0, 2), { director: 'lb3', state: null, silence: null, foreign: { program: 'keepalived' as const, addresses: [] } }], 'lb3 still runs keepalived, which takes no orders', false],
     ['an agent that is silent', { instance: 'public', to: 'lb2' }, [...views().slice(0, 2), { director: 'lb3', state: null, silence: 'the agent gives no state' }], 'lb3 must be asked, too, and does not answer: the agent gives no state', false],
   ])('%s', (_what, request, found, message, isUsage) => {
-    const [said, , usage] = whyNot(request, found);
-    expect([said, usage]).toEqual([message, isUsage]);
+    const [actual, , usage] = getRefusal(request, found);
+    expect([actual, usage]).toEqual([message, isUsage]);
   }); // biome-ignore format: a table
 
   it('says how a hold is ended, and nothing of what an agent holds itself', () => {
     const hold = { instance: null, reason: 'kernel update', until: null, since: 0 };
     const held = (owner: string) =>
       lb2({ holds: [{ ...hold, owner }] }, { public: { waitingFor: 'the end of a hold by ann (kernel update)' } });
-    expect(whyNot({ instance: 'public', to: 'lb2' }, held('ann'))[1]).toEqual([
+    expect(getRefusal({ instance: 'public', to: 'lb2' }, held('ann'))[1]).toEqual([
       'on lb2: lvs-agent ctl release ends the hold of ann',
     ]);
-    expect(whyNot({ instance: 'public', to: 'lb2' }, held('lvs-agent'))[1]).toEqual([]);
+    expect(getRefusal({ instance: 'public', to: 'lb2' }, held('lvs-agent'))[1]).toEqual([]);
   });
 
   it('is told with what to do instead', () => {
-    expect(whyNot({ instance: 'x' })[1]).toEqual(['the topology has public, second, outside, inside']);
-    expect(whyNot({ to: 'lb9' })[1]).toEqual(['the topology has lb1, lb2, lb3']);
+    expect(getRefusal({ instance: 'x' })[1]).toEqual(['the topology has public, second, outside, inside']);
+    expect(getRefusal({ to: 'lb9' })[1]).toEqual(['the topology has lb1, lb2, lb3']);
   });
 });

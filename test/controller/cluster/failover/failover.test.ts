@@ -6,9 +6,9 @@ import {
   type HandOverResult,
   handOver,
 } from '../../../../src/controller/cluster/failover/failover.ts';
-import type { Move } from '../../../../src/controller/cluster/failover/failover-plan.ts';
+import type { FailoverMove } from '../../../../src/controller/cluster/failover/failover-plan.ts';
 import { HostError } from '../../../../src/controller/cluster/failure.ts';
-import type { Established } from '../../../../src/controller/host/facts/established-connections.ts';
+import type { EstablishedConnections } from '../../../../src/controller/host/facts/established-connections.ts';
 import type { Address } from '../../../../src/model/address.ts';
 import type { InstanceState } from '../../../../src/model/status/agent-state.ts';
 import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
@@ -37,14 +37,14 @@ class FakeAgent implements DirectorAgent {
     this.onPost(path);
   }
 
-  async established(): Promise<Established> {
+  async established(): Promise<EstablishedConnections> {
     const [now = {}, ...later] = this.connections;
     if (later.length > 0) this.connections = later;
     return { connections: new Map(Object.entries(now)), isWhole: !('cut off' in now) };
   }
 }
 
-const DR: Move = {
+const DR: FailoverMove = {
   instances: ['public'],
   from: 'lb1',
   to: 'lb2',
@@ -52,7 +52,12 @@ const DR: Move = {
   relayed: [{ address: '10.77.1.100' as Address, port: 80 }],
   translated: [],
 };
-const NAT: Move = { ...DR, others: [], relayed: [], translated: [{ address: '10.77.1.102' as Address, port: 80 }] };
+const NAT: FailoverMove = {
+  ...DR,
+  others: [],
+  relayed: [],
+  translated: [{ address: '10.77.1.102' as Address, port: 80 }],
+};
 
 function cluster() {
   const log: string[] = [];
@@ -74,7 +79,7 @@ function cluster() {
     lb1.instance = { state: 'BACKUP' };
     lb2.instance = { state: 'MASTER' };
   };
-  const run = (move: Move, more: Partial<HandOverOptions> = {}): Promise<HandOverResult> =>
+  const run = (move: FailoverMove, more: Partial<HandOverOptions> = {}): Promise<HandOverResult> =>
     handOver({
       move,
       directors: new Map([lb1, lb2, lb3].map((agent) => [agent.name, agent])),

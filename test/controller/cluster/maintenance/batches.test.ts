@@ -1,9 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { drainsOf, markedDrains, markedReason } from '../../../../src/controller/cluster/drain/ownership.ts';
-import { batchSize, parseSerial } from '../../../../src/controller/cluster/maintenance/batch-size.ts';
-import { foresee, hostsToMaintain } from '../../../../src/controller/cluster/maintenance/batches.ts';
-import { topology } from '../../host/desired/example-topologies.ts';
-import { drainState } from '../drain/drain-state.ts';
+import {
+  findMaintenanceDrains,
+  formatMaintenanceReason,
+  getDrainOwnership,
+} from '../../../../src/controller/cluster/drain/ownership.ts';
+import { getBatchSize, parseSerial } from '../../../../src/controller/cluster/maintenance/batch-size.ts';
+import { previewBatches, selectMaintenanceHosts } from '../../../../src/controller/cluster/maintenance/batches.ts';
+import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
+import { buildDrainState } from '../drain/drain-state.ts';
 
 describe('--serial', () => {
   it.each([
@@ -13,15 +17,15 @@ describe('--serial', () => {
     ['5%', [1, 1, 1]],
   ])('%s of ten hosts', (written, sizes) => {
     const parsed = parseSerial(written) ?? [];
-    expect([0, 1, 2].map((index) => batchSize(parsed, index, 10))).toEqual(sizes);
+    expect([0, 1, 2].map((index) => getBatchSize(parsed, index, 10))).toEqual(sizes);
   });
 
   it.each(['', '0', '-1', '101%', '1,,2', 'one'])('refuses %j', (written) => expect(parseSerial(written)).toBeNull());
 });
 
 describe('hosts', () => {
-  const config = topology('dr');
-  const names = (...patterns: string[]) => hostsToMaintain(config, patterns, null).map(({ name }) => name);
+  const config = loadExampleTopology('dr');
+  const names = (...patterns: string[]) => selectMaintenanceHosts(config, patterns, null).map(({ name }) => name);
 
   it('are found by patterns, directors last', () => {
     expect([names('lb1', 'web*'), names('all', '!lb2'), names('directors')]).toEqual([
@@ -33,9 +37,9 @@ describe('hosts', () => {
   });
 
   it('go out in batches that leave every service its quorum', () => {
-    const states = ['lb1', 'lb2'].map((director) => drainState(director, { http: { web1: {}, web2: {} } }));
-    const all = hostsToMaintain(config, ['all'], null);
-    expect(foresee(config, states, all, [{ count: 9 }])).toEqual({
+    const states = ['lb1', 'lb2'].map((director) => buildDrainState(director, { http: { web1: {}, web2: {} } }));
+    const all = selectMaintenanceHosts(config, ['all'], null);
+    expect(previewBatches(config, states, all, [{ count: 9 }])).toEqual({
       batches: [['web1'], ['web2'], ['lb1'], ['lb2']],
       objections: [],
     });
@@ -44,15 +48,15 @@ describe('hosts', () => {
 
 describe('the mark of a maintenance', () => {
   it('tells its drains from those of others', () => {
-    const said = { realserver: 'web1', service: null, weight: 0, owner: 'ann@ops', since: 1, until: null };
-    const reason = markedReason(`apt-get -y upgrade ${'x'.repeat(300)}\nreboot`);
+    const fields = { realserver: 'web1', service: null, weight: 0, owner: 'ann@ops', since: 1, until: null };
+    const reason = formatMaintenanceReason(`apt-get -y upgrade ${'x'.repeat(300)}\nreboot`);
     expect(reason).toHaveLength(200);
-    const other = { ...said, service: 'http', reason: 'disk' };
+    const other = { ...fields, service: 'http', reason: 'disk' };
     const states = [
-      drainState('lb1', {}, { overrides: [{ ...said, reason }] }),
-      drainState('lb2', {}, { overrides: [other] }),
+      buildDrainState('lb1', {}, { overrides: [{ ...fields, reason }] }),
+      buildDrainState('lb2', {}, { overrides: [other] }),
     ];
-    expect(drainsOf(states, 'web1')).toEqual({ ours: null, others: [other] });
-    expect(markedDrains(states).map(({ realserver }) => realserver)).toEqual(['web1']);
+    expect(getDrainOwnership(states, 'web1')).toEqual({ ours: null, others: [other] });
+    expect(findMaintenanceDrains(states).map(({ realserver }) => realserver)).toEqual(['web1']);
   });
 });

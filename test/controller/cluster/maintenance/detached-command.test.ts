@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import {
-  FINISHED,
-  FORGET,
-  judge,
-  LOOK,
-  parseLook,
-  START,
+  CLEAN_UP_SCRIPT,
+  classifyCommandStatus,
+  IS_FINISHED_SCRIPT,
+  POLL_SCRIPT,
+  parseCommandStatus,
+  START_SCRIPT,
 } from '../../../../src/controller/cluster/maintenance/detached-command.ts';
 
 const top = mkdtempSync(join(tmpdir(), 'lvsctl-work-'));
@@ -21,13 +21,13 @@ function scripts(name: string) {
   const now = String(Math.floor(Date.now() / 1000));
   const run = (script: string, ...args: string[]): string =>
     execFileSync('/bin/sh', ['-c', script, 'sh', folder, ...args], { encoding: 'utf8' });
-  const look = (seen = 0) => parseLook(run(LOOK, String(seen)));
+  const look = (seen = 0) => parseCommandStatus(run(POLL_SCRIPT, String(seen)));
   return {
     folder,
     look,
-    start: (command: string) => run(START, command, now).trim(),
-    finished: (command: string, later = 0) => run(FINISHED, command, String(Number(now) + later)).trim(),
-    forget: () => run(FORGET),
+    start: (command: string) => run(START_SCRIPT, command, now).trim(),
+    finished: (command: string, later = 0) => run(IS_FINISHED_SCRIPT, command, String(Number(now) + later)).trim(),
+    forget: () => run(CLEAN_UP_SCRIPT),
     ended: () => vi.waitUntil(() => look()?.isRunning === false, { timeout: 20_000 }),
   };
 }
@@ -76,10 +76,10 @@ describe('what is seen of it', () => {
     ['it was killed', {}, { kind: 'broken-off', hasRebooted: false }],
     ['the power went in its middle', { bootId: 'b' }, { kind: 'broken-off', hasRebooted: true }],
   ])('%s', (_title, change, judgement) => {
-    expect(judge({ ...seen, ...change }, 'a')).toEqual(judgement);
+    expect(classifyCommandStatus({ ...seen, ...change }, 'a')).toEqual(judgement);
   });
 
   it('is nothing when something else answers', () => {
-    expect(parseLook('Welcome!\n')).toBeNull();
+    expect(parseCommandStatus('Welcome!\n')).toBeNull();
   });
 });

@@ -1,52 +1,52 @@
 /** Two directors that keep drains and judge realservers, in memory, with a clock that runs while somebody waits. */
 import type { DirectorAgent } from '../../../../src/controller/cluster/director-agent.ts';
-import type { Time } from '../../../../src/controller/cluster/failover/failover.ts';
-import { hostsToMaintain } from '../../../../src/controller/cluster/maintenance/batches.ts';
-import type { Work, WorkEnd } from '../../../../src/controller/cluster/maintenance/command-work.ts';
-import type { Crew } from '../../../../src/controller/cluster/maintenance/director-connections.ts';
-import { type Maintenance, maintain } from '../../../../src/controller/cluster/maintenance/maintain.ts';
+import type { PollClock } from '../../../../src/controller/cluster/failover/failover.ts';
+import { selectMaintenanceHosts } from '../../../../src/controller/cluster/maintenance/batches.ts';
+import type { MaintenanceWork, WorkResult } from '../../../../src/controller/cluster/maintenance/command-work.ts';
+import type { DirectorConnections } from '../../../../src/controller/cluster/maintenance/director-connections.ts';
+import { type MaintenanceOptions, maintain } from '../../../../src/controller/cluster/maintenance/maintain.ts';
 import type { AgentState, OverrideState } from '../../../../src/model/status/agent-state.ts';
-import { topology } from '../../host/desired/example-topologies.ts';
+import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
-import { drainState } from '../drain/drain-state.ts';
+import { buildDrainState } from '../drain/drain-state.ts';
 
-const CONFIG = topology('dr');
+const CONFIG = loadExampleTopology('dr');
 const REALSERVERS = ['web1', 'web2'];
 const START = 1_800_000_000_000;
 
-type Order = Pick<OverrideState, 'owner' | 'reason' | 'until'> & {
+type DrainRequestBody = Pick<OverrideState, 'owner' | 'reason' | 'until'> & {
   readonly realservers: readonly string[];
   readonly services: readonly string[] | null;
 };
 
-export class ModelCluster {
+export class FakeMaintenanceCluster {
   nowMs = 0;
   readonly log: string[] = [];
   overrides: OverrideState[] = [];
   /** Entries of the connection table, by realserver. */
   readonly connections = new Map<string, number>();
   /** Whose checks fail, and why. */
-  readonly sick = new Map<string, string>();
-  readonly silent = new Set<string>();
+  readonly unhealthy = new Map<string, string>();
+  readonly unresponsive = new Set<string>();
   master = 'lb1';
   /** What becomes of the work; done unless a test says otherwise. */
-  readonly ends = new Map<string, WorkEnd>();
+  readonly ends = new Map<string, WorkResult>();
   readonly finished = new Set<string>();
   onWork: (host: string) => void = () => {};
   isStopping = false;
   readonly broken = new AbortController();
 
-  readonly time: Time = {
+  readonly time: PollClock = {
     now: () => this.nowMs,
     pause: async (ms) => {
       this.nowMs += ms;
     },
   };
 
-  async maintain(names: readonly string[], more: Partial<Maintenance> = {}) {
+  async maintain(names: readonly string[], more: Partial<MaintenanceOptions> = {}) {
     return await maintain({
       config: CONFIG,
-      hosts: hostsToMaintain(CONFIG, names, null),
+      hosts: selectMaintenanceHosts(CONFIG, names, null),
       crew: this.crew,
       work: this.work,
       owner: 'ann@ops',
@@ -65,17 +65,17 @@ export class ModelCluster {
     this.overrides.push({ realserver, service, weight: 0, owner, reason, since: START, until: null });
   }
 
-  private readonly crew: Crew = {
+  private readonly crew: DirectorConnections = {
     views: async () =>
       ['lb1', 'lb2'].map((director) => ({
         director,
-        state: this.silent.has(director) ? null : this.stateOf(director),
-        silence: this.silent.has(director) ? 'no answer' : null,
+        state: this.unresponsive.has(director) ? null : this.getState(director),
+        silence: this.unresponsive.has(director) ? 'no answer' : null,
       })),
-    agents: () => new Map(['lb1', 'lb2'].map((name) => [name, this.agentOf(name)])),
+    agents: () => new Map(['lb1', 'lb2'].map((name) => [name, this.createAgent(name)])),
   };
 
-  private readonly work: Work = {
+  private readonly work: MaintenanceWork = {
     what: 'reboot',
     finished: async () => this.finished,
     perform: async (hosts) => {
@@ -92,16 +92,16 @@ export class ModelCluster {
     return [...new Set(this.overrides.map(({ realserver }) => realserver))];
   }
 
-  private stateOf(director: string): AgentState {
+  private getState(director: string): AgentState {
     const table = Object.fromEntries(
       REALSERVERS.map((name) => {
-        const isOut = this.out().includes(name) || this.sick.has(name);
+        const isOut = this.out().includes(name) || this.unhealthy.has(name);
         return [name, { weight: isOut ? 0 : 1, active: this.connections.get(name) ?? 0 }];
       }),
     );
     const state = director === this.master ? 'MASTER' : 'BACKUP';
     const checks = REALSERVERS.map((realserver) => {
-      const lastError = this.sick.get(realserver) ?? null;
+      const lastError = this.unhealthy.get(realserver) ?? null;
       const verdict = lastError === null ? ('up' as const) : ('down' as const);
       return {
         service: 'http',
@@ -113,7 +113,7 @@ export class ModelCluster {
         latencyMs: 1,
       };
     });
-    return drainState(
+    return buildDrainState(
       director,
       { http: table },
       {
@@ -125,26 +125,26 @@ export class ModelCluster {
     );
   }
 
-  private agentOf(name: string): DirectorAgent {
+  private createAgent(name: string): DirectorAgent {
     return {
       name,
-      state: async () => this.stateOf(name),
+      state: async () => this.getState(name),
       post: async (path, body) => {
         if (path === '/v1/yield') this.master = name === 'lb1' ? 'lb2' : 'lb1';
-        if (path.endsWith('drain') && name === 'lb1') this.hear(path, body as Order);
+        if (path.endsWith('drain') && name === 'lb1') this.handleDrainRequest(path, body as DrainRequestBody);
       },
       established: async () => ({ connections: new Map(), isWhole: true }),
     };
   }
 
-  private hear(path: string, { realservers, services, ...rest }: Order): void {
-    const isMeant = (one: OverrideState) =>
-      realservers.includes(one.realserver) && (services === null || services.includes(one.service ?? ''));
-    this.overrides = this.overrides.filter((one) => !isMeant(one));
+  private handleDrainRequest(path: string, { realservers, services, ...rest }: DrainRequestBody): void {
+    const matches = (item: OverrideState) =>
+      realservers.includes(item.realserver) && (services === null || services.includes(item.service ?? ''));
+    this.overrides = this.overrides.filter((override) => !matches(override));
     if (path !== '/v1/drain') return;
     const subjects = realservers.flatMap((realserver) =>
       (services ?? [null]).map((service) => ({ realserver, service })),
     );
-    this.overrides.push(...subjects.map((one) => ({ ...one, weight: 0, since: START + this.nowMs, ...rest })));
+    this.overrides.push(...subjects.map((subject) => ({ ...subject, weight: 0, since: START + this.nowMs, ...rest })));
   }
 }

@@ -1,17 +1,17 @@
 /** Rolling maintenance from the control machine's side: who is out when, what ends it, and what is left behind. */
 import { describe, expect, it } from 'vitest';
-import { HostError, hostFailure } from '../../../../src/controller/cluster/failure.ts';
-import type { WorkEnd } from '../../../../src/controller/cluster/maintenance/command-work.ts';
-import { ModelCluster } from './fake-cluster.ts';
+import { createHostFailure, HostError } from '../../../../src/controller/cluster/failure.ts';
+import type { WorkResult } from '../../../../src/controller/cluster/maintenance/command-work.ts';
+import { FakeMaintenanceCluster } from './fake-cluster.ts';
 
-const broken = (host: string): WorkEnd => ({
+const broken = (host: string): WorkResult => ({
   outcome: 'failed',
-  failure: hostFailure(host, 'the command ended with 100'),
+  failure: createHostFailure(host, 'the command ended with 100'),
 });
 
 describe('maintenance of realservers', () => {
   it('works on each alone while it is drained and empty, and gives it back', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new FakeMaintenanceCluster();
     cluster.connections.set('web1', 3);
     const { pause } = cluster.time;
     const seen: number[] = [];
@@ -38,15 +38,15 @@ describe('maintenance of realservers', () => {
   });
 
   it('never takes more out than the quorum allows, however many it may', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new FakeMaintenanceCluster();
     const end = await cluster.maintain(['web1', 'web2'], { serial: [{ percent: 100 }] });
     expect(end.stop).toBeNull();
     expect(cluster.log.slice(0, 2)).toEqual(['work on web1 while web1 is out', 'work on web2 while web2 is out']);
   });
 
   it('takes nobody out while the others are down', async () => {
-    const cluster = new ModelCluster();
-    cluster.sick.set('web2', 'connection refused');
+    const cluster = new FakeMaintenanceCluster();
+    cluster.unhealthy.set('web2', 'connection refused');
     const { stop, notBegun } = await cluster.maintain(['web1']);
     expect(stop).toMatchObject({
       kind: 'policy',
@@ -56,7 +56,7 @@ describe('maintenance of realservers', () => {
   });
 
   it('gives back who is not empty in time, and begins nothing there', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new FakeMaintenanceCluster();
     cluster.connections.set('web1', 2);
     const { stop } = await cluster.maintain(['web1', 'web2'], { timeoutMs: 30_000 });
     expect(stop).toMatchObject({
@@ -67,7 +67,7 @@ describe('maintenance of realservers', () => {
   });
 
   it('keeps whose work has failed drained, and begins nothing new beyond --max-fail', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new FakeMaintenanceCluster();
     cluster.ends.set('web1', broken('web1'));
     const strict = await cluster.maintain(['web1', 'web2']);
     expect(strict).toMatchObject({ stop: { kind: 'policy' }, notBegun: ['web2'], hosts: [{ outcome: 'failed' }] });
@@ -80,8 +80,8 @@ describe('maintenance of realservers', () => {
   });
 
   it('counts one that is not healthy afterwards as failed, and does not give it back', async () => {
-    const cluster = new ModelCluster();
-    cluster.onWork = () => cluster.sick.set('web2', 'connection refused');
+    const cluster = new FakeMaintenanceCluster();
+    cluster.onWork = () => cluster.unhealthy.set('web2', 'connection refused');
     const { hosts } = await cluster.maintain(['web2']);
     expect(hosts).toMatchObject([
       { outcome: 'unhealthy', failure: { message: expect.stringMatching(/connection refused at lb1$/) } },
@@ -90,7 +90,7 @@ describe('maintenance of realservers', () => {
   });
 
   it('waits until it has been checked again, where it was never seen down', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new FakeMaintenanceCluster();
     let workedAt = 0;
     cluster.onWork = () => {
       workedAt = cluster.nowMs;
@@ -103,7 +103,7 @@ describe('maintenance of realservers', () => {
 
 describe('an interruption', () => {
   it('gives back who is still waited for', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new FakeMaintenanceCluster();
     cluster.connections.set('web1', 2);
     const { pause } = cluster.time;
     const time = {
@@ -118,7 +118,7 @@ describe('an interruption', () => {
   });
 
   it('finishes who is worked on, and begins nobody else', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new FakeMaintenanceCluster();
     cluster.onWork = () => {
       cluster.isStopping = true;
     };
@@ -134,7 +134,7 @@ describe('an interruption', () => {
 
 describe('what others have said or left', () => {
   it('stays drained if somebody else has drained it', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new FakeMaintenanceCluster();
     cluster.drainedBy('bob@ops', 'web1', 'bad disk');
     expect((await cluster.maintain(['web1'])).stop).toBeNull();
     expect(cluster.overrides).toMatchObject([{ owner: 'bob@ops', reason: 'bad disk' }]);
@@ -142,7 +142,7 @@ describe('what others have said or left', () => {
   });
 
   it('is taken on from a run that died: first who is drained, and never twice who was done', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new FakeMaintenanceCluster();
     cluster.drainedBy('ann@ops', 'web2', 'lvsctl maintain: reboot');
     cluster.finished.add('web1');
     const end = await cluster.maintain(['web1', 'web2']);
@@ -153,7 +153,7 @@ describe('what others have said or left', () => {
 
 describe('maintenance of directors', () => {
   it('works on the BACKUP first, and hands the role over before the MASTER', async () => {
-    const cluster = new ModelCluster();
+    const cluster = new FakeMaintenanceCluster();
     const masters: string[] = [];
     cluster.onWork = (host) => masters.push(`${host} while ${cluster.master} is MASTER`);
     const end = await cluster.maintain(['lb1', 'lb2', 'web1']);
@@ -162,8 +162,8 @@ describe('maintenance of directors', () => {
   });
 
   it('needs every director', async () => {
-    const cluster = new ModelCluster();
-    cluster.silent.add('lb2');
+    const cluster = new FakeMaintenanceCluster();
+    cluster.unresponsive.add('lb2');
     const { stop } = await cluster.maintain(['web1']);
     expect(stop?.why).toBe(new HostError('lb2', 'must be asked, too, and does not answer: no answer').message);
   });

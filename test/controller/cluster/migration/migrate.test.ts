@@ -1,8 +1,8 @@
 /** A pair of keepalived changes hands, director by director, and goes back; also when lvsctl is killed at any point. */
 import { describe, expect, it, vi } from 'vitest';
 import { planHosts } from '../../../../src/controller/cluster/plan/plan.ts';
-import { unmanagedAmong, viewOf } from '../../../../src/controller/cluster/plan/snapshot.ts';
-import { topology } from '../../host/desired/example-topologies.ts';
+import { buildClusterSnapshot, findKeepalivedDirectors } from '../../../../src/controller/cluster/plan/snapshot.ts';
+import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { MigrationPair, type Name } from './migration-pair.ts';
 
 // Building a release needs what `npm run build` makes.
@@ -23,8 +23,8 @@ vi.mock(import('../../../../src/controller/cluster/failover/failover.ts'), async
 }));
 
 const RECORD = '/usr/local/lib/lvsctl/keepalived';
-const speakers = (pair: MigrationPair): string[] =>
-  (['lb1', 'lb2'] as const).map((name) => pair.speaks(name).replace('.service', ''));
+const daemons = (pair: MigrationPair): string[] =>
+  (['lb1', 'lb2'] as const).map((name) => pair.getDaemons(name).replace('.service', ''));
 const generations = (pair: MigrationPair) =>
   (['lb1', 'lb2'] as const).map((name) => pair.cluster.host(name).state?.config);
 
@@ -33,7 +33,7 @@ describe('the BACKUP', () => {
     const pair = new MigrationPair();
     expect(await pair.plan('lb2')).toMatchObject({ way: 'none', refusals: [], warnings: [] });
     expect(await pair.migrate('lb2')).toBe('done');
-    expect(speakers(pair)).toEqual(['keepalived', 'lvs-agent']);
+    expect(daemons(pair)).toEqual(['keepalived', 'lvs-agent']);
     expect(pair.owners).toEqual(['lb1']);
     const { enabled, files } = pair.cluster.host('lb2');
     expect([...enabled]).toEqual(['lvs-agent.service']);
@@ -48,7 +48,7 @@ describe('the BACKUP', () => {
     const before = new Map(pair.cluster.host('lb2').sysctls);
     await pair.migrate('lb2');
     expect(await pair.migrate('lb2', true)).toBe('done');
-    expect(speakers(pair)).toEqual(['keepalived', 'keepalived']);
+    expect(daemons(pair)).toEqual(['keepalived', 'keepalived']);
     const { enabled, files, sysctls } = pair.cluster.host('lb2');
     expect([...enabled]).toEqual([]);
     expect([...files.keys()].filter((path) => !path.startsWith('/var/lib/lvs-agent/'))).toEqual([]);
@@ -65,11 +65,11 @@ describe('the MASTER', () => {
     const plan = await pair.plan('lb1');
     expect(plan).toMatchObject({ way: 'raise', taker: 'lb2', moving: ['public'], warnings: [] });
     expect(await pair.migrate('lb1')).toBe('done');
-    expect(speakers(pair)).toEqual(['lvs-agent', 'lvs-agent']);
+    expect(daemons(pair)).toEqual(['lvs-agent', 'lvs-agent']);
     expect(pair.owners).toEqual(['lb1', 'lb2']);
     const [one, other] = generations(pair);
     expect(one).toEqual(other);
-    expect(await pair.cluster.left(pair.config)).not.toContainEqual(expect.stringMatching(/^lb/));
+    expect(await pair.cluster.pendingChanges(pair.config)).not.toContainEqual(expect.stringMatching(/^lb/));
   });
 
   it('that another keepalived follows says what it costs', async () => {
@@ -85,9 +85,9 @@ describe('the MASTER', () => {
 
   it('goes on where nobody takes over: keepalived runs again, as it did', async () => {
     const pair = new MigrationPair();
-    pair.deaf.add('lb2');
+    pair.neverTakesOver.add('lb2');
     expect(await pair.migrate('lb1')).toBe('failed');
-    expect(speakers(pair)).toEqual(['keepalived', 'keepalived']);
+    expect(daemons(pair)).toEqual(['keepalived', 'keepalived']);
     expect(pair.owner).toBe('lb1');
     expect(pair.cluster.host('lb1').enabled).toContain('keepalived.service');
   });
@@ -95,11 +95,11 @@ describe('the MASTER', () => {
   it('goes on where the agent does not take over, which has its own priority again', async () => {
     const pair = new MigrationPair();
     await pair.migrate('lb2');
-    pair.deaf.add('lb2');
+    pair.neverTakesOver.add('lb2');
     expect(await pair.migrate('lb1')).toBe('failed');
-    expect(speakers(pair)).toEqual(['keepalived', 'lvs-agent']);
+    expect(daemons(pair)).toEqual(['keepalived', 'lvs-agent']);
     expect(pair.owners).toEqual(['lb1']);
-    pair.deaf.clear();
+    pair.neverTakesOver.clear();
     expect(await pair.migrate('lb1')).toBe('done');
   });
 
@@ -139,18 +139,18 @@ describe('a run that looks at one director only', () => {
     await pair.migrate('lb2');
     const { hosts } = await pair.cluster.runs(pair.config, ['lb1']);
     const readings = hosts.map(({ target, connection, facts }) => ({ target, connection, facts }));
-    expect(unmanagedAmong(pair.config, readings)).toEqual(['lb1']);
+    expect(findKeepalivedDirectors(pair.config, readings)).toEqual(['lb1']);
     await pair.migrate('lb1');
     const later = await pair.cluster.runs(pair.config, ['lb1']);
     const seen = later.hosts.map(({ target, connection, facts }) => ({ target, connection, facts }));
-    expect(unmanagedAmong(pair.config, seen)).toEqual([]);
+    expect(findKeepalivedDirectors(pair.config, seen)).toEqual([]);
   });
 });
 
 describe('an apply to the one that is an agent', () => {
   const changed = (change: object) => {
-    const config = topology('dr');
-    return { ...config, instances: config.instances.map((one) => ({ ...one, ...change })) };
+    const config = loadExampleTopology('dr');
+    return { ...config, instances: config.instances.map((instance) => ({ ...instance, ...change })) };
   };
   const hmac = { key: { source: 'literal', value: `hex:${'5e'.repeat(32)}` }, mode: 'enforce' };
 
@@ -166,13 +166,17 @@ describe('an apply to the one that is an agent', () => {
     const read = hosts.map(({ target, connection, facts }) => ({ target, connection, facts }));
     for (const seen of [read, read.filter(({ target }) => target.wanted.host !== 'lb1')]) {
       const { digest, releases } = shared;
-      const view = viewOf(config, unmanagedAmong(config, read), seen, { digest, releases, nowSeconds: 1 });
+      const view = buildClusterSnapshot(config, findKeepalivedDirectors(config, read), seen, {
+        digest,
+        releases,
+        nowSeconds: 1,
+      });
       expect(view.shared.pins).toEqual(
         why === undefined ? [] : [{ instance: 'public', why, leftOut: [], unmanaged: ['lb1'] }],
       );
       const plan = planHosts(view.readings, view.shared).find(({ host }) => host === 'lb2');
       expect(
-        plan?.problems.filter((one) => one.includes('the keepalived of lb1 no longer understands it')),
+        plan?.problems.filter((problem) => problem.includes('the keepalived of lb1 no longer understands it')),
       ).toHaveLength(why === undefined ? 0 : 1);
     }
   });
@@ -208,7 +212,7 @@ describe('is refused:', () => {
   it('a pair whose agent runs another topology', async () => {
     const pair = new MigrationPair();
     await pair.migrate('lb2');
-    const other = new MigrationPair('lb1', { ...topology('dr'), cluster: 'other' });
+    const other = new MigrationPair('lb1', { ...loadExampleTopology('dr'), cluster: 'other' });
     Object.assign(other, { cluster: pair.cluster });
     expect((await other.plan('lb1')).refusals).toEqual([
       'lb2: its agent does not run this topology; apply it there first (lvsctl apply --limit lb2).',
@@ -217,7 +221,7 @@ describe('is refused:', () => {
 });
 
 /** More scripts than any migration sends. */
-const MOST_SCRIPTS = 20;
+const MAX_SCRIPTS = 20;
 
 /** A pair in which a migration of `director`, or back, is what comes next. */
 async function pairBefore(director: Name, back: boolean): Promise<MigrationPair> {
@@ -238,24 +242,24 @@ describe('lvsctl killed at any point', () => {
 
   it.each(CASES)('of a migration %s goes on with the next run', async (_what, director, back) => {
     let cuts = 0;
-    for (let after = 0; after < MOST_SCRIPTS; after++) {
+    for (let after = 0; after < MAX_SCRIPTS; after++) {
       const pair = await pairBefore(director, back);
       if ((await pair.migrate(director, back, after)) === 'cut') cuts += 1;
       expect([after, await pair.migrate(director, back)]).toEqual([after, 'done']);
       const speaks = back ? 'keepalived.service' : 'lvs-agent.service';
-      expect([after, pair.speaks(director), pair.owners.includes(null)]).toEqual([after, speaks, false]);
+      expect([after, pair.getDaemons(director), pair.owners.includes(null)]).toEqual([after, speaks, false]);
       expect([after, pair.isRaised('lb1'), pair.isRaised('lb2')]).toEqual([after, false, false]);
     }
     expect(cuts).toBeGreaterThan(2);
   });
 
   it.each(CASES)('of a migration %s may turn round instead', async (_what, director, back) => {
-    for (let after = 0; after < MOST_SCRIPTS; after++) {
+    for (let after = 0; after < MAX_SCRIPTS; after++) {
       const pair = await pairBefore(director, back);
       await pair.migrate(director, back, after);
       expect([after, await pair.migrate(director, !back)]).toEqual([after, 'done']);
       const speaks = back ? 'lvs-agent.service' : 'keepalived.service';
-      expect([after, pair.speaks(director), pair.owners.includes(null)]).toEqual([after, speaks, false]);
+      expect([after, pair.getDaemons(director), pair.owners.includes(null)]).toEqual([after, speaks, false]);
       expect([after, pair.isRaised('lb1'), pair.isRaised('lb2')]).toEqual([after, false, false]);
     }
   });

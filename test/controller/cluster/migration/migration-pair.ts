@@ -3,36 +3,36 @@
  * VIP of dr.yaml. Where the addresses were is written down at every change.
  */
 
-import type { Ended } from '../../../../src/controller/cluster/apply/apply.ts';
+import type { RunOutcome } from '../../../../src/controller/cluster/apply/apply.ts';
 import type { HostRun } from '../../../../src/controller/cluster/apply/run.ts';
-import { sideOf } from '../../../../src/controller/cluster/migration/director-state.ts';
+import { getMigrationState } from '../../../../src/controller/cluster/migration/director-state.ts';
 import { migrate } from '../../../../src/controller/cluster/migration/migrate.ts';
-import { type Migration, planMigration } from '../../../../src/controller/cluster/migration/plan.ts';
-import { raisedFor } from '../../../../src/controller/cluster/migration/raise-priority.ts';
-import { unmanagedAmong, viewOf } from '../../../../src/controller/cluster/plan/snapshot.ts';
-import { hashedText } from '../../../../src/controller/host/desired/agent-config.ts';
-import { mixturesFor } from '../../../../src/controller/host/desired/mixed-cluster.ts';
+import { type MigrationPlan, planMigration } from '../../../../src/controller/cluster/migration/plan.ts';
+import { withRaisedPriority } from '../../../../src/controller/cluster/migration/raise-priority.ts';
+import { buildClusterSnapshot, findKeepalivedDirectors } from '../../../../src/controller/cluster/plan/snapshot.ts';
+import { serializeConfigForHash } from '../../../../src/controller/host/desired/agent-config.ts';
+import { listMixedConfigs } from '../../../../src/controller/host/desired/mixed-cluster.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
-import { topology } from '../../host/desired/example-topologies.ts';
+import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { digest } from '../../host/operations/host-facts-fixture.ts';
-import { ModelCluster } from '../simulated-cluster.ts';
+import { SimulatedCluster } from '../simulated-cluster.ts';
 
 const VIP = '10.77.1.100/32 dev eth1';
 const NAMES = ['lb1', 'lb2'] as const;
 export type Name = (typeof NAMES)[number];
 
 export class MigrationPair {
-  readonly cluster = new ModelCluster();
+  readonly cluster = new SimulatedCluster();
   readonly config: Config;
   /** Who has held the VIP, one after the other; null: nobody. */
   readonly owners: (Name | null)[] = [];
   /** Directors that do not take over, whatever happens. */
-  readonly deaf = new Set<Name>();
+  readonly neverTakesOver = new Set<Name>();
   #owner: Name | null = null;
   readonly #priority: Record<Name, number> = { lb1: 110, lb2: 100 };
   readonly #preempts: Record<Name, boolean> = { lb1: false, lb2: false };
 
-  constructor(owner: Name = 'lb1', config = topology('dr')) {
+  constructor(owner: Name = 'lb1', config = loadExampleTopology('dr')) {
     this.config = config;
     for (const name of NAMES) {
       const host = this.cluster.host(name);
@@ -51,7 +51,7 @@ export class MigrationPair {
     return this.#owner;
   }
 
-  speaks(name: Name): string {
+  getDaemons(name: Name): string {
     const { active } = this.cluster.host(name);
     const programs = ['keepalived.service', 'lvs-agent.service'].filter((unit) => active.has(unit));
     return programs.join() || 'nobody';
@@ -62,13 +62,13 @@ export class MigrationPair {
     return this.#priority[name] === 254;
   }
 
-  async plan(director: Name, back = false, partial = false): Promise<Migration> {
-    return (await this.#look(director, back, partial)).migration;
+  async plan(director: Name, back = false, partial = false): Promise<MigrationPlan> {
+    return (await this.#snapshot(director, back, partial)).migration;
   }
 
   /** @param cutAfter the connection breaks after so many scripts: lvsctl is killed */
-  async migrate(director: Name, back = false, cutAfter = Number.POSITIVE_INFINITY): Promise<Ended | 'cut'> {
-    const { migration, hosts, shared, keepalived } = await this.#look(director, back);
+  async migrate(director: Name, back = false, cutAfter = Number.POSITIVE_INFINITY): Promise<RunOutcome | 'cut'> {
+    const { migration, hosts, shared, keepalived } = await this.#snapshot(director, back);
     if (migration.done) return 'done';
     if (migration.refusals.length > 0) throw new Error(migration.refusals.join('\n'));
     let left = cutAfter;
@@ -83,27 +83,29 @@ export class MigrationPair {
     }
     const host = hosts.find(({ target }) => target.wanted.host === director)!;
     const run = { hosts, shared, absent: [], emit: () => {}, stopping: () => false };
-    const others = hosts.filter((one) => one !== host);
+    const others = hosts.filter((candidate) => candidate !== host);
     const ended = await migrate({ config: this.config, keepalived, migration, run, host, others, waitMs: 0 });
     return left <= 0 ? 'cut' : ended;
   }
 
-  async #look(director: Name, back: boolean, partial = false) {
+  async #snapshot(director: Name, back: boolean, partial = false) {
     const { hosts: all, shared: before } = await this.cluster.runs(this.config);
     const runs: HostRun[] = all.filter(({ target }) => target.wanted.director !== null);
     const read = runs.map(({ target, connection, facts }) => ({ target, connection, facts }));
-    const keepalived = unmanagedAmong(this.config, read);
+    const keepalived = findKeepalivedDirectors(this.config, read);
     const after = keepalived.filter((name) => name !== director);
     const { digest: hashOf, releases } = before;
     const nowSeconds = this.cluster.seconds;
-    const { readings, shared } = viewOf(this.config, back ? [...after, director] : after, read, {
+    const { readings, shared } = buildClusterSnapshot(this.config, back ? [...after, director] : after, read, {
       digest: hashOf,
       releases,
       nowSeconds,
     });
-    const hosts = runs.map((one, index) => ({ ...one, target: readings[index]!.target }));
-    const isOf = (config: Config, name: string, hash: string): boolean =>
-      [config, raisedFor(config, name)].some((one) => digest(hashedText(one)) === hash);
+    const hosts = runs.map((run, index) => ({ ...run, target: readings[index]!.target }));
+    const hasHash = (config: Config, name: string, hash: string): boolean =>
+      [config, withRaisedPriority(config, name)].some(
+        (candidate) => digest(serializeConfigForHash(candidate)) === hash,
+      );
     const migration = planMigration({
       config: this.config,
       director,
@@ -111,15 +113,15 @@ export class MigrationPair {
       partial,
       unread: [],
       configHash: shared.configHash,
-      sides: hosts.map(({ target, facts }) => sideOf(this.config, target.wanted.host, facts)),
-      isOnTheWay: (name, hash) => mixturesFor(this.config, name).some((one) => isOf(one, name, hash)),
+      sides: hosts.map(({ target, facts }) => getMigrationState(this.config, target.wanted.host, facts)),
+      isOnTheWay: (name, hash) => listMixedConfigs(this.config, name).some((config) => hasHash(config, name, hash)),
     });
     return { migration, hosts, shared, keepalived };
   }
 
   #unit(name: Name, verb: string, unit: string): void {
     if (unit !== 'keepalived.service' && unit !== 'lvs-agent.service') return;
-    if (this.speaks(name) === 'nobody') this.#leave(name);
+    if (this.getDaemons(name) === 'nobody') this.#leave(name);
     else if (verb === 'start') this.#join(name);
   }
 
@@ -131,16 +133,19 @@ export class MigrationPair {
   }
 
   #join(name: Name): void {
-    if (this.deaf.has(name)) return;
+    if (this.neverTakesOver.has(name)) return;
     if (this.#owner === null) this.#become(name);
     else if (this.#preempts[name] && this.#priority[name] > this.#priority[this.#owner]) this.#become(name);
   }
 
   #leave(name: Name): void {
     if (this.#owner !== name) return;
-    const other = NAMES.find((one) => one !== name && this.speaks(one) !== 'nobody' && !this.deaf.has(one));
+    const other = NAMES.find(
+      (candidate) =>
+        candidate !== name && this.getDaemons(candidate) !== 'nobody' && !this.neverTakesOver.has(candidate),
+    );
     if (other !== undefined) this.#become(other);
-    else if (this.speaks(name) === 'nobody') this.#become(null);
+    else if (this.getDaemons(name) === 'nobody') this.#become(null);
   }
 
   #become(owner: Name | null): void {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { removalsFor } from '../../../../src/controller/cluster/plan/blast-radius.ts';
+import { findRemovals } from '../../../../src/controller/cluster/plan/blast-radius.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
 import type { AgentState } from '../../../../src/model/status/agent-state.ts';
-import { topology } from '../../host/desired/example-topologies.ts';
+import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { agentState } from '../../host/facts/agent-state-fixture.ts';
 
-const CONFIG = topology('dr');
+const CONFIG = loadExampleTopology('dr');
 const [HTTP] = CONFIG.services;
 
 /** What runs where these services have been applied, each on a port of its own. */
@@ -55,8 +55,8 @@ function withServices(count: number): Config {
 
 describe('removals', () => {
   it('are none where everything stays, or only the name or the listener has changed', () => {
-    expect(removalsFor(CONFIG, [running(['http'])])).toEqual({ what: [], isLarge: false });
-    expect(removalsFor(CONFIG, [running(['old-name'])]).what).toEqual([]);
+    expect(findRemovals(CONFIG, [running(['http'])])).toEqual({ what: [], isLarge: false });
+    expect(findRemovals(CONFIG, [running(['old-name'])]).what).toEqual([]);
   });
 
   it.each([
@@ -65,7 +65,7 @@ describe('removals', () => {
     [9, 8, true],
     [30, 27, false],
   ])('of %i services that become %i are large: %s', (before, after, isLarge) => {
-    const removals = removalsFor(withServices(after), [running(many(before)), running(many(before))]);
+    const removals = findRemovals(withServices(after), [running(many(before)), running(many(before))]);
     expect(removals.what).toHaveLength(before - after);
     expect(removals.isLarge).toBe(isLarge);
   });
@@ -73,14 +73,14 @@ describe('removals', () => {
   it('are large when a service loses its last realserver, however many there are', () => {
     const config = withServices(30);
     const [first, ...others] = config.services;
-    const none = { ...first!, realservers: first!.realservers.map((one) => ({ ...one, weight: 0 })) };
-    expect(removalsFor({ ...config, services: [none, ...others] }, [running(many(30))])).toEqual({
+    const none = { ...first!, realservers: first!.realservers.map((realserver) => ({ ...realserver, weight: 0 })) };
+    expect(findRemovals({ ...config, services: [none, ...others] }, [running(many(30))])).toEqual({
       what: ['the last realserver of service http'],
       isLarge: true,
     });
   });
 
   it('are not counted against another cluster, which is replaced as a whole', () => {
-    expect(removalsFor(topology('nat'), [running(many(3))]).isLarge).toBe(false);
+    expect(findRemovals(loadExampleTopology('nat'), [running(many(3))]).isLarge).toBe(false);
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { Reading } from '../../../../src/controller/cluster/hosts.ts';
-import { clockProblems } from '../../../../src/controller/cluster/plan/clock-skew.ts';
-import type { Wanted } from '../../../../src/controller/host/desired/desired-host.ts';
+import type { HostSnapshot } from '../../../../src/controller/cluster/hosts.ts';
+import { findClockSkewProblems } from '../../../../src/controller/cluster/plan/clock-skew.ts';
+import type { DesiredHost } from '../../../../src/controller/host/desired/desired-host.ts';
 import { freshFacts } from '../../host/operations/host-facts-fixture.ts';
 
 const NOW = 1_795_000_000_000;
@@ -15,13 +15,13 @@ interface Read {
   readonly windows?: Readonly<Record<string, number | null>>;
 }
 
-function reading({ host, ahead, took = 100, windows = { public: 5_000 } }: Read): Reading {
+function reading({ host, ahead, took = 100, windows = { public: 5_000 } }: Read): HostSnapshot {
   const instances = Object.entries(windows).map(([name, hmacWindowMs]) => ({ name, hmacWindowMs }));
-  const target = { wanted: { host, director: { instances } } as unknown as Wanted, connection: {} as never };
+  const target = { wanted: { host, director: { instances } } as unknown as DesiredHost, connection: {} as never };
   const clock = ahead === null ? null : Math.floor((NOW + ahead + took / 2) / 1000) * 1000;
-  return { target, connection: {} as never, facts: freshFacts({ clock }), askedMs: { from: NOW, until: NOW + took } };
+  return { target, connection: {} as never, facts: freshFacts({ clock }), queriedMs: { from: NOW, until: NOW + took } };
 }
-const problems = (...all: readonly Read[]) => [...clockProblems(all.map(reading))];
+const problems = (...all: readonly Read[]) => [...findClockSkewProblems(all.map(reading))];
 
 describe('clocks of directors that sign', () => {
   it('that agree are no problem, nor is a little difference', () => {

@@ -1,13 +1,13 @@
 /** Changes that a director which has not made them yet would not understand: held on every BACKUP until all have made them. */
 import { describe, expect, it, vi } from 'vitest';
-import { pinsFor } from '../../../../src/controller/cluster/plan/incompatible-vrrp.ts';
+import { findPins } from '../../../../src/controller/cluster/plan/incompatible-vrrp.ts';
 import { planHosts } from '../../../../src/controller/cluster/plan/plan.ts';
-import { planText } from '../../../../src/controller/commands/plan/render.ts';
-import { styleFor } from '../../../../src/controller/output/style.ts';
+import { formatPlan } from '../../../../src/controller/commands/plan/render.ts';
+import { createStyle } from '../../../../src/controller/output/style.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
 import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.ts';
-import { topology } from '../../host/desired/example-topologies.ts';
-import { ModelCluster } from '../simulated-cluster.ts';
+import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
+import { SimulatedCluster } from '../simulated-cluster.ts';
 
 // Building a release needs what `npm run build` makes.
 vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (original) => ({
@@ -18,24 +18,24 @@ vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (
 }));
 
 const changed = (change: Partial<InstanceConfig>, name: 'dr' | 'dual-master' = 'dr'): Config => ({
-  ...topology(name),
-  instances: topology(name).instances.map((one) => ({ ...one, ...change })),
+  ...loadExampleTopology(name),
+  instances: loadExampleTopology(name).instances.map((instance) => ({ ...instance, ...change })),
 });
 const multicast = changed({ transport: 'multicast' });
 
 /** lb1 is MASTER of everything, lb2 BACKUP. */
-async function running(name: 'dr' | 'dual-master' = 'dr'): Promise<ModelCluster> {
-  const cluster = new ModelCluster();
+async function running(name: 'dr' | 'dual-master' = 'dr'): Promise<SimulatedCluster> {
+  const cluster = new SimulatedCluster();
   cluster.host('lb2').role = () => 'BACKUP';
-  await cluster.apply(topology(name));
+  await cluster.apply(loadExampleTopology(name));
   cluster.log.length = 0;
   return cluster;
 }
 
-const ofDirectors = (cluster: ModelCluster): string[] =>
+const agentRequests = (cluster: SimulatedCluster): string[] =>
   cluster.log.filter((line) => /^lb.: (agent|\/v1)/.test(line) && !line.endsWith(': agent'));
-const held = (cluster: ModelCluster) =>
-  ['lb1', 'lb2'].map((name) => cluster.host(name).holds.map((one) => one.instance));
+const held = (cluster: SimulatedCluster) =>
+  ['lb1', 'lb2'].map((name) => cluster.host(name).holds.map((hold) => hold.instance));
 
 describe('a plan', () => {
   it('marks what rolls through a pinned BACKUP', async () => {
@@ -45,18 +45,22 @@ describe('a plan', () => {
       hosts.map(({ target, connection, facts }) => ({ target, connection, facts })),
       shared,
     );
-    expect(planText(plans, styleFor(false), false)).toContain(
+    expect(formatPlan(plans, createStyle(false), false)).toContain(
       '  ! VRRP public: transport unicast → multicast  (rolls through a pinned BACKUP)\n',
     );
-    expect(plans.flatMap(({ problems }) => problems.filter((one) => one.includes('leave out')))).toEqual([]);
+    expect(plans.flatMap(({ problems }) => problems.filter((problem) => problem.includes('leave out')))).toEqual([]);
   });
 
   it('marks nothing where directors understand each other, or a virtual router is a new one', async () => {
     const cluster = await running();
-    for (const config of [changed({ advertIntervalMs: 500 }), topology('tun'), topology('dual-master')]) {
+    for (const config of [
+      changed({ advertIntervalMs: 500 }),
+      loadExampleTopology('tun'),
+      loadExampleTopology('dual-master'),
+    ]) {
       expect((await cluster.runs(config)).shared.pins).toEqual([]);
     }
-    expect((await new ModelCluster().runs(topology('dr'))).shared.pins).toEqual([]);
+    expect((await new SimulatedCluster().runs(loadExampleTopology('dr'))).shared.pins).toEqual([]);
   });
 
   it('has a problem where a director is left out that has to change with the others', async () => {
@@ -65,7 +69,7 @@ describe('a plan', () => {
     const readings = hosts
       .filter(({ target }) => target.wanted.host !== 'lb1')
       .map(({ target, connection, facts }) => ({ target, connection, facts }));
-    const pins = pinsFor(readings);
+    const pins = findPins(readings);
     expect(pins).toEqual([
       { instance: 'public', why: ['transport unicast → multicast'], leftOut: ['lb1'], unmanaged: [] },
     ]);
@@ -103,18 +107,18 @@ describe('an apply', () => {
     expect(at('lb2: /v1/hold public')).toBeLessThan(order.indexOf('lb1: agent'));
     expect(at('lb2: /v1/release lvsctl apply')).toBeGreaterThan(order.lastIndexOf('lb1: agent'));
     expect(order.some((line) => line.startsWith('lb1: /v1/hold'))).toBe(false);
-    expect([held(cluster), await cluster.left(multicast)]).toEqual([[[], []], []]);
+    expect([held(cluster), await cluster.pendingChanges(multicast)]).toEqual([[[], []], []]);
   });
 
   it('holds each instance where it is not MASTER', async () => {
-    const cluster = new ModelCluster();
-    const [blue, green] = topology('dual-master').instances.map(({ name }) => name);
+    const cluster = new SimulatedCluster();
+    const [blue, green] = loadExampleTopology('dual-master').instances.map(({ name }) => name);
     cluster.host('lb1').role = (name) => (name === blue ? 'MASTER' : 'BACKUP');
     cluster.host('lb2').role = (name) => (name === green ? 'MASTER' : 'BACKUP');
-    await cluster.apply(topology('dual-master'));
+    await cluster.apply(loadExampleTopology('dual-master'));
     cluster.log.length = 0;
     expect((await cluster.apply(changed({ transport: 'multicast' }, 'dual-master'))).ended).toBe('done');
-    expect(ofDirectors(cluster)).toEqual([
+    expect(agentRequests(cluster)).toEqual([
       `lb1: /v1/hold ${green}`,
       `lb2: /v1/hold ${blue}`,
       'lb1: /v1/release lvsctl apply',
@@ -129,7 +133,7 @@ describe('an apply', () => {
     expect(held(cluster)).toEqual([[], ['public']]);
     cluster.host('lb1').failing = null;
     expect((await cluster.apply(multicast)).ended).toBe('done');
-    expect([held(cluster), await cluster.left(multicast)]).toEqual([[[], []], []]);
+    expect([held(cluster), await cluster.pendingChanges(multicast)]).toEqual([[[], []], []]);
   });
 
   it('lets go of what an earlier one left held when nothing else is to change, and plans so', async () => {
@@ -137,7 +141,7 @@ describe('an apply', () => {
     await cluster.apply(multicast);
     cluster.host('lb2').holds = [{ instance: 'public', owner: 'lvsctl apply', reason: null, since: 1, until: 2 }];
     cluster.host('lb2').state!.holds = cluster.host('lb2').holds;
-    expect(await cluster.left(multicast)).toEqual(['lb2: hold of public']);
+    expect(await cluster.pendingChanges(multicast)).toEqual(['lb2: hold of public']);
     expect((await cluster.apply(multicast)).ended).toBe('done');
     expect(held(cluster)).toEqual([[], []]);
   });
@@ -164,12 +168,12 @@ describe('an apply', () => {
   });
 
   it('holds a director that joins before its agent runs for the first time', async () => {
-    const cluster = new ModelCluster();
-    const both = topology('dr');
+    const cluster = new SimulatedCluster();
+    const both = loadExampleTopology('dr');
     const alone = {
       ...both,
       directors: both.directors.slice(0, 1),
-      instances: both.instances.map((one) => ({ ...one, speakers: one.speakers.slice(0, 1) })),
+      instances: both.instances.map((instance) => ({ ...instance, speakers: instance.speakers.slice(0, 1) })),
     };
     await cluster.apply(alone);
     cluster.host('lb2').role = () => 'BACKUP';

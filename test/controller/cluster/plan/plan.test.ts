@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import type { Reading } from '../../../../src/controller/cluster/hosts.ts';
-import { generationFor, planHosts, type Shared } from '../../../../src/controller/cluster/plan/plan.ts';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import type { HostSnapshot } from '../../../../src/controller/cluster/hosts.ts';
+import { type ClusterContext, chooseGeneration, planHosts } from '../../../../src/controller/cluster/plan/plan.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
-import { topology } from '../../host/desired/example-topologies.ts';
+import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
-import { CONTEXT, freshFacts, runningAgent, satisfied } from '../../host/operations/host-facts-fixture.ts';
+import { CONTEXT, convergedFacts, freshFacts, runningAgent } from '../../host/operations/host-facts-fixture.ts';
 
-const [lb1, lb2, web1] = wantedHosts(topology('dr'));
-const SHARED: Shared = {
+const [lb1, lb2, web1] = buildDesiredHosts(loadExampleTopology('dr'));
+const SHARED: ClusterContext = {
   ...CONTEXT,
   pins: [],
   firewall: 'check',
@@ -18,20 +18,20 @@ const SHARED: Shared = {
   },
 };
 
-function read(wanted: typeof lb1, facts: HostFacts): Reading {
+function read(wanted: typeof lb1, facts: HostFacts): HostSnapshot {
   return { target: { wanted: wanted!, connection: {} as never }, connection: {} as never, facts };
 }
 
 const at = (generation: number, hash: string) =>
   read(lb1, freshFacts({ agent: runningAgent({ state: agentState({ config: { hash, generation, error: null } }) }) }));
-const lost: Extract<Reading, { failure: unknown }> = {
+const lost: Extract<HostSnapshot, { failure: unknown }> = {
   target: { wanted: lb2!, connection: {} as never },
   failure: { host: 'lb2', kind: 'unreachable', message: 'lb2: no route', hints: [] },
 };
 
 describe('a plan', () => {
   it('has nothing to change where all is as wanted, and says why', () => {
-    const [plan] = planHosts([read(web1, satisfied(web1!))], SHARED);
+    const [plan] = planHosts([read(web1, convergedFacts(web1!))], SHARED);
     expect(plan).toMatchObject({ host: 'web1', role: 'realserver', changes: [], problems: [], failure: null });
     expect(plan?.reasons['VIPs']).toBe('every VIP is there');
   });
@@ -52,7 +52,7 @@ describe('a plan', () => {
   });
 
   it('has a problem where a realserver that was not read would get something new, and none where it would not', () => {
-    const away: Reading = {
+    const away: HostSnapshot = {
       target: { wanted: web1!, connection: {} as never },
       failure: { ...lost.failure, host: 'web1' },
     };
@@ -66,28 +66,28 @@ describe('a plan', () => {
   });
 
   it('has a problem where there is no release for the architecture', () => {
-    const facts = { ...satisfied(lb1!), system: { ...freshFacts().system, architecture: 'arm64' as const } };
+    const facts = { ...convergedFacts(lb1!), system: { ...freshFacts().system, architecture: 'arm64' as const } };
     expect(planHosts([read(lb1, facts)], SHARED)[0]?.problems).toContain('Node for arm64 is not installed here.');
   });
 });
 
 describe('the generation of a configuration', () => {
   const NOW = 1_795_000_000;
-  it.each<[string, readonly Reading[], number]>([
+  it.each<[string, readonly HostSnapshot[], number]>([
     ['the first one', [read(lb1, freshFacts()), lost], 1],
     ['one more than any has seen', [at(4, 'old'), at(7, 'older')], 8],
     ['that of the director which has it already', [at(9, 'f00d'), at(4, 'other')], 9],
     ['a new one when another one came in between', [at(4, 'f00d'), at(9, 'other')], 10],
     ['the same again when nothing has changed', [at(5, 'f00d'), at(5, 'f00d')], 5],
   ])('is %s', (_title, readings, expected) => {
-    expect(generationFor(readings, 'f00d', readings.length - 1, NOW)).toBe(expected);
+    expect(chooseGeneration(readings, 'f00d', readings.length - 1, NOW)).toBe(expected);
   });
 
   it('is counted by the clock where a director cannot say what it has: that is older, whatever its number', () => {
-    expect(generationFor([at(4, 'old'), lost], 'f00d', 2, NOW)).toBe(NOW);
-    expect(generationFor([at(NOW + 5, 'old')], 'f00d', 2, NOW)).toBe(NOW + 6);
+    expect(chooseGeneration([at(4, 'old'), lost], 'f00d', 2, NOW)).toBe(NOW);
+    expect(chooseGeneration([at(NOW + 5, 'old')], 'f00d', 2, NOW)).toBe(NOW + 6);
     const mute = read(lb2, freshFacts({ agent: runningAgent({ state: null }) }));
-    expect(generationFor([at(4, 'old'), mute], 'f00d', 2, NOW)).toBe(NOW);
-    expect(generationFor([at(4, 'f00d'), lost], 'f00d', 2, NOW)).toBe(4);
+    expect(chooseGeneration([at(4, 'old'), mute], 'f00d', 2, NOW)).toBe(NOW);
+    expect(chooseGeneration([at(4, 'f00d'), lost], 'f00d', 2, NOW)).toBe(4);
   });
 });

@@ -2,11 +2,11 @@ import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import type { HostPlan } from '../../../../src/controller/cluster/plan/plan.ts';
 import {
+  describePlanDrift,
   isSavedPlan,
-  movedSince,
   parseSavedPlan,
   type SavedPlan,
-  savedHosts,
+  toSavedHosts,
 } from '../../../../src/controller/cluster/plan/saved-plan.ts';
 import { digest } from '../../host/operations/host-facts-fixture.ts';
 
@@ -40,7 +40,7 @@ const SAVED: SavedPlan = {
   service: null,
   nowSeconds: 1,
   seal: { salt: 'a'.repeat(32), hash: 'b'.repeat(64) },
-  hosts: savedHosts([plan()], digest),
+  hosts: toSavedHosts([plan()], digest),
 };
 const TEXT = JSON.stringify(SAVED, null, 2);
 
@@ -56,12 +56,12 @@ describe('a saved plan', () => {
     const other = plan({
       steps: [{ name: 'agent', commands: [{ kind: 'write', path: '/a', mode: 0o600, content: { secret: 'x' } }] }],
     });
-    expect(savedHosts([other], digest)).toEqual(SAVED.hosts);
+    expect(toSavedHosts([other], digest)).toEqual(SAVED.hosts);
     expect(TEXT).not.toContain('geheim');
   });
 
   it('is fresh as long as the same would be done', () => {
-    expect(movedSince(SAVED.hosts, savedHosts([plan()], digest))).toEqual([]);
+    expect(describePlanDrift(SAVED.hosts, toSavedHosts([plan()], digest))).toEqual([]);
   });
 
   it.each([
@@ -72,12 +72,15 @@ describe('a saved plan', () => {
     ],
     [plan({ steps: [] }), 'web1: the same by other commands: lvsctl or what is there has changed'],
   ])('tells what has moved', (now, words) => {
-    expect(movedSince(SAVED.hosts, savedHosts([now], digest))).toEqual([words]);
+    expect(describePlanDrift(SAVED.hosts, toSavedHosts([now], digest))).toEqual([words]);
   });
 
   it('tells hosts that came and went', () => {
-    const now = savedHosts([plan({ host: 'web2' })], digest);
-    expect(movedSince(SAVED.hosts, now)).toEqual(['web1 was planned for, and is not there now', 'web2 has come']);
+    const now = toSavedHosts([plan({ host: 'web2' })], digest);
+    expect(describePlanDrift(SAVED.hosts, now)).toEqual([
+      'web1 was planned for, and is not there now',
+      'web2 has come',
+    ]);
   });
 
   it('is a plan or a problem in one line, whatever has been done to the file', () => {
@@ -92,7 +95,7 @@ describe('a saved plan', () => {
         for (const { at, remove, insert } of edits) text = text.slice(0, at) + insert + text.slice(at + remove);
         const read = parseSavedPlan(text);
         if ('problem' in read) expect(read.problem).toMatch(/^[^\n]+$/);
-        else expect(movedSince(read.hosts, SAVED.hosts)).toBeInstanceOf(Array);
+        else expect(describePlanDrift(read.hosts, SAVED.hosts)).toBeInstanceOf(Array);
       }),
       { numRuns: inject('soak') ? 20_000 : 1_000 },
     );

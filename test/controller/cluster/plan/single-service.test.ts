@@ -1,21 +1,25 @@
 import { describe, expect, it } from 'vitest';
 import {
-  keepingSysctls,
-  runningConfig,
-  withOneService,
+  mergeSingleService,
+  parseRunningConfig,
+  preserveSysctls,
 } from '../../../../src/controller/cluster/plan/single-service.ts';
-import { agentConfigFile, agentConfigText, hashedText } from '../../../../src/controller/host/desired/agent-config.ts';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import {
+  renderAgentConfigFile,
+  serializeAgentConfig,
+  serializeConfigForHash,
+} from '../../../../src/controller/host/desired/agent-config.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
-import { topology } from '../../host/desired/example-topologies.ts';
-import { digest, satisfied } from '../../host/operations/host-facts-fixture.ts';
+import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
+import { convergedFacts, digest } from '../../host/operations/host-facts-fixture.ts';
 
-const BEFORE = topology('dr');
+const BEFORE = loadExampleTopology('dr');
 const [HTTP] = BEFORE.services;
 const OTHER = { ...HTTP!, name: 'other', listen: [{ ...HTTP!.listen[0]!, port: 443 }] };
 
 function alone(running: Config, wanted: Config, name: string): Config {
-  const config = withOneService(running, wanted, name);
+  const config = mergeSingleService(running, wanted, name);
   if ('problem' in config) throw new Error(config.problem);
   return config;
 }
@@ -44,24 +48,24 @@ describe('one service', () => {
 
   it.each([
     ['nobody', BEFORE, 'neither the topology nor the cluster has a service nobody'],
-    ['web', topology('nat'), 'it listens on 10.77.1.101, which no director holds yet'],
+    ['web', loadExampleTopology('nat'), 'it listens on 10.77.1.101, which no director holds yet'],
     ['new', { ...BEFORE, services: [{ ...HTTP!, name: 'new' }] }, 'service http still has its listener'],
   ])('cannot be changed alone: %s', (name, wanted, problem) => {
-    expect(withOneService(BEFORE, wanted, name)).toEqual({ problem });
+    expect(mergeSingleService(BEFORE, wanted, name)).toEqual({ problem });
   });
 
   it('starts from what a director has, if that is whole', () => {
-    const file = agentConfigFile(agentConfigText(BEFORE, 'lb1'), digest(hashedText(BEFORE)), 7);
-    expect(hashedText(runningConfig(file, digest)!)).toBe(hashedText(BEFORE));
-    expect(runningConfig(file.replace('wrr', 'wlc'), digest)).toBeNull();
-    expect(runningConfig(file.slice(0, 200), digest)).toBeNull();
+    const file = renderAgentConfigFile(serializeAgentConfig(BEFORE, 'lb1'), digest(serializeConfigForHash(BEFORE)), 7);
+    expect(serializeConfigForHash(parseRunningConfig(file, digest)!)).toBe(serializeConfigForHash(BEFORE));
+    expect(parseRunningConfig(file.replace('wrr', 'wlc'), digest)).toBeNull();
+    expect(parseRunningConfig(file.slice(0, 200), digest)).toBeNull();
   });
 
   it("keeps a host's own sysctls, which agents are not told", () => {
-    const wanted = wantedHosts(BEFORE).find(({ host }) => host === 'web1')!;
+    const wanted = buildDesiredHosts(BEFORE).find(({ host }) => host === 'web1')!;
     const own = { ...wanted, sysctls: { 'net.core.somaxconn': '8192', ...wanted.sysctls } };
-    expect(Object.entries(keepingSysctls(wanted, satisfied(own)).sysctls)).toEqual(Object.entries(own.sysctls));
+    expect(Object.entries(preserveSysctls(wanted, convergedFacts(own)).sysctls)).toEqual(Object.entries(own.sysctls));
     const more = { ...wanted, sysctls: { ...wanted.sysctls, 'net.ipv4.conf.tunl0.rp_filter': '2' } };
-    expect(keepingSysctls(more, satisfied(own)).sysctls).toEqual({ ...own.sysctls, ...more.sysctls });
+    expect(preserveSysctls(more, convergedFacts(own)).sysctls).toEqual({ ...own.sysctls, ...more.sysctls });
   });
 });

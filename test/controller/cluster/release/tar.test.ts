@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { tarBlocks } from '../../../../src/controller/cluster/release/tar.ts';
+import { generateTarBlocks } from '../../../../src/controller/cluster/release/tar.ts';
 
 const text = (content: string) => new TextEncoder().encode(content);
 
-function archive(...entries: Parameters<typeof tarBlocks>[0]): Buffer {
-  return Buffer.concat([...tarBlocks(entries)]);
+function archive(...entries: Parameters<typeof generateTarBlocks>[0]): Buffer {
+  return Buffer.concat([...generateTarBlocks(entries)]);
 }
 
 describe('a tar archive', () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { CATALOGUE } from '../../../../src/controller/commands/catalogue.ts';
-import { candidatesFor } from '../../../../src/controller/commands/completion/candidates.ts';
+import { findCompletions } from '../../../../src/controller/commands/completion/candidates.ts';
 
 const names = async () => ({
   directors: ['lb1', 'lb2'],
@@ -13,7 +13,7 @@ async function complete(line: string): Promise<string[]> {
   const typed = line.split(' ');
   const entry = CATALOGUE.find(({ name }) => typed.slice(0, -1).includes(name));
   const commands = CATALOGUE.map(({ name }) => name);
-  return candidatesFor(typed, { commands, command: (await entry?.load()) ?? null, names });
+  return findCompletions(typed, { commands, command: (await entry?.load()) ?? null, names });
 }
 
 it.each([

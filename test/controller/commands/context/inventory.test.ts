@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { readInventory } from '../../../../src/controller/commands/context/inventory.ts';
-import { expectSameAs } from '../../inventory/ansible-golden.ts';
+import { expectSameAsAnsible } from '../../inventory/ansible-golden.ts';
 
 const GOLDEN = resolve(import.meta.dirname, '../../inventory/golden');
 const EMPTY = mkdtempSync(join(tmpdir(), 'lvsctl-'));
 afterAll(() => rmSync(EMPTY, { recursive: true }));
 
 it('a folder of inventories with group_vars and host_vars is what Ansible 2.14 makes of it', async () => {
-  expectSameAs(await readInventory(resolve(GOLDEN, 'estate'), {}), resolve(GOLDEN, 'estate.json'));
+  expectSameAsAnsible(await readInventory(resolve(GOLDEN, 'estate'), {}), resolve(GOLDEN, 'estate.json'));
 });
 
 it('variables beside a playbook win over those beside the inventory', async () => {

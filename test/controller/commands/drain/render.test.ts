@@ -1,21 +1,21 @@
 import { describe, expect, it } from 'vitest';
 import type { DirectorFailure } from '../../../../src/controller/cluster/broadcast.ts';
-import type { Drained } from '../../../../src/controller/cluster/drain/drain.ts';
-import { hostFailure } from '../../../../src/controller/cluster/failure.ts';
+import type { RealserverDrainResult } from '../../../../src/controller/cluster/drain/drain.ts';
+import { createHostFailure } from '../../../../src/controller/cluster/failure.ts';
 import {
-  drainDocument,
-  tellDrained,
-  tellFailures,
-  tellUndrained,
-  undrainDocument,
+  buildDrainDocument,
+  buildUndrainDocument,
+  printDirectorFailures,
+  printDrainResult,
+  printUndrainResult,
 } from '../../../../src/controller/commands/drain/render.ts';
 import { createOutput } from '../../../../src/controller/output/output.ts';
 import { agentState } from '../../host/facts/agent-state-fixture.ts';
 
-function told(tell: (output: ReturnType<typeof createOutput>) => void) {
+function captureOutput(print: (output: ReturnType<typeof createOutput>) => void) {
   const streams = { out: '', err: '' };
   const sink = (name: 'out' | 'err') => ({ write: (text: string) => (streams[name] += text), on: () => {} });
-  tell(createOutput({}, { out: sink('out'), err: sink('err'), env: { NO_COLOR: '1' } }));
+  print(createOutput({}, { out: sink('out'), err: sink('err'), env: { NO_COLOR: '1' } }));
   return streams;
 }
 
@@ -23,7 +23,7 @@ const LEFT = [
   { director: 'lb1', active: 2, inactive: 3, persistent: 0 },
   { director: 'lb2', active: 0, inactive: 0, persistent: 0 },
 ];
-const one = (outcome: Drained['outcome']): Drained => ({
+const createDrainResult = (outcome: RealserverDrainResult['outcome']): RealserverDrainResult => ({
   realserver: 'web1',
   services: ['http'],
   outcome,
@@ -32,7 +32,7 @@ const one = (outcome: Drained['outcome']): Drained => ({
 });
 
 describe('what a drain says', () => {
-  it.each<[Drained['outcome'], 'out' | 'err', string]>([
+  it.each<[RealserverDrainResult['outcome'], 'out' | 'err', string]>([
     ['drained', 'out', 'web1 is drained: nothing new arrives; 2 active, 3 inactive at lb1; nothing at lb2\n'],
     ['empty', 'out', 'web1 is drained and empty after 12.3 s\n'],
     [
@@ -44,39 +44,44 @@ describe('what a drain says', () => {
     ['ended', 'err', 'error: web1 is drained no longer: somebody took that back, or its time was over; '],
     ['unknown', 'err', 'error: web1: no director can be asked any more whether it is empty\n'],
   ])('%s', (outcome, stream, text) => {
-    expect(told((output) => tellDrained(output, one(outcome), 600_000, []))[stream]).toContain(text);
+    expect(
+      captureOutput((output) => printDrainResult(output, createDrainResult(outcome), 600_000, []))[stream],
+    ).toContain(text);
   });
 
-  it.each<Drained['outcome']>(['drained', 'timeout', 'interrupted'])('%s: and how to go on, or back', (outcome) => {
-    const { err } = told((output) => tellDrained(output, one(outcome), 600_000, []));
-    expect(err).toMatch(/hint: lvsctl drain web1 --wait .*; lvsctl undrain web1 gives its weight back\n$/);
-  });
+  it.each<RealserverDrainResult['outcome']>(['drained', 'timeout', 'interrupted'])(
+    '%s: and how to go on, or back',
+    (outcome) => {
+      const { err } = captureOutput((output) => printDrainResult(output, createDrainResult(outcome), 600_000, []));
+      expect(err).toMatch(/hint: lvsctl drain web1 --wait .*; lvsctl undrain web1 gives its weight back\n$/);
+    },
+  );
 });
 
 it('goes on in the same services of the same cluster, and no others', () => {
   const where = ['--service', 'http', '-t', 'my shop.yaml'];
-  const { err } = told((output) => tellDrained(output, one('timeout'), 600_000, [], where));
+  const { err } = captureOutput((output) => printDrainResult(output, createDrainResult('timeout'), 600_000, [], where));
   expect(err).toContain("hint: lvsctl drain web1 --service http -t 'my shop.yaml' --wait goes on");
   expect(err).toContain("lvsctl undrain web1 --service http -t 'my shop.yaml' gives");
 });
 
 it('does not claim to know what a director has that was not asked', () => {
-  const empty = { ...one('empty'), left: LEFT.slice(1) };
-  expect(told((output) => tellDrained(output, empty, 600_000, ['lb1'])).out).toBe(
+  const empty = { ...createDrainResult('empty'), left: LEFT.slice(1) };
+  expect(captureOutput((output) => printDrainResult(output, empty, 600_000, ['lb1'])).out).toBe(
     'web1 is drained and empty after 12.3 s at lb2; what lb1 may have is not known\n',
   );
 });
 
 it('does not claim that nothing arrives from a director that was not told', () => {
-  const drained = { ...one('drained'), left: LEFT.slice(1) };
-  expect(told((output) => tellDrained(output, drained, null, ['lb1'])).out).toBe(
+  const drained = { ...createDrainResult('drained'), left: LEFT.slice(1) };
+  expect(captureOutput((output) => printDrainResult(output, drained, null, ['lb1'])).out).toBe(
     'web1 is drained at lb2: nothing new arrives there; what lb1 sends it is not known; nothing at lb2\n',
   );
 });
 
 describe('a director that was not told', () => {
   const failure = (knows: boolean): DirectorFailure => ({
-    ...hostFailure('lb2', 'no route'),
+    ...createHostFailure('lb2', 'no route'),
     kind: 'unreachable',
     knows,
   });
@@ -97,14 +102,19 @@ describe('a director that was not told', () => {
     ],
     ['that was lost later knows it', 'ab', true, 'error: lb2: no route\n'],
   ])('%s', (_what, key, knows, text) => {
-    expect(told((output) => tellFailures(output, [failure(knows)], [lb1(key)])).err).toBe(text);
+    expect(captureOutput((output) => printDirectorFailures(output, [failure(knows)], [lb1(key)])).err).toBe(text);
   });
 
   it('is in the document, beside those that were', () => {
-    expect(drainDocument('shop', [lb1('ab')], { realservers: [one('empty')], failures: [failure(false)] })).toEqual({
+    expect(
+      buildDrainDocument('shop', [lb1('ab')], {
+        realservers: [createDrainResult('empty')],
+        failures: [failure(false)],
+      }),
+    ).toEqual({
       schema: 1,
       cluster: 'shop',
-      realservers: [one('empty')],
+      realservers: [createDrainResult('empty')],
       directors: [
         { director: 'lb1', outcome: 'done', message: null, knows: true },
         { director: 'lb2', outcome: 'unreachable', message: 'lb2: no route', knows: false },
@@ -115,8 +125,8 @@ describe('a director that was not told', () => {
 
 describe('what an undrain says', () => {
   it('is the weights, and where checks keep a realserver out', () => {
-    const { out, err } = told((output) =>
-      tellUndrained(output, { realserver: 'web1', weights: { http: 3, https: 0 } }),
+    const { out, err } = captureOutput((output) =>
+      printUndrainResult(output, { realserver: 'web1', weights: { http: 3, https: 0 } }),
     );
     expect(out).toBe('web1 is drained no longer: weight 3 in http\n');
     expect(err).toBe('warning: web1 has no weight in https yet: see its checks in lvsctl status\n');
@@ -125,7 +135,7 @@ describe('what an undrain says', () => {
   it('is a document of all that were named', () => {
     const idle = [{ realserver: 'web2', services: ['http'], isWhole: true }];
     const result = { realservers: [{ realserver: 'web1', weights: { http: 3 } }], failures: [] };
-    expect(undrainDocument('shop', [agentState()], result, idle)).toMatchObject({
+    expect(buildUndrainDocument('shop', [agentState()], result, idle)).toMatchObject({
       realservers: [
         { realserver: 'web1', wasDrained: true, weights: { http: 3 } },
         { realserver: 'web2', wasDrained: false },

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { agreementOf } from '../../../../src/controller/convert/keepalived/compatibility.ts';
+import { checkKeepalivedCompatibility } from '../../../../src/controller/convert/keepalived/compatibility.ts';
 import { importKeepalived } from '../../../../src/controller/convert/keepalived/import/import-keepalived.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
 
@@ -10,7 +10,7 @@ const text = (name: string): string => readFileSync(resolve(import.meta.dirname,
 const include = () => 'there is no such file';
 
 /** As lvsctl has it once the password is fetched. */
-function configOf(): Config {
+function importConfig(): Config {
   const files = ['lb1', 'lb2'].map((name) => ({ director: name, file: { name, text: text(name) } }));
   const { topology } = importKeepalived({
     files,
@@ -23,8 +23,8 @@ function configOf(): Config {
   return topology!.config;
 }
 
-const compare = (director: string, change: (text: string) => string = (same) => same, config = configOf()) =>
-  agreementOf(config, director, { name: 'keepalived.conf', text: change(text(director)) }, include);
+const compare = (director: string, change: (text: string) => string = (same) => same, config = importConfig()) =>
+  checkKeepalivedCompatibility(config, director, { name: 'keepalived.conf', text: change(text(director)) }, include);
 
 describe('a topology made of two files', () => {
   it.each(['lb1', 'lb2'])('agrees with that of %s', (director) => {
@@ -105,9 +105,9 @@ describe('a topology made of two files', () => {
     ['permissive', 1],
     ['receive', 0],
   ] as const)('is none where only it signs: mode %s', (mode, count) => {
-    const config = configOf();
+    const config = importConfig();
     const hmac = { key: { source: 'literal', value: `hex:${'00'.repeat(32)}` }, mode } as const;
-    const signing = { ...config, instances: config.instances.map((one) => ({ ...one, hmac })) };
+    const signing = { ...config, instances: config.instances.map((instance) => ({ ...instance, hmac })) };
     const { speech } = compare('lb1', undefined, signing);
     expect(speech).toHaveLength(count);
     if (count > 0) expect(speech[0]).toMatch(/^shop: hmac with mode: \w+ is not for keepalived; /);
@@ -121,7 +121,7 @@ describe('a topology made of two files', () => {
   });
 
   it('misses what only it has', () => {
-    const config = configOf();
+    const config = importConfig();
     const [instance] = config.instances;
     const more = { ...config, instances: [...config.instances, { ...instance!, name: 'more', vrid: 99 }] };
     expect(compare('lb1', undefined, more).speech).toEqual(['keepalived does not run VRID 99 (more)']);

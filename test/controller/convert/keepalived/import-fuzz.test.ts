@@ -10,7 +10,7 @@ const TEXTS = globSync('cases/*/*.conf', { cwd: import.meta.dirname })
   .sort()
   .map((path) => readFileSync(resolve(import.meta.dirname, path), 'utf8'));
 
-const SPLINTERS = [
+const FRAGMENTS = [
   '{',
   '}',
   '"',
@@ -55,16 +55,16 @@ const SPLINTERS = [
 const mutated = fc
   .tuple(
     fc.constantFrom(...TEXTS),
-    fc.array(fc.tuple(fc.nat(), fc.nat(30), fc.constantFrom(...SPLINTERS)), { minLength: 1, maxLength: 8 }),
+    fc.array(fc.tuple(fc.nat(), fc.nat(30), fc.constantFrom(...FRAGMENTS)), { minLength: 1, maxLength: 8 }),
   )
   .map(([text, cuts]) =>
-    cuts.reduce((now, [at, length, splinter]) => {
+    cuts.reduce((now, [at, length, fragment]) => {
       const from = at % (now.length + 1);
-      return now.slice(0, from) + splinter + now.slice(from + length);
+      return now.slice(0, from) + fragment + now.slice(from + length);
     }, text),
   );
 
-function holds(text: string): void {
+function expectTopologyOrErrors(text: string): void {
   const { topology, notes } = importKeepalived({
     files: [{ director: null, file: { name: 'k.conf', text } }],
     include: () => [],
@@ -83,11 +83,14 @@ function holds(text: string): void {
 
 describe('importKeepalived', () => {
   it('holds for whatever is done to a file that is right', { timeout: 900_000 }, () => {
-    fc.assert(fc.property(mutated, holds), { numRuns: inject('soak') ? 20_000 : 150, seed: inject('seed') });
+    fc.assert(fc.property(mutated, expectTopologyOrErrors), {
+      numRuns: inject('soak') ? 20_000 : 150,
+      seed: inject('seed'),
+    });
   });
 
   it('holds for any text', { timeout: 900_000 }, () => {
-    fc.assert(fc.property(fc.string({ unit: 'binary', maxLength: 300 }), holds), {
+    fc.assert(fc.property(fc.string({ unit: 'binary', maxLength: 300 }), expectTopologyOrErrors), {
       numRuns: inject('soak') ? 20_000 : 150,
       seed: inject('seed'),
     });
@@ -99,5 +102,5 @@ describe('importKeepalived', () => {
     ['backslashes', 'a \\\n'.repeat(50_000)],
     ['quotes', '"'.repeat(60_000)],
     ['ends of blocks', '}\n'.repeat(2_000)],
-  ])('bears %s', (_name, text) => holds(text));
+  ])('bears %s', (_name, text) => expectTopologyOrErrors(text));
 });

@@ -6,24 +6,24 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import {
-  type Imported,
+  type ImportResult,
   importKeepalived,
 } from '../../../../src/controller/convert/keepalived/import/import-keepalived.ts';
-import { noteLine } from '../../../../src/controller/convert/keepalived/import/import-notes.ts';
-import type { Include } from '../../../../src/controller/convert/keepalived/import/statement-parser.ts';
+import { formatImportNote } from '../../../../src/controller/convert/keepalived/import/import-notes.ts';
+import type { IncludeResolver } from '../../../../src/controller/convert/keepalived/import/statement-parser.ts';
 import { parseAddress } from '../../../../src/model/address.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 
 const CASES = resolve(import.meta.dirname, 'cases');
 
-function readIn(folder: string): (name: string) => { name: string; text: string } {
+function createCaseReader(folder: string): (name: string) => { name: string; text: string } {
   return (name) => ({ name, text: readFileSync(resolve(CASES, folder, name), 'utf8') });
 }
 
-function imported(folder: string): Imported {
-  const file = readIn(folder);
+function importCase(folder: string): ImportResult {
+  const file = createCaseReader(folder);
   const names = globSync('*.conf', { cwd: resolve(CASES, folder) }).sort();
-  const include: Include = (pattern) =>
+  const include: IncludeResolver = (pattern) =>
     globSync(pattern, { cwd: resolve(CASES, folder) })
       .sort()
       .map(file);
@@ -36,19 +36,19 @@ function imported(folder: string): Imported {
   });
 }
 
-function notesOf({ notes }: Imported): string[] {
-  return notes.map((note) => `${note.kind}: ${noteLine(note)}`);
+function formatNotes({ notes }: ImportResult): string[] {
+  return notes.map((note) => `${note.kind}: ${formatImportNote(note)}`);
 }
 
 describe.each(globSync('*', { cwd: CASES }).sort())('%s', (folder) => {
-  const result = imported(folder);
+  const result = importCase(folder);
 
   it('becomes its topology', async () => {
     await expect(result.topology?.text).toMatchFileSnapshot(resolve(CASES, folder, 'topology.yaml'));
   });
 
   it('tells what it does not carry', async () => {
-    await expect(`${notesOf(result).join('\n')}\n`).toMatchFileSnapshot(resolve(CASES, folder, 'notes.txt'));
+    await expect(`${formatNotes(result).join('\n')}\n`).toMatchFileSnapshot(resolve(CASES, folder, 'notes.txt'));
   });
 
   it('passes validate', () => {
@@ -57,11 +57,11 @@ describe.each(globSync('*', { cwd: CASES }).sort())('%s', (folder) => {
   });
 
   it('puts no password into the topology', () => {
-    expect(`${result.topology?.text}${notesOf(result).join()}`).not.toContain('s3cret');
+    expect(`${result.topology?.text}${formatNotes(result).join()}`).not.toContain('s3cret');
   });
 });
 
-const one = (text: string, more: Partial<Parameters<typeof importKeepalived>[0]> = {}): Imported =>
+const importText = (text: string, more: Partial<Parameters<typeof importKeepalived>[0]> = {}): ImportResult =>
   importKeepalived({
     files: [{ director: 'lb1', file: { name: 'k.conf', text } }],
     include: () => 'there is no such file',
@@ -90,13 +90,13 @@ virtual_server 10.0.0.9 80 {
     [' type gre', 'tunnel: { type: gre, checksum: false }'],
     [' type ipip', 'tunnel: { type: ipip }'],
   ])('has a checksum only if it was asked for:%s', (tunnel, expected) => {
-    const { topology, notes } = one(server(tunnel));
+    const { topology, notes } = importText(server(tunnel));
     expect(/tunnel: .*/.exec(topology?.text ?? '')?.[0]).toBe(expected);
     expect(notes.filter(({ kind }) => kind === 'lost')).toEqual([]);
   });
 
   it('tells of a checksum that it does not carry', () => {
-    expect(notesOf(one(server(' type gue port 6080 remcsum')))).toContain(
+    expect(formatNotes(importText(server(' type gue port 6080 remcsum')))).toContain(
       'lost: k.conf:7: remcsum: a checksum that the inner packet makes up for',
     );
   });
@@ -106,26 +106,27 @@ describe('signed advertisements', () => {
   const signed = (lines: string): string =>
     `vrrp_instance a {\n interface eth0\n virtual_router_id 1\n virtual_ipaddress { 10.0.0.9 }\n auth_hmac {\n${lines}\n}\n}\n`;
   const HEX = '5e'.repeat(32);
-  const hmacOf = (lines: string) => one(signed(lines), { secrets: 'text' }).topology?.config.instances[0]?.hmac;
+  const importHmac = (lines: string) =>
+    importText(signed(lines), { secrets: 'text' }).topology?.config.instances[0]?.hmac;
 
   it.each([
     ['the active key', `key 1 hex:${'00'.repeat(32)}\nkey 2 hex:${HEX}\nactive_key 2`, `2 hex:${HEX}`, 'enforce'],
     ['a passphrase', `key 7 "${'a b '.repeat(8)}"\nactive_key 7`, `7 hex:${'61206220'.repeat(8)}`, 'enforce'],
     ['the mode', `key 1 hex:${HEX}\nactive_key 1\nmode receive-only`, `1 hex:${HEX}`, 'receive'],
   ])('are carried with %s', (_what, lines, value, mode) => {
-    expect(hmacOf(lines)).toEqual({ key: { source: 'literal', value }, mode });
+    expect(importHmac(lines)).toEqual({ key: { source: 'literal', value }, mode });
   });
 
   it('have a key that stays out of the topology', () => {
-    const { topology, notes } = one(signed(`key 1 hex:${HEX}\nactive_key 1`));
-    expect(`${topology?.text}${notesOf({ topology, notes }).join()}`).not.toContain(HEX);
+    const { topology, notes } = importText(signed(`key 1 hex:${HEX}\nactive_key 1`));
+    expect(`${topology?.text}${formatNotes({ topology, notes }).join()}`).not.toContain(HEX);
     expect(topology?.text).toContain('${env:VRRP_KEY_A}');
   });
 
   it('are left out, and that is told, where no key is active', () => {
-    const result = one(signed(`key 1 hex:${HEX}\nactive_key 2`));
+    const result = importText(signed(`key 1 hex:${HEX}\nactive_key 2`));
     expect(result.topology?.config.instances[0]?.hmac).toBeNull();
-    expect(notesOf(result)).toContain('lost: k.conf:5: auth_hmac { … }: it has no active key');
+    expect(formatNotes(result)).toContain('lost: k.conf:5: auth_hmac { … }: it has no active key');
   });
 });
 
@@ -141,7 +142,7 @@ describe('a text that keepalived changes before it reads it', () => {
     ['}', 'no block is open here'],
     ['{', 'nothing is named before the brace'],
   ])('%s is refused at its line', (line, why) => {
-    const { topology, notes } = one(`# a comment\n${line}\n`);
+    const { topology, notes } = importText(`# a comment\n${line}\n`);
     expect(topology).toBeNull();
     expect(notes.filter(({ kind }) => kind === 'wrong')).toContainEqual(
       expect.objectContaining({ at: { file: 'k.conf', line: 2 }, why }),
@@ -150,7 +151,7 @@ describe('a text that keepalived changes before it reads it', () => {
 
   it('that includes itself comes to an end', () => {
     const text = 'include again\n';
-    const { topology, notes } = one(text, { include: () => [{ name: 'again', text }] });
+    const { topology, notes } = importText(text, { include: () => [{ name: 'again', text }] });
     expect(topology).toBeNull();
     expect(notes[0]?.why).toBe('files include each other too deep');
   });
@@ -158,7 +159,7 @@ describe('a text that keepalived changes before it reads it', () => {
 
 describe('what a person says besides', () => {
   it('fills in addresses and names', () => {
-    const { topology, notes } = one(
+    const { topology, notes } = importText(
       'vrrp_instance A {\n interface eth0\n virtual_router_id 1\n virtual_ipaddress { 10.0.0.9 }\n}\nvirtual_server 10.0.0.9 80 {\n lb_kind DR\n real_server 10.0.0.21 80\n}\n',
       {
         addresses: [{ director: 'lb1', interface: 'eth0', address: parseAddress('10.0.0.1')! }],
@@ -174,8 +175,8 @@ describe('what a person says besides', () => {
   it('lets the password in only where it is asked for', () => {
     const conf =
       'vrrp_instance A {\n interface eth0\n virtual_router_id 1\n authentication { \n auth_pass longer-than-8 \n }\n virtual_ipaddress { 10.0.0.9 }\n}\n';
-    expect(one(conf).topology?.text).not.toContain('longer-t');
-    const pass = one(conf, { secrets: 'text' }).topology?.config.instances[0]?.authentication;
+    expect(importText(conf).topology?.text).not.toContain('longer-t');
+    const pass = importText(conf, { secrets: 'text' }).topology?.config.instances[0]?.authentication;
     expect(pass).toEqual({ pass: { source: 'literal', value: 'longer-t' } });
   });
 });

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
-import { NOTHING_PLACED, type Wanted } from '../../../../src/controller/host/desired/desired-host.ts';
-import { PATHS } from '../../../../src/controller/host/desired/managed-file.ts';
-import { managedFiles } from '../../../../src/controller/host/desired/managed-file-set.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/controller/host/desired/desired-host.ts';
+import { MANAGED_PATHS } from '../../../../src/controller/host/desired/managed-file.ts';
+import { buildManagedFiles } from '../../../../src/controller/host/desired/managed-file-set.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
-import { topology } from './example-topologies.ts';
+import { loadExampleTopology } from './example-topologies.ts';
 
-function host(name: string, config: Config): Wanted {
-  return wantedHosts(config).find((one) => one.host === name)!;
+function host(name: string, config: Config): DesiredHost {
+  return buildDesiredHosts(config).find((wanted) => wanted.host === name)!;
 }
 
 const ARP = {
@@ -20,7 +20,7 @@ const ARP = {
 
 describe('what hosts shall be', () => {
   it('puts a VIP of direct routing on lo, whole, with ARP suppression and nothing else', () => {
-    const web1 = host('web1', topology('dr'));
+    const web1 = host('web1', loadExampleTopology('dr'));
     expect(web1.placed).toEqual({
       vips: [{ device: 'lo', address: '10.77.1.100', prefixLength: 32 }],
       tunnel: false,
@@ -35,7 +35,7 @@ describe('what hosts shall be', () => {
   });
 
   it('puts a tunnelled VIP on tunl0, with loose reverse-path filtering there only', () => {
-    const web1 = host('web1', topology('tun'));
+    const web1 = host('web1', loadExampleTopology('tun'));
     expect(web1.placed.vips).toEqual([{ device: 'tunl0', address: '10.77.1.102', prefixLength: 32 }]);
     expect(web1.placed.tunnel).toBe(true);
     expect(web1.sysctls).toEqual({ ...ARP, 'net.ipv4.conf.tunl0.rp_filter': '2' });
@@ -44,10 +44,12 @@ describe('what hosts shall be', () => {
   });
 
   it('takes tunnelled IPv6 by ip6tnl0, with the VIP on lo: IPv6 has no reverse-path filter', () => {
-    const config = topology('ipv6');
+    const config = loadExampleTopology('ipv6');
     const tunnelled = {
       ...config,
-      services: config.services.map((one) => (one.mode === 'dr' ? { ...one, mode: 'tun' as const } : one)),
+      services: config.services.map((service) =>
+        service.mode === 'dr' ? { ...service, mode: 'tun' as const } : service,
+      ),
     };
     const web1 = host('web1', tunnelled);
     expect(web1.placed.vips).toEqual([{ device: 'lo', address: 'fd77:1::100', prefixLength: 128 }]);
@@ -58,7 +60,7 @@ describe('what hosts shall be', () => {
   });
 
   it('gives a NAT realserver a return route, answers to every director apart, and no VIP', () => {
-    const web2 = host('web2', topology('nat'));
+    const web2 = host('web2', loadExampleTopology('nat'));
     expect(web2.placed).toEqual({
       vips: [],
       tunnel: false,
@@ -76,34 +78,34 @@ describe('what hosts shall be', () => {
   });
 
   it('uses tunl0 for a VIP that both a DR and a TUN service have, because only there both work', () => {
-    const [dr, tun] = [topology('dr'), topology('tun')];
+    const [dr, tun] = [loadExampleTopology('dr'), loadExampleTopology('tun')];
     const shared = {
       ...dr,
-      services: [...dr.services, ...tun.services.map((one) => ({ ...one, listen: dr.services[0]!.listen }))],
+      services: [...dr.services, ...tun.services.map((service) => ({ ...service, listen: dr.services[0]!.listen }))],
     };
     expect(host('web1', shared).placed.vips).toEqual([{ device: 'tunl0', address: '10.77.1.100', prefixLength: 32 }]);
   });
 
   it('leaves a realserver alone that no service uses', () => {
-    const config = topology('dr');
-    const services = config.services.map((one) => ({
-      ...one,
-      realservers: one.realservers.filter(({ name }) => name !== 'web2'),
+    const config = loadExampleTopology('dr');
+    const services = config.services.map((service) => ({
+      ...service,
+      realservers: service.realservers.filter(({ name }) => name !== 'web2'),
     }));
     const web2 = host('web2', { ...config, services });
-    expect(web2.placed).toEqual(NOTHING_PLACED);
+    expect(web2.placed).toEqual(EMPTY_REALSERVER_NETWORK);
     expect(web2.sysctls).toEqual({});
   });
 
   it('gives a director its modules, redirects off, and forwarding only for NAT', () => {
-    const dr = host('lb1', topology('dr'));
+    const dr = host('lb1', loadExampleTopology('dr'));
     expect(dr.modules).toEqual([
       ...['ip_vs', 'ip_vs_wrr'].map((name) => ({ name, required: true })),
       // of the relay, where nf_tables cannot mark
       ...['iptable_mangle', 'xt_mark'].map((name) => ({ name, required: false })),
     ]);
     for (const name of ['nat', 'one-director'])
-      expect(host('lb1', topology(name)).modules.filter(({ required }) => !required)).toEqual([]);
+      expect(host('lb1', loadExampleTopology(name)).modules.filter(({ required }) => !required)).toEqual([]);
     expect(dr.sysctls).toMatchObject({
       'net.ipv4.conf.all.send_redirects': '0',
       'net.ipv4.conf.default.send_redirects': '0',
@@ -117,11 +119,11 @@ describe('what hosts shall be', () => {
       'net.ipv4.vs.sync_threshold': '2 50',
     });
     expect(dr.sysctls).not.toHaveProperty('net.ipv4.ip_forward');
-    expect(Object.entries(host('lb1', topology('nat')).sysctls)[0]).toEqual(['net.ipv4.ip_forward', '1']);
+    expect(Object.entries(host('lb1', loadExampleTopology('nat')).sysctls)[0]).toEqual(['net.ipv4.ip_forward', '1']);
   });
 
   it('does for IPv6 what it needs: a whole VIP without ARP suppression, a return route, forwarding and marks of its family', () => {
-    const config = topology('ipv6');
+    const config = loadExampleTopology('ipv6');
     const web1 = host('web1', config);
     expect(web1.placed.vips).toEqual([{ device: 'lo', address: 'fd77:1::100', prefixLength: 128 }]);
     expect([web1.sysctls, web1.modules, web1.placed.returnRoute]).toEqual([{}, [], null]);
@@ -201,9 +203,9 @@ services:
   });
 
   it('lets SCTP in, and has its ports matched where a mark stands for it', () => {
-    const config = topology('fwmark');
-    const listen = config.services[0]!.listen.map((one) => ({ ...one, protocol: 'sctp' as const }));
-    const sctp = { ...config, services: config.services.map((one) => ({ ...one, listen })) };
+    const config = loadExampleTopology('fwmark');
+    const listen = config.services[0]!.listen.map((listener) => ({ ...listener, protocol: 'sctp' as const }));
+    const sctp = { ...config, services: config.services.map((service) => ({ ...service, listen })) };
     expect(host('lb1', sctp).modules).toContainEqual({ name: 'xt_sctp', required: false });
     expect(host('lb1', config).modules).not.toContainEqual({ name: 'xt_sctp', required: false });
     for (const name of ['lb1', 'web1'])
@@ -211,9 +213,12 @@ services:
   });
 
   it('prepares a director for virtual MACs: the base neither answers for VIPs nor asks in their name', () => {
-    const config = topology('dr');
+    const config = loadExampleTopology('dr');
     const virtualMac = { enabled: true, transmitFrom: 'base' } as const;
-    const lb1 = host('lb1', { ...config, instances: config.instances.map((one) => ({ ...one, virtualMac })) });
+    const lb1 = host('lb1', {
+      ...config,
+      instances: config.instances.map((instance) => ({ ...instance, virtualMac })),
+    });
     expect(lb1.modules).toContainEqual({ name: 'macvlan', required: true });
     expect(lb1.sysctls).toMatchObject({
       'net.ipv4.conf.all.arp_filter': '0',
@@ -236,25 +241,30 @@ services:
   });
 
   it('writes them into the files for udev and NetworkManager, with nothing to put back of what comes and goes', () => {
-    const config = topology('dr');
+    const config = loadExampleTopology('dr');
     const virtualMac = { enabled: true, transmitFrom: 'base' } as const;
-    const lb1 = host('lb1', { ...config, instances: config.instances.map((one) => ({ ...one, virtualMac })) });
-    const files = managedFiles(lb1, {}, { networkd: false, networkManager: true }, () => 'x');
-    const text = (path: string) => files.find((one) => one.path === path)?.content;
-    expect(text(PATHS.sysctl)).toContain('\n-net.ipv4.conf.vrrp/51.rp_filter = 2\n');
-    expect(text(PATHS.sysctl)).not.toContain('was net.ipv4.conf.vrrp/51');
-    expect(text(PATHS.sysctl)).toContain('was net.ipv4.conf.eth1.arp_ignore');
-    expect(text(PATHS.networkManager)).toContain('unmanaged-devices+=interface-name:tunl0;interface-name:vrrp.51\n');
+    const lb1 = host('lb1', {
+      ...config,
+      instances: config.instances.map((instance) => ({ ...instance, virtualMac })),
+    });
+    const files = buildManagedFiles(lb1, {}, { networkd: false, networkManager: true }, () => 'x');
+    const text = (path: string) => files.find((file) => file.path === path)?.content;
+    expect(text(MANAGED_PATHS.sysctl)).toContain('\n-net.ipv4.conf.vrrp/51.rp_filter = 2\n');
+    expect(text(MANAGED_PATHS.sysctl)).not.toContain('was net.ipv4.conf.vrrp/51');
+    expect(text(MANAGED_PATHS.sysctl)).toContain('was net.ipv4.conf.eth1.arp_ignore');
+    expect(text(MANAGED_PATHS.networkManager)).toContain(
+      'unmanaged-devices+=interface-name:tunl0;interface-name:vrrp.51\n',
+    );
   });
 
   it('needs realservers of direct routing on-link, and no others', () => {
-    expect(host('lb1', topology('dr')).onLink).toEqual(['10.77.1.21', '10.77.1.22']);
-    expect(host('lb1', topology('nat')).onLink).toEqual([]);
-    expect(host('lb1', topology('tun')).onLink).toEqual([]);
+    expect(host('lb1', loadExampleTopology('dr')).onLink).toEqual(['10.77.1.21', '10.77.1.22']);
+    expect(host('lb1', loadExampleTopology('nat')).onLink).toEqual([]);
+    expect(host('lb1', loadExampleTopology('tun')).onLink).toEqual([]);
   });
 
   it('asks a firewall for VRRP, the services, connection sync and the exchange', () => {
-    expect(host('lb1', topology('dr')).inbound).toEqual([
+    expect(host('lb1', loadExampleTopology('dr')).inbound).toEqual([
       { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' },
       { family: 4, protocol: 'tcp', port: 80, halfSeen: true, purpose: 'service http' },
       { family: 4, protocol: 'udp', port: 8848, purpose: 'connection sync' },
@@ -263,14 +273,16 @@ services:
   });
 
   it('asks a firewall to let answers of NAT realservers through', () => {
-    const { inbound } = host('lb1', topology('one-director'));
+    const { inbound } = host('lb1', loadExampleTopology('one-director'));
     expect(inbound.filter(({ passing }) => passing === undefined).map(({ protocol }) => protocol)).toEqual(['tcp']);
-    const passing = inbound.flatMap((one) => (one.passing ? [`${one.passing.from} ${one.protocol} ${one.port}`] : []));
+    const passing = inbound.flatMap((item) =>
+      item.passing ? [`${item.passing.from} ${item.protocol} ${item.port}`] : [],
+    );
     expect(passing).toEqual(['10.77.2.21 tcp 80', '10.77.2.22 tcp 80']);
   });
 
   it('lets neighbours of IPv6 VIPs in, and VRRP of both families', () => {
-    const dr = topology('dr');
+    const dr = loadExampleTopology('dr');
     const [four] = dr.instances;
     const six = { ...four!, name: 'six', family: 6 as const };
     expect(host('lb1', { ...dr, services: [], instances: [four!, six] }).inbound).toEqual([
@@ -283,14 +295,14 @@ services:
   });
 
   it('needs no IPVS where nothing is balanced', () => {
-    const lb1 = host('lb1', topology('vrrp-only'));
+    const lb1 = host('lb1', loadExampleTopology('vrrp-only'));
     expect(lb1.modules).toEqual([]);
     expect(Object.keys(lb1.sysctls).filter((key) => key.includes('.vs.'))).toEqual([]);
     expect(lb1.director?.usesIpvs).toBe(false);
   });
 
   it('makes one host of a name that is both, without a silent VIP on a director', () => {
-    const config = topology('dr');
+    const config = loadExampleTopology('dr');
     const both = host('web1', {
       ...config,
       directors: [...config.directors, { ...config.directors[0]!, name: 'web1' }],
@@ -302,9 +314,9 @@ services:
   it.each(['dr', 'dual-master', 'fwmark', 'nat', 'one-director', 'tun', 'vrrp-only'])(
     'names every host of %s once, directors first',
     (name) => {
-      const config = topology(name);
-      const hosts = wantedHosts(config).map((one) => one.host);
-      expect(hosts).toEqual([...config.directors, ...config.realservers].map((one) => one.name));
+      const config = loadExampleTopology(name);
+      const hosts = buildDesiredHosts(config).map((wanted) => wanted.host);
+      expect(hosts).toEqual([...config.directors, ...config.realservers].map((item) => item.name));
     },
   );
 });

@@ -5,7 +5,7 @@ import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 
 const FOLDER = new URL('../../../../inventory/topologies/', import.meta.url);
 
-export function topology(name: string): Config {
+export function loadExampleTopology(name: string): Config {
   const loaded = loadTopology(readFileSync(new URL(`${name}.yaml`, FOLDER), 'utf8'), `${name}.yaml`);
   if ('problems' in loaded) throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
   return loaded.config;

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { firewallScriptBody } from '../../../../src/controller/host/desired/firewall-script.ts';
+import { renderFirewallScript } from '../../../../src/controller/host/desired/firewall-script.ts';
 
 /** More than a pipe holds: who writes them all has a reader that has begun. */
 const RULES = Array.from({ length: 4_000 }, (_, port) => `-p tcp --dport ${port + 1} -j ACCEPT`);
@@ -21,7 +21,7 @@ it.each([
   const input = `exec 3>&2
 iptables-legacy() { [ ! -e lock ] || echo 'waits for ever' >&3; return ${status}; }
 iptables-legacy-restore() { : >lock; cat; rm lock; }
-${firewallScriptBody(RULES.map((rule) => ({ program: 'iptables-legacy', table: 'filter', base: 'INPUT', rule })))}`;
+${renderFirewallScript(RULES.map((rule) => ({ program: 'iptables-legacy', table: 'filter', base: 'INPUT', rule })))}`;
   const { stdout, stderr } = spawnSync('bash', ['-s', 'start'], { cwd, input, encoding: 'utf8' });
   expect(stderr).toBe('');
   expect(stdout.split('\n').slice(2 + RULES.length, -1)).toEqual([...deleted, '-I INPUT -j lvsctl-INPUT', 'COMMIT']);

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
-import { EVERYTHING } from '../../../../src/controller/host/facts/packet-filter.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { MATCH_ALL } from '../../../../src/controller/host/facts/packet-filter.ts';
 import {
-  blockedBy,
-  blockedWords,
-  openingCommands,
+  buildAcceptCommands,
+  describeBlockedTraffic,
+  findBlockedTraffic,
 } from '../../../../src/controller/host/operations/firewall-analysis.ts';
-import type { Context } from '../../../../src/controller/host/operations/operation.ts';
+import type { OperationContext } from '../../../../src/controller/host/operations/operation.ts';
 import { setSysctls } from '../../../../src/controller/host/operations/sysctls.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 import { freshFacts } from '../operations/host-facts-fixture.ts';
@@ -27,11 +27,11 @@ services:
 `;
   const loaded = loadTopology(text, 'topology.yaml');
   if ('problems' in loaded) throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
-  return wantedHosts(loaded.config).find(({ host }) => host === 'lb1')!;
+  return buildDesiredHosts(loaded.config).find(({ host }) => host === 'lb1')!;
 }
 
-const settings = (...given: Parameters<typeof lb1>) =>
-  Object.entries(lb1(...given).sysctls).flatMap(([key, value]) =>
+const settings = (...args: Parameters<typeof lb1>) =>
+  Object.entries(lb1(...args).sysctls).flatMap(([key, value]) =>
     /accept_local|rp_filter/.test(key) ? [`${key.replace('net.ipv4.conf.', '')}=${value}`] : [],
   );
 const VIA = 'checks: [{ tcp: true, via: vip }]';
@@ -58,8 +58,8 @@ describe('what in-path probes need of a director', () => {
 
   it('tells what it costs', () => {
     const facts = freshFacts({ sysctls: { 'net.ipv4.conf.eth1.accept_local': '0' } });
-    const decided = setSysctls.decide(lb1(`mode: dr, realservers: [near], ${VIA}`), facts, {} as Context);
-    expect('changes' in decided && decided.changes).toEqual([
+    const result = setSysctls.decide(lb1(`mode: dr, realservers: [near], ${VIA}`), facts, {} as OperationContext);
+    expect('changes' in result && result.changes).toEqual([
       {
         sign: '~',
         what: 'sysctl net.ipv4.conf.eth1.accept_local = 1',
@@ -84,19 +84,19 @@ describe('what in-path probes need of a director', () => {
       drops: true,
       chains: {
         input: [
-          { ...EVERYTHING, states: ['established', 'related'], verdict: 'accept' as const },
-          { ...EVERYTHING, protocols: ['tcp'], ports: [[80, 80]] as const, verdict: 'accept' as const },
+          { ...MATCH_ALL, states: ['established', 'related'], verdict: 'accept' as const },
+          { ...MATCH_ALL, protocols: ['tcp'], ports: [[80, 80]] as const, verdict: 'accept' as const },
         ],
       },
     };
     const { inbound } = lb1(`mode: dr, ${VIA}`);
     const answers = inbound.filter(({ purpose }) => purpose.startsWith('answers to checks'));
-    const blocked = blockedBy(filter, answers);
-    expect(blockedWords(blocked)).toEqual(['tcp port 61000–65535 (answers to checks via: vip)']);
-    expect(openingCommands(filter, blocked)).toEqual([
+    const blocked = findBlockedTraffic(filter, answers);
+    expect(describeBlockedTraffic(blocked)).toEqual(['tcp port 61000–65535 (answers to checks via: vip)']);
+    expect(buildAcceptCommands(filter, blocked)).toEqual([
       'nft insert rule inet filter input tcp dport 61000-65535 accept',
     ]);
-    expect(openingCommands({ ...filter, program: 'iptables', base: 'INPUT' }, blocked)).toEqual([
+    expect(buildAcceptCommands({ ...filter, program: 'iptables', base: 'INPUT' }, blocked)).toEqual([
       'iptables -I INPUT -p tcp --dport 61000:65535 -j ACCEPT',
     ]);
   });

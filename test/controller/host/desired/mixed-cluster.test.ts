@@ -1,13 +1,13 @@
 /** What agents are told while some directors still run keepalived. */
 import { describe, expect, it } from 'vitest';
-import { mixedFor, mixturesFor } from '../../../../src/controller/host/desired/mixed-cluster.ts';
-import { topology } from './example-topologies.ts';
+import { buildMixedConfig, listMixedConfigs } from '../../../../src/controller/host/desired/mixed-cluster.ts';
+import { loadExampleTopology } from './example-topologies.ts';
 
-const dr = topology('dr');
+const dr = loadExampleTopology('dr');
 
 describe('a mixed cluster', () => {
   it('has a director with keepalived as a foreign speaker, at the address that it speaks from', () => {
-    const { instances, directors } = mixedFor(dr, ['lb1']);
+    const { instances, directors } = buildMixedConfig(dr, ['lb1']);
     expect(instances[0]?.speakers.map(({ director }) => director)).toEqual(['lb2']);
     expect(instances[0]?.foreignPeers).toEqual(['10.77.1.11']);
     // Connection sync goes on between the two.
@@ -15,14 +15,14 @@ describe('a mixed cluster', () => {
   });
 
   it('is the topology where all are one thing', () => {
-    expect(mixedFor(dr, [])).toBe(dr);
-    expect(mixedFor(dr, ['lb1', 'lb2'])).toBe(dr);
+    expect(buildMixedConfig(dr, [])).toBe(dr);
+    expect(buildMixedConfig(dr, ['lb1', 'lb2'])).toBe(dr);
   });
 
   it('of one agent is one of few: with each set of the others', () => {
-    expect(mixturesFor(dr, 'lb2')).toEqual([dr, mixedFor(dr, ['lb1'])]);
+    expect(listMixedConfigs(dr, 'lb2')).toEqual([dr, buildMixedConfig(dr, ['lb1'])]);
     const names = Array.from({ length: 12 }, (_, number) => `x${number}`);
     const many = { ...dr, directors: names.map((name) => ({ ...dr.directors[0]!, name })) };
-    expect(mixturesFor(many, 'x0').length).toBe(64);
+    expect(listMixedConfigs(many, 'x0').length).toBe(64);
   });
 });

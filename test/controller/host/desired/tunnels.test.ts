@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
-import type { Wanted } from '../../../../src/controller/host/desired/desired-host.ts';
-import { PATHS } from '../../../../src/controller/host/desired/managed-file.ts';
-import { managedFiles } from '../../../../src/controller/host/desired/managed-file-set.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import type { DesiredHost } from '../../../../src/controller/host/desired/desired-host.ts';
+import { MANAGED_PATHS } from '../../../../src/controller/host/desired/managed-file.ts';
+import { buildManagedFiles } from '../../../../src/controller/host/desired/managed-file-set.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
 import type { ServiceConfig } from '../../../../src/model/config/virtual-service.ts';
-import { topology } from './example-topologies.ts';
+import { loadExampleTopology } from './example-topologies.ts';
 
-const TUN = topology('tun');
+const TUN = loadExampleTopology('tun');
 const VIP = TUN.services[0]!.listen[0]!.address;
 const GUE = { type: 'gue', port: 6080, checksum: true } as const;
 const GRE = { type: 'gre', port: 6080, checksum: true } as const;
@@ -17,13 +17,13 @@ function withTunnels(...tunnels: readonly ServiceConfig['tunnel'][]): Config {
   return { ...TUN, services: tunnels.map((tunnel, index) => ({ ...service!, name: `web${index}`, tunnel })) };
 }
 
-function host(name: string, config: Config): Wanted {
-  return wantedHosts(config).find((one) => one.host === name)!;
+function host(name: string, config: Config): DesiredHost {
+  return buildDesiredHosts(config).find((wanted) => wanted.host === name)!;
 }
 
-function script(wanted: Wanted): string {
-  const files = managedFiles(wanted, {}, { networkd: false, networkManager: true }, () => 'x');
-  return files.find(({ path }) => path === PATHS.realserverScript)?.content ?? '';
+function script(wanted: DesiredHost): string {
+  const files = buildManagedFiles(wanted, {}, { networkd: false, networkManager: true }, () => 'x');
+  return files.find(({ path }) => path === MANAGED_PATHS.realserverScript)?.content ?? '';
 }
 
 describe('tunnels of realservers', () => {
@@ -86,17 +86,17 @@ describe('tunnels of realservers', () => {
   it('tells clients what fits, where something is tunnelled', () => {
     expect(script(host('web1', withTunnels(GUE)))).toContain('\n  segments 32 &\n');
     expect(script(host('web1', withTunnels(GRE)))).toContain('\n  segments 28 &\n');
-    expect(script(host('web1', topology('dr')))).not.toContain('segments');
+    expect(script(host('web1', loadExampleTopology('dr')))).not.toContain('segments');
   });
 
   it('has NetworkManager leave the device alone', () => {
-    const files = managedFiles(
+    const files = buildManagedFiles(
       host('web1', withTunnels(GRE)),
       {},
       { networkd: false, networkManager: true },
       () => 'x',
     );
-    const text = files.find(({ path }) => path === PATHS.networkManager)?.content;
+    const text = files.find(({ path }) => path === MANAGED_PATHS.networkManager)?.content;
     expect(text).toContain('unmanaged-devices+=interface-name:tunl0;interface-name:lvs-gre\n');
   });
 });

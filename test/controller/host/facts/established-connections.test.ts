@@ -6,8 +6,8 @@ import { describe, expect, it } from 'vitest';
 import {
   type Endpoint,
   establishedFact,
-  kernelAddress,
-  unknownTo,
+  findUnsyncedConnections,
+  toKernelAddress,
 } from '../../../../src/controller/host/facts/established-connections.ts';
 import type { Address } from '../../../../src/model/address.ts';
 
@@ -31,7 +31,7 @@ function endpoint(text: string): Endpoint {
 }
 
 /** What a host with this table prints when it is asked. */
-function printed(listeners: readonly Endpoint[], table = TABLE): string {
+function runFactScript(listeners: readonly Endpoint[], table = TABLE): string {
   const folder = mkdtempSync(join(tmpdir(), 'conns-'));
   try {
     writeFileSync(join(folder, 'table'), table);
@@ -43,7 +43,7 @@ function printed(listeners: readonly Endpoint[], table = TABLE): string {
 }
 
 const keys = (vips: readonly string[], table?: string): string[] => [
-  ...establishedFact.parse(printed(vips.map(endpoint), table)).connections.keys(),
+  ...establishedFact.parse(runFactScript(vips.map(endpoint), table)).connections.keys(),
 ];
 
 describe('established connections', () => {
@@ -60,25 +60,25 @@ describe('established connections', () => {
   });
 
   it('are not whole when the transport brought a part only', () => {
-    const whole = printed([endpoint('10.77.1.100')]);
+    const whole = runFactScript([endpoint('10.77.1.100')]);
     expect(establishedFact.parse(whole).isWhole).toBe(true);
     expect(establishedFact.parse(whole.slice(0, -5)).isWhole).toBe(false);
     expect(establishedFact.parse('').isWhole).toBe(false);
   });
 
   it('are asked for as the kernel writes them', () => {
-    expect(kernelAddress(address('10.77.1.100'))).toBe('0A4D0164');
-    expect(kernelAddress(address('2001:db8::64'))).toBe('2001:0db8:0000:0000:0000:0000:0000:0064');
+    expect(toKernelAddress(address('10.77.1.100'))).toBe('0A4D0164');
+    expect(toKernelAddress(address('2001:db8::64'))).toBe('2001:0db8:0000:0000:0000:0000:0000:0064');
   });
 
   it('are unknown to a successor that does not have them, or relays them to their director', () => {
-    const of = (connections: Record<string, string>) => ({
+    const toConnections = (connections: Record<string, string>) => ({
       connections: new Map(Object.entries(connections)),
       isWhole: true,
     });
-    const old = of({ a: '0A4D0115', b: '0A4D0115', c: '0A4D0116' });
-    const successor = of({ a: '0A4D0115', b: '0A4D010B', d: '0A4D0115' });
-    expect(unknownTo(successor, old, [address('10.77.1.11'), address('10.77.2.11')])).toEqual(['b', 'c']);
-    expect(unknownTo(old, old, [address('10.77.1.11')])).toEqual([]);
+    const old = toConnections({ a: '0A4D0115', b: '0A4D0115', c: '0A4D0116' });
+    const successor = toConnections({ a: '0A4D0115', b: '0A4D010B', d: '0A4D0115' });
+    expect(findUnsyncedConnections(successor, old, [address('10.77.1.11'), address('10.77.2.11')])).toEqual(['b', 'c']);
+    expect(findUnsyncedConnections(old, old, [address('10.77.1.11')])).toEqual([]);
   });
 });

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { agentFact } from '../../../../src/controller/host/facts/agent-status.ts';
-import { parseHttpAnswer } from '../../../../src/controller/host/facts/http-response.ts';
+import { parseRawHttpResponse } from '../../../../src/controller/host/facts/http-response.ts';
 import { modulesFact } from '../../../../src/controller/host/facts/kernel-modules.ts';
-import { filesIn, recordsIn } from '../../../../src/controller/host/facts/managed-files.ts';
-import { parseOriginals, parsePlaced } from '../../../../src/controller/host/facts/records.ts';
+import { extractRecords, parseManagedFiles } from '../../../../src/controller/host/facts/managed-files.ts';
+import { parseNetworkRecords, parseOriginalSysctls } from '../../../../src/controller/host/facts/records.ts';
 import { rootProgramsFact } from '../../../../src/controller/host/facts/root-program-permissions.ts';
-import { sysctlPath, sysctlsIn } from '../../../../src/controller/host/facts/sysctls.ts';
+import { parseSysctls, toSysctlPath } from '../../../../src/controller/host/facts/sysctls.ts';
 import { systemFact } from '../../../../src/controller/host/facts/system.ts';
 import { unitsFact } from '../../../../src/controller/host/facts/systemd-units.ts';
 import { agentState } from './agent-state-fixture.ts';
@@ -51,11 +51,11 @@ describe('facts', () => {
       '/proc/sys/net/ipv4/conf/eth1.5/arp_ignore': '1\n',
       '/etc/passwd': 'root:x:0:0\n',
     };
-    expect(sysctlsIn(texts)).toEqual({
+    expect(parseSysctls(texts)).toEqual({
       'net.ipv4.vs.sync_threshold': '2 50',
       'net.ipv4.conf.eth1/5.arp_ignore': '1',
     });
-    expect(sysctlPath('net.ipv4.conf.eth1/5.arp_ignore')).toBe('/proc/sys/net/ipv4/conf/eth1.5/arp_ignore');
+    expect(toSysctlPath('net.ipv4.conf.eth1/5.arp_ignore')).toBe('/proc/sys/net/ipv4/conf/eth1.5/arp_ignore');
   });
 
   it('reads files: ours by their header, others without, and their records', () => {
@@ -66,13 +66,13 @@ describe('facts', () => {
       '/etc/passwd': `# Ours: 1. sha256 ${BODY}\n#: was k 4\n`,
     };
     const marks = { header: '# Ours', record: '#:' };
-    const files = filesIn(texts, ['/etc/a', '/etc/b', '/etc/empty', '/etc/missing'], marks);
+    const files = parseManagedFiles(texts, ['/etc/a', '/etc/b', '/etc/empty', '/etc/missing'], marks);
     expect(files).toEqual({
       '/etc/a': { content: texts['/etc/a'], managed: BODY },
       '/etc/b': { content: texts['/etc/b'], managed: null },
       '/etc/empty': { content: '', managed: null },
     });
-    expect(recordsIn(files, marks)).toEqual(['was k 1']);
+    expect(extractRecords(files, marks)).toEqual(['was k 1']);
   });
 
   it('reads what others than root can change on the way to a program', () => {
@@ -118,7 +118,7 @@ drwxr-xr-x root root /
       'was net.ipv4.vs.sync_threshold 3 50',
       'was net.ipv4.vs.backup_only',
     ];
-    expect(parsePlaced(records)).toEqual({
+    expect(parseNetworkRecords(records)).toEqual({
       vips: [
         { device: 'tunl0', address: '10.77.1.102', prefixLength: 32 },
         { device: 'lvs-gre', address: '10.77.1.102', prefixLength: 32 },
@@ -130,7 +130,10 @@ drwxr-xr-x root root /
       gre: { local: '10.77.1.21', checksum: true },
       returnRoute: { rip: '10.77.2.21', via: '10.77.2.1', direct: ['10.77.1.11', '10.77.1.12'] },
     });
-    expect(parseOriginals(records)).toEqual({ 'net.ipv4.vs.sync_threshold': '3 50', 'net.ipv4.vs.backup_only': null });
+    expect(parseOriginalSysctls(records)).toEqual({
+      'net.ipv4.vs.sync_threshold': '3 50',
+      'net.ipv4.vs.backup_only': null,
+    });
   });
 
   it('reads units, and knows nothing of those that were not said', () => {
@@ -142,12 +145,12 @@ drwxr-xr-x root root /
 });
 
 describe('the agent', () => {
-  const answer = (status: string, body: string) =>
+  const response = (status: string, body: string) =>
     `answer\nHTTP/1.1 ${status}\r\nContent-Type: application/json\r\n\r\n${body}`;
   const releases = 'release aa 11\ncurrent bb\nrelease bb 22\ncommand\n';
 
   it('tells its releases and its state', () => {
-    const facts = agentFact.parse(releases + answer('200 OK', JSON.stringify(agentState())));
+    const facts = agentFact.parse(releases + response('200 OK', JSON.stringify(agentState())));
     expect(facts).toMatchObject({
       current: 'bb',
       releases: ['aa', 'bb'],
@@ -161,9 +164,9 @@ describe('the agent', () => {
   it.each([
     ['', 'it is not running'],
     ['answer\nconnect: Connection refused\n', 'it did not answer (connect: Connection refused)'],
-    [answer('503 Busy', '{}'), 'it answered with status 503'],
-    [answer('200 OK', '{"schema":1'), 'its answer is no JSON'],
-    [answer('200 OK', '{"schema":2}'), 'its state is not understood'],
+    [response('503 Busy', '{}'), 'it answered with status 503'],
+    [response('200 OK', '{"schema":1'), 'its answer is no JSON'],
+    [response('200 OK', '{"schema":2}'), 'its state is not understood'],
   ])('has no state after %j', (printed, silence) => {
     const facts = agentFact.parse(printed);
     expect(facts.state).toBeNull();
@@ -171,11 +174,11 @@ describe('the agent', () => {
   });
 
   it('finds the body of an HTTP answer, whatever lines it has', () => {
-    expect(parseHttpAnswer('HTTP/1.1 422 X\r\nA: b\r\n\r\n{"error":"x"}\n')).toEqual({
+    expect(parseRawHttpResponse('HTTP/1.1 422 X\r\nA: b\r\n\r\n{"error":"x"}\n')).toEqual({
       status: 422,
       body: '{"error":"x"}\n',
     });
-    expect(parseHttpAnswer('HTTP/1.1 200 OK\r\nA: b')).toBeNull();
-    expect(parseHttpAnswer('nonsense\r\n\r\n')).toBeNull();
+    expect(parseRawHttpResponse('HTTP/1.1 200 OK\r\nA: b')).toBeNull();
+    expect(parseRawHttpResponse('nonsense\r\n\r\n')).toBeNull();
   });
 });

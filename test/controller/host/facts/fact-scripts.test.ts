@@ -5,16 +5,16 @@ import { machine, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { agentFact } from '../../../../src/controller/host/facts/agent-status.ts';
-import { CLOCK_GRAIN_MS, clockFact } from '../../../../src/controller/host/facts/clock.ts';
-import { rivalsFact } from '../../../../src/controller/host/facts/conflicting-services.ts';
-import { textsFact } from '../../../../src/controller/host/facts/file-contents.ts';
+import { CLOCK_RESOLUTION_MS, clockFact } from '../../../../src/controller/host/facts/clock.ts';
+import { conflictsFact } from '../../../../src/controller/host/facts/conflicting-services.ts';
+import { fileContentsFact } from '../../../../src/controller/host/facts/file-contents.ts';
 import { firewallFact } from '../../../../src/controller/host/facts/firewall.ts';
 import { keepalivedFact } from '../../../../src/controller/host/facts/keepalived.ts';
 import { modulesFact } from '../../../../src/controller/host/facts/kernel-modules.ts';
 import { networkFact } from '../../../../src/controller/host/facts/network.ts';
 import { rootProgramsFact } from '../../../../src/controller/host/facts/root-program-permissions.ts';
 import { routesFact } from '../../../../src/controller/host/facts/routes.ts';
-import { sysctlPath, sysctlsIn } from '../../../../src/controller/host/facts/sysctls.ts';
+import { parseSysctls, toSysctlPath } from '../../../../src/controller/host/facts/sysctls.ts';
 import { systemFact } from '../../../../src/controller/host/facts/system.ts';
 import { unitsFact } from '../../../../src/controller/host/facts/systemd-units.ts';
 import { tunnelsFact } from '../../../../src/controller/host/facts/tunnels.ts';
@@ -43,7 +43,7 @@ describe.each(SHELLS)('%s', (shell, options) => {
   it('tells the wall clock of this machine, and none where there is no /proc', () => {
     const before = Date.now();
     const clock = clockFact.parse(run(clockFact.script(null))) ?? 0;
-    expect(clock).toBeGreaterThan(before - CLOCK_GRAIN_MS);
+    expect(clock).toBeGreaterThan(before - CLOCK_RESOLUTION_MS);
     expect(clock).toBeLessThanOrEqual(Date.now() + 10); // /proc/uptime rounds, too
     expect(clockFact.parse(run(clockFact.script({ root: join(folder, 'none') })))).toBeNull();
   });
@@ -56,30 +56,30 @@ describe.each(SHELLS)('%s', (shell, options) => {
       return path;
     });
     const [first = '', ...rest] = paths;
-    const [number, missing] = ['kernel.pid_max', 'net.ipv4.vs.no_such_key'].map(sysctlPath);
-    const asked = [number!, missing!, first, join(folder, 'missing'), folder, ...rest];
-    const texts = textsFact.parse(run(textsFact.script(asked)));
+    const [number, missing] = ['kernel.pid_max', 'net.ipv4.vs.no_such_key'].map(toSysctlPath);
+    const query = [number!, missing!, first, join(folder, 'missing'), folder, ...rest];
+    const texts = fileContentsFact.parse(run(fileContentsFact.script(query)));
     expect(paths.map((path) => texts[path])).toEqual(contents);
-    expect(Number(sysctlsIn(texts)['kernel.pid_max'])).toBeGreaterThan(1000);
+    expect(Number(parseSysctls(texts)['kernel.pid_max'])).toBeGreaterThan(1000);
     expect(texts).not.toHaveProperty(missing!);
     expect(Object.keys(texts)).not.toContain(join(folder, 'missing'));
   });
 
   it('reads the network, and nothing from a table that is not there', () => {
-    const question = { table: 19_542, destinations: [], interfaces: ['lo', 'none0'], ipv6: false };
-    const facts = networkFact.parse(run(networkFact.script(question)));
+    const baseQuery = { table: 19_542, destinations: [], interfaces: ['lo', 'none0'], ipv6: false };
+    const facts = networkFact.parse(run(networkFact.script(baseQuery)));
     expect(facts.addresses).toContainEqual({ device: 'lo', address: '127.0.0.1', prefixLength: 8 });
     expect(facts.rules.map(({ table }) => table)).toContain('main');
     expect(facts.up).toEqual(['lo']);
     expect(facts.returnVias).toEqual([]);
-    const both = networkFact.parse(run(networkFact.script({ ...question, ipv6: true })));
+    const both = networkFact.parse(run(networkFact.script({ ...baseQuery, ipv6: true })));
     expect(both.rules.length).toBeGreaterThan(facts.rules.length);
     for (const [path, count] of [
       ['/', both.rules.length],
       ['/nothing here', facts.rules.length],
     ] as const) {
-      const asked = networkFact.script({ ...question, ipv6: { ifThereIs: path } });
-      expect(networkFact.parse(run(asked)).rules).toHaveLength(count);
+      const query = networkFact.script({ ...baseQuery, ipv6: { ifThereIs: path } });
+      expect(networkFact.parse(run(query)).rules).toHaveLength(count);
     }
   });
 
@@ -204,8 +204,8 @@ UDP  [2001:0db8:0000:0000:0000:0000:0000:0001]:0035 rr ops
 FWM  00000006 wlc persistent 360 FFFFFFFF
 `,
     );
-    const asked = { interfaces: links.map(([name]) => name), socket: join(root, 'none'), root };
-    expect(rivalsFact.parse(run(rivalsFact.script(asked)))).toEqual({
+    const query = { interfaces: links.map(([name]) => name), socket: join(root, 'none'), root };
+    expect(conflictsFact.parse(run(conflictsFact.script(query)))).toEqual({
       networkd: { eth0: '/etc/systemd/network/plain.network' },
       networkManager: ['eth4'],
       dhcpcd: true,
@@ -215,10 +215,10 @@ FWM  00000006 wlc persistent 360 FFFFFFFF
 
   it('ends well where there is nothing to be found', () => {
     const empty = { interfaces: ['none'], socket: '/none', root: join(folder, 'nowhere') };
-    expect(rivalsFact.parse(run(rivalsFact.script(empty)))).toMatchObject({ networkd: {}, services: [] });
+    expect(conflictsFact.parse(run(conflictsFact.script(empty)))).toMatchObject({ networkd: {}, services: [] });
     const nowhere = join(folder, 'nowhere');
-    const asked = { root: nowhere, socket: nowhere, command: nowhere, exchangeKey: nowhere };
-    expect(agentFact.parse(run(agentFact.script(asked)))).toMatchObject({
+    const query = { root: nowhere, socket: nowhere, command: nowhere, exchangeKey: nowhere };
+    expect(agentFact.parse(run(agentFact.script(query)))).toMatchObject({
       silence: 'it is not running',
       exchangeKey: null,
     });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type NetworkQuestion, networkFact } from '../../../../src/controller/host/facts/network.ts';
+import { type NetworkQuery, networkFact } from '../../../../src/controller/host/facts/network.ts';
 
 /** As iproute2 6.1 printed it on a director and on a realserver. */
 const DIRECTOR = `up eth1
@@ -78,7 +78,7 @@ default via fd77:2::1 dev eth2 metric 1024 pref medium
   });
 
   it('asks for those of IPv6 apart, where there may be any', () => {
-    const script = (ipv6: NetworkQuestion['ipv6']) =>
+    const script = (ipv6: NetworkQuery['ipv6']) =>
       networkFact.script({ table: 7, destinations: [], interfaces: [], ipv6 });
     expect(script(true)).toMatch(/if true; then\n.*ip -6 -o -force -batch/s);
     expect(script({ ifThereIs: '/a b' })).toMatch(/if \[ -e '\/a b' \]; then\n.*ip -6 -o -force -batch/s);

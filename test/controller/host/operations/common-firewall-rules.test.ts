@@ -1,13 +1,13 @@
 /** Rules that ordinary firewalls have, from their text to what is found to be dropped. */
 import { expect, it } from 'vitest';
-import type { Inbound } from '../../../../src/controller/host/desired/desired-host.ts';
-import { iptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
-import { nftablesFilter } from '../../../../src/controller/host/facts/nftables-rules.ts';
+import type { InboundTraffic } from '../../../../src/controller/host/desired/desired-host.ts';
+import { parseIptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
+import { parseNftablesFilter } from '../../../../src/controller/host/facts/nftables-rules.ts';
 import type { PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';
-import { blockedBy } from '../../../../src/controller/host/operations/firewall-analysis.ts';
+import { findBlockedTraffic } from '../../../../src/controller/host/operations/firewall-analysis.ts';
 
-const WEB = ([4, 6] as const).map((family): Inbound => ({ family, protocol: 'tcp', port: 80, purpose: 'web' }));
-const dropped = (filter: PacketFilter | undefined) => blockedBy(filter!, WEB).map(({ need }) => need.family);
+const WEB = ([4, 6] as const).map((family): InboundTraffic => ({ family, protocol: 'tcp', port: 80, purpose: 'web' }));
+const dropped = (filter: PacketFilter | undefined) => findBlockedTraffic(filter!, WEB).map(({ need }) => need.family);
 const match = (protocol: string, field: string, right: unknown) => ({
   match: { op: '==', left: { payload: { protocol, field } }, right },
 });
@@ -15,7 +15,7 @@ const match = (protocol: string, field: string, right: unknown) => ({
 function nft(...rules: object[][]): PacketFilter | undefined {
   const chain = { name: 'in', hook: 'input', policy: 'drop' };
   const nftables = [{ chain }, ...rules.map((expr) => ({ rule: { chain: 'in', expr } }))];
-  return nftablesFilter('inet', 'filter', 'in', JSON.stringify({ nftables }));
+  return parseNftablesFilter('inet', 'filter', 'in', JSON.stringify({ nftables }));
 }
 
 it('a rule of nftables for one protocol or family lets no other in', () => {
@@ -32,8 +32,8 @@ it('what has returned from a chain meets no more of it', () => {
     '-A not-local -m addrtype --dst-type LOCAL -j RETURN',
     '-A not-local -j DROP',
   ];
-  expect(dropped(iptablesFilter('iptables', [...ufw, '-A INPUT -p tcp --dport 80 -j ACCEPT']))).toEqual([]);
-  expect(dropped(iptablesFilter('ip6tables', ufw))).toEqual([6]);
+  expect(dropped(parseIptablesFilter('iptables', [...ufw, '-A INPUT -p tcp --dport 80 -j ACCEPT']))).toEqual([]);
+  expect(dropped(parseIptablesFilter('ip6tables', ufw))).toEqual([6]);
   expect(dropped(nft([{ return: null }], [{ accept: null }]))).toEqual([4, 6]);
   expect(dropped(nft([match('ip', 'saddr', '10.0.0.1'), { return: null }], [{ accept: null }]))).toEqual([]);
 });

@@ -1,29 +1,29 @@
 /** The preflight warns of a manager that will fight for the addresses, and of whoever else made services in IPVS. */
 import { describe, expect, it } from 'vitest';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
-import type { RivalFacts } from '../../../../src/controller/host/facts/conflicting-services.ts';
-import { warningsOf } from '../../../../src/controller/host/operations/conflict-warnings.ts';
-import { questionFor } from '../../../../src/controller/host/operations/facts-query.ts';
-import { problemsOf } from '../../../../src/controller/host/operations/preconditions.ts';
-import { topology } from '../desired/example-topologies.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import type { ConflictFacts } from '../../../../src/controller/host/facts/conflicting-services.ts';
+import { listConflictWarnings } from '../../../../src/controller/host/operations/conflict-warnings.ts';
+import { buildHostQuery } from '../../../../src/controller/host/operations/facts-query.ts';
+import { checkPreconditions } from '../../../../src/controller/host/operations/preconditions.ts';
+import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { agentState } from '../facts/agent-state-fixture.ts';
-import { freshFacts, runningAgent, satisfied } from './host-facts-fixture.ts';
+import { convergedFacts, freshFacts, runningAgent } from './host-facts-fixture.ts';
 
-const [lb1, , web1] = wantedHosts(topology('dr'));
-const NONE: RivalFacts = { networkd: {}, networkManager: [], dhcpcd: false, services: [] };
+const [lb1, , web1] = buildDesiredHosts(loadExampleTopology('dr'));
+const NONE: ConflictFacts = { networkd: {}, networkManager: [], dhcpcd: false, services: [] };
 const active = { active: true, enabled: true, stale: false };
-const fresh = (rivals: Partial<RivalFacts>, units = {}) => freshFacts({ rivals: { ...NONE, ...rivals }, units });
+const fresh = (rivals: Partial<ConflictFacts>, units = {}) => freshFacts({ rivals: { ...NONE, ...rivals }, units });
 
 describe('preflight', () => {
   it('warns of nothing on a director of its own, and never on a realserver', () => {
-    expect(warningsOf(lb1!, fresh({}))).toEqual([]);
-    expect(warningsOf(web1!, fresh({ dhcpcd: true }))).toEqual([]);
-    expect(warningsOf(lb1!, freshFacts())).toEqual([]);
+    expect(listConflictWarnings(lb1!, fresh({}))).toEqual([]);
+    expect(listConflictWarnings(web1!, fresh({ dhcpcd: true }))).toEqual([]);
+    expect(listConflictWarnings(lb1!, freshFacts())).toEqual([]);
     const stopped = { networkd: { eth1: '/etc/systemd/network/eth1.network' }, networkManager: ['eth1'] };
-    expect(warningsOf(lb1!, fresh(stopped))).toEqual([]);
+    expect(listConflictWarnings(lb1!, fresh(stopped))).toEqual([]);
   });
 
-  it.each<[string, Partial<RivalFacts>, Readonly<Record<string, typeof active>>, string]>([
+  it.each<[string, Partial<ConflictFacts>, Readonly<Record<string, typeof active>>, string]>([
     [
       'systemd-networkd',
       { networkd: { eth1: '/etc/systemd/network/eth1.network' } },
@@ -44,16 +44,16 @@ describe('preflight', () => {
       {},
       'IPVS has services that the topology does not name (tcp 10.9.9.9:99, fwm 6, udp [2001:db8::1]:53 and 1 more); they stay',
     ],
-  ])('warns of a manager that will fight: %s', (_who, rivals, units, words) => {
-    const warnings = warningsOf(lb1!, fresh(rivals, units));
+  ])('warns of a manager that will fight: %s', (_who, rivals, units, expectedText) => {
+    const warnings = listConflictWarnings(lb1!, fresh(rivals, units));
     expect(warnings).toHaveLength(1);
-    expect(warnings[0]).toContain(words);
+    expect(warnings[0]).toContain(expectedText);
   });
 
   it('takes what has a reserved mark for an agent’s that does not run now', () => {
-    expect(warningsOf(lb1!, fresh({ services: [`fwm ${0x4c56_0000}`, `fwm ${0x4c56_ffff}`] }))).toEqual([]);
+    expect(listConflictWarnings(lb1!, fresh({ services: [`fwm ${0x4c56_0000}`, `fwm ${0x4c56_ffff}`] }))).toEqual([]);
     const beyond = fresh({ services: [`fwm ${0x4c57_0000}`] });
-    expect(warningsOf(lb1!, beyond)[0]).toContain(`(fwm ${0x4c57_0000})`);
+    expect(listConflictWarnings(lb1!, beyond)[0]).toContain(`(fwm ${0x4c57_0000})`);
   });
 
   it('believes a running agent about whose services they are', () => {
@@ -74,8 +74,8 @@ describe('preflight', () => {
     ];
     const leaving = ['10.77.1.21:98 of tcp 10.9.9.9:98'];
     const state = agentState({ ipvs: { inSync: true, error: null, leaving, services } });
-    const facts = { ...satisfied(lb1!), agent: runningAgent({ state }), rivals: NONE };
-    expect(warningsOf(lb1!, facts)).toEqual([expect.stringContaining('(tcp 10.9.9.9:99)')]);
+    const facts = { ...convergedFacts(lb1!), agent: runningAgent({ state }), rivals: NONE };
+    expect(listConflictWarnings(lb1!, facts)).toEqual([expect.stringContaining('(tcp 10.9.9.9:99)')]);
   });
 
   it('refuses a director on which another program balances', () => {
@@ -83,9 +83,9 @@ describe('preflight', () => {
       ['keepalived', 'lvsctl migrate lb1'],
       ['ldirectord', 'systemctl disable --now ldirectord'],
     ]) {
-      const problems = problemsOf(lb1!, fresh({}, { [`${name}.service`]: active }), 'check');
+      const problems = checkPreconditions(lb1!, fresh({}, { [`${name}.service`]: active }), 'check');
       expect(problems).toContainEqual(expect.stringContaining(remedy!));
     }
-    expect(questionFor(lb1!, null).units.map(({ name }) => name)).toContain('ldirectord.service');
+    expect(buildHostQuery(lb1!, null).units.map(({ name }) => name)).toContain('ldirectord.service');
   });
 });

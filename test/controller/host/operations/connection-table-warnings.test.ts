@@ -1,18 +1,20 @@
 import { describe, expect, it } from 'vitest';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
-import { managedFiles } from '../../../../src/controller/host/desired/managed-file-set.ts';
-import { connectionTableIn } from '../../../../src/controller/host/facts/connection-table.ts';
-import { connectionTableWarnings } from '../../../../src/controller/host/operations/connection-table-warnings.ts';
-import { topology } from '../desired/example-topologies.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildManagedFiles } from '../../../../src/controller/host/desired/managed-file-set.ts';
+import { parseConnectionTable } from '../../../../src/controller/host/facts/connection-table.ts';
+import { listConnectionTableWarnings } from '../../../../src/controller/host/operations/connection-table-warnings.ts';
+import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { freshFacts } from './host-facts-fixture.ts';
 
 function lb1(connectionTableBits: number | null, name = 'dr') {
-  const config = topology(name);
-  return wantedHosts({ ...config, ipvs: { ...config.ipvs, connectionTableBits } }).find(({ host }) => host === 'lb1')!;
+  const config = loadExampleTopology(name);
+  return buildDesiredHosts({ ...config, ipvs: { ...config.ipvs, connectionTableBits } }).find(
+    ({ host }) => host === 'lb1',
+  )!;
 }
 
 function options(wanted: ReturnType<typeof lb1>): string | undefined {
-  const files = managedFiles(wanted, {}, { networkd: false, networkManager: false }, () => 'x');
+  const files = buildManagedFiles(wanted, {}, { networkd: false, networkManager: false }, () => 'x');
   return files.find(({ path }) => path === '/etc/modprobe.d/lvsctl.conf')?.content;
 }
 
@@ -27,10 +29,10 @@ describe('the size of the connection table', () => {
     [{ bits: 12, builtIn: false }, /2\^12 buckets.*2\^20.*the next boot brings the new one: reboot this director/],
     [{ bits: 12, builtIn: true }, /add ip_vs\.conn_tab_bits=20 there, and reboot this director/],
   ])('is told where it is another: %j', (connectionTable, expected) => {
-    expect(connectionTableWarnings(lb1(20), freshFacts({ connectionTable }))).toEqual([
+    expect(listConnectionTableWarnings(lb1(20), freshFacts({ connectionTable }))).toEqual([
       expect.stringMatching(expected),
     ]);
-    expect(connectionTableWarnings(lb1(null), freshFacts({ connectionTable }))).toEqual([]);
+    expect(listConnectionTableWarnings(lb1(null), freshFacts({ connectionTable }))).toEqual([]);
   });
 
   it.each([
@@ -38,17 +40,17 @@ describe('the size of the connection table', () => {
     { bits: 20, builtIn: true },
     { bits: null, builtIn: false },
   ])('is not told where it is as wanted, or the module is yet to be loaded: %j', (connectionTable) => {
-    expect(connectionTableWarnings(lb1(20), freshFacts({ connectionTable }))).toEqual([]);
+    expect(listConnectionTableWarnings(lb1(20), freshFacts({ connectionTable }))).toEqual([]);
   });
 
   it('is read from the parameter of the module, which has a state if it can be unloaded', () => {
     const parameter = { '/sys/module/ip_vs/parameters/conn_tab_bits': '12\n' };
-    expect(connectionTableIn({ ...parameter, '/sys/module/ip_vs/initstate': 'live\n' })).toEqual({
+    expect(parseConnectionTable({ ...parameter, '/sys/module/ip_vs/initstate': 'live\n' })).toEqual({
       bits: 12,
       builtIn: false,
     });
-    expect(connectionTableIn(parameter)).toEqual({ bits: 12, builtIn: true });
-    expect(connectionTableIn({})).toEqual({ bits: null, builtIn: false });
-    expect(connectionTableIn({ '/sys/module/ip_vs/parameters/conn_tab_bits': 'many\n' }).bits).toBeNull();
+    expect(parseConnectionTable(parameter)).toEqual({ bits: 12, builtIn: true });
+    expect(parseConnectionTable({})).toEqual({ bits: null, builtIn: false });
+    expect(parseConnectionTable({ '/sys/module/ip_vs/parameters/conn_tab_bits': 'many\n' }).bits).toBeNull();
   });
 });

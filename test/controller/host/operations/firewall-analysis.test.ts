@@ -1,37 +1,38 @@
 /** What a firewall lets in: iptables and nftables, judged alike. */
 import { describe, expect, it } from 'vitest';
-import type { Inbound } from '../../../../src/controller/host/desired/desired-host.ts';
-import { iptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
-import { nftablesFilter } from '../../../../src/controller/host/facts/nftables-rules.ts';
+import type { InboundTraffic } from '../../../../src/controller/host/desired/desired-host.ts';
+import { parseIptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
+import { parseNftablesFilter } from '../../../../src/controller/host/facts/nftables-rules.ts';
 import type { PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';
 import {
-  blockedBy,
-  blockedWords,
-  openingCommands,
+  buildAcceptCommands,
+  describeBlockedTraffic,
+  findBlockedTraffic,
 } from '../../../../src/controller/host/operations/firewall-analysis.ts';
 import type { Address } from '../../../../src/model/address.ts';
 
-const http: Inbound = { family: 4, protocol: 'tcp', port: 80, purpose: 'service http' };
-const vrrp: Inbound = { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' };
-const vrrp6: Inbound = { ...vrrp, family: 6 };
-const neighbours: Inbound = { family: 6, protocol: 'icmpv6', port: 135, purpose: 'neighbours' };
-const forwarded: Inbound = { ...http, halfSeen: true };
+const http: InboundTraffic = { family: 4, protocol: 'tcp', port: 80, purpose: 'service http' };
+const vrrp: InboundTraffic = { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' };
+const vrrp6: InboundTraffic = { ...vrrp, family: 6 };
+const neighbours: InboundTraffic = { family: 6, protocol: 'icmpv6', port: 135, purpose: 'neighbours' };
+const forwarded: InboundTraffic = { ...http, halfSeen: true };
 const DROP = '-P INPUT DROP';
 const BOTH = ['tcp port 80 (service http)', 'protocol 112 (VRRP)'];
 
-const tables = (...lines: readonly string[]): PacketFilter => iptablesFilter('iptables', lines)!;
-const tables6 = (...lines: readonly string[]): PacketFilter => iptablesFilter('ip6tables', lines)!;
-const words = (filter: PacketFilter, ...needs: readonly Inbound[]) => blockedWords(blockedBy(filter, needs));
+const tables = (...lines: readonly string[]): PacketFilter => parseIptablesFilter('iptables', lines)!;
+const tables6 = (...lines: readonly string[]): PacketFilter => parseIptablesFilter('ip6tables', lines)!;
+const listBlocked = (filter: PacketFilter, ...needs: readonly InboundTraffic[]) =>
+  describeBlockedTraffic(findBlockedTraffic(filter, needs));
 
 it.each([
   [tables(DROP), 'iptables -I INPUT -p 47 -j ACCEPT'],
   [tables(DROP, '-A INPUT -p gre -j ACCEPT'), undefined],
   [tables(DROP, '-A INPUT -p 47 -j ACCEPT'), undefined],
 ])('GRE is let in by name or by number (%#)', (filter, command) => {
-  const gre: Inbound = { family: 4, protocol: 'gre', port: null, purpose: 'service web' };
-  const blocked = blockedBy(filter, [gre]);
-  expect(openingCommands(filter, blocked)[0]).toBe(command);
-  expect(blockedWords(blocked)).toEqual(command === undefined ? [] : ['protocol 47 (service web)']);
+  const gre: InboundTraffic = { family: 4, protocol: 'gre', port: null, purpose: 'service web' };
+  const blocked = findBlockedTraffic(filter, [gre]);
+  expect(buildAcceptCommands(filter, blocked)[0]).toBe(command);
+  expect(describeBlockedTraffic(blocked)).toEqual(command === undefined ? [] : ['protocol 47 (service web)']);
 });
 
 describe('iptables in front of IPVS', () => {
@@ -67,40 +68,40 @@ describe('iptables in front of IPVS', () => {
     ['a chain that does not come back', [DROP, '-N own', '-A INPUT -g own', '-A INPUT -j ACCEPT'], BOTH],
     ['chains in a circle', [DROP, '-N own', '-A INPUT -j own', '-A own -j INPUT'], []],
   ])('with %s', (_title, rules, expected) => {
-    expect(words(tables(...rules), http, vrrp)).toEqual(expected);
+    expect(listBlocked(tables(...rules), http, vrrp)).toEqual(expected);
   });
 
   it('with rules for other interfaces is closed to what comes in by that of a virtual MAC', () => {
-    const virtual: Inbound = { ...http, interface: 'vrrp.51' };
+    const virtual: InboundTraffic = { ...http, interface: 'vrrp.51' };
     const rule = (on: string): PacketFilter => tables(DROP, `-A INPUT -i ${on} -p tcp -m tcp --dport 80 -j ACCEPT`);
-    expect(words(rule('eth1'), virtual)).toEqual(['tcp port 80 by vrrp.51 (service http)']);
-    for (const on of ['vrrp.51', 'vrrp+']) expect(words(rule(on), virtual)).toEqual([]);
-    expect(words(rule('eth1'), http)).toEqual([]);
-    expect(words(tables(DROP, '-A INPUT ! -i eth0 -p tcp -m tcp --dport 80 -j ACCEPT'), virtual)).toEqual([]);
-    expect(words(tables('-P INPUT ACCEPT', '-A INPUT -i eth1 -j DROP'), virtual)).toEqual([]);
-    const nft = (on: unknown): PacketFilter => nftablesFilter('inet', 'filter', 'input', JSON.stringify({ nftables: [
+    expect(listBlocked(rule('eth1'), virtual)).toEqual(['tcp port 80 by vrrp.51 (service http)']);
+    for (const on of ['vrrp.51', 'vrrp+']) expect(listBlocked(rule(on), virtual)).toEqual([]);
+    expect(listBlocked(rule('eth1'), http)).toEqual([]);
+    expect(listBlocked(tables(DROP, '-A INPUT ! -i eth0 -p tcp -m tcp --dport 80 -j ACCEPT'), virtual)).toEqual([]);
+    expect(listBlocked(tables('-P INPUT ACCEPT', '-A INPUT -i eth1 -j DROP'), virtual)).toEqual([]);
+    const nft = (on: unknown): PacketFilter => parseNftablesFilter('inet', 'filter', 'input', JSON.stringify({ nftables: [
       { chain: { name: 'input', policy: 'drop' } },
       { rule: { chain: 'input', expr: [{ match: { op: '==', left: { meta: { key: 'iifname' } }, right: on } }, { accept: null }] } },
     ] }))!; // biome-ignore format: as nft prints it
-    expect(words(nft('eth1'), virtual)).toEqual(['tcp port 80 by vrrp.51 (service http)']);
+    expect(listBlocked(nft('eth1'), virtual)).toEqual(['tcp port 80 by vrrp.51 (service http)']);
     for (const on of ['vrrp.51', 'vrrp*', '@inside', { set: ['eth1', 'vrrp.51'] }])
-      expect(words(nft(on), virtual)).toEqual([]);
+      expect(listBlocked(nft(on), virtual)).toEqual([]);
   });
 
   it('must let in what IPVS forwards before a rule that drops INVALID, whatever the policy', () => {
     const invalid = '-A INPUT -m conntrack --ctstate INVALID -j DROP';
     const open = '-A INPUT -p tcp -m tcp --dport 80 -j ACCEPT';
     const early = ['tcp port 80 (service http) before the rule that drops INVALID'];
-    expect(words(tables('-P INPUT ACCEPT', invalid), forwarded)).toEqual(early);
-    expect(words(tables(DROP, invalid, open), forwarded)).toEqual(early);
-    expect(words(tables(DROP, open, invalid), forwarded)).toEqual([]);
-    expect(words(tables(DROP, invalid, open), http)).toEqual([]);
+    expect(listBlocked(tables('-P INPUT ACCEPT', invalid), forwarded)).toEqual(early);
+    expect(listBlocked(tables(DROP, invalid, open), forwarded)).toEqual(early);
+    expect(listBlocked(tables(DROP, open, invalid), forwarded)).toEqual([]);
+    expect(listBlocked(tables(DROP, invalid, open), http)).toEqual([]);
     const onlyNew = '-A INPUT -p tcp -m tcp --dport 80 -m conntrack --ctstate NEW -j ACCEPT';
-    expect(words(tables(DROP, onlyNew, invalid), forwarded)).toEqual(early);
+    expect(listBlocked(tables(DROP, onlyNew, invalid), forwarded)).toEqual(early);
   });
 
   it('is asked for what passes through, too: answers of realservers behind NAT', () => {
-    const answers: Inbound = {
+    const replies: InboundTraffic = {
       family: 4,
       protocol: 'tcp',
       port: 8080,
@@ -108,7 +109,7 @@ describe('iptables in front of IPVS', () => {
       purpose: 'answers of service app',
       passing: { from: '10.77.2.21' as Address, interfaces: ['eth1', 'eth2'] },
     };
-    const through = (...lines: readonly string[]) => iptablesFilter('iptables', [DROP, ...lines], 'FORWARD')!;
+    const through = (...lines: readonly string[]) => parseIptablesFilter('iptables', [DROP, ...lines], 'FORWARD')!;
     const open = ['what 10.77.2.21 sends from tcp port 8080 through this host (answers of service app)'];
     // as docker leaves it
     const closed = through(
@@ -117,40 +118,43 @@ describe('iptables in front of IPVS', () => {
       '-A FORWARD -i docker0 ! -o docker0 -j ACCEPT',
       '-A FORWARD -p tcp -m tcp --dport 8080 -j ACCEPT',
     );
-    expect(words(closed, http, answers)).toEqual(open);
-    expect(openingCommands(closed, blockedBy(closed, [answers]))).toEqual([
+    expect(listBlocked(closed, http, replies)).toEqual(open);
+    expect(buildAcceptCommands(closed, findBlockedTraffic(closed, [replies]))).toEqual([
       'iptables -I FORWARD -s 10.77.2.21 -p tcp --sport 8080 -j ACCEPT',
     ]);
     const own = '-A FORWARD -s 10.77.2.21/32 -p tcp -m tcp --sport 8080 -j ACCEPT';
-    expect(words(through('-P FORWARD DROP', own), answers)).toEqual([]);
-    expect(words(through('-P FORWARD ACCEPT'), answers)).toEqual([]);
-    expect(words(tables(DROP), answers)).toEqual([]);
+    expect(listBlocked(through('-P FORWARD DROP', own), replies)).toEqual([]);
+    expect(listBlocked(through('-P FORWARD ACCEPT'), replies)).toEqual([]);
+    expect(listBlocked(tables(DROP), replies)).toEqual([]);
   });
 
   it('is asked by family: ip6tables lets in VRRP and neighbours of IPv6, or does not', () => {
-    expect(words(tables(DROP), vrrp6, neighbours)).toEqual([]);
-    expect(words(tables6(DROP), http, vrrp)).toEqual([]);
-    expect(words(tables6(DROP), vrrp6, neighbours)).toEqual(['protocol 112 (VRRP)', 'ICMPv6 type 135 (neighbours)']);
+    expect(listBlocked(tables(DROP), vrrp6, neighbours)).toEqual([]);
+    expect(listBlocked(tables6(DROP), http, vrrp)).toEqual([]);
+    expect(listBlocked(tables6(DROP), vrrp6, neighbours)).toEqual([
+      'protocol 112 (VRRP)',
+      'ICMPv6 type 135 (neighbours)',
+    ]);
     const typed = '-A INPUT -p ipv6-icmp -m icmp6 --icmpv6-type 135 -j ACCEPT';
-    expect(words(tables6(DROP, typed), neighbours, { ...neighbours, port: 136 })).toEqual([
+    expect(listBlocked(tables6(DROP, typed), neighbours, { ...neighbours, port: 136 })).toEqual([
       'ICMPv6 type 136 (neighbours)',
     ]);
-    expect(words(tables6(DROP, '-A INPUT -p ipv6-icmp -j ACCEPT'), neighbours)).toEqual([]);
+    expect(listBlocked(tables6(DROP, '-A INPUT -p ipv6-icmp -j ACCEPT'), neighbours)).toEqual([]);
   });
 
   it('is opened by commands for the head of the chain, after which nothing is blocked any more', () => {
-    const needs: Inbound[] = [forwarded, vrrp, { family: 4, protocol: 'ipip', port: null, purpose: 'x' }, http];
+    const needs: InboundTraffic[] = [forwarded, vrrp, { family: 4, protocol: 'ipip', port: null, purpose: 'x' }, http];
     const rules = ['-A INPUT -m conntrack --ctstate INVALID -j DROP'];
-    const filter = iptablesFilter('iptables-legacy', [DROP, ...rules])!;
-    const commands = openingCommands(filter, blockedBy(filter, needs));
+    const filter = parseIptablesFilter('iptables-legacy', [DROP, ...rules])!;
+    const commands = buildAcceptCommands(filter, findBlockedTraffic(filter, needs));
     expect(commands).toEqual([
       'iptables-legacy -I INPUT -p tcp --dport 80 -j ACCEPT',
       'iptables-legacy -I INPUT -p 112 -j ACCEPT',
       'iptables-legacy -I INPUT -p 4 -j ACCEPT',
     ]);
     const added = commands.map((command) => command.replace('iptables-legacy -I', '-A'));
-    expect(words(tables(DROP, ...added, ...rules), ...needs)).toEqual([]);
-    expect(openingCommands(tables6(DROP), blockedBy(tables6(DROP), [neighbours]))).toEqual([
+    expect(listBlocked(tables(DROP, ...added, ...rules), ...needs)).toEqual([]);
+    expect(buildAcceptCommands(tables6(DROP), findBlockedTraffic(tables6(DROP), [neighbours]))).toEqual([
       'ip6tables -I INPUT -p ipv6-icmp --icmpv6-type 135 -j ACCEPT',
     ]);
   });
@@ -175,7 +179,7 @@ function nft(
     ...rules.map((expr) => ruleOf('input', expr)),
     ...Object.entries(more).map(([name, expr]) => ruleOf(name, expr)),
   ];
-  return nftablesFilter('inet', 'filter', 'input', JSON.stringify({ nftables }))!;
+  return parseNftablesFilter('inet', 'filter', 'input', JSON.stringify({ nftables }))!;
 }
 
 const match = (left: Statement, right: unknown, op = '=='): Statement => ({ match: { op, left, right } });
@@ -241,28 +245,28 @@ describe('nftables in front of IPVS', () => {
     ['IPv4 dropped', nft('accept', [[match(meta('nfproto'), 'ipv4'), drop]]), BOTH],
     ['IPv6 dropped', nft('accept', [[match(meta('nfproto'), 'ipv6'), drop]]), []],
   ])('with %s', (_title, filter, expected) => {
-    expect(words(filter, http, vrrp)).toEqual(expected);
+    expect(listBlocked(filter, http, vrrp)).toEqual(expected);
   });
 
   it('lets in neighbours by their types, also beside types that are none of ours', () => {
     const types = (right: unknown) => nft('drop', [[match(payload('icmpv6', 'type'), right), accept]]);
-    expect(words(types({ set: ['nd-router-advert', 'nd-neighbor-solicit'] }), neighbours)).toEqual([]);
-    expect(words(types(135), neighbours)).toEqual([]);
+    expect(listBlocked(types({ set: ['nd-router-advert', 'nd-neighbor-solicit'] }), neighbours)).toEqual([]);
+    expect(listBlocked(types(135), neighbours)).toEqual([]);
     for (const right of ['nd-neighbor-advert', { set: ['echo-request', 'nd-router-advert'] }])
-      expect(words(types(right), neighbours)).toEqual(['ICMPv6 type 135 (neighbours)']);
-    expect(words(nft('drop', [[match(payload('ip6', 'nexthdr'), 'ipv6-icmp'), accept]]), neighbours)).toEqual([]);
+      expect(listBlocked(types(right), neighbours)).toEqual(['ICMPv6 type 135 (neighbours)']);
+    expect(listBlocked(nft('drop', [[match(payload('ip6', 'nexthdr'), 'ipv6-icmp'), accept]]), neighbours)).toEqual([]);
   });
 
   it('must let in what IPVS forwards before a rule that drops INVALID', () => {
     const invalid = [match(state, 'invalid', 'in'), drop];
     const open = [match(payload('tcp', 'dport'), 80), accept];
-    expect(words(nft('drop', [invalid, open]), forwarded)).toHaveLength(1);
-    expect(words(nft('drop', [open, invalid]), forwarded)).toEqual([]);
+    expect(listBlocked(nft('drop', [invalid, open]), forwarded)).toHaveLength(1);
+    expect(listBlocked(nft('drop', [open, invalid]), forwarded)).toEqual([]);
   });
 
   it('is opened by commands for the head of the chain', () => {
     const filter = nft('drop', []);
-    expect(openingCommands(filter, blockedBy(filter, [http, vrrp, vrrp6, neighbours]))).toEqual([
+    expect(buildAcceptCommands(filter, findBlockedTraffic(filter, [http, vrrp, vrrp6, neighbours]))).toEqual([
       'nft insert rule inet filter input tcp dport 80 accept',
       'nft insert rule inet filter input meta l4proto 112 accept',
       'nft insert rule inet filter input icmpv6 type 135 accept',
@@ -271,8 +275,8 @@ describe('nftables in front of IPVS', () => {
 
   it('is left alone where it is not understood', () => {
     for (const text of ['', '{', '[]', '{"nftables":[]}', '{"nftables":[{"chain":{"name":"other"}}]}'])
-      expect(nftablesFilter('inet', 'filter', 'input', text)).toBeUndefined();
+      expect(parseNftablesFilter('inet', 'filter', 'input', text)).toBeUndefined();
     for (const expr of [null, 7, [null, 7, {}], [{ match: null }, { vmap: 1 }, { vmap: { data: { set: [1, []] } } }]])
-      expect(words(nft('accept', [expr as Statement[]]), http)).toEqual([]);
+      expect(listBlocked(nft('accept', [expr as Statement[]]), http)).toEqual([]);
   });
 });

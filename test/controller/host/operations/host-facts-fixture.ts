@@ -1,16 +1,16 @@
 /** Facts of hosts that are as a fresh installation leaves them; tests change what they are about. */
 import { createHash } from 'node:crypto';
-import { NOTHING_PLACED, type Wanted } from '../../../../src/controller/host/desired/desired-host.ts';
-import { managedFiles } from '../../../../src/controller/host/desired/managed-file-set.ts';
+import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/controller/host/desired/desired-host.ts';
+import { buildManagedFiles } from '../../../../src/controller/host/desired/managed-file-set.ts';
 import type { AgentFacts } from '../../../../src/controller/host/facts/agent-status.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
-import type { Context } from '../../../../src/controller/host/operations/operation.ts';
+import type { OperationContext } from '../../../../src/controller/host/operations/operation.ts';
 import { type Address, parseAddress } from '../../../../src/model/address.ts';
 import { agentState } from '../facts/agent-state-fixture.ts';
 
 export const digest = (text: string): string => createHash('sha256').update(text).digest('hex');
 
-export const CONTEXT: Context = {
+export const CONTEXT: OperationContext = {
   digest,
   release: 'bb',
   vrrpParts: 'b0',
@@ -41,7 +41,7 @@ export function freshFacts(change: Partial<HostFacts> = {}): HostFacts {
     modules: {},
     sysctls: {},
     files: {},
-    placed: NOTHING_PLACED,
+    placed: EMPTY_REALSERVER_NETWORK,
     isLocked: false,
     originals: {},
     network: { addresses: [], rules: [], returnVias: [], halfVias: [], ways: {}, up: [] },
@@ -75,15 +75,15 @@ export function runningAgent(change: Partial<AgentFacts> = {}): AgentFacts {
 }
 
 /** As the host is once all that is wanted has been done. */
-export function satisfied(wanted: Wanted): HostFacts {
-  const { placed } = wanted;
+export function convergedFacts(desired: DesiredHost): HostFacts {
+  const { placed } = desired;
   const route = placed.returnRoute;
   const unit = { active: true, enabled: true, stale: false };
-  const files = managedFiles(wanted, wanted.sysctls, { networkd: false, networkManager: false }, digest);
+  const files = buildManagedFiles(desired, desired.sysctls, { networkd: false, networkManager: false }, digest);
   return freshFacts({
-    modules: Object.fromEntries(wanted.modules.map(({ name }) => [name, 'loaded'])),
-    sysctls: wanted.sysctls,
-    originals: wanted.sysctls,
+    modules: Object.fromEntries(desired.modules.map(({ name }) => [name, 'loaded'])),
+    sysctls: desired.sysctls,
+    originals: desired.sysctls,
     files: Object.fromEntries(files.map(({ path, content }) => [path, { content, managed: digest(content) }])),
     placed,
     network: {
@@ -96,7 +96,7 @@ export function satisfied(wanted: Wanted): HostFacts {
         : [],
       returnVias: route ? [route.via] : [],
       halfVias: route?.hostWide ? [route.via] : [],
-      ways: Object.fromEntries(wanted.onLink.map((one) => [one, { device: 'eth1', via: null }])),
+      ways: Object.fromEntries(desired.onLink.map((item) => [item, { device: 'eth1', via: null }])),
       up: [...(placed.tunnel ? ['tunl0'] : []), ...(placed.tunnel6 ? ['ip6tnl0'] : [])],
     },
     tunnels: { guePorts: placed.guePorts, gre: placed.gre && { ...placed.gre, isUp: true } },
@@ -105,6 +105,6 @@ export function satisfied(wanted: Wanted): HostFacts {
       'lvs-agent.service': unit,
       'lvs-vrrp.service': { ...unit, enabled: false },
     },
-    agent: wanted.director ? runningAgent() : null,
+    agent: desired.director ? runningAgent() : null,
   });
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { moduleRemedy } from '../../../../src/controller/host/operations/module-package.ts';
+import { suggestModulePackage } from '../../../../src/controller/host/operations/module-package.ts';
 
 it.each([
   [['debian'], '6.1.0-31-amd64', 'install it: apt-get install --reinstall linux-image-6.1.0-31-amd64'],
@@ -14,5 +14,5 @@ it.each([
   [['alpine'], '6.6.1', "install the kernel's extra modules or another kernel"],
   [[], '', "install the kernel's extra modules or another kernel"],
 ])('%j with kernel %j: %s', (distribution, kernel, words) => {
-  expect(moduleRemedy({ distribution, kernel })).toBe(words);
+  expect(suggestModulePackage({ distribution, kernel })).toBe(words);
 });

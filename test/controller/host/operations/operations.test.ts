@@ -1,45 +1,49 @@
 /** Every operation as data: what is wanted, what is there, the commands as people read them, or why there are none. */
 import { describe, expect, it } from 'vitest';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
-import { NOTHING_PLACED, type Wanted } from '../../../../src/controller/host/desired/desired-host.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/controller/host/desired/desired-host.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
-import { missingParts, release, unpackCommands } from '../../../../src/controller/host/operations/agent-release.ts';
-import { agent, agentRequest } from '../../../../src/controller/host/operations/agent-service.ts';
-import { decide } from '../../../../src/controller/host/operations/host-changes.ts';
-import { modules } from '../../../../src/controller/host/operations/kernel-modules.ts';
-import { files } from '../../../../src/controller/host/operations/managed-files.ts';
+import {
+  agentReleaseOperation,
+  buildUnpackCommands,
+  findMissingReleaseParts,
+} from '../../../../src/controller/host/operations/agent-release.ts';
+import { agentOperation, buildAgentRequest } from '../../../../src/controller/host/operations/agent-service.ts';
+import { planHostChanges } from '../../../../src/controller/host/operations/host-changes.ts';
+import { kernelModulesOperation } from '../../../../src/controller/host/operations/kernel-modules.ts';
+import { managedFilesOperation } from '../../../../src/controller/host/operations/managed-files.ts';
 import type { Operation } from '../../../../src/controller/host/operations/operation.ts';
-import { realserverUnit } from '../../../../src/controller/host/operations/realserver-unit.ts';
+import { realserverUnitOperation } from '../../../../src/controller/host/operations/realserver-unit.ts';
 import { addVips, removeVips } from '../../../../src/controller/host/operations/realserver-vips.ts';
 import { addReturnRoute, removeReturnRoute } from '../../../../src/controller/host/operations/return-route.ts';
-import { scriptUser } from '../../../../src/controller/host/operations/script-user.ts';
+import { scriptUserOperation } from '../../../../src/controller/host/operations/script-user.ts';
 import { restoreSysctls, setSysctls } from '../../../../src/controller/host/operations/sysctls.ts';
 import { addTunnels, removeTunnels } from '../../../../src/controller/host/operations/tunnels.ts';
-import { renderForPeople } from '../../../../src/controller/transport/shell/render-command.ts';
-import { topology } from '../desired/example-topologies.ts';
+import { renderForDisplay } from '../../../../src/controller/transport/shell/render-command.ts';
+import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { agentState } from '../facts/agent-state-fixture.ts';
-import { address, CONTEXT, freshFacts, runningAgent, satisfied } from './host-facts-fixture.ts';
+import { address, CONTEXT, convergedFacts, freshFacts, runningAgent } from './host-facts-fixture.ts';
 
-const host = (cluster: string, name: string): Wanted =>
-  wantedHosts(topology(cluster)).find((one) => one.host === name)!;
+const host = (cluster: string, name: string): DesiredHost =>
+  buildDesiredHosts(loadExampleTopology(cluster)).find((wanted) => wanted.host === name)!;
 const dr = host('dr', 'web1');
 const nat = host('nat', 'web1');
 const natOverIpv6 = host('ipv6', 'web3');
 const tun = host('tun', 'web1');
 const director = host('dr', 'lb1');
 /** With a virtual MAC. */
-const virtual = ((config): Wanted => {
+const virtual = ((config): DesiredHost => {
   const virtualMac = { enabled: true, transmitFrom: 'base' } as const;
-  const instances = config.instances.map((one) => ({ ...one, virtualMac }));
-  return wantedHosts({ ...config, instances }).find((one) => one.host === 'lb1')!;
-})(topology('dr'));
-const nothing: Wanted = { ...dr, sysctls: {}, placed: NOTHING_PLACED };
+  const instances = config.instances.map((instance) => ({ ...instance, virtualMac }));
+  return buildDesiredHosts({ ...config, instances }).find((wanted) => wanted.host === 'lb1')!;
+})(loadExampleTopology('dr'));
+const nothing: DesiredHost = { ...dr, sysctls: {}, placed: EMPTY_REALSERVER_NETWORK };
 const vip = { device: 'lo', address: address('10.77.1.100'), prefixLength: 32 } as const;
 
 interface Case {
   readonly title: string;
   readonly operation: Operation;
-  readonly wanted: Wanted;
+  readonly wanted: DesiredHost;
   readonly facts: HostFacts;
   /** Commands as people see them, or the reason for none. */
   readonly expected: readonly string[] | string;
@@ -49,7 +53,7 @@ const network = (change: Partial<HostFacts['network']>) =>
   freshFacts({ network: { ...freshFacts().network, ...change } });
 const running = { active: true, enabled: true, stale: false };
 const up = { 'lvs-agent.service': running, 'lvs-vrrp.service': { ...running, enabled: false } };
-const served = satisfied(director);
+const converged = convergedFacts(director);
 
 const CASES: readonly Case[] = [
   {
@@ -77,7 +81,7 @@ const CASES: readonly Case[] = [
     title: 'removes a VIP that it placed and nobody wants',
     operation: removeVips,
     wanted: nothing,
-    facts: { ...network({ addresses: [vip] }), placed: { ...NOTHING_PLACED, vips: [vip] } },
+    facts: { ...network({ addresses: [vip] }), placed: { ...EMPTY_REALSERVER_NETWORK, vips: [vip] } },
     expected: ['ip addr del 10.77.1.100/32 dev lo'],
   },
   {
@@ -178,14 +182,14 @@ const CASES: readonly Case[] = [
   },
   {
     title: 'loads modules in order, all in one call',
-    operation: modules,
+    operation: kernelModulesOperation,
     wanted: director,
     facts: freshFacts({ modules: { ip_vs: 'available', ip_vs_wrr: 'available' } }),
     expected: ['modprobe -a ip_vs ip_vs_wrr'],
   },
   {
     title: 'leaves a module that does not exist to the preconditions',
-    operation: modules,
+    operation: kernelModulesOperation,
     wanted: director,
     facts: freshFacts({ modules: { ip_vs: 'loaded', ip_vs_wrr: 'absent' } }),
     expected: 'every module is loaded',
@@ -256,7 +260,7 @@ const CASES: readonly Case[] = [
     title: 'has nothing to do where the return route over IPv6 is there',
     operation: addReturnRoute,
     wanted: natOverIpv6,
-    facts: satisfied(natOverIpv6),
+    facts: convergedFacts(natOverIpv6),
     expected: 'rule and route are there',
   },
   {
@@ -292,7 +296,7 @@ const CASES: readonly Case[] = [
       ...nat,
       placed: { ...nat.placed, returnRoute: { ...nat.placed.returnRoute!, via: address('10.77.2.9') } },
     },
-    facts: satisfied(nat),
+    facts: convergedFacts(nat),
     expected: ['ip route replace default via 10.77.2.9 table 19542'],
   },
   {
@@ -317,21 +321,21 @@ const CASES: readonly Case[] = [
   },
   {
     title: 'enables and starts the unit of a realserver',
-    operation: realserverUnit,
+    operation: realserverUnitOperation,
     wanted: dr,
     facts: freshFacts(),
     expected: ['systemctl enable --quiet lvs-realserver.service', 'systemctl start lvs-realserver.service'],
   },
   {
     title: 'needs no unit where nothing is placed',
-    operation: realserverUnit,
+    operation: realserverUnitOperation,
     wanted: nothing,
     facts: freshFacts(),
     expected: 'not needed',
   },
   {
     title: 'removes its files when they are no longer wanted, the unit stopped first',
-    operation: files,
+    operation: managedFilesOperation,
     wanted: nothing,
     facts: freshFacts({ files: { '/etc/systemd/system/lvs-realserver.service': { content: 'x', managed: 'y' } } }),
     expected: [
@@ -342,21 +346,21 @@ const CASES: readonly Case[] = [
   },
   {
     title: 'leaves a file without its header alone',
-    operation: files,
+    operation: managedFilesOperation,
     wanted: nothing,
     facts: freshFacts({ files: { '/etc/sysctl.d/99-zz-lvsctl.conf': { content: 'x', managed: null } } }),
     expected: 'every file is as it should be',
   },
   {
     title: 'makes the user of scripts, without shell or home',
-    operation: scriptUser,
+    operation: scriptUserOperation,
     wanted: director,
     facts: freshFacts({ system: { ...freshFacts().system, scriptUser: false } }),
     expected: ['useradd --system --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin lvs-script'],
   },
   {
     title: 'points current at a release that is there already, and drops all but one other',
-    operation: release,
+    operation: agentReleaseOperation,
     wanted: director,
     facts: freshFacts({ agent: runningAgent({ current: 'aa', releases: ['99', 'aa', 'bb'] }) }),
     expected: [
@@ -368,7 +372,7 @@ const CASES: readonly Case[] = [
   {
     title:
       'keeps the release that still runs, and drops what uploads that were cut off have left, but not what is coming',
-    operation: release,
+    operation: agentReleaseOperation,
     wanted: director,
     facts: freshFacts({
       agent: runningAgent({
@@ -381,14 +385,14 @@ const CASES: readonly Case[] = [
   },
   {
     title: 'keeps the release before this one, run after run',
-    operation: release,
+    operation: agentReleaseOperation,
     wanted: director,
     facts: freshFacts({ agent: runningAgent({ releases: ['aa', 'bb'] }) }),
     expected: 'the release is in use',
   },
   {
     title: 'writes the configuration, then enables and starts an agent that does not run',
-    operation: agent,
+    operation: agentOperation,
     wanted: director,
     facts: freshFacts({ agent: runningAgent({ state: null, silence: 'it is not running' }) }),
     expected: [
@@ -399,74 +403,74 @@ const CASES: readonly Case[] = [
   },
   {
     title: 'tells a running agent through its socket, and restarts nothing',
-    operation: agent,
+    operation: agentOperation,
     wanted: director,
     facts: {
-      ...served,
+      ...converged,
       agent: runningAgent({ state: agentState({ config: { hash: '0', generation: 2, error: null } }) }),
     },
     expected: ['/opt/lvs-agent/current/stdio /run/lvs-agent/control.sock < ***'],
   },
   {
     title: 'brings another release into both processes, VRRP first, and writes no configuration that is in force',
-    operation: agent,
+    operation: agentOperation,
     wanted: director,
-    facts: { ...served, agent: runningAgent({ state: agentState({ release: 'aa' }) }) },
+    facts: { ...converged, agent: runningAgent({ state: agentState({ release: 'aa' }) }) },
     expected: ['systemctl reload lvs-vrrp.service', 'systemctl restart lvs-agent.service'],
   },
   {
     title: 'leaves the VRRP process alone for a release that has the same one',
-    operation: agent,
+    operation: agentOperation,
     wanted: director,
     facts: {
-      ...served,
+      ...converged,
       agent: runningAgent({ state: agentState({ release: 'aa' }), vrrpParts: { aa: 'b0', bb: 'b0' } }),
     },
     expected: ['systemctl restart lvs-agent.service'],
   },
   {
     title: 'renews the VRRP process too where nothing is known of the one that runs',
-    operation: agent,
+    operation: agentOperation,
     wanted: director,
-    facts: { ...served, agent: runningAgent({ state: agentState({ release: 'aa' }), vrrpParts: { bb: 'b0' } }) },
+    facts: { ...converged, agent: runningAgent({ state: agentState({ release: 'aa' }), vrrpParts: { bb: 'b0' } }) },
     expected: ['systemctl reload lvs-vrrp.service', 'systemctl restart lvs-agent.service'],
   },
   {
     title: 'renews a VRRP process alone that has stayed behind its agent',
-    operation: agent,
+    operation: agentOperation,
     wanted: director,
     facts: {
-      ...served,
+      ...converged,
       agent: runningAgent({ state: agentState({ vrrp: { ...agentState().vrrp, release: 'aa' } }) }),
     },
     expected: ['systemctl reload lvs-vrrp.service'],
   },
   {
     title: 'restarts an agent that does not answer, and not the VRRP process beside it',
-    operation: agent,
+    operation: agentOperation,
     wanted: director,
-    facts: { ...served, agent: runningAgent({ state: null, silence: 'it did not answer' }) },
+    facts: { ...converged, agent: runningAgent({ state: null, silence: 'it did not answer' }) },
     expected: ['write /var/lib/lvs-agent/config.json (mode 0600, ***)', 'systemctl restart lvs-agent.service'],
   },
   {
     title: 'restarts what has a unit whose file is newer than what runs, and only that',
-    operation: agent,
+    operation: agentOperation,
     wanted: director,
-    facts: { ...served, units: { ...up, 'lvs-agent.service': { ...up['lvs-agent.service'], stale: true } } },
+    facts: { ...converged, units: { ...up, 'lvs-agent.service': { ...up['lvs-agent.service'], stale: true } } },
     expected: ['systemctl restart lvs-agent.service'],
   },
   {
     title: 'restarts a VRRP process alone whose unit has changed, or that does not run',
-    operation: agent,
+    operation: agentOperation,
     wanted: director,
-    facts: { ...served, units: { ...up, 'lvs-vrrp.service': { ...up['lvs-vrrp.service'], active: false } } },
+    facts: { ...converged, units: { ...up, 'lvs-vrrp.service': { ...up['lvs-vrrp.service'], active: false } } },
     expected: ['systemctl restart lvs-vrrp.service'],
   },
   {
     title: 'has nothing to say to an agent that runs with this configuration',
-    operation: agent,
+    operation: agentOperation,
     wanted: director,
-    facts: served,
+    facts: converged,
     expected: 'runs with this configuration',
   },
 ];
@@ -476,7 +480,7 @@ describe('operations', () => {
     const outcome = operation.decide(wanted, facts, CONTEXT);
     if ('nothing' in outcome) expect(outcome.nothing).toBe(expected);
     else {
-      expect(outcome.commands.map(renderForPeople)).toEqual(expected);
+      expect(outcome.commands.map(renderForDisplay)).toEqual(expected);
       expect(outcome.changes.every(({ what, why }) => what !== '' && why !== '')).toBe(true);
     }
   });
@@ -484,8 +488,8 @@ describe('operations', () => {
   it.each(['dr', 'nat', 'tun', 'fwmark', 'dual-master', 'one-director', 'vrrp-only'])(
     'have nothing to do on any host of %s once all is done',
     (name) => {
-      for (const wanted of wantedHosts(topology(name))) {
-        const { changes, steps, reasons } = decide(wanted, satisfied(wanted), CONTEXT);
+      for (const wanted of buildDesiredHosts(loadExampleTopology(name))) {
+        const { changes, steps, reasons } = planHostChanges(wanted, convergedFacts(wanted), CONTEXT);
         expect({ host: wanted.host, changes, steps }).toEqual({ host: wanted.host, changes: [], steps: [] });
         expect(Object.values(reasons).every((reason) => reason !== '')).toBe(true);
       }
@@ -493,14 +497,14 @@ describe('operations', () => {
   );
 
   it('take away before they add, and VIPs away before the sysctls that keep them silent', () => {
-    const { steps } = decide(
+    const { steps } = planHostChanges(
       nothing,
-      { ...satisfied(dr), originals: { 'net.ipv4.conf.all.arp_ignore': '0' } },
+      { ...convergedFacts(dr), originals: { 'net.ipv4.conf.all.arp_ignore': '0' } },
       CONTEXT,
     );
     expect(steps.map(({ name }) => name)).toEqual(['former VIPs', 'former sysctls', 'managed files']);
     expect(
-      decide(dr, freshFacts({ sysctls: { 'net.ipv4.conf.all.arp_ignore': '0' } }), CONTEXT).steps.map(
+      planHostChanges(dr, freshFacts({ sysctls: { 'net.ipv4.conf.all.arp_ignore': '0' } }), CONTEXT).steps.map(
         ({ name }) => name,
       ),
     ).toEqual(['managed files', 'sysctls', 'VIPs', 'realserver unit']);
@@ -508,7 +512,7 @@ describe('operations', () => {
 
   it('never write a sysctl file that changes with what they themselves have set', () => {
     const before = freshFacts({ sysctls: { 'net.ipv4.conf.all.arp_ignore': '0' } });
-    const written = files.decide(dr, before, CONTEXT);
+    const written = managedFilesOperation.decide(dr, before, CONTEXT);
     const after = {
       ...before,
       sysctls: dr.sysctls,
@@ -517,7 +521,7 @@ describe('operations', () => {
         'net.ipv4.conf.all.arp_ignore': '0',
       },
     };
-    expect(files.decide(dr, after, CONTEXT)).toEqual(written);
+    expect(managedFilesOperation.decide(dr, after, CONTEXT)).toEqual(written);
   });
 });
 
@@ -526,10 +530,10 @@ const NAMES = { hash: 'bb', node: '22', vrrpParts: 'b0' };
 describe('a release', () => {
   it('is sent without Node where another one has the same', () => {
     const there = runningAgent({ current: 'aa', releases: ['aa'], nodes: { '22': 'aa' } });
-    expect(missingParts(there, 'bb', '22')).toBe('all but node');
-    expect(missingParts(there, 'bb', '33')).toBe('all');
-    expect(missingParts(there, 'aa', '22')).toBe('nothing');
-    expect(unpackCommands(there, NAMES).map(renderForPeople)).toEqual(
+    expect(findMissingReleaseParts(there, 'bb', '22')).toBe('all but node');
+    expect(findMissingReleaseParts(there, 'bb', '33')).toBe('all');
+    expect(findMissingReleaseParts(there, 'aa', '22')).toBe('nothing');
+    expect(buildUnpackCommands(there, NAMES).map(renderForDisplay)).toEqual(
       expect.arrayContaining([
         'ln -f /opt/lvs-agent/releases/aa/node /opt/lvs-agent/incoming/node',
         expect.stringContaining('grep -vx ".*  node" manifest | sha256sum -c'),
@@ -538,9 +542,9 @@ describe('a release', () => {
   });
 
   it('gets its name last, after every hash was verified and its stamp written', () => {
-    const commands = unpackCommands(runningAgent({ nodes: {} }), NAMES).map(renderForPeople);
+    const commands = buildUnpackCommands(runningAgent({ nodes: {} }), NAMES).map(renderForDisplay);
     const [verify, stamp, rename] = ['sha256sum -c', '/stamp', 'mv -T'].map((word) =>
-      commands.findIndex((one) => one.includes(word)),
+      commands.findIndex((command) => command.includes(word)),
     );
     expect(verify).toBeGreaterThan(0);
     expect(stamp).toBeGreaterThan(verify!);
@@ -549,7 +553,7 @@ describe('a release', () => {
 });
 
 it('tells the agent in bytes, not characters', () => {
-  const command = agentRequest('POST', '/v1/yield', '{"instance":"é"}\n');
+  const command = buildAgentRequest('POST', '/v1/yield', '{"instance":"é"}\n');
   const { secret } = (command.kind === 'run' && typeof command.stdin === 'object' ? command.stdin : null)!;
   expect(secret).toBe(
     'POST /v1/yield HTTP/1.0\r\nHost: agent\r\nContent-Type: application/json\r\nContent-Length: 18\r\n\r\n{"instance":"é"}\n',

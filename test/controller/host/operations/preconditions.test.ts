@@ -1,23 +1,23 @@
 import { describe, expect, it } from 'vitest';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
-import { iptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
-import { questionFor } from '../../../../src/controller/host/operations/facts-query.ts';
-import { problemsOf } from '../../../../src/controller/host/operations/preconditions.ts';
+import { parseIptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
+import { buildHostQuery } from '../../../../src/controller/host/operations/facts-query.ts';
+import { checkPreconditions } from '../../../../src/controller/host/operations/preconditions.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 import { configuration, instance } from '../../../agent/vrrp/protocol/config-fixtures.ts';
-import { topology } from '../desired/example-topologies.ts';
-import { address, runningAgent, satisfied } from './host-facts-fixture.ts';
+import { loadExampleTopology } from '../desired/example-topologies.ts';
+import { address, convergedFacts, runningAgent } from './host-facts-fixture.ts';
 
-const lb1 = wantedHosts(topology('dr'))[0]!;
+const lb1 = buildDesiredHosts(loadExampleTopology('dr'))[0]!;
 const ready: HostFacts = {
-  ...satisfied(lb1),
+  ...convergedFacts(lb1),
   network: {
-    ...satisfied(lb1).network,
+    ...convergedFacts(lb1).network,
     addresses: [{ device: 'eth1', address: address('10.77.1.11'), prefixLength: 24 }],
   },
 };
-const closed = { filters: [iptablesFilter('iptables', ['-P INPUT DROP'])!] };
+const closed = { filters: [parseIptablesFilter('iptables', ['-P INPUT DROP'])!] };
 const system = (change: Partial<HostFacts['system']>): HostFacts => ({
   ...ready,
   agent: runningAgent({ state: null, silence: 'it is not running' }),
@@ -33,16 +33,16 @@ vrrp: { public: { vrid: 51, vips: [10.77.1.100], prefer: [lb1], track: { scripts
 `;
   const loaded = loadTopology(text, 't');
   if ('problems' in loaded) throw new Error(JSON.stringify(loaded.problems));
-  return wantedHosts(loaded.config)[0]!;
+  return buildDesiredHosts(loaded.config)[0]!;
 };
 
 describe('what must hold before anything is changed', () => {
   it("holds for scripts of root's own, and is asked of no others", () => {
     const wanted = withRootScript();
-    expect(questionFor(wanted, null).rootPrograms).toEqual(['/bin/sh', '/opt/check.sh']);
-    expect(questionFor(lb1, null).rootPrograms).toEqual([]);
-    expect(problemsOf(wanted, ready, 'check')).toEqual([]);
-    expect(problemsOf(wanted, { ...ready, changeable: { '/opt/check.sh': 'opt' } }, 'check')).toEqual([
+    expect(buildHostQuery(wanted, null).rootPrograms).toEqual(['/bin/sh', '/opt/check.sh']);
+    expect(buildHostQuery(lb1, null).rootPrograms).toEqual([]);
+    expect(checkPreconditions(wanted, ready, 'check')).toEqual([]);
+    expect(checkPreconditions(wanted, { ...ready, changeable: { '/opt/check.sh': 'opt' } }, 'check')).toEqual([
       "script own would run /opt/check.sh as root, and others than root can change 'opt' on the way to it; make it root's alone, or name another user.",
     ]);
   });
@@ -55,7 +55,7 @@ describe('what must hold before anything is changed', () => {
         { name: 'h', members: ['public'], notify: { ...notify, user: 'nobody' }, alert: true },
       ],
     });
-    const wanted = wantedHosts(config)[0]!;
+    const wanted = buildDesiredHosts(config)[0]!;
     expect(wanted.director?.rootScripts).toEqual([
       { name: 'notify of public', files: ['/opt/up.sh', '/bin/sh', '/opt/any.sh'] },
       { name: 'notify of g', files: ['/bin/sh', '/opt/any.sh'] },
@@ -73,13 +73,13 @@ services:
       't',
     );
     if ('problems' in loaded) throw new Error(JSON.stringify(loaded.problems));
-    expect(wantedHosts(loaded.config)[0]?.director?.rootScripts).toEqual([
+    expect(buildDesiredHosts(loaded.config)[0]?.director?.rootScripts).toEqual([
       { name: 'script check of service web', files: ['/opt/check.sh'] },
     ]);
   });
 
   it('holds on a host that is fit', () => {
-    expect(problemsOf(lb1, ready, 'check')).toEqual([]);
+    expect(checkPreconditions(lb1, ready, 'check')).toEqual([]);
   });
 
   it.each<[string, HostFacts]>([
@@ -118,10 +118,10 @@ services:
       'its firewall (iptables, chain INPUT) drops what it needs; open protocol 112 (VRRP), tcp port 80 (service http), udp port 8848',
       { ...ready, firewall: closed },
     ],
-  ])('says one sentence: %s', (words, facts) => {
-    const problems = problemsOf(lb1, facts, 'check');
+  ])('says one sentence: %s', (expectedText, facts) => {
+    const problems = checkPreconditions(lb1, facts, 'check');
     expect(problems).toHaveLength(1);
-    expect(problems[0]).toContain(words);
+    expect(problems[0]).toContain(expectedText);
     expect(problems[0]).toMatch(/^.*\.(\n {4}iptables .*)*$/);
   });
 
@@ -133,18 +133,19 @@ services:
       const more = { device, address: address(text), prefixLength: 64 };
       return { ...ready, network: { ...ready.network, addresses: [...ready.network.addresses, more] } };
     };
-    expect(problemsOf(wanted, has('eth1', 'fe80::1'), 'check')).toEqual([]);
+    expect(checkPreconditions(wanted, has('eth1', 'fe80::1'), 'check')).toEqual([]);
     for (const facts of [ready, has('eth2', 'fe80::1'), has('eth1', 'fe80::100'), has('eth1', '2001:db8::1')])
-      expect(problemsOf(wanted, facts, 'check')).toEqual([
+      expect(checkPreconditions(wanted, facts, 'check')).toEqual([
         expect.stringMatching(/^instance six speaks IPv6 from the link-local address of eth1, and it has none; /),
       ]);
   });
 
   it('does not look at a firewall that it is told to ignore', () => {
-    expect(problemsOf(lb1, { ...ready, firewall: closed }, 'ignore')).toEqual([]);
+    expect(checkPreconditions(lb1, { ...ready, firewall: closed }, 'ignore')).toEqual([]);
   });
 
   it('takes glibc 2.28 and later, and 3.0', () => {
-    for (const glibc of ['2.28', '2.36', '3.0', null]) expect(problemsOf(lb1, system({ glibc }), 'check')).toEqual([]);
+    for (const glibc of ['2.28', '2.36', '3.0', null])
+      expect(checkPreconditions(lb1, system({ glibc }), 'check')).toEqual([]);
   });
 });

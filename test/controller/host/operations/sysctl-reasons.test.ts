@@ -1,21 +1,21 @@
 import { expect, it } from 'vitest';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
-import { reasonOf } from '../../../../src/controller/host/operations/sysctl-reasons.ts';
-import { topology } from '../desired/example-topologies.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { explainSysctl } from '../../../../src/controller/host/operations/sysctl-reasons.ts';
+import { loadExampleTopology } from '../desired/example-topologies.ts';
 
 const TOPOLOGIES = ['dr', 'nat', 'tun', 'fwmark', 'dual-master', 'ipv6', 'full'];
 
 it('every sysctl has a reason but those that a topology itself asks for', () => {
   const set = TOPOLOGIES.flatMap((name) =>
-    wantedHosts(topology(name)).flatMap(({ sysctls, director }) =>
+    buildDesiredHosts(loadExampleTopology(name)).flatMap(({ sysctls, director }) =>
       Object.entries({ ...sysctls, ...director?.virtualSysctls }),
     ),
   );
   expect(set.length).toBeGreaterThan(100);
-  const unexplained = set.filter(([key, value]) => reasonOf(key, value) === '').map((pair) => pair.join('='));
+  const unexplained = set.filter(([key, value]) => explainSysctl(key, value) === '').map((pair) => pair.join('='));
   expect([...new Set(unexplained)].sort()).toEqual(['net.core.netdev_max_backlog=10000', 'net.core.somaxconn=4096']);
 });
 
 it('of a value that is not ours nothing is said', () => {
-  expect(reasonOf('net.ipv4.vs.conn_reuse_mode', '1')).toBe('');
+  expect(explainSysctl('net.ipv4.vs.conn_reuse_mode', '1')).toBe('');
 });

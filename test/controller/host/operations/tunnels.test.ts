@@ -1,37 +1,37 @@
 /** Tunnels of realservers as data: what is wanted, what is there, the commands as people read them, or why there are none. */
 import { describe, expect, it } from 'vitest';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
-import { NOTHING_PLACED, type Wanted } from '../../../../src/controller/host/desired/desired-host.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/controller/host/desired/desired-host.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
-import { decide } from '../../../../src/controller/host/operations/host-changes.ts';
-import { kernelProblems } from '../../../../src/controller/host/operations/kernel-version.ts';
-import { growing } from '../../../../src/controller/host/operations/rollout-phases.ts';
-import { addTunnels, losesTunnel, removeTunnels } from '../../../../src/controller/host/operations/tunnels.ts';
-import { renderForPeople } from '../../../../src/controller/transport/shell/render-command.ts';
+import { planHostChanges } from '../../../../src/controller/host/operations/host-changes.ts';
+import { checkKernelVersion } from '../../../../src/controller/host/operations/kernel-version.ts';
+import { buildAddOnlyState } from '../../../../src/controller/host/operations/rollout-phases.ts';
+import { addTunnels, removesTunnel, removeTunnels } from '../../../../src/controller/host/operations/tunnels.ts';
+import { renderForDisplay } from '../../../../src/controller/transport/shell/render-command.ts';
 import type { ServiceConfig } from '../../../../src/model/config/virtual-service.ts';
-import { topology } from '../desired/example-topologies.ts';
-import { address, CONTEXT, freshFacts, satisfied } from './host-facts-fixture.ts';
+import { loadExampleTopology } from '../desired/example-topologies.ts';
+import { address, CONTEXT, convergedFacts, freshFacts } from './host-facts-fixture.ts';
 
-const web1 = (tunnel: ServiceConfig['tunnel']): Wanted => {
-  const config = topology('tun');
+const web1 = (tunnel: ServiceConfig['tunnel']): DesiredHost => {
+  const config = loadExampleTopology('tun');
   const services = config.services.map((service) => ({ ...service, tunnel }));
-  return wantedHosts({ ...config, services }).find(({ host }) => host === 'web1')!;
+  return buildDesiredHosts({ ...config, services }).find(({ host }) => host === 'web1')!;
 };
 const ipip = web1({ type: 'ipip', port: 6080, checksum: true });
 const gue = web1({ type: 'gue', port: 6080, checksum: true });
 const gre = web1({ type: 'gre', port: 6080, checksum: true });
-const bare = web1({ type: 'gre', port: 6080, checksum: false });
-const nothing: Wanted = { ...ipip, sysctls: {}, placed: NOTHING_PLACED };
+const greWithoutChecksum = web1({ type: 'gre', port: 6080, checksum: false });
+const nothing: DesiredHost = { ...ipip, sysctls: {}, placed: EMPTY_REALSERVER_NETWORK };
 
-function commands(wanted: Wanted, facts: HostFacts): string[] {
-  const { steps } = decide(wanted, facts, CONTEXT);
-  const told = steps.flatMap((step) => ('commands' in step ? step.commands.map(renderForPeople) : []));
-  return told.filter((line) => /^(ip|sysctl|modprobe) /.test(line));
+function commands(desired: DesiredHost, facts: HostFacts): string[] {
+  const { steps } = planHostChanges(desired, facts, CONTEXT);
+  const rendered = steps.flatMap((step) => ('commands' in step ? step.commands.map(renderForDisplay) : []));
+  return rendered.filter((line) => /^(ip|sysctl|modprobe) /.test(line));
 }
 
-function told(operation: typeof addTunnels, wanted: Wanted, facts: HostFacts) {
-  const outcome = operation.decide(wanted, facts, CONTEXT);
-  return 'nothing' in outcome ? outcome.nothing : outcome.commands.map(renderForPeople);
+function planOperation(operation: typeof addTunnels, desired: DesiredHost, facts: HostFacts) {
+  const outcome = operation.decide(desired, facts, CONTEXT);
+  return 'nothing' in outcome ? outcome.nothing : outcome.commands.map(renderForDisplay);
 }
 
 describe('tunnels', () => {
@@ -44,7 +44,7 @@ describe('tunnels', () => {
       'sysctl -q -w net.ipv4.conf.lvs-gre.rp_filter=2',
       'ip addr add 10.77.1.102/32 dev lvs-gre scope host',
     ]);
-    expect(told(addTunnels, gue, freshFacts())).toEqual(['ip link set tunl0 up', 'ip fou add port 6080 gue']);
+    expect(planOperation(addTunnels, gue, freshFacts())).toEqual(['ip link set tunl0 up', 'ip fou add port 6080 gue']);
   });
 
   it('set the sysctls of a device that is made while its module is loaded already', () => {
@@ -52,28 +52,28 @@ describe('tunnels', () => {
     expect(commands(gre, facts).join('\n')).toContain('net.ipv4.conf.lvs-gre.rp_filter=2');
   });
 
-  it.each([ipip, gue, gre, bare])('are left alone where they are there (%#)', (wanted) => {
-    const facts = satisfied(wanted);
-    expect(told(addTunnels, wanted, facts)).toBe('every tunnel is there');
-    expect(decide(wanted, facts, CONTEXT)).toMatchObject({ changes: [], steps: [] });
+  it.each([ipip, gue, gre, greWithoutChecksum])('are left alone where they are there (%#)', (desired) => {
+    const facts = convergedFacts(desired);
+    expect(planOperation(addTunnels, desired, facts)).toBe('every tunnel is there');
+    expect(planHostChanges(desired, facts, CONTEXT)).toMatchObject({ changes: [], steps: [] });
   });
 
   it('bring a device up that is down', () => {
-    const facts = { ...satisfied(gre), tunnels: { guePorts: [], gre: { ...gre.placed.gre!, isUp: false } } };
-    expect(told(addTunnels, gre, facts)).toEqual(['ip link set lvs-gre up']);
+    const facts = { ...convergedFacts(gre), tunnels: { guePorts: [], gre: { ...gre.placed.gre!, isUp: false } } };
+    expect(planOperation(addTunnels, gre, facts)).toEqual(['ip link set lvs-gre up']);
   });
 
   it.each([
-    ['takes another kind of packets', bare],
+    ['takes another kind of packets', greWithoutChecksum],
     [
       'has another address',
       { ...gre, placed: { ...gre.placed, gre: { ...gre.placed.gre!, local: address('10.77.1.9') } } },
     ],
-  ])('make a device anew that %s, with all that goes with it', (_title, wanted) => {
-    const local = wanted.placed.gre!.local;
-    expect(commands(wanted, satisfied(gre))).toEqual([
+  ])('make a device anew that %s, with all that goes with it', (_title, desired) => {
+    const local = desired.placed.gre!.local;
+    expect(commands(desired, convergedFacts(gre))).toEqual([
       'ip link del lvs-gre',
-      `ip link add lvs-gre type gre local ${local}${wanted.placed.gre!.checksum ? ' icsum' : ''}`,
+      `ip link add lvs-gre type gre local ${local}${desired.placed.gre!.checksum ? ' icsum' : ''}`,
       'ip link set lvs-gre up',
       'sysctl -q -w net.ipv4.conf.lvs-gre.rp_filter=2',
       'ip addr add 10.77.1.102/32 dev lvs-gre scope host',
@@ -81,29 +81,29 @@ describe('tunnels', () => {
   });
 
   it('grow beside each other, and what is no longer wanted goes at the end', () => {
-    const facts = { ...satisfied(gue), originals: gue.sysctls };
-    const grown = growing(gre, facts);
+    const facts = { ...convergedFacts(gue), originals: gue.sysctls };
+    const grown = buildAddOnlyState(gre, facts);
     expect(grown.placed).toMatchObject({ tunnel: true, guePorts: [6080], gre: gre.placed.gre });
     expect(grown.placed.vips.map(({ device }) => device)).toEqual(['lvs-gre', 'tunl0']);
-    expect(told(removeTunnels, grown, facts)).toBe('no former tunnel is left');
-    expect(told(removeTunnels, gre, facts)).toEqual(['ip link set tunl0 down', 'ip fou del port 6080']);
-    expect(losesTunnel(gre.placed, gue.placed)).toBe(true);
-    expect(losesTunnel(gue.placed, gue.placed)).toBe(false);
+    expect(planOperation(removeTunnels, grown, facts)).toBe('no former tunnel is left');
+    expect(planOperation(removeTunnels, gre, facts)).toEqual(['ip link set tunl0 down', 'ip fou del port 6080']);
+    expect(removesTunnel(gre.placed, gue.placed)).toBe(true);
+    expect(removesTunnel(gue.placed, gue.placed)).toBe(false);
   });
 
   it('are taken away, and only where lvsctl has placed them', () => {
-    expect(told(removeTunnels, nothing, satisfied(gre))).toEqual(['ip link del lvs-gre']);
-    expect(losesTunnel(NOTHING_PLACED, gre.placed)).toBe(true);
-    for (const wanted of [ipip, gue, gre])
-      expect(told(removeTunnels, nothing, { ...satisfied(wanted), placed: NOTHING_PLACED })).toBe(
-        'no former tunnel is left',
-      );
+    expect(planOperation(removeTunnels, nothing, convergedFacts(gre))).toEqual(['ip link del lvs-gre']);
+    expect(removesTunnel(EMPTY_REALSERVER_NETWORK, gre.placed)).toBe(true);
+    for (const desired of [ipip, gue, gre])
+      expect(
+        planOperation(removeTunnels, nothing, { ...convergedFacts(desired), placed: EMPTY_REALSERVER_NETWORK }),
+      ).toBe('no former tunnel is left');
   });
 });
 
 describe('the version of a kernel', () => {
   const needs = [{ what: 'service web is tunnelled by gre', atLeast: [5, 3] }] as const;
-  const problems = (kernel: string) => kernelProblems(needs, { ...freshFacts().system, kernel });
+  const problems = (kernel: string) => checkKernelVersion(needs, { ...freshFacts().system, kernel });
 
   it.each(['5.3.0', '5.10.0-28-amd64', '6.1.176', '10.0', ''])('%j will do', (kernel) => {
     expect(problems(kernel)).toEqual([]);

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { wantedHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
-import { unpreparedFor } from '../../../../src/controller/host/operations/unprepared-realservers.ts';
+import { listUnpreparedServices } from '../../../../src/controller/host/operations/unprepared-realservers.ts';
 import type { AgentState, ServiceState } from '../../../../src/model/status/agent-state.ts';
-import { topology } from '../desired/example-topologies.ts';
+import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { agentState, instanceState } from '../facts/agent-state-fixture.ts';
 import { freshFacts, runningAgent } from './host-facts-fixture.ts';
 
-const web2 = (cluster: string) => wantedHosts(topology(cluster)).find(({ host }) => host === 'web2')!;
+const web2 = (cluster: string) => buildDesiredHosts(loadExampleTopology(cluster)).find(({ host }) => host === 'web2')!;
 const director = (change: Partial<AgentState>): HostFacts =>
   freshFacts({ agent: runningAgent({ state: agentState(change) }) });
 
@@ -55,7 +55,7 @@ describe('a realserver that cannot be read', () => {
       director({ ipvs: service({}), checks: [failing] }),
     ],
   ])('may be left alone by %s', (_what, facts) => {
-    expect(unpreparedFor(web2('dr'), [known, facts])).toEqual([]);
+    expect(listUnpreparedServices(web2('dr'), [known, facts])).toEqual([]);
   });
 
   it.each<[string, HostFacts]>([
@@ -65,26 +65,26 @@ describe('a realserver that cannot be read', () => {
     ['that does not know it', director({ ipvs: service({}) })],
     ['that knows it for another service', director({ ipvs: service({ name: 'other' }, 'dr') })],
   ])('would get something new of a director %s', (_what, facts) => {
-    expect(unpreparedFor(web2('dr'), [known, facts])).toEqual(['http']);
+    expect(listUnpreparedServices(web2('dr'), [known, facts])).toEqual(['http']);
   });
 
   it('by a mark: the VIP is that of an instance', () => {
     const ipvs = service({ name: 'web', address: '', port: 0, mark: 1 }, 'dr');
     const vrrp = { ...agentState().vrrp, instances: [instanceState({ vips: ['10.77.1.105'] })] };
-    expect(unpreparedFor(web2('fwmark'), [director({ ipvs, vrrp })])).toEqual([]);
-    expect(unpreparedFor(web2('fwmark'), [director({ ipvs })])).toEqual(['web']);
+    expect(listUnpreparedServices(web2('fwmark'), [director({ ipvs, vrrp })])).toEqual([]);
+    expect(listUnpreparedServices(web2('fwmark'), [director({ ipvs })])).toEqual(['web']);
   });
 
   it('needs nothing with weight 0, and in NAT without a return route of ours', () => {
-    const config = topology('dr');
-    const off = config.services.map((one) => ({
-      ...one,
-      realservers: one.realservers.map((two) => ({ ...two, weight: 0 })),
+    const config = loadExampleTopology('dr');
+    const off = config.services.map((item) => ({
+      ...item,
+      realservers: item.realservers.map((two) => ({ ...two, weight: 0 })),
     }));
-    expect(wantedHosts({ ...config, services: off }).flatMap(({ serves }) => serves)).toEqual([]);
+    expect(buildDesiredHosts({ ...config, services: off }).flatMap(({ serves }) => serves)).toEqual([]);
     expect(web2('nat').serves).toHaveLength(1);
-    const nat = topology('nat');
-    const routed = nat.realservers.map((one) => ({ ...one, gateway: null }));
-    expect(wantedHosts({ ...nat, realservers: routed }).flatMap(({ serves }) => serves)).toEqual([]);
+    const nat = loadExampleTopology('nat');
+    const routed = nat.realservers.map((realserver) => ({ ...realserver, gateway: null }));
+    expect(buildDesiredHosts({ ...nat, realservers: routed }).flatMap(({ serves }) => serves)).toEqual([]);
   });
 });

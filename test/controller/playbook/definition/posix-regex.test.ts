@@ -2,7 +2,11 @@
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
-import { grepped, posixRegex, replacement } from '../../../../src/controller/playbook/definition/posix-regex.ts';
+import {
+  toGrepArguments,
+  toPosixRegex,
+  toSedReplacement,
+} from '../../../../src/controller/playbook/definition/posix-regex.ts';
 
 const LINES = [
   '',
@@ -18,8 +22,8 @@ const LINES = [
   'é_1',
 ];
 
-function found(pattern: string): string[] {
-  const [options, posix] = grepped(pattern);
+function grepLines(pattern: string): string[] {
+  const [options, posix] = toGrepArguments(pattern);
   const { stdout, stderr } = spawnSync('grep', [`-E${options}`, '-e', posix], {
     input: `${LINES.join('\n')}\n`,
     env: { LC_ALL: 'C' },
@@ -77,7 +81,7 @@ describe('regular expressions', () => {
     (text) => {
       const [, flag = '', body = ''] = /^(?:\(\?(i)\))?(.*)$/.exec(text) ?? [];
       const own = new RegExp(body.replaceAll('\\A', '^').replace('[]', '[\\]'), flag);
-      expect(found(text)).toEqual(expected(own));
+      expect(grepLines(text)).toEqual(expected(own));
     },
   );
 
@@ -86,21 +90,21 @@ describe('regular expressions', () => {
     fc.assert(
       fc.property(pattern, (text) => {
         const own = new RegExp(text.replaceAll('(?P<', '(?<'));
-        expect(found(text)).toEqual(expected(own));
+        expect(grepLines(text)).toEqual(expected(own));
       }),
       { numRuns },
     );
   });
 
   it.each(['a(?=b)', '(?<!x)y', '[\\S]', 'a\\n', '('])('%s is refused', (text) => {
-    expect(posixRegex(text)).toBeTypeOf('string');
+    expect(toPosixRegex(text)).toBeTypeOf('string');
   });
 
   it('replace by their groups', () => {
-    expect(replacement('^(?:#)?(?P<key>\\w+) (\\d)', '\\g<key>=\\2 & \\\\')).toMatchObject({
+    expect(toSedReplacement('^(?:#)?(?P<key>\\w+) (\\d)', '\\g<key>=\\2 & \\\\')).toMatchObject({
       sed: expect.stringContaining('\\n\\2=\\3 \\& \\\\\\n'),
     });
-    expect(replacement('(a*?)b', '\\1')).toMatchObject({ problem: expect.stringContaining('least length') });
-    expect(replacement('a', '\\1')).toMatchObject({ problem: expect.stringContaining('no group') });
+    expect(toSedReplacement('(a*?)b', '\\1')).toMatchObject({ problem: expect.stringContaining('least length') });
+    expect(toSedReplacement('a', '\\1')).toMatchObject({ problem: expect.stringContaining('no group') });
   });
 });

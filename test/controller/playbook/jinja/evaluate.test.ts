@@ -1,6 +1,6 @@
 /** What Ansible (Jinja2 with Python's values) makes of the same expressions. */
 import { describe, expect, it } from 'vitest';
-import { evaluated } from '../../../../src/controller/playbook/jinja/template.ts';
+import { evaluateExpression } from '../../../../src/controller/playbook/jinja/template.ts';
 import { TemplateError } from '../../../../src/controller/playbook/jinja/template-error.ts';
 
 const VARS: Readonly<Record<string, unknown>> = {
@@ -53,7 +53,7 @@ const CASES: readonly (readonly [string, unknown])[] = [
 
 describe('expressions', () => {
   it.each(CASES)('%s', (expression, value) => {
-    expect(evaluated(expression, scope)).toEqual(value);
+    expect(evaluateExpression(expression, scope)).toEqual(value);
   });
 
   it.each([
@@ -69,11 +69,13 @@ describe('expressions', () => {
     [`${'('.repeat(500)}1`, 'nested too deeply'],
     ['"x" * 1000000000', 'too long'],
   ])('%s is an error in words', (expression, words) => {
-    expect(() => evaluated(expression, scope)).toThrow(TemplateError);
-    expect(() => evaluated(expression, scope)).toThrow(words);
+    expect(() => evaluateExpression(expression, scope)).toThrow(TemplateError);
+    expect(() => evaluateExpression(expression, scope)).toThrow(words);
   });
 
   it('reaches nothing but own keys', () => {
-    expect(evaluated('settings.constructor is defined or settings["__proto__"] is defined', scope)).toBe(false);
+    expect(evaluateExpression('settings.constructor is defined or settings["__proto__"] is defined', scope)).toBe(
+      false,
+    );
   });
 });

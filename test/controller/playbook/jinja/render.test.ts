@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { rendered, templated } from '../../../../src/controller/playbook/jinja/template.ts';
+import { expandTemplates, renderTemplate } from '../../../../src/controller/playbook/jinja/template.ts';
 
 const VARS: Readonly<Record<string, unknown>> = { servers: { web: 2, db: 1 }, on: true, items: ['a', 'b'], none: null };
 const scope = (name: string): unknown => (Object.hasOwn(VARS, name) ? VARS[name] : undefined);
-const render = (text: string, options = {}) => rendered(text, scope, options);
+const render = (text: string, options = {}) => renderTemplate(text, scope, options);
 
 describe('templates', () => {
   it('print values as Python does, mappings in their order', () => {
@@ -22,7 +22,7 @@ describe('templates', () => {
 
   it('print nothing for a missing else', () => {
     expect(render('a{{ 1 if not on }}b')).toBe('ab');
-    expect(templated({ a: "{{ 'x' if not on }}" }, scope)).toEqual({ a: '' });
+    expect(expandTemplates({ a: "{{ 'x' if not on }}" }, scope)).toEqual({ a: '' });
   });
 
   it('know if, elif, else, set, namespaces, macros, raw and comments', () => {
@@ -34,7 +34,7 @@ describe('templates', () => {
   });
 
   it('keep the type of a value that stands alone, and go into lists and mappings', () => {
-    expect(templated({ a: ['{{ servers.web }}', 'n{{ servers.web }}'] }, scope)).toEqual({ a: [2, 'n2'] });
+    expect(expandTemplates({ a: ['{{ servers.web }}', 'n{{ servers.web }}'] }, scope)).toEqual({ a: [2, 'n2'] });
   });
 
   it.each([
@@ -52,6 +52,6 @@ describe('templates', () => {
   it('end where nobody has meant it', () => {
     const text = '{% for a in range %}{% for b in range %}{{ b }}{% endfor %}{% endfor %}';
     const range = Array.from({ length: 5_000 }, (_one, index) => index);
-    expect(() => rendered(text, () => range, {})).toThrow('too long');
+    expect(() => renderTemplate(text, () => range, {})).toThrow('too long');
   });
 });

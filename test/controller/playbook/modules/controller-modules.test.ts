@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { localFiles } from '../../../../src/controller/playbook/local-files.ts';
+import { createLocalFileFinder } from '../../../../src/controller/playbook/local-files.ts';
 import { host, play } from '../local-hosts.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'templates-'));
@@ -29,15 +29,15 @@ it('set_fact, assert and fail', async () => {
 });
 
 it('pause asks once for all hosts', async () => {
-  const asked: string[] = [];
+  const prompts: string[] = [];
   const { events } = await play(
     `${head}    - { pause: { prompt: "Go on?" }, register: answer }\n    - debug: { var: answer.user_input }\n`,
     {
       hosts: [host('web1'), host('web2')],
-      ask: async (question) => String(asked.push(question)),
+      ask: async (question) => String(prompts.push(question)),
     },
   );
-  expect(asked).toEqual(['Go on?']);
+  expect(prompts).toEqual(['Go on?']);
   expect(events.slice(-2)).toMatchObject([
     { result: { shown: { 'answer.user_input': '1' } } },
     { result: { shown: { 'answer.user_input': '1' } } },
@@ -54,7 +54,7 @@ it('template says at which line of it something is wrong', async () => {
     - template: { src: good.j2, dest: "${folder}/out", mode: "0600" }
     - template: { src: bad.j2, dest: "${folder}/out" }
 `;
-  const { events } = await play(text, { localFile: localFiles(join(folder, 'play.yml')) });
+  const { events } = await play(text, { localFile: createLocalFileFinder(join(folder, 'play.yml')) });
   expect(readFileSync(join(folder, 'out'), 'utf8')).toBe('# Ansible managed\nn=1\nn=2\n');
   expect(events.at(-1)).toMatchObject({
     status: 'failed',

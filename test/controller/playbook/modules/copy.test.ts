@@ -22,7 +22,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 /** Modes by path, and what is in files, in hexadecimal. */
-function treeOf(top: string): Record<string, string> {
+function readTree(top: string): Record<string, string> {
   const entries = readdirSync(top, { recursive: true, encoding: 'utf8' })
     .sort()
     .map((name) => {
@@ -85,7 +85,7 @@ describe.each([[['dash']], [['bash', '--posix']]])('copy, run by %s', (shell) =>
     const files = ["css/it's.css", 'css/.hidden/run', 'index.html', 'link.html'];
     const whole = { name: `${into.dest}/site`, before: '', after: files.join('\n') };
     expect(runModule('copy', into, { shell })).toMatchObject({ changed: true, dest: whole.name, diff: whole });
-    expect(treeOf(whole.name)).toEqual({
+    expect(readTree(whole.name)).toEqual({
       css: '700',
       'css/.hidden': '700',
       'css/.hidden/empty': '700',
@@ -114,7 +114,7 @@ describe.each([[['dash']], [['bash', '--posix']]])('copy, run by %s', (shell) =>
     expect(runModule('copy', args, { shell })).toMatchObject({ changed: true });
     expect(runModule('copy', args, { shell })).toMatchObject({ changed: false });
     expect(readlinkSync(join(folder, 'kept/etc/enabled'))).toBe('sites/a');
-    expect(treeOf(join(folder, 'kept/etc'))).toMatchObject({ sites: '750', 'sites/a': '640 610a' });
+    expect(readTree(join(folder, 'kept/etc'))).toMatchObject({ sites: '750', 'sites/a': '640 610a' });
     const gone = { ...args, src: join(folder, 'none'), dest: join(src, 'sites/a') };
     expect(runModule('copy', gone, { shell })).toMatchObject({ failed: true, msg: expect.stringMatching('not there') });
     expect(readFileSync(gone.dest, 'utf8')).toBe('a\n');
@@ -125,7 +125,7 @@ describe.each([[['dash']], [['bash', '--posix']]])('copy, run by %s', (shell) =>
     writeFileSync(src, 'a\n', { mode: 0o600 });
     const dest = join(folder, 'new/er/');
     expect(runModule('copy', { src, dest, mode: 'preserve' }, { shell })).toMatchObject({ changed: true });
-    expect(treeOf(join(folder, 'new'))).toEqual({ er: '755', 'er/a': '600 610a' });
+    expect(readTree(join(folder, 'new'))).toEqual({ er: '755', 'er/a': '600 610a' });
     const refused = runModule('copy', { content: 'x', dest: join(folder, 'new') }, { shell });
     expect(refused).toMatchObject({ failed: true, msg: `${join(folder, 'new')} is a folder` });
   });

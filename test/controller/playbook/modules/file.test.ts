@@ -12,7 +12,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 /** Told first, then done, then found done. */
-function twice(args: Record<string, unknown>): ModuleResult {
+function expectIdempotent(args: Record<string, unknown>): ModuleResult {
   expect(runModule('file', args, { check: true })).toMatchObject({ changed: true });
   const result = runModule('file', args);
   expect(result).toMatchObject({ changed: true });
@@ -25,29 +25,29 @@ const mode = (path: string) => (statSync(path).mode & 0o7777).toString(8);
 
 describe('file', () => {
   it('makes folders, and gives all that are new their mode', () => {
-    twice({ path: `${folder}/a/b/`, state: 'directory', mode: '0750' });
+    expectIdempotent({ path: `${folder}/a/b/`, state: 'directory', mode: '0750' });
     expect([mode(join(folder, 'a')), mode(join(folder, 'a/b'))]).toEqual(['750', '750']);
     writeFileSync(join(folder, 'a/b/c'), '');
-    twice({ path: join(folder, 'a'), state: 'directory', mode: '0700', recurse: true });
+    expectIdempotent({ path: join(folder, 'a'), state: 'directory', mode: '0700', recurse: true });
     expect(mode(join(folder, 'a/b/c'))).toBe('700');
   });
 
   it('makes links, also in place of others', () => {
     writeFileSync(join(folder, 'x'), '');
     symlinkSync('nowhere', join(folder, 'link'));
-    twice({ path: join(folder, 'link'), src: 'x', state: 'link' });
+    expectIdempotent({ path: join(folder, 'link'), src: 'x', state: 'link' });
     expect(readlinkSync(join(folder, 'link'))).toBe('x');
-    twice({ path: join(folder, 'hard'), src: join(folder, 'x'), state: 'hard' });
+    expectIdempotent({ path: join(folder, 'hard'), src: join(folder, 'x'), state: 'hard' });
     expect(lstatSync(join(folder, 'x')).nlink).toBe(2);
     const refused = { path: join(folder, 'x'), src: 'gone', state: 'link' };
     expect(runModule('file', refused)).toMatchObject({ failed: true, msg: expect.stringContaining('force: true') });
-    twice({ ...refused, force: true });
+    expectIdempotent({ ...refused, force: true });
   });
 
   it('takes away whatever is there, and touches what is not', () => {
     mkdirSync(join(folder, 'd/e'), { recursive: true });
-    twice({ path: join(folder, 'd'), state: 'absent' });
-    twice({
+    expectIdempotent({ path: join(folder, 'd'), state: 'absent' });
+    expectIdempotent({
       path: join(folder, 't'),
       state: 'touch',
       mode: 'u=rw,go=',

@@ -56,7 +56,7 @@ it('package finds what is there', () => {
   expect(runModule('package', { name: ['no-such-package'], state: 'absent' })).toEqual({ changed: false });
 });
 
-async function served(): Promise<string> {
+async function startServer(): Promise<string> {
   const server = createServer((request, response) => {
     let body = '';
     request.on('data', (chunk) => (body += chunk));
@@ -74,7 +74,7 @@ async function served(): Promise<string> {
 
 describe('uri and wait_for', () => {
   it('ask from the host', async () => {
-    const [address, port] = [await served(), 0];
+    const [address, port] = [await startServer(), 0];
     const { events } = await play(`- hosts: web
   gather_facts: false
   tasks:
@@ -114,7 +114,7 @@ describe('uri and wait_for', () => {
   });
 
   it('see who is connected', async () => {
-    const port = Number((await served()).split(':')[1]);
+    const port = Number((await startServer()).split(':')[1]);
     const client = connect(port, '127.0.0.1');
     await once(client, 'connect');
     const args = { port, state: 'drained', timeout: 1 };

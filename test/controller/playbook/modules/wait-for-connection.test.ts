@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { AccessModule, HostAccess } from '../../../../src/controller/playbook/definition/module.ts';
+import type { ConnectionContext, ConnectionModule } from '../../../../src/controller/playbook/definition/module.ts';
 import { waitForConnection } from '../../../../src/controller/playbook/modules/wait-for-connection.ts';
 
 /** A host that answers from `upMs` on; time goes on only where it is waited for. */
-function hostUpAt(upMs: number): HostAccess {
+function hostUpAt(upMs: number): ConnectionContext {
   let nowMs = 0;
   const context = { check: false, diff: false, evaluate: () => null, render: (text: string) => text, others: {} };
   return {
@@ -16,14 +16,14 @@ function hostUpAt(upMs: number): HostAccess {
       if (nowMs < upMs) throw new Error('connection refused');
     },
     run: () => Promise.reject(new Error('nothing is to be run')),
-    say: () => {},
+    reportProgress: () => {},
   };
 }
 
 const ARGS = { connect_timeout: 5, delay: 2, sleep: 1, timeout: 10 } as never;
 
 it('waits until the host answers, and says so when it does not', async () => {
-  const { run } = waitForConnection as AccessModule;
+  const { run } = waitForConnection as ConnectionModule;
   expect(await run(ARGS, hostUpAt(6_000))).toEqual({ changed: false, elapsed: 6 });
   expect(await run(ARGS, hostUpAt(60_000))).toMatchObject({ failed: true, elapsed: 10 });
 });

@@ -1,14 +1,14 @@
 /** Everything that is wrong with a playbook is told before it runs, with its place. */
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
-import { readPlaybook } from '../../../../src/controller/playbook/parse/parse-playbook.ts';
-import { problemLine } from '../../../../src/model/config/problem.ts';
-import { edited, shuffled } from '../../../model/config/text-mutations.ts';
+import { parsePlaybook } from '../../../../src/controller/playbook/parse/parse-playbook.ts';
+import { formatProblem } from '../../../../src/model/config/problem.ts';
+import { withByteEdits, withLineChanges } from '../../../model/config/text-mutations.ts';
 
 function problems(files: Readonly<Record<string, string>>): string[] {
   const list = () => Object.keys(files);
-  const result = readPlaybook('/b/play.yml', { read: (path) => files[path.slice('/b/'.length)] ?? null, list });
-  return 'problems' in result ? result.problems.map((one) => problemLine(one).replace('/b/', '')) : [];
+  const result = parsePlaybook('/b/play.yml', { read: (path) => files[path.slice('/b/'.length)] ?? null, list });
+  return 'problems' in result ? result.problems.map((problem) => formatProblem(problem).replace('/b/', '')) : [];
 }
 
 const TASKS = `- hosts: web
@@ -89,7 +89,7 @@ describe('a playbook', () => {
   });
 });
 
-const SOUND = [
+const VALID_PLAYBOOKS = [
   `- name: site
   hosts: "{{ target | default('web') }}"
   serial: [1, 50%]
@@ -118,7 +118,7 @@ const SOUND = [
 ];
 
 describe('mutated playbooks', () => {
-  const judge = (text: string): void => {
+  const expectLocatedProblems = (text: string): void => {
     for (const line of problems({ 'play.yml': text })) {
       expect(line).toMatch(/^play\\.yml:\\d+:\\d+: |^play\.yml:\d+:\d+: /);
       expect(line).not.toMatch(/undefined|\[object|NaN|at .*\.ts:/);
@@ -127,9 +127,9 @@ describe('mutated playbooks', () => {
   const numRuns = inject('soak') ? 10_000 : 500;
 
   it('are read or refused, never more than that', () => {
-    judge(SOUND[0] ?? '');
-    expect(problems({ 'play.yml': SOUND[0] ?? '' })).toEqual([]);
-    fc.assert(fc.property(edited(SOUND), judge), { numRuns });
-    fc.assert(fc.property(shuffled(SOUND), judge), { numRuns });
+    expectLocatedProblems(VALID_PLAYBOOKS[0] ?? '');
+    expect(problems({ 'play.yml': VALID_PLAYBOOKS[0] ?? '' })).toEqual([]);
+    fc.assert(fc.property(withByteEdits(VALID_PLAYBOOKS), expectLocatedProblems), { numRuns });
+    fc.assert(fc.property(withLineChanges(VALID_PLAYBOOKS), expectLocatedProblems), { numRuns });
   }, 300_000);
 });

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { batchesOf } from '../../../../src/controller/playbook/run/serial.ts';
+import { splitIntoBatches } from '../../../../src/controller/playbook/run/serial.ts';
 import type { HostConnection } from '../../../../src/controller/transport/ssh/connection.ts';
 import { host, play } from '../local-hosts.ts';
 
@@ -15,14 +15,14 @@ const head = (more = '') => `- hosts: web\n  gather_facts: false\n${more}  tasks
 
 describe('tasks', () => {
   it('that do not need each other share a round trip, and what needs a result waits for it', async () => {
-    const { trips, told } = await play(`${head()}
+    const { roundTrips, results } = await play(`${head()}
     - { name: a, copy: { content: 1, dest: "${folder}/a" } }
     - { name: b, copy: { content: 2, dest: "${folder}/b" }, register: b }
     - { name: c, copy: { content: "{{ b.changed }}", dest: "${folder}/c" } }
     - { name: d, copy: { content: 4, dest: "${folder}/d" } }
 `);
-    expect(trips).toEqual(['web1: functions, notified handlers, a, b', 'web1: c, d']);
-    expect(told).toEqual(['a web1 changed', 'b web1 changed', 'c web1 changed', 'd web1 changed']);
+    expect(roundTrips).toEqual(['web1: functions, notified handlers, a, b', 'web1: c, d']);
+    expect(results).toEqual(['a web1 changed', 'b web1 changed', 'c web1 changed', 'd web1 changed']);
     expect(readFileSync(join(folder, 'c'), 'utf8')).toBe('True');
   });
 
@@ -36,8 +36,8 @@ describe('tasks', () => {
     - { name: "hide {{ app }}", command: "true", no_log: true }
 `);
     const names = ['on web1', 'start shop', 'got 1', 'once shop', 'each {{ item }}', 'hide {{ app }}'];
-    expect(events.flatMap((one) => (one.type === 'task' ? one.name : []))).toEqual(names);
-    expect([...new Set(events.flatMap((one) => (one.type === 'result' ? one.task : [])))]).toEqual(names);
+    expect(events.flatMap((event) => (event.type === 'task' ? event.name : []))).toEqual(names);
+    expect([...new Set(events.flatMap((event) => (event.type === 'result' ? event.task : [])))]).toEqual(names);
   });
 
   it('wait for all hosts where others might see the effect', async () => {
@@ -51,7 +51,7 @@ describe('tasks', () => {
   });
 
   it('loop, with a label, and register one result for each item', async () => {
-    const { told, events } = await play(`${head()}
+    const { results, events } = await play(`${head()}
     - name: echo
       command: echo {{ item.n }}
       loop: [{ n: 1 }, { n: 2 }, { n: 3 }]
@@ -60,7 +60,7 @@ describe('tasks', () => {
       register: all
     - debug: { msg: "{{ all.results | map(attribute='stdout', default='-') | join(' ') }}" }
 `);
-    expect(told.slice(0, 4)).toEqual([
+    expect(results.slice(0, 4)).toEqual([
       'echo web1 changed no. 1',
       'echo web1 skipped no. 2',
       'echo web1 changed no. 3',
@@ -114,7 +114,7 @@ describe('variables', () => {
     const text = `${head('  vars_files: ["{{ stage }}.vars"]\n')}    - assert: { that: db == stage }\n`;
     const prod = { 'prod.vars': 'db: prod' };
     const alike = await play(text, { files: { 'preprod.vars': 'db: preprod', ...prod }, extraVars: { stage: 'prod' } });
-    expect(alike.told).toEqual(['assert web1 ok']);
+    expect(alike.results).toEqual(['assert web1 ok']);
     const other = await play(text, { files: prod, extraVars: { stage: 'test' } });
     expect(other.hosts[0]?.failure).toContain('vars_files: there is no file test.vars');
   });
@@ -122,7 +122,7 @@ describe('variables', () => {
   it('may stand in the name of a handler', async () => {
     const handlers = '  handlers: [{ name: "restart {{ app }}", debug: { msg: a } }]\n';
     const text = `${head(handlers)}    - { debug: { msg: a }, changed_when: true, notify: "restart {{ app }}" }\n`;
-    expect((await play(text, { extraVars: { app: 'shop' } })).told.at(-1)).toMatch(/^restart .* web1 ok$/);
+    expect((await play(text, { extraVars: { app: 'shop' } })).results.at(-1)).toMatch(/^restart .* web1 ok$/);
   });
 
   it('that are set once are set for all', async () => {
@@ -160,7 +160,7 @@ describe('variables', () => {
 
 describe('a host that fails', () => {
   it('is out, and the others go on; a block may rescue it, and always has its say', async () => {
-    const { told, hosts } = await play(
+    const { results, hosts } = await play(
       `${head()}
     - block:
         - { name: one, command: "false", when: inventory_hostname != "web3" }
@@ -173,7 +173,7 @@ describe('a host that fails', () => {
 `,
       { hosts: [web1, web2, web3] },
     );
-    const end = told.slice(told.findIndex((line) => line.startsWith('mend'))).sort();
+    const end = results.slice(results.findIndex((line) => line.startsWith('mend'))).sort();
     expect(end).toEqual([
       'after web1 changed',
       'after web3 changed',
@@ -189,7 +189,7 @@ describe('a host that fails', () => {
 
   it('ends a rolling play when more have failed than it allows, unreachable ones included', async () => {
     const text = `${head('  serial: 1\n  max_fail_percentage: 30\n')}    - command: "true"\n`;
-    const { ended, hosts } = await play(text, { hosts: [web1, web2, web3], dead: ['web1'] });
+    const { ended, hosts } = await play(text, { hosts: [web1, web2, web3], unreachable: ['web1'] });
     expect(ended).toBe('policy');
     expect(hosts).toMatchObject([{ host: 'web1', outcome: 'unreachable' }]);
   });
@@ -200,10 +200,10 @@ describe('a host that fails', () => {
   ])('%s keeps the plays behind it from beginning', async (_title, more, hosts) => {
     const text = `${head(more)}    - { name: one, command: "test {{ inventory_hostname }} != web1" }\n    - { name: two, command: "true" }
 - { hosts: db, tasks: [{ name: behind, command: "true" }] }\n`;
-    const { ended, told } = await play(text, { hosts: [...hosts, host('db1', ['db'])] });
+    const { ended, results } = await play(text, { hosts: [...hosts, host('db1', ['db'])] });
     expect(ended).toBe('deserted');
-    expect(told.filter((line) => !line.startsWith('one'))).toEqual([]);
-    expect((await play(text, { hosts: [web2, host('db1', ['db'])] })).told).toContain('behind db1 changed');
+    expect(results.filter((line) => !line.startsWith('one'))).toEqual([]);
+    expect((await play(text, { hosts: [web2, host('db1', ['db'])] })).results).toContain('behind db1 changed');
   });
 
   it('leaves its handlers for the next play that has them', async () => {
@@ -213,16 +213,17 @@ describe('a host that fails', () => {
   handlers:
     - { name: restart, command: "true" }
 `;
-    expect((await play(text(true))).told).toEqual(['write web1 changed', 'break web1 failed']);
-    expect((await play(text(false))).told).toEqual(['write web1 ok', 'break web1 ok', 'restart web1 changed']);
-    expect((await play(text(false))).told).toEqual(['write web1 ok', 'break web1 ok']);
+    expect((await play(text(true))).results).toEqual(['write web1 changed', 'break web1 failed']);
+    expect((await play(text(false))).results).toEqual(['write web1 ok', 'break web1 ok', 'restart web1 changed']);
+    expect((await play(text(false))).results).toEqual(['write web1 ok', 'break web1 ok']);
   });
 });
 
 describe('plays', () => {
   it('take their hosts in batches; the last size goes on', () => {
     const hosts = [1, 2, 3, 4, 5, 6, 7];
-    const sizes = (serial: Parameters<typeof batchesOf>[0]) => batchesOf(serial, hosts).map((one) => one.length);
+    const sizes = (serial: Parameters<typeof splitIntoBatches>[0]) =>
+      splitIntoBatches(serial, hosts).map((item) => item.length);
     expect(sizes([])).toEqual([7]);
     expect(sizes([{ hosts: 3 }])).toEqual([3, 3, 1]);
     expect(sizes([{ hosts: 1 }, { share: 0.5 }])).toEqual([1, 3, 3]);
@@ -243,7 +244,7 @@ describe('plays', () => {
     };
     const hosts = [host('web1', ['web'], { kind: 'a' }), host('web2', ['web'], { kind: 'b' })];
     const names = async (options: Parameters<typeof play>[1]) => [
-      ...new Set((await play(text, { files, hosts, ...options })).told.map((line) => line.replace(/ web.*/, ''))),
+      ...new Set((await play(text, { files, hosts, ...options })).results.map((line) => line.replace(/ web.*/, ''))),
     ];
     expect(await names({ tags: ['config'] })).toEqual(['config', 'ever', 'in a', 'in b']);
     expect(await names({ tags: ['debug'] })).toEqual(['ever', 'rare']);
@@ -251,7 +252,7 @@ describe('plays', () => {
   });
 
   it('run a task once for all, or elsewhere', async () => {
-    const { trips, events } = await play(
+    const { roundTrips, events } = await play(
       `${head()}
     - { name: once, command: "echo {{ inventory_hostname }}", run_once: true, register: who }
     - { name: there, command: "echo {{ inventory_hostname }}", delegate_to: web1, register: there }
@@ -259,14 +260,14 @@ describe('plays', () => {
 `,
       { hosts: [web1, web2] },
     );
-    expect(trips.every((line) => line.startsWith('web1'))).toBe(true);
+    expect(roundTrips.every((line) => line.startsWith('web1'))).toBe(true);
     expect(events.slice(-2)).toMatchObject([{ result: { msg: 'web1 web1' } }, { result: { msg: 'web1 web2' } }]);
   });
 
   it('go to another host for each item of a loop, and to this machine where it is meant by name', async () => {
     const connection = { name: 'localhost', user: 'ops', become: 'none' } as HostConnection;
     const here = { name: 'localhost', groups: [], vars: {}, connection };
-    const { trips, told, hosts } = await play(
+    const { roundTrips, results, hosts } = await play(
       `- hosts: all
   gather_facts: false
   tasks:
@@ -276,10 +277,10 @@ describe('plays', () => {
 `,
       { hosts: [web1, web2], here },
     );
-    const names = trips.map((line) => line.replace('functions, notified handlers, ', ''));
+    const names = roundTrips.map((line) => line.replace('functions, notified handlers, ', ''));
     expect(names).toEqual(['web2: each', 'localhost: each', 'localhost: own']);
-    expect(told).toContain('own localhost changed');
-    const why = 'root: on localhost tasks run as ops, who cannot become root: say become: false';
-    expect(hosts.map(({ failure }) => failure)).toEqual([why, why, null]);
+    expect(results).toContain('own localhost changed');
+    const message = 'root: on localhost tasks run as ops, who cannot become root: say become: false';
+    expect(hosts.map(({ failure }) => failure)).toEqual([message, message, null]);
   });
 });

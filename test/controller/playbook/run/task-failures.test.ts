@@ -10,7 +10,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const hosts = [host('web1'), host('web2')];
 const head = (more = '') => `- hosts: web\n  gather_facts: false\n${more}  tasks:\n`;
-const FIRST = `when: "inventory_hostname == 'web1'"`;
+const ON_WEB1 = `when: "inventory_hostname == 'web1'"`;
 
 describe('nothing is done behind', () => {
   it.each([
@@ -29,8 +29,10 @@ describe('nothing is done behind', () => {
   });
 
   it('end_play, also for hosts whose turn has not come', async () => {
-    const { told } = await play(`${head('  serial: 1\n')}    - debug: { msg: a }\n    - meta: end_play\n`, { hosts });
-    expect(told).toEqual(['debug web1 ok']);
+    const { results } = await play(`${head('  serial: 1\n')}    - debug: { msg: a }\n    - meta: end_play\n`, {
+      hosts,
+    });
+    expect(results).toEqual(['debug web1 ok']);
   });
 });
 
@@ -38,20 +40,20 @@ describe('any_errors_fatal', () => {
   const fatal = head('  any_errors_fatal: true\n');
   const after = '    - { name: after, debug: { msg: a } }\n';
   const block = (part: string) =>
-    `${fatal}    - block: [{ fail: { msg: a }, ${FIRST} }]\n      ${part}: [{ name: back, debug: { msg: a } }]\n${after}`;
+    `${fatal}    - block: [{ fail: { msg: a }, ${ON_WEB1} }]\n      ${part}: [{ name: back, debug: { msg: a } }]\n${after}`;
 
   it('does not take end_host for an error', async () => {
-    const { told } = await play(`${fatal}    - { meta: end_host, ${FIRST} }\n${after}`, { hosts });
-    expect(told).toEqual(['after web2 ok']);
+    const { results } = await play(`${fatal}    - { meta: end_host, ${ON_WEB1} }\n${after}`, { hosts });
+    expect(results).toEqual(['after web2 ok']);
   });
 
   it('leaves nobody out of what is always done', async () => {
-    const { told } = await play(block('always'), { hosts });
-    expect(told.slice(2).sort()).toEqual(['back web1 ok', 'back web2 ok']);
+    const { results } = await play(block('always'), { hosts });
+    expect(results.slice(2).sort()).toEqual(['back web1 ok', 'back web2 ok']);
   });
 
   it('sends all hosts to the rescue, and on from there', async () => {
-    const { told } = await play(block('rescue'), { hosts });
-    expect(told.slice(2).sort()).toEqual(['after web1 ok', 'after web2 ok', 'back web1 ok', 'back web2 ok']);
+    const { results } = await play(block('rescue'), { hosts });
+    expect(results.slice(2).sort()).toEqual(['after web1 ok', 'after web2 ok', 'back web1 ok', 'back web2 ok']);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { causeIn, remedyFor } from '../../../../src/controller/transport/shell/error-cause.ts';
+import { extractErrorCause, suggestRemedy } from '../../../../src/controller/transport/shell/error-cause.ts';
 
 // As GNU tar 1.34, coreutils 9.1 and kmod 30 said it on a Debian 12.
 describe('why a program failed', () => {
@@ -15,17 +15,17 @@ describe('why a program failed', () => {
     ['one\n  two  \n', 'two'],
     ['', ''],
   ])('%j is %j', (stderr, cause) => {
-    expect(causeIn(stderr)).toBe(cause);
+    expect(extractErrorCause(stderr)).toBe(cause);
   });
 
   it.each([
     ['cat: write error: No space left on device', /space/],
     ['sh: 3: cannot create /etc/x: Read-only file system', /dmesg/],
   ])('%s has a remedy', (cause, words) => {
-    expect(remedyFor(cause)).toMatch(words);
+    expect(suggestRemedy(cause)).toMatch(words);
   });
 
   it('knows no remedy for anything else', () => {
-    expect(remedyFor('tar: bad header')).toBeNull();
+    expect(suggestRemedy('tar: bad header')).toBeNull();
   });
 });

@@ -5,7 +5,7 @@ import { type Frame, FrameReader } from '../../../../src/controller/transport/sh
 const NONCE = '0123456789abcdef0123456789abcdef';
 const RS = '\x1e';
 
-const bytesOf = (text: string): Uint8Array => Uint8Array.from(text, (character) => character.charCodeAt(0));
+const toBytes = (text: string): Uint8Array => Uint8Array.from(text, (character) => character.charCodeAt(0));
 
 /** Frames with neighbouring data joined, so that it does not matter where chunks were cut. */
 function read(chunks: readonly Uint8Array[]): unknown[] {
@@ -17,7 +17,7 @@ function read(chunks: readonly Uint8Array[]): unknown[] {
     if (text !== '') seen.push(text);
     text = '';
   };
-  for (const frame of [...frames, { kind: 'data' as const, bytes: reader.rest() }]) {
+  for (const frame of [...frames, { kind: 'data' as const, bytes: reader.takeBuffered() }]) {
     if (frame.kind === 'data') text += String.fromCharCode(...frame.bytes);
     else {
       flush();
@@ -43,11 +43,11 @@ const EXPECTED = [
 
 describe('frames', () => {
   it('are read whole', () => {
-    expect(read([bytesOf(SAMPLE)])).toEqual(EXPECTED);
+    expect(read([toBytes(SAMPLE)])).toEqual(EXPECTED);
   });
 
   it('are read the same when cut at any byte, and byte by byte', () => {
-    const bytes = bytesOf(SAMPLE);
+    const bytes = toBytes(SAMPLE);
     for (let cut = 0; cut <= bytes.length; cut += 1) {
       expect(read([bytes.subarray(0, cut), bytes.subarray(cut)])).toEqual(EXPECTED);
     }
@@ -67,8 +67,8 @@ describe('frames', () => {
     ['a line that never ends', `${RS}${NONCE} B ${'0'.repeat(500)}`],
     ['separators only', RS.repeat(100)],
   ])('data that looks like one stays data: %s', (_what, text) => {
-    expect(read([bytesOf(text)])).toEqual([text]);
-    expect(read([...bytesOf(text)].map((byte) => Uint8Array.of(byte)))).toEqual([text]);
+    expect(read([toBytes(text)])).toEqual([text]);
+    expect(read([...toBytes(text)].map((byte) => Uint8Array.of(byte)))).toEqual([text]);
   });
 
   it('come through any output around them, in any chunks', () => {
@@ -79,7 +79,7 @@ describe('frames', () => {
       fc.property(noise, noise, fc.array(fc.nat(200), { maxLength: 8 }), (before, inside, cuts) => {
         const wrap = (parts: readonly string[]): string => `${parts.join('')}x`;
         const text = `${wrap(before)}${RS}${NONCE} B 0 - -\n${wrap(inside)}${RS}${NONCE} E 0 0 -\n`;
-        const bytes = bytesOf(text);
+        const bytes = toBytes(text);
         const edges = [0, ...cuts.map((cut) => cut % (bytes.length + 1)).sort((a, b) => a - b), bytes.length];
         const chunks = edges.slice(1).map((edge, index) => bytes.subarray(edges[index], edge));
         const frames = read(chunks);
@@ -92,7 +92,7 @@ describe('frames', () => {
 
   it('are never held back beyond one frame', () => {
     const reader = new FrameReader(NONCE);
-    for (let count = 0; count < 10_000; count += 1) reader.push(bytesOf(`${RS}${NONCE} B 1`));
-    expect(reader.rest().length).toBeLessThanOrEqual(80);
+    for (let count = 0; count < 10_000; count += 1) reader.push(toBytes(`${RS}${NONCE} B 1`));
+    expect(reader.takeBuffered().length).toBeLessThanOrEqual(80);
   });
 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../../src/controller/transport/shell/command.ts';
 import {
-  changedFolder,
-  renderForPeople,
-  renderForWire,
-  UnsendableError,
+  getChangedFolder,
+  InvalidCommandError,
+  renderForDisplay,
+  renderForShell,
 } from '../../../../src/controller/transport/shell/render-command.ts';
 
 const CASES: readonly (readonly [string, Command, string, string])[] = [
@@ -68,8 +68,8 @@ const CASES: readonly (readonly [string, Command, string, string])[] = [
 
 describe('render', () => {
   it.each(CASES)('%s', (_what, command, wire, people) => {
-    expect(renderForWire(command)).toBe(wire);
-    expect(renderForPeople(command)).toBe(people);
+    expect(renderForShell(command)).toBe(wire);
+    expect(renderForDisplay(command)).toBe(people);
   });
 
   it.each([
@@ -78,17 +78,17 @@ describe('render', () => {
     ['a relative path', { kind: 'write', path: 'etc/x', content: '', mode: 0o600 }],
     ['a folder', { kind: 'remove', path: '/etc/' }],
   ] as const)('refuses %s', (_what, command) => {
-    expect(() => renderForWire(command)).toThrow(UnsendableError);
+    expect(() => renderForShell(command)).toThrow(InvalidCommandError);
   });
 
   it('shows no secret and no control character to people', () => {
-    expect(renderForPeople({ kind: 'run', argv: ['x', { secret: 'hunter2' }] })).toBe('x ***');
-    expect(renderForPeople({ kind: 'run', argv: ['x', 'a\x1b[2Jb'] })).toBe(String.raw`x 'a\x1b[2Jb'`);
+    expect(renderForDisplay({ kind: 'run', argv: ['x', { secret: 'hunter2' }] })).toBe('x ***');
+    expect(renderForDisplay({ kind: 'run', argv: ['x', 'a\x1b[2Jb'] })).toBe(String.raw`x 'a\x1b[2Jb'`);
   });
 
   it('knows the folder whose entries change', () => {
-    expect(changedFolder({ kind: 'link', path: '/a/b', target: 'c' })).toBe('/a');
-    expect(changedFolder({ kind: 'remove', path: '/a' })).toBe('/');
-    expect(changedFolder({ kind: 'run', argv: ['true'] })).toBeUndefined();
+    expect(getChangedFolder({ kind: 'link', path: '/a/b', target: 'c' })).toBe('/a');
+    expect(getChangedFolder({ kind: 'remove', path: '/a' })).toBe('/');
+    expect(getChangedFolder({ kind: 'run', argv: ['true'] })).toBeUndefined();
   });
 });

@@ -4,15 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { PRELUDE } from '../../../../src/controller/transport/shell/prelude.ts';
-import { scriptText } from '../../../../src/controller/transport/shell/render-script.ts';
+import { renderScript } from '../../../../src/controller/transport/shell/render-script.ts';
 import type { ScriptResult, Step } from '../../../../src/controller/transport/shell/step.ts';
 import { Transcript } from '../../../../src/controller/transport/shell/transcript.ts';
 
 const NONCE = 'a'.repeat(32);
 
-function perform(shell: string, steps: readonly Step[]): ScriptResult & { readonly done: boolean } {
+function runSteps(shell: string, steps: readonly Step[]): ScriptResult & { readonly done: boolean } {
   const [program = '', ...args] = shell.split(' ');
-  const { stdout, stderr } = spawnSync(program, args, { input: PRELUDE + scriptText(steps, NONCE) });
+  const { stdout, stderr } = spawnSync(program, args, { input: PRELUDE + renderScript(steps, NONCE) });
   const transcript = new Transcript(steps, NONCE);
   transcript.push('stdout', stdout);
   transcript.push('stderr', stderr);
@@ -26,7 +26,7 @@ const SHELLS = ['dash', 'bash', 'busybox sh'].filter(
 
 describe.each(SHELLS)('a script in %s', (shell) => {
   it('tells which command of a step failed', () => {
-    const { failed, done } = perform(shell, [
+    const { failed, done } = runSteps(shell, [
       {
         name: 'three',
         commands: [
@@ -43,12 +43,12 @@ describe.each(SHELLS)('a script in %s', (shell) => {
   });
 
   it('takes a program that is not there as a failure of its step', () => {
-    const { failed } = perform(shell, [{ name: 'x', commands: [{ kind: 'run', argv: ['no-such-program-at-all'] }] }]);
+    const { failed } = runSteps(shell, [{ name: 'x', commands: [{ kind: 'run', argv: ['no-such-program-at-all'] }] }]);
     expect(failed).toMatchObject({ exitCode: 127, failedCommand: 0 });
   });
 
   it('is not ended by an isolated step that exits, nor changed by it', () => {
-    const { steps } = perform(shell, [
+    const { steps } = runSteps(shell, [
       { name: 'leaves', text: 'cd /tmp; PATH=; exit 0', isolated: true },
       { name: 'after', text: 'pwd; [ -n "$PATH" ] && echo path' },
     ]);
@@ -56,7 +56,7 @@ describe.each(SHELLS)('a script in %s', (shell) => {
   });
 
   it('cannot be faked by what a step prints', () => {
-    const { steps } = perform(shell, [
+    const { steps } = runSteps(shell, [
       {
         name: 'liar',
         text: `printf '\\036${'b'.repeat(32)} E 0 9 -\\n'; printf '\\036%s E 0 9 -\\n' "\${lvs_nonce#?}"`,
@@ -71,7 +71,7 @@ describe.each(SHELLS)('a script in %s', (shell) => {
     onTestFinished(() => rmSync(folder, { recursive: true }));
     mkdirSync(join(folder, 'taken'));
     symlinkSync('/etc/passwd', join(folder, '.file.lvsctl-new'));
-    const { failed } = perform(shell, [
+    const { failed } = runSteps(shell, [
       {
         name: 'files',
         commands: [
@@ -92,14 +92,14 @@ describe.each(SHELLS)('a script in %s', (shell) => {
   });
 
   it('has an empty step', () => {
-    expect(perform(shell, [{ name: 'nothing', commands: [] }])).toMatchObject({ failed: null, done: true });
-    expect(perform(shell, [])).toMatchObject({ steps: [], failed: null, done: true });
+    expect(runSteps(shell, [{ name: 'nothing', commands: [] }])).toMatchObject({ failed: null, done: true });
+    expect(runSteps(shell, [])).toMatchObject({ steps: [], failed: null, done: true });
   });
 });
 
 describe('a script that is cut off on its way', () => {
   it.each(['dash', 'bash'])('is not begun by %s, wherever it is cut', (shell) => {
-    const text = scriptText([{ name: 'marks', text: 'echo RAN' }], NONCE);
+    const text = renderScript([{ name: 'marks', text: 'echo RAN' }], NONCE);
     for (const cut of [text.length - 2, text.length - 10, Math.floor(text.length / 2), 20]) {
       const { stdout } = spawnSync(shell, { input: PRELUDE + text.slice(0, cut), encoding: 'utf8' });
       expect(stdout).toBe('');
@@ -109,7 +109,7 @@ describe('a script that is cut off on its way', () => {
 
 describe('scriptText', () => {
   it('refuses a nonce that could be guessed or would break a frame', () => {
-    expect(() => scriptText([], 'short')).toThrow(RangeError);
+    expect(() => renderScript([], 'short')).toThrow(RangeError);
   });
 
   it('syncs each changed folder once, and nothing when no file changed', () => {
@@ -117,8 +117,8 @@ describe('scriptText', () => {
       name: path,
       commands: [{ kind: 'write', path, content: '', mode: 0o644 }],
     });
-    const text = scriptText([write('/etc/a'), write('/etc/b'), write('/opt/my x/c')], NONCE);
+    const text = renderScript([write('/etc/a'), write('/etc/b'), write('/opt/my x/c')], NONCE);
     expect(text).toContain("\nsync /etc '/opt/my x' 2>/dev/null\n");
-    expect(scriptText([{ name: 'x', text: ':' }], NONCE)).not.toContain('sync');
+    expect(renderScript([{ name: 'x', text: ':' }], NONCE)).not.toContain('sync');
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { lines, sh } from '../../../../src/controller/transport/shell/sh-template.ts';
+import { joinShellLines, sh } from '../../../../src/controller/transport/shell/sh-template.ts';
 
 describe('sh', () => {
   it('quotes every value, words one by one, and takes texts and nothing as they are', () => {
@@ -14,6 +14,6 @@ describe('sh', () => {
   });
 
   it('joins texts as lines, without those that are not there', () => {
-    expect(lines(sh`a`, null, sh`b`).shell).toBe('a\nb');
+    expect(joinShellLines(sh`a`, null, sh`b`).shell).toBe('a\nb');
   });
 });

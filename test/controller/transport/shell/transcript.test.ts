@@ -9,20 +9,20 @@ const STEPS = [
 ];
 
 const frame = (text: string): Uint8Array => new TextEncoder().encode(`\x1e${NONCE} ${text}\n`);
-const words = (text: string): Uint8Array => new TextEncoder().encode(text);
+const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 describe('transcript', () => {
   it('waits for both streams, however far they run apart', () => {
     const transcript = new Transcript(STEPS, NONCE);
     expect(transcript.push('stdout', frame('B 0 - -'))).toEqual([]);
-    transcript.push('stdout', words('out'));
+    transcript.push('stdout', encode('out'));
     expect(transcript.push('stdout', frame('E 0 0 -'))).toEqual([]);
     transcript.push('stdout', frame('B 1 - -'));
     transcript.push('stdout', frame('E 1 5 3'));
     transcript.push('stdout', frame('Z - - -'));
     expect(transcript.done).toBe(false);
     transcript.push('stderr', frame('B 0 - -'));
-    transcript.push('stderr', words('err'));
+    transcript.push('stderr', encode('err'));
     expect(transcript.push('stderr', frame('E 0 0 -'))).toEqual([
       { name: 'one', exitCode: 0, failedCommand: null, stdout: 'out', stderr: 'err', truncated: false },
     ]);
@@ -69,8 +69,8 @@ describe('transcript', () => {
     const transcript = new Transcript(STEPS, NONCE, { stdoutBytes: 4, stderrBytes: 2 });
     for (const stream of ['stdout', 'stderr'] as const) {
       transcript.push(stream, frame('B 0 - -'));
-      transcript.push(stream, words('ab'));
-      transcript.push(stream, words('cdef'));
+      transcript.push(stream, encode('ab'));
+      transcript.push(stream, encode('cdef'));
       transcript.push(stream, frame('E 0 0 -'));
     }
     expect(transcript.result().steps[0]).toMatchObject({ stdout: 'abcd', stderr: 'ab', truncated: true });
@@ -78,7 +78,7 @@ describe('transcript', () => {
 
   it('decodes characters that are cut between chunks, and replaces bytes that are none', () => {
     const transcript = new Transcript(STEPS, NONCE);
-    const bytes = words('é漢');
+    const bytes = encode('é漢');
     transcript.push('stderr', frame('B 0 - -'));
     transcript.push('stderr', frame('E 0 0 -'));
     transcript.push('stdout', frame('B 0 - -'));
@@ -90,7 +90,7 @@ describe('transcript', () => {
 
   it('remembers what the shell complained of outside all steps', () => {
     const transcript = new Transcript(STEPS, NONCE);
-    transcript.push('stderr', words('sh: syntax error'));
+    transcript.push('stderr', encode('sh: syntax error'));
     expect(transcript.interrupted()).toEqual({ step: null, stderr: 'sh: syntax error' });
   });
 });

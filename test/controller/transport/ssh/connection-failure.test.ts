@@ -1,17 +1,22 @@
 import { describe, expect, it } from 'vitest';
-import { announcement, becomeLine, refusalIn, shellLine } from '../../../../src/controller/transport/ssh/become.ts';
+import {
+  buildBecomeCommand,
+  buildReadyEcho,
+  buildShellCommand,
+  parseBecomeError,
+} from '../../../../src/controller/transport/ssh/become.ts';
 import type { HostConnection } from '../../../../src/controller/transport/ssh/connection.ts';
 import {
   ConnectionFailure,
-  type Phase,
-  type Reason,
+  type ConnectionPhase,
+  type FailureReason,
 } from '../../../../src/controller/transport/ssh/connection-failure.ts';
 
-const failure = (phase: Phase, reason: Reason, cause?: unknown): ConnectionFailure =>
+const failure = (phase: ConnectionPhase, reason: FailureReason, cause?: unknown): ConnectionFailure =>
   new ConnectionFailure({ host: 'lb1', target: '10.0.0.1:22', become: 'sudo', phase, reason, cause });
 
 /** Every reason with the whole sentence, and the exit code it stands for alone. */
-const CASES: readonly (readonly [Phase, Reason, number, string])[] = [
+const CASES: readonly (readonly [ConnectionPhase, FailureReason, number, string])[] = [
   ['connect', { kind: 'refused' }, 4, 'connection refused: nothing listens on this port'],
   ['connect', { kind: 'no-route' }, 4, 'no route to it'],
   ['connect', { kind: 'unknown-name' }, 4, 'its name cannot be resolved'],
@@ -116,9 +121,9 @@ const CASES: readonly (readonly [Phase, Reason, number, string])[] = [
 ];
 
 describe('a failure of a host', () => {
-  it.each(CASES)('%s %j', (phase, reason, code, words) => {
+  it.each(CASES)('%s %j', (phase, reason, code, message) => {
     const error = failure(phase, reason);
-    expect(error.message).toBe(`lb1 (10.0.0.1:22): ${words}`);
+    expect(error.message).toBe(`lb1 (10.0.0.1:22): ${message}`);
     expect(error.code).toBe(code);
     expect(error.hints.every((hint) => !hint.includes('\n'))).toBe(true);
   });
@@ -144,11 +149,11 @@ describe('what sudo and doas say when they refuse', () => {
     ['bash: line 1: exec: sudo: not found', 'become-missing'],
     ['sh: 1: exec: doas: not found', 'become-missing'],
   ])('%s', (stderr, kind) => {
-    expect(refusalIn(stderr)).toEqual({ kind });
+    expect(parseBecomeError(stderr)).toEqual({ kind });
   });
 
   it('is not found in other complaints', () => {
-    expect(refusalIn('bash: /bin/sh: No such file or directory')).toBeUndefined();
+    expect(parseBecomeError('bash: /bin/sh: No such file or directory')).toBeUndefined();
   });
 });
 
@@ -156,26 +161,26 @@ describe('becomeLine', () => {
   const host = { become: 'sudo', becomePassword: null } as HostConnection;
 
   it('has one sudo, a program that announces itself, and quoted arguments', () => {
-    const line = becomeLine(host, ['cat', "it's"], 'f00', true);
+    const line = buildBecomeCommand(host, ['cat', "it's"], 'f00', true);
     expect(line).toBe(
       String.raw`exec sudo -n -- /bin/sh -c 'printf '\''%s\n'\'' "$0"; exec "$@"' lvs-ready-f00 cat 'it'\''s'`,
     );
   });
 
   it('never carries the password', () => {
-    const line = becomeLine({ ...host, becomePassword: 'hunter2' }, ['cat'], 'f00', true);
+    const line = buildBecomeCommand({ ...host, becomePassword: 'hunter2' }, ['cat'], 'f00', true);
     expect(line).not.toContain('hunter2');
     expect(line).toContain('sudo -S -p lvs-password-f00 -- ');
   });
 
   it('lets a shell announce itself', () => {
-    expect(shellLine(host)).toBe('exec sudo -n -- /bin/sh');
-    expect(announcement('f00')).toBe('echo lvs-ready-f00\n');
+    expect(buildShellCommand(host)).toBe('exec sudo -n -- /bin/sh');
+    expect(buildReadyEcho('f00')).toBe('echo lvs-ready-f00\n');
   });
 
   it('leaves sudo out when it is not wanted', () => {
-    expect(becomeLine(host, ['cat'], 'f00', false)).not.toContain('sudo');
-    expect(becomeLine({ ...host, become: 'none' }, ['cat'], 'f00', true)).not.toContain('sudo');
-    expect(becomeLine({ ...host, become: 'doas' }, ['cat'], 'f00', true)).toContain('doas -n -- ');
+    expect(buildBecomeCommand(host, ['cat'], 'f00', false)).not.toContain('sudo');
+    expect(buildBecomeCommand({ ...host, become: 'none' }, ['cat'], 'f00', true)).not.toContain('sudo');
+    expect(buildBecomeCommand({ ...host, become: 'doas' }, ['cat'], 'f00', true)).toContain('doas -n -- ');
   });
 });

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
-  entriesFor,
-  knownHostsLine,
-  knownHostsName,
+  checkHostKey,
+  findHostEntries,
+  formatKnownHostsLine,
+  formatKnownHostsName,
   parseKnownHosts,
-  verdictOn,
 } from '../../../../src/controller/transport/ssh/known-hosts.ts';
 
 /** A key made by ssh-keygen; its text was never near our code. */
@@ -17,8 +17,8 @@ const KEY = 'AAAAC3NzaC1lZDI1NTE5AAAAIKqP3tDXK0wjsZyyLDjeIlFHVIPRlG8ojZxLeK6hkjK
 const OTHER = 'AAAAC3NzaC1lZDI1NTE5AAAAIGWRHLLyJaCNVLdJJZrfBqKkWKTqZxYVUD2WuR6yoLVW';
 const key = Buffer.from(KEY, 'base64');
 
-const verdict = (text: string, name: string, shown = key): string =>
-  verdictOn(entriesFor(parseKnownHosts(text, 'f'), name), shown).kind;
+const getKeyStatus = (text: string, name: string, shown = key): string =>
+  checkHostKey(findHostEntries(parseKnownHosts(text, 'f'), name), shown).kind;
 
 describe('known_hosts', () => {
   it.each([
@@ -52,7 +52,7 @@ describe('known_hosts', () => {
     ['a hash of another kind', `|2|AAAA|AAAA ssh-ed25519 ${KEY}`, 'lb1', 'unknown'],
     ['Windows line ends', `lb1 ssh-ed25519 ${KEY}\r\nlb2 ssh-ed25519 ${KEY}\r\n`, 'lb1', 'known'],
   ])('%s', (_what, text, name, expected) => {
-    expect(verdict(text, name)).toBe(expected);
+    expect(getKeyStatus(text, name)).toBe(expected);
   });
 
   it('finds what ssh-keygen has hashed', () => {
@@ -63,7 +63,7 @@ describe('known_hosts', () => {
     execFileSync('ssh-keygen', ['-q', '-H', '-f', file], { stdio: 'ignore' });
     const text = readFileSync(file, 'utf8');
     expect(text).not.toContain('lb1');
-    expect([verdict(text, 'lb1'), verdict(text, '[lb1]:2222'), verdict(text, 'lb2')]).toEqual([
+    expect([getKeyStatus(text, 'lb1'), getKeyStatus(text, '[lb1]:2222'), getKeyStatus(text, 'lb2')]).toEqual([
       'known',
       'changed',
       'unknown',
@@ -76,9 +76,9 @@ describe('known_hosts', () => {
   });
 
   it('reads back the line that it adds', () => {
-    expect(knownHostsLine('[lb1]:2222', 'ssh-ed25519', key)).toBe(`[lb1]:2222 ssh-ed25519 ${KEY}\n`);
-    expect(knownHostsName('LB1', 22)).toBe('lb1');
-    expect(knownHostsName('2001:db8::1', 2222)).toBe('[2001:db8::1]:2222');
+    expect(formatKnownHostsLine('[lb1]:2222', 'ssh-ed25519', key)).toBe(`[lb1]:2222 ssh-ed25519 ${KEY}\n`);
+    expect(formatKnownHostsName('LB1', 22)).toBe('lb1');
+    expect(formatKnownHostsName('2001:db8::1', 2222)).toBe('[2001:db8::1]:2222');
   });
 
   it('trusts nothing by accident and never throws, whatever stands in the file', () => {
@@ -100,12 +100,12 @@ describe('known_hosts', () => {
     );
     fc.assert(
       fc.property(fc.array(fc.oneof(field, fc.string()), { maxLength: 30 }), (parts) => {
-        expect(verdict(parts.join(''), 'lb1')).not.toBe('known');
+        expect(getKeyStatus(parts.join(''), 'lb1')).not.toBe('known');
       }),
     );
   });
 
   it('is quick with a pattern made to be slow', () => {
-    expect(verdict(`${'*a'.repeat(500)} ssh-ed25519 ${KEY}`, 'a'.repeat(400))).toBe('unknown');
+    expect(getKeyStatus(`${'*a'.repeat(500)} ssh-ed25519 ${KEY}`, 'a'.repeat(400))).toBe('unknown');
   });
 });

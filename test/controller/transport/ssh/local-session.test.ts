@@ -6,12 +6,12 @@ import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createConnect } from '../../../../src/controller/transport/ssh/connect.ts';
 import type { Connection } from '../../../../src/controller/transport/ssh/connection.ts';
-import { thisMachine } from '../../../../src/controller/transport/ssh/local-host.ts';
+import { createLocalHost } from '../../../../src/controller/transport/ssh/local-host.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'local-'));
 let connection: Connection;
 beforeAll(async () => {
-  connection = await createConnect()(thisMachine({ name: 'localhost', become: 'none' }, userInfo().username));
+  connection = await createConnect()(createLocalHost({ name: 'localhost', become: 'none' }, userInfo().username));
 });
 afterAll(async () => {
   await connection.close();
@@ -19,15 +19,17 @@ afterAll(async () => {
 });
 
 it('runs scripts in one shell that stays, up to the step that fails', async () => {
-  const said = async (...texts: string[]) => {
-    const { steps, failed } = await connection.runScript(texts.map((one, index) => ({ name: `${index}`, text: one })));
+  const runTexts = async (...texts: string[]) => {
+    const { steps, failed } = await connection.runScript(
+      texts.map((item, index) => ({ name: `${index}`, text: item })),
+    );
     return { out: steps.map(({ stdout }) => stdout), failed: failed?.name };
   };
-  expect(await said('kept=1; id -un', 'false', 'echo never')).toEqual({
+  expect(await runTexts('kept=1; id -un', 'false', 'echo never')).toEqual({
     out: [`${userInfo().username}\n`, ''],
     failed: '1',
   });
-  expect(await said('echo "$kept"')).toEqual({ out: ['1\n'], failed: undefined });
+  expect(await runTexts('echo "$kept"')).toEqual({ out: ['1\n'], failed: undefined });
 });
 
 it('takes files, and programs that talk', async () => {

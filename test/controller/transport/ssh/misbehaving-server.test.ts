@@ -3,7 +3,10 @@ import ssh2, { type AuthContext, type ServerChannel, type Connection as ServerCo
 import { afterEach, describe, expect, it } from 'vitest';
 import { createConnect } from '../../../../src/controller/transport/ssh/connect.ts';
 import type { Connection, HostConnection } from '../../../../src/controller/transport/ssh/connection.ts';
-import { ConnectionFailure, type Phase } from '../../../../src/controller/transport/ssh/connection-failure.ts';
+import {
+  ConnectionFailure,
+  type ConnectionPhase,
+} from '../../../../src/controller/transport/ssh/connection-failure.ts';
 
 /** Of ed25519, ssh2 makes one in 256 that it cannot read: it takes a zero at the beginning away. */
 const HOST_KEY = ssh2.utils.generateKeyPairSync('ecdsa', { bits: 256 });
@@ -15,10 +18,10 @@ interface Behaviour {
   readonly refuseSessions?: true;
 }
 
-const endings: (() => void)[] = [];
+const cleanups: (() => void)[] = [];
 
 afterEach(() => {
-  for (const end of endings.splice(0)) end();
+  for (const end of cleanups.splice(0)) end();
 });
 
 function serve({ login = (context) => context.accept(), exec, refuseSessions }: Behaviour): Promise<HostConnection> {
@@ -32,7 +35,7 @@ function serve({ login = (context) => context.accept(), exec, refuseSessions }: 
       else accept().on('exec', (run, refuse) => exec?.(run, refuse, client));
     });
   });
-  endings.push(() => {
+  cleanups.push(() => {
     server.close();
     for (const client of clients) client.end();
   });
@@ -60,25 +63,28 @@ function serve({ login = (context) => context.accept(), exec, refuseSessions }: 
   });
 }
 
-async function failure(work: Promise<unknown>): Promise<ConnectionFailure> {
+async function expectFailure(work: Promise<unknown>): Promise<ConnectionFailure> {
   const error = await work.catch((reason: unknown) => reason);
   expect(error).toBeInstanceOf(ConnectionFailure);
   return error as ConnectionFailure;
 }
 
-async function connected(behaviour: Behaviour): Promise<Connection> {
+async function connectTo(behaviour: Behaviour): Promise<Connection> {
   const connection = await createConnect()(await serve(behaviour));
-  endings.unshift(() => void connection.close());
+  cleanups.unshift(() => void connection.close());
   return connection;
 }
 
 /** Where a wait ends that is given more and more time: a busy machine takes its own to come so far. */
-async function inTheEnd(work: (timeoutMs: number) => Promise<unknown>, phase: Phase): Promise<void> {
+async function expectTimeoutInPhase(
+  work: (timeoutMs: number) => Promise<unknown>,
+  phase: ConnectionPhase,
+): Promise<void> {
   let timeoutMs = 100;
   await expect
     .poll(async () => {
       timeoutMs *= 2;
-      return (await failure(work(timeoutMs))).phase;
+      return (await expectFailure(work(timeoutMs))).phase;
     })
     .toBe(phase);
 }
@@ -88,7 +94,7 @@ const NOTHING = [{ name: 'nothing', text: ':' }];
 describe('a server that', () => {
   it('refuses the login', async () => {
     const host = await serve({ login: (context) => context.reject() });
-    const error = await failure(createConnect()(host));
+    const error = await expectFailure(createConnect()(host));
     expect(error.message).toMatch(/the login as u was refused \(tried a password, a password when asked\)$/);
   });
 
@@ -107,35 +113,35 @@ describe('a server that', () => {
 
   it('goes away during the login', async () => {
     const host = await serve({ login: (_context, client) => client.end() });
-    expect((await failure(createConnect()(host))).code).toBe(4);
+    expect((await expectFailure(createConnect()(host))).code).toBe(4);
   });
 
   it('never answers the login', async () => {
     const host = await serve({ login: () => {} });
-    expect((await failure(createConnect()(host, { connectTimeoutMs: 200 }))).message).toContain(
+    expect((await expectFailure(createConnect()(host, { connectTimeoutMs: 200 }))).message).toContain(
       'no answer within 0.2 s',
     );
   });
 
   it('refuses channels', async () => {
-    const connection = await connected({ refuseSessions: true });
-    expect(await failure(connection.open(['true']))).toMatchObject({ phase: 'channel', code: 2 });
+    const connection = await connectTo({ refuseSessions: true });
+    expect(await expectFailure(connection.open(['true']))).toMatchObject({ phase: 'channel', code: 2 });
   });
 
   it('refuses programs', async () => {
-    const connection = await connected({ exec: (_accept, reject) => reject() });
-    expect(await failure(connection.runScript(NOTHING))).toMatchObject({ phase: 'channel', code: 2 });
+    const connection = await connectTo({ exec: (_accept, reject) => reject() });
+    expect(await expectFailure(connection.runScript(NOTHING))).toMatchObject({ phase: 'channel', code: 2 });
   });
 
   it('never starts the program', async () => {
-    const connection = await connected({});
-    expect((await failure(connection.open(['true'], { timeoutMs: 100 }))).phase).toBe('channel');
-    const started = await connected({ exec: (accept) => void accept() });
-    await inTheEnd((timeoutMs) => started.runScript(NOTHING, { timeoutMs }), 'become');
+    const connection = await connectTo({});
+    expect((await expectFailure(connection.open(['true'], { timeoutMs: 100 }))).phase).toBe('channel');
+    const started = await connectTo({ exec: (accept) => void accept() });
+    await expectTimeoutInPhase((timeoutMs) => started.runScript(NOTHING, { timeoutMs }), 'become');
   });
 
   it('ends the program at once, by exit or by signal', async () => {
-    const exits = await connected({
+    const exits = await connectTo({
       exec: (accept) => {
         const channel = accept();
         channel.stderr.write('not today\n');
@@ -143,33 +149,33 @@ describe('a server that', () => {
         channel.end();
       },
     });
-    expect((await failure(exits.runScript(NOTHING))).message).toMatch(/ended with 3: not today$/);
-    const killed = await connected({
+    expect((await expectFailure(exits.runScript(NOTHING))).message).toMatch(/ended with 3: not today$/);
+    const killed = await connectTo({
       exec: (accept) => {
         const channel = accept();
         channel.exit('KILL');
         channel.end();
       },
     });
-    expect((await failure(killed.open(['true']))).message).toMatch(/was killed$/);
+    expect((await expectFailure(killed.open(['true']))).message).toMatch(/was killed$/);
   });
 
   it('goes away while a program starts', async () => {
-    const connection = await connected({ exec: (_accept, _reject, client) => client.end() });
-    expect((await failure(connection.open(['true']))).phase).toBe('lost');
+    const connection = await connectTo({ exec: (_accept, _reject, client) => client.end() });
+    expect((await expectFailure(connection.open(['true']))).phase).toBe('lost');
   });
 
   it('speaks without end before the program runs', async () => {
-    const connection = await connected({
+    const connection = await connectTo({
       exec: (accept) => {
         const channel = accept();
-        const babble = (): void => {
+        const flood = (): void => {
           while (!channel.destroyed && channel.write(Buffer.alloc(32_768, 0x78)));
-          channel.once('drain', babble);
+          channel.once('drain', flood);
         };
-        babble();
+        flood();
       },
     });
-    await inTheEnd((timeoutMs) => connection.open(['true'], { timeoutMs }), 'become');
+    await expectTimeoutInPhase((timeoutMs) => connection.open(['true'], { timeoutMs }), 'become');
   });
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { HostConnection } from '../../../../src/controller/transport/ssh/connection.ts';
 import { type HostSettings, resolveHost } from '../../../../src/controller/transport/ssh/resolve-host.ts';
-import { readSshConfig, sshConfigFrom } from '../../../../src/controller/transport/ssh/ssh-config.ts';
+import { parseSshConfig, readSshConfig } from '../../../../src/controller/transport/ssh/ssh-config.ts';
 
 const CONFIG = `
 Host lb1
@@ -50,12 +50,12 @@ Match host dangerous exec "touch /tmp/lvsctl-must-not-exist"
   User nobody
 `;
 
-const around = { sshConfig: sshConfigFrom(CONFIG), home: '/home/me', localUser: 'me', agentSocket: '/run/agent' };
-const resolve = (settings: HostSettings): HostConnection => resolveHost(settings, around);
+const environment = { sshConfig: parseSshConfig(CONFIG), home: '/home/me', localUser: 'me', agentSocket: '/run/agent' };
+const resolve = (settings: HostSettings): HostConnection => resolveHost(settings, environment);
 
 describe('resolveHost', () => {
   it("leaves a key with a certificate beside it to the system's ssh", () => {
-    const signed = { ...around, exists: (path: string) => path === '/home/me/.ssh/id_ed25519-cert.pub' };
+    const signed = { ...environment, exists: (path: string) => path === '/home/me/.ssh/id_ed25519-cert.pub' };
     expect(resolveHost({ name: 'web1' }, signed).openssh).toContain('web1');
     for (const other of [{ identity: '~/other' }, { password: 'word' }, { transport: 'ssh2' as const }])
       expect(resolveHost({ name: 'web1', ...other }, signed).openssh).toBeUndefined();

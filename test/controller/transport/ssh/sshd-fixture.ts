@@ -52,7 +52,7 @@ export async function startSshd(options: SshdOptions = {}): Promise<Sshd> {
   });
   const log: string[] = [];
   child.stderr.setEncoding('utf8').on('data', (text: string) => log.push(text));
-  await answering(port, child, log);
+  await waitUntilListening(port, child, log);
   const hostKey = readFileSync(join(folder, 'host.pub'), 'utf8').split(' ').slice(0, 2).join(' ');
   writeFileSync(join(folder, 'known_hosts'), `[127.0.0.1]:${port} ${hostKey}\n`);
   const host: HostConnection = {
@@ -90,7 +90,7 @@ export function freePort(): Promise<number> {
   });
 }
 
-async function answering(port: number, child: ChildProcess, log: readonly string[]): Promise<void> {
+async function waitUntilListening(port: number, child: ChildProcess, log: readonly string[]): Promise<void> {
   for (let attempt = 0; attempt < 200; attempt += 1) {
     if (child.exitCode !== null) throw new Error(`sshd ended: ${log.join('')}`);
     const open = await new Promise<boolean>((resolve) => {

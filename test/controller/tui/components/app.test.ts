@@ -6,10 +6,10 @@ import { render } from 'ink';
 import { createElement } from 'react';
 import { afterEach, expect, it } from 'vitest';
 import { App } from '../../../../src/controller/tui/components/app.tsx';
-import { themeFor } from '../../../../src/controller/tui/layout/theme.ts';
-import { isTooSmall, type Size, screenOf } from '../../../../src/controller/tui/screen/screen.ts';
+import { createTheme } from '../../../../src/controller/tui/layout/theme.ts';
+import { isTooSmall, renderScreen, type Size } from '../../../../src/controller/tui/screen/screen.ts';
 import type { Store } from '../../../../src/controller/tui/state/store.ts';
-import { clusterOf, stateOf, storeOf } from '../cluster-fixture.ts';
+import { createAgentState, createCluster, createStore } from '../cluster-fixture.ts';
 
 /** A terminal that Ink writes to. */
 class Screen extends EventEmitter {
@@ -25,7 +25,7 @@ class Screen extends EventEmitter {
   }
 
   write(text: string, ...rest: unknown[]): boolean {
-    const done = rest.findLast((one) => typeof one === 'function') as (() => void) | undefined;
+    const done = rest.findLast((candidate) => typeof candidate === 'function') as (() => void) | undefined;
     // as a terminal line discipline does it (onlcr)
     this.terminal.write(text.replaceAll('\n', '\r\n'), done);
     return true;
@@ -53,7 +53,7 @@ class Screen extends EventEmitter {
 let unmount = (): void => {};
 afterEach(() => unmount());
 
-function shown(store: Store, size: Size): Screen {
+function renderApp(store: Store, size: Size): Screen {
   const screen = new Screen(size);
   const stdin = Object.assign(new PassThrough(), {
     isTTY: true,
@@ -61,7 +61,7 @@ function shown(store: Store, size: Size): Screen {
     ref: () => stdin,
     unref: () => stdin,
   });
-  const instance = render(createElement(App, { store, isAscii: false, fulfil: () => {} }), {
+  const instance = render(createElement(App, { store, isAscii: false, runEffect: () => {} }), {
     stdout: screen as unknown as NodeJS.WriteStream,
     stdin: stdin as unknown as NodeJS.ReadStream,
     interactive: true,
@@ -76,9 +76,9 @@ function shown(store: Store, size: Size): Screen {
   return screen;
 }
 
-function wanted(store: Store, size: Size): string[] {
-  const plain = { ...store.model(), theme: themeFor({ color: false, ascii: false }) };
-  const { header, tabs, body, footer } = screenOf(plain, size);
+function getExpectedLines(store: Store, size: Size): string[] {
+  const plain = { ...store.model(), theme: createTheme({ color: false, ascii: false }) };
+  const { header, tabs, body, footer } = renderScreen(plain, size);
   const room = size.rows - header.length - footer.length - 1;
   const filled = [...body, ...Array<string>(room - body.length).fill('')];
   return [...header, tabs, ...filled, ...footer].map((line) => line.trimEnd());
@@ -108,29 +108,31 @@ const SIZES: readonly Size[] = [
 ].map(([columns = 0, rows = 0]) => ({ columns, rows }));
 
 it('has no wrong cell after any of 20 changes of its size, with names of wide characters', async () => {
-  const cluster = clusterOf({ services: 20, realservers: 3 });
+  const cluster = createCluster({ services: 20, realservers: 3 });
   const named = { ...cluster, name: '商店' };
-  const store = storeOf(named, { theme: themeFor({ color: false, ascii: false }) });
-  const screen = shown(store, { columns: 100, rows: 30 });
+  const store = createStore(named, { theme: createTheme({ color: false, ascii: false }) });
+  const screen = renderApp(store, { columns: 100, rows: 30 });
   for (const [second, size] of SIZES.entries()) {
     screen.resize(size);
-    store.hear({
+    store.applyUpdate({
       type: 'state',
       director: 'lb1',
-      state: stateOf('lb1', { services: 20 - second, realservers: 3 }, second + 2),
+      state: createAgentState('lb1', { services: 20 - second, realservers: 3 }, second + 2),
     });
     if (isTooSmall(size)) continue;
-    await expect.poll(() => screen.lines(), { timeout: 20_000 }).toEqual(wanted(store, size));
+    await expect.poll(() => screen.lines(), { timeout: 20_000 }).toEqual(getExpectedLines(store, size));
   }
 });
 
 it('shows the same with colours', async () => {
-  const store = storeOf(clusterOf({ services: 2, realservers: 3 }), { theme: themeFor({ color: true, ascii: false }) });
+  const store = createStore(createCluster({ services: 2, realservers: 3 }), {
+    theme: createTheme({ color: true, ascii: false }),
+  });
   const size = { columns: 100, rows: 30 };
-  const screen = shown(store, size);
+  const screen = renderApp(store, size);
   await expect
     .poll(() => screen.lines())
-    .toEqual(wanted(store, size).map((line) => line.replace('[1 services]', '1 services')));
+    .toEqual(getExpectedLines(store, size).map((line) => line.replace('[1 services]', '1 services')));
   const master = screen.terminal.buffer.active.getLine(1)?.getCell(25);
   expect([master?.getChars(), master?.getFgColor()]).toEqual(['●', 2]);
 });

@@ -1,13 +1,13 @@
 /** Filters on one column of the table. */
 import { expect, it } from 'vitest';
-import { after, clusterWith, textOf, weighing } from '../screen-fixture.ts';
+import { createClusterWith, pressKeys, renderText, withWeights } from '../screen-fixture.ts';
 
-const cluster = clusterWith((state) => ({
-  ...weighing(state, [0, 10, 100]),
-  checks: state.checks.map((one) => (one.realserver === 'web1' ? { ...one, verdict: 'down' } : one)),
+const cluster = createClusterWith((state) => ({
+  ...withWeights(state, [0, 10, 100]),
+  checks: state.checks.map((check) => (check.realserver === 'web1' ? { ...check, verdict: 'down' } : check)),
 }));
 
-const found = (...keys: string[]) => textOf(after(cluster, ...keys), 160).match(/web\d/g);
+const found = (...keys: string[]) => renderText(pressKeys(cluster, ...keys), 160).match(/web\d/g);
 
 it.each([
   ['weight:0', ['web1']],

@@ -1,7 +1,7 @@
 /** Text by the cells that it takes: what is cut, and what goes on in the next line. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { clipped, widthOf, wrapped } from '../../../../src/controller/tui/layout/text-width.ts';
+import { getTextWidth, truncate, wrapText } from '../../../../src/controller/tui/layout/text-width.ts';
 
 it.each([
   ['one two three', 8, ['one two', 'three']],
@@ -9,17 +9,17 @@ it.each([
   ['名前が長い', 4, ['名前', 'が長', 'い']],
   ['', 5, ['']],
 ])('%j in lines of %i', (text, width, lines) => {
-  expect(wrapped(text, width)).toEqual(lines);
+  expect(wrapText(text, width)).toEqual(lines);
 });
 
 it('loses no character, and has no line that is too long', () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', ' ', '名', 'é', '👩‍👧'), maxLength: 60 });
   fc.assert(
-    fc.property(text, fc.integer({ min: 2, max: 20 }), (said, width) => {
-      const lines = wrapped(said, width);
-      expect(lines.join('').replaceAll(' ', '')).toBe(said.replaceAll(' ', ''));
-      expect(Math.max(...lines.map(widthOf))).toBeLessThanOrEqual(width);
-      expect(widthOf(clipped(said, width, '…'))).toBeLessThanOrEqual(width);
+    fc.property(text, fc.integer({ min: 2, max: 20 }), (input, width) => {
+      const lines = wrapText(input, width);
+      expect(lines.join('').replaceAll(' ', '')).toBe(input.replaceAll(' ', ''));
+      expect(Math.max(...lines.map(getTextWidth))).toBeLessThanOrEqual(width);
+      expect(getTextWidth(truncate(input, width, '…'))).toBeLessThanOrEqual(width);
     }),
   );
 });

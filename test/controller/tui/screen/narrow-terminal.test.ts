@@ -1,38 +1,40 @@
 /** What stays where there is not room for all. */
 import { expect, it } from 'vitest';
-import { clusterAfter } from '../../../../src/controller/tui/data/live-cluster.ts';
-import { clusterOf, stateOf } from '../cluster-fixture.ts';
-import { after, clusterWith, ONE, textOf } from '../screen-fixture.ts';
+import { updateCluster } from '../../../../src/controller/tui/data/live-cluster.ts';
+import { createAgentState, createCluster } from '../cluster-fixture.ts';
+import { createClusterWith, ONE_SERVICE, pressKeys, renderText } from '../screen-fixture.ts';
 
-const cluster = clusterOf(ONE);
+const cluster = createCluster(ONE_SERVICE);
 
 it('is health, whose verdict it is, and both of two directors side by side', () => {
-  expect(textOf(after(cluster), 60)).toMatch(/10\.77\.2\.1:80 .*● up/);
-  expect(textOf(after(cluster, '3'), 60)).toMatch(/web1 +http +lb2/);
-  expect(textOf(after(cluster, 'tab', 'tab', 'tab'), 80)).toMatch(/lb1:Weight +lb1:Active +lb2:Weight +lb2:Active$/m);
+  expect(renderText(pressKeys(cluster), 60)).toMatch(/10\.77\.2\.1:80 .*● up/);
+  expect(renderText(pressKeys(cluster, '3'), 60)).toMatch(/web1 +http +lb2/);
+  expect(renderText(pressKeys(cluster, 'tab', 'tab', 'tab'), 80)).toMatch(
+    /lb1:Weight +lb1:Active +lb2:Weight +lb2:Active$/m,
+  );
 });
 
 it('gives an error the room of the columns that went', () => {
-  const failing = clusterWith(({ checks }) => ({
-    checks: checks.map((one) => ({ ...one, lastError: 'x'.repeat(99) })),
+  const failing = createClusterWith(({ checks }) => ({
+    checks: checks.map((check) => ({ ...check, lastError: 'x'.repeat(99) })),
   }));
-  expect(/^.*x…$/m.exec(textOf(after(failing, '3'), 95))?.[0]).toHaveLength(95);
+  expect(/^.*x…$/m.exec(renderText(pressKeys(failing, '3'), 95))?.[0]).toHaveLength(95);
 });
 
 it('is the roles before long addresses, that it is paused, and how to quit', () => {
   const vips = ['2001:db8:1234:5678::100', '2001:db8:1234:5678::101'];
-  const six = clusterWith(({ vrrp }) => ({
-    vrrp: { ...vrrp, instances: vrrp.instances.map((one) => ({ ...one, vips })) },
+  const six = createClusterWith(({ vrrp }) => ({
+    vrrp: { ...vrrp, instances: vrrp.instances.map((instance) => ({ ...instance, vips })) },
   }));
-  expect(textOf(after(six, 'p'), 60)).toMatch(/PAUSED.*\npublic {2}2001.*lb2 ○ BACKUP 100\n[\s\S]*q quit$/);
+  expect(renderText(pressKeys(six, 'p'), 60)).toMatch(/PAUSED.*\npublic {2}2001.*lb2 ○ BACKUP 100\n[\s\S]*q quit$/);
 });
 
 it('is the day of an event that was not today', () => {
-  const at = stateOf('lb1', ONE).at - 86_400_000;
+  const at = createAgentState('lb1', ONE_SERVICE).at - 86_400_000;
   const event = { seq: 1, at, director: 'lb1', level: 'info', kind: 'vrrp', message: 'so', fields: {} } as const;
-  expect(textOf(after(clusterAfter(cluster, { type: 'event', event }, 0), '6'))).toContain('11-20 09:39:25');
+  expect(renderText(pressKeys(updateCluster(cluster, { type: 'event', event }, 0), '6'))).toContain('11-20 09:39:25');
 });
 
 it("does not call one director's rates side by side", () => {
-  expect(textOf(after(cluster, 'tab', 'tab', 'tab', '2'))).toContain('figures of whoever serves');
+  expect(renderText(pressKeys(cluster, 'tab', 'tab', 'tab', '2'))).toContain('figures of whoever serves');
 });

@@ -1,29 +1,29 @@
 /** Help, details and alarms in the place of the list. */
 import { expect, it } from 'vitest';
-import { screenOf } from '../../../../src/controller/tui/screen/screen.ts';
-import { spokenLines } from '../../../../src/controller/tui/screen/screen-reader.ts';
-import { storeOf } from '../cluster-fixture.ts';
-import { after, clusterWith, textOf, wordsOf } from '../screen-fixture.ts';
+import { renderScreen } from '../../../../src/controller/tui/screen/screen.ts';
+import { renderForScreenReader } from '../../../../src/controller/tui/screen/screen-reader.ts';
+import { createStore } from '../cluster-fixture.ts';
+import { createClusterWith, pressKeys, renderText, renderUnwrapped } from '../screen-fixture.ts';
 
 const LONG = `${'it is told at length and '.repeat(4)}the reason comes last`;
-const cluster = clusterWith(() => ({ alarms: ['one', 'two', LONG] }));
+const cluster = createClusterWith(() => ({ alarms: ['one', 'two', LONG] }));
 
 it('has every alarm whole, of which the header has the beginnings of some', () => {
-  expect(textOf(after(cluster), 80)).toContain('3 more alarms (a shows all)');
-  expect(wordsOf(after(cluster, 'a'), 80, 24)).toContain(`lb2: ${LONG}`);
-  expect(after(cluster, 'a', 'a').ui.pane).toBe('list');
+  expect(renderText(pressKeys(cluster), 80)).toContain('3 more alarms (a shows all)');
+  expect(renderUnwrapped(pressKeys(cluster, 'a'), 80, 24)).toContain(`lb2: ${LONG}`);
+  expect(pressKeys(cluster, 'a', 'a').ui.pane).toBe('list');
 });
 
 it('has whole sentences of help on 80 columns', () => {
-  expect(wordsOf(after(cluster, '?'), 80, 24)).toContain('column:text for one column');
+  expect(renderUnwrapped(pressKeys(cluster, '?'), 80, 24)).toContain('column:text for one column');
 });
 
 it('goes up at once after it was scrolled beyond its end', () => {
-  const store = storeOf(cluster);
+  const store = createStore(cluster);
   const press = (key: string): string => {
-    const { pageRows, mostScrolled } = screenOf(store.model(), { columns: 100, rows: 24 });
-    store.press([key], pageRows, mostScrolled);
-    return textOf(store.model());
+    const { pageRows, maxScroll } = renderScreen(store.model(), { columns: 100, rows: 24 });
+    store.press([key], pageRows, maxScroll);
+    return renderText(store.model());
   };
   const end = [...'?     '].map(press).at(-1);
   expect(press('k')).not.toBe(end);
@@ -31,12 +31,12 @@ it('goes up at once after it was scrolled beyond its end', () => {
 });
 
 it('describes the row selected, whatever is marked, with the figures of ipvsadm --stats', () => {
-  expect(textOf(after(cluster, ...'j d'))).toMatch(
+  expect(renderText(pressKeys(cluster, ...'j d'))).toMatch(
     /Realserver +web2[\s\S]* 4 in all\n +InPkts 28, OutPkts 0, InBytes 3600, OutBytes 0/,
   );
 });
 
 it('is read aloud, too', () => {
-  expect(spokenLines(after(cluster, ...'jd'))).toContain('Realserver  web1');
-  expect(spokenLines(after(cluster, 'a')).join()).toContain(`lb2: ${LONG}`);
+  expect(renderForScreenReader(pressKeys(cluster, ...'jd'))).toContain('Realserver  web1');
+  expect(renderForScreenReader(pressKeys(cluster, 'a')).join()).toContain(`lb2: ${LONG}`);
 });

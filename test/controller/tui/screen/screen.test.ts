@@ -1,23 +1,23 @@
 /** What is on the screen after which keys: the whole of it but for the terminal. */
 import { describe, expect, it } from 'vitest';
-import { clusterAfter } from '../../../../src/controller/tui/data/live-cluster.ts';
-import { widthOf } from '../../../../src/controller/tui/layout/text-width.ts';
-import { screenOf } from '../../../../src/controller/tui/screen/screen.ts';
-import type { Wish } from '../../../../src/controller/tui/state/key-bindings.ts';
+import { updateCluster } from '../../../../src/controller/tui/data/live-cluster.ts';
+import { getTextWidth } from '../../../../src/controller/tui/layout/text-width.ts';
+import { renderScreen } from '../../../../src/controller/tui/screen/screen.ts';
+import type { Effect } from '../../../../src/controller/tui/state/key-bindings.ts';
 import { Store } from '../../../../src/controller/tui/state/store.ts';
-import { clusterOf, modelOf, stateOf, storeOf } from '../cluster-fixture.ts';
-import { textOf } from '../screen-fixture.ts';
+import { createAgentState, createCluster, createModel, createStore } from '../cluster-fixture.ts';
+import { renderText } from '../screen-fixture.ts';
 
 const SMALL = { services: 2, realservers: 3 };
-const cluster = clusterOf(SMALL);
+const cluster = createCluster(SMALL);
 
-function press(store: Store, ...keys: string[]): Wish[] {
+function press(store: Store, ...keys: string[]): Effect[] {
   return store.press(keys, 10);
 }
 
 describe('the screen', () => {
   it('shows the table as ipvsadm does, with names and health beside it', () => {
-    expect(textOf(modelOf(cluster))).toBe(`shop  lb1 ● live  lb2 ● live  09:39:26 UTC  every 1s
+    expect(renderText(createModel(cluster))).toBe(`shop  lb1 ● live  lb2 ● live  09:39:26 UTC  every 1s
 public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
 [1 services]  2 rates  3 realservers  4 vrrp  5 connections  6 events  7 runs
   Prot LocalAddress:Port Scheduler Flags   (figures of whoever serves)
@@ -34,10 +34,10 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
   });
 
   it('counts what is new in a second', () => {
-    const store = storeOf(cluster);
+    const store = createStore(cluster);
     press(store, '2');
-    expect(textOf(store.model())).toMatch(/-> 10\.77\.2\.3:80 +3 +21 +0 +2700 +0 +\S+$/m);
-    expect(textOf(store.model())).toMatch(/TCP {2}10\.77\.1\.100:80 wrr {2}http +6 +42 +0 +5400 +0/);
+    expect(renderText(store.model())).toMatch(/-> 10\.77\.2\.3:80 +3 +21 +0 +2700 +0 +\S+$/m);
+    expect(renderText(store.model())).toMatch(/TCP {2}10\.77\.1\.100:80 wrr {2}http +6 +42 +0 +5400 +0/);
   });
 
   it.each([
@@ -47,23 +47,23 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
     [300, 100],
   ])('has no line longer than %i columns, nor more than %i lines, in any view', (columns, rows) => {
     for (const key of ['1', '2', '3', '4', '5', '6', '7', '?', 'd']) {
-      const store = storeOf(clusterOf({ services: 40, realservers: 3 }));
+      const store = createStore(createCluster({ services: 40, realservers: 3 }));
       press(store, key, 'j');
-      const { header, tabs, body, footer } = screenOf(store.model(), { columns, rows });
+      const { header, tabs, body, footer } = renderScreen(store.model(), { columns, rows });
       const lines = [...header, tabs, ...body, ...footer];
-      expect(Math.max(...lines.map(widthOf))).toBeLessThanOrEqual(columns);
+      expect(Math.max(...lines.map(getTextWidth))).toBeLessThanOrEqual(columns);
       expect(lines.length).toBeLessThanOrEqual(rows);
     }
   });
 
   it('says since when a director is not heard, and that its roles are not known', () => {
-    const late = modelOf(cluster, { nowMs: cluster.directors[0]!.heardMs + 5_000 });
-    const alive = clusterAfter(
+    const late = createModel(cluster, { nowMs: cluster.directors[0]!.heardMs + 5_000 });
+    const alive = updateCluster(
       cluster,
-      { type: 'state', director: 'lb2', state: stateOf('lb2', SMALL, 6) },
+      { type: 'state', director: 'lb2', state: createAgentState('lb2', SMALL, 6) },
       late.nowMs,
     );
-    const text = textOf({ ...late, cluster: alive });
+    const text = renderText({ ...late, cluster: alive });
     expect(text).toContain('lb1 ✗ data 5s old  lb2 ● live');
     expect(text).toContain('lb1 ? MASTER? 110  lb2 ○ BACKUP 100');
     expect(text).toContain('▲ lb1: no answer');
@@ -72,77 +72,85 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
 
   it('says which director does not sync its connections, where they are synced at all', () => {
     const both = { interface: 'eth2', id: 51, sends: true, hears: true };
-    const heard = (director: string, sync: typeof both) =>
-      ({ type: 'state', director, state: { ...stateOf(director, SMALL, 2), sync } }) as const;
-    const synced = clusterAfter(clusterAfter(cluster, heard('lb1', both), 2_000), heard('lb2', both), 2_000);
-    expect(textOf(modelOf(synced)).split('\n')[2]).toBe('sync  eth2  lb1 ● both ways  lb2 ● both ways');
-    const half = clusterAfter(synced, heard('lb2', { ...both, sends: false }), 9_000);
-    expect(textOf(modelOf(half)).split('\n')[2]).toBe('sync  eth2  lb1 ? both ways?  lb2 ✗ only hears');
-    expect(textOf(modelOf(cluster))).not.toContain('sync');
+    const createUpdate = (director: string, sync: typeof both) =>
+      ({ type: 'state', director, state: { ...createAgentState(director, SMALL, 2), sync } }) as const;
+    const synced = updateCluster(
+      updateCluster(cluster, createUpdate('lb1', both), 2_000),
+      createUpdate('lb2', both),
+      2_000,
+    );
+    expect(renderText(createModel(synced)).split('\n')[2]).toBe('sync  eth2  lb1 ● both ways  lb2 ● both ways');
+    const half = updateCluster(synced, createUpdate('lb2', { ...both, sends: false }), 9_000);
+    expect(renderText(createModel(half)).split('\n')[2]).toBe('sync  eth2  lb1 ? both ways?  lb2 ✗ only hears');
+    expect(renderText(createModel(cluster))).not.toContain('sync');
   });
 
   it('filters live, keeps the service above what fits, and Esc clears it', () => {
-    const store = storeOf(cluster);
+    const store = createStore(cluster);
     press(store, '/', ...'10.77.2.2');
-    expect(textOf(store.model())).toMatch(/\/10\.77\.2\.2_$/);
-    expect(textOf(store.model()).match(/->.*web\d/g)).toHaveLength(2);
+    expect(renderText(store.model())).toMatch(/\/10\.77\.2\.2_$/);
+    expect(renderText(store.model()).match(/->.*web\d/g)).toHaveLength(2);
     press(store, 'enter', 'escape');
-    expect(textOf(store.model()).match(/->.*web\d/g)).toHaveLength(6);
+    expect(renderText(store.model()).match(/->.*web\d/g)).toHaveLength(6);
     press(store, '/', ...'!web1|web3');
     expect(
-      textOf(store.model())
+      renderText(store.model())
         .match(/->.*web\d/g)
         ?.every((line) => line.endsWith('web2')),
     ).toBe(true);
     press(store, 'ctrl-u', ...'weight:7');
-    expect(textOf(store.model())).toContain('nothing fits the filter');
+    expect(renderText(store.model())).toContain('nothing fits the filter');
     press(store, 'ctrl-u', ...'(');
-    expect(textOf(store.model())).toContain('nothing fits the filter');
+    expect(renderText(store.model())).toContain('nothing fits the filter');
   });
 
   it('sorts realservers within their service, and keeps the row selected', () => {
-    const store = storeOf(cluster);
+    const store = createStore(cluster);
     press(store, 'j', 'j', 'j');
-    expect(textOf(store.model())).toMatch(/▶.*10\.77\.2\.3:80/);
+    expect(renderText(store.model())).toMatch(/▶.*10\.77\.2\.3:80/);
     press(store, '>', '>', '>', '>');
-    const text = textOf(store.model());
+    const text = renderText(store.model());
     expect(text).toContain('ActiveConn▼');
     expect(text.match(/web\d/g)?.slice(0, 3)).toEqual(['web3', 'web2', 'web1']);
     expect(text).toMatch(/▶.*10\.77\.2\.3:80/);
     press(store, 'r');
-    expect(textOf(store.model()).match(/web\d/g)?.slice(0, 3)).toEqual(['web1', 'web2', 'web3']);
+    expect(renderText(store.model()).match(/web\d/g)?.slice(0, 3)).toEqual(['web1', 'web2', 'web3']);
   });
 
   it('goes down into what a row stands for, and back', () => {
-    const store = storeOf(cluster);
+    const store = createStore(cluster);
     press(store, 'j', 'enter');
-    expect(textOf(store.model())).toContain('Checks of web1   (Esc: all)');
+    expect(renderText(store.model())).toContain('Checks of web1   (Esc: all)');
     press(store, 'escape');
-    expect(textOf(store.model())).toContain('Prot LocalAddress:Port');
+    expect(renderText(store.model())).toContain('Prot LocalAddress:Port');
     press(store, ':', ...'vr', 'enter');
-    expect(textOf(store.model())).toMatch(/public +51 +lb1 +● MASTER +110/);
+    expect(renderText(store.model())).toMatch(/public +51 +lb1 +● MASTER +110/);
   });
 
   it('puts the figures of both directors side by side, or shows one', () => {
-    const store = storeOf(cluster);
+    const store = createStore(cluster);
     press(store, 'tab', 'tab');
-    expect(textOf(store.model())).toContain('figures of lb2');
+    expect(renderText(store.model())).toContain('figures of lb2');
     press(store, 'tab');
-    expect(textOf(store.model(), 140)).toContain(
+    expect(renderText(store.model(), 140)).toContain(
       'lb1:Weight  lb1:Active  lb1:InAct  lb2:Weight  lb2:Active  lb2:InAct',
     );
   });
 
   it('stands still while it is paused', () => {
-    const store = storeOf(clusterOf(SMALL, 3));
+    const store = createStore(createCluster(SMALL, 3));
     press(store, '2', 'p');
-    const text = textOf(store.model());
+    const text = renderText(store.model());
     expect(text).toContain('PAUSED');
     for (const director of ['lb1', 'lb2'])
-      store.hear({ type: 'state', director, state: stateOf(director, { services: 1, realservers: 3 }, 9) });
-    expect(textOf(store.model())).toBe(text);
+      store.applyUpdate({
+        type: 'state',
+        director,
+        state: createAgentState(director, { services: 1, realservers: 3 }, 9),
+      });
+    expect(renderText(store.model())).toBe(text);
     press(store, 'p');
-    expect(textOf(store.model())).toContain('1/4');
+    expect(renderText(store.model())).toContain('1/4');
     store.end();
   });
 });
@@ -151,44 +159,44 @@ describe('what is too long for a line', () => {
   const reason = `${'it is told at length and '.repeat(8)}the reason comes last`;
 
   it('goes on in the next, in details and in what is said to the person', () => {
-    const store = storeOf(clusterOf(SMALL));
-    const told = stateOf('lb1', SMALL, 2);
-    const checks = told.checks.map((one) => ({ ...one, lastError: reason }));
-    store.hear({ type: 'state', director: 'lb1', state: { ...told, checks } });
+    const store = createStore(createCluster(SMALL));
+    const state = createAgentState('lb1', SMALL, 2);
+    const checks = state.checks.map((check) => ({ ...check, lastError: reason }));
+    store.applyUpdate({ type: 'state', director: 'lb1', state: { ...state, checks } });
     press(store, '3', 'd');
-    expect(textOf(store.model(), 80).replaceAll(/\n +/g, ' ')).toContain(`Last error  ${reason}`);
+    expect(renderText(store.model(), 80).replaceAll(/\n +/g, ' ')).toContain(`Last error  ${reason}`);
     press(store, 'd');
-    store.act({ type: 'tell', note: reason });
-    expect(textOf(store.model(), 80).split('\n').slice(-3).join(' ')).toBe(reason);
+    store.dispatch({ type: 'tell', note: reason });
+    expect(renderText(store.model(), 80).split('\n').slice(-3).join(' ')).toBe(reason);
     store.end();
   });
 });
 
 it('shows escape sequences of whoever answered a check, and does not let them pass', () => {
-  const store = storeOf(clusterOf(SMALL));
-  const told = stateOf('lb1', SMALL, 2);
-  const checks = told.checks.map((one) => ({ ...one, lastError: 'status 500 \x1b]0;mine\x07\nso' }));
-  store.hear({ type: 'state', director: 'lb1', state: { ...told, checks } });
+  const store = createStore(createCluster(SMALL));
+  const state = createAgentState('lb1', SMALL, 2);
+  const checks = state.checks.map((check) => ({ ...check, lastError: 'status 500 \x1b]0;mine\x07\nso' }));
+  store.applyUpdate({ type: 'state', director: 'lb1', state: { ...state, checks } });
   press(store, '3');
-  expect(textOf(store.model(), 160)).toContain('status 500 \\x1b]0;mine\\x07 so');
+  expect(renderText(store.model(), 160)).toContain('status 500 \\x1b]0;mine\\x07 so');
   press(store, 'd');
-  expect(textOf(store.model(), 160)).toContain('status 500 \\x1b]0;mine\\x07 so');
+  expect(renderText(store.model(), 160)).toContain('status 500 \\x1b]0;mine\\x07 so');
   store.end();
 });
 
 it('is painted as soon as a director is late', async () => {
-  const watched = modelOf(clusterOf(SMALL));
+  const watched = createModel(createCluster(SMALL));
   let { nowMs } = watched;
   const store = new Store(watched, () => nowMs);
   nowMs += 1_760;
   store.tick();
-  await expect.poll(() => textOf(store.model())).toContain('lb1 ✗ data 1s old');
+  await expect.poll(() => renderText(store.model())).toContain('lb1 ✗ data 1s old');
   store.end();
 });
 
 describe('what can be done', () => {
   it('asks first, says what will happen, and does nothing unless another answer is chosen', () => {
-    const store = storeOf(cluster);
+    const store = createStore(cluster);
     press(store, 'j', ' ', ' ', 'D');
     expect(store.model().ui.dialog).toMatchObject({ title: 'Drain web1, web2?', chosen: 0 });
     expect(store.model().ui.dialog?.lines).toContain(
@@ -201,18 +209,18 @@ describe('what can be done', () => {
   });
 
   it('hands over, and gives weights', () => {
-    const store = storeOf(cluster);
+    const store = createStore(cluster);
     expect(press(store, '4', 'F', 'tab', 'enter')).toEqual([
       { type: 'carry-out', order: { deed: 'failover', instance: 'public' } },
     ]);
     press(store, '1', 'j', 'W', 'x', 'enter');
-    expect(textOf(store.model())).toContain('a weight is a number from 0 to 65535, not "x"');
+    expect(renderText(store.model())).toContain('a weight is a number from 0 to 65535, not "x"');
     const order = { deed: 'weight', realservers: ['web1'], service: 'http', weight: 12 };
     expect(press(store, 'W', '1', '2', 'enter', 'right', 'enter')).toEqual([{ type: 'carry-out', order }]);
   });
 
   it('is refused with --readonly', () => {
-    const store = storeOf(cluster, { isReadonly: true });
+    const store = createStore(cluster, { isReadonly: true });
     for (const key of ['D', 'U', 'W', 'F']) {
       press(store, 'j', key);
       expect(store.model().ui).toMatchObject({

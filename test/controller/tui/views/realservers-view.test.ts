@@ -1,14 +1,14 @@
 /** The view of realservers. */
 import { expect, it } from 'vitest';
-import { after, clusterWith, textOf } from '../screen-fixture.ts';
+import { createClusterWith, pressKeys, renderText } from '../screen-fixture.ts';
 
 it('has those that nothing checks, too, and what is left on them while they drain', () => {
   const drain = { realserver: 'web3', service: null, weight: 0, owner: 'ann', reason: null, since: 0, until: null };
-  const cluster = clusterWith(({ checks }) => ({ checks: checks.slice(0, 1), overrides: [drain] }));
-  const text = textOf(after(cluster, '3'));
+  const cluster = createClusterWith(({ checks }) => ({ checks: checks.slice(0, 1), overrides: [drain] }));
+  const text = renderText(pressKeys(cluster, '3'));
   expect(text).toMatch(
     /web1 +http +lb1 +● up.*\n.*web2 +http +lb1 +unchecked +- +- .*\n.*web3 +http +lb1 +drained .* 22 left/,
   );
   expect(text).toMatch(/^1\/6 /m);
-  expect(textOf(after(cluster, ...'3jd'))).toMatch(/Check +none\nEsc back/);
+  expect(renderText(pressKeys(cluster, ...'3jd'))).toMatch(/Check +none\nEsc back/);
 });

@@ -1,43 +1,45 @@
 import { expect, it } from 'vitest';
-import { themeFor } from '../../../../src/controller/tui/layout/theme.ts';
+import { createTheme } from '../../../../src/controller/tui/layout/theme.ts';
 import type { AgentEvent } from '../../../../src/model/status/event.ts';
-import { after, clusterWith, textOf } from '../screen-fixture.ts';
+import { createClusterWith, pressKeys, renderText } from '../screen-fixture.ts';
 
-function moved(seq: number, director: string, instance: string, from: string, to: string): AgentEvent {
+function createTransition(seq: number, director: string, instance: string, from: string, to: string): AgentEvent {
   const message = `${instance}: ${from} → ${to} (cause ${seq})`;
   return { seq, at: seq * 1_000, director, level: 'notice', kind: 'vrrp', message, fields: { instance, from, to } };
 }
 
 const events = [
-  moved(1, 'lb2', 'v0', 'MASTER', 'BACKUP'),
-  moved(2, 'lb1', 'v0', 'BACKUP', 'MASTER'),
-  moved(3, 'lb1', 'v1', 'BACKUP', 'FAULT'),
-  { ...moved(4, 'lb1', 'v0', '', ''), message: 'relayed', fields: { instance: 'v0', to: 'lb2' } },
+  createTransition(1, 'lb2', 'v0', 'MASTER', 'BACKUP'),
+  createTransition(2, 'lb1', 'v0', 'BACKUP', 'MASTER'),
+  createTransition(3, 'lb1', 'v1', 'BACKUP', 'FAULT'),
+  { ...createTransition(4, 'lb1', 'v0', '', ''), message: 'relayed', fields: { instance: 'v0', to: 'lb2' } },
 ];
 
 function withInstances(length: number) {
-  const cluster = clusterWith(({ vrrp }) => {
-    const instances = vrrp.instances.flatMap((one) => Array.from({ length }, (_, n) => ({ ...one, name: `v${n}` })));
+  const cluster = createClusterWith(({ vrrp }) => {
+    const instances = vrrp.instances.flatMap((instance) =>
+      Array.from({ length }, (_, n) => ({ ...instance, name: `v${n}` })),
+    );
     return { vrrp: { ...vrrp, instances } };
   });
   return { ...cluster, events };
 }
 
 it('the last transitions of the selected instance stand below the table, the newest first', () => {
-  expect(textOf(after(withInstances(2), '4'))).toMatch(
+  expect(renderText(pressKeys(withInstances(2), '4'))).toMatch(
     /Last transitions of v0.*\n.*:02 +lb1 +BACKUP → MASTER \(cause 2\)\n.*:01 +lb2 +MASTER → BACKUP \(cause 1\)\n1\/4/,
   );
-  expect(textOf(after(withInstances(2), '4', 'G'))).toMatch(/of v1.*\n.*BACKUP → FAULT \(cause 3\)\n4\/4/);
-  expect(textOf(after(withInstances(2), '4', 'd'), 100, 40)).toMatch(/Transition .*BACKUP → MASTER/);
+  expect(renderText(pressKeys(withInstances(2), '4', 'G'))).toMatch(/of v1.*\n.*BACKUP → FAULT \(cause 3\)\n4\/4/);
+  expect(renderText(pressKeys(withInstances(2), '4', 'd'), 100, 40)).toMatch(/Transition .*BACKUP → MASTER/);
 });
 
 it('they have their place below a long table, and never overfill the screen', () => {
-  const model = after(withInstances(30), '4');
-  expect(textOf(model, 80, 24)).toContain('cause 2');
-  for (const rows of [15, 16, 20, 24]) expect(textOf(model, 60, rows).split('\n')).toHaveLength(rows);
+  const model = pressKeys(withInstances(30), '4');
+  expect(renderText(model, 80, 24)).toContain('cause 2');
+  for (const rows of [15, 16, 20, 24]) expect(renderText(model, 60, rows).split('\n')).toHaveLength(rows);
 });
 
 it.each([[['4']], [['4', 'd']], [['6']], [['6', 'G', 'd']]])('their arrow follows --ascii after %j', (keys) => {
-  const theme = themeFor({ color: false, ascii: true });
-  expect(textOf({ ...after(withInstances(1), ...keys), theme }, 100, 40)).toContain('MASTER -> BACKUP');
+  const theme = createTheme({ color: false, ascii: true });
+  expect(renderText({ ...pressKeys(withInstances(1), ...keys), theme }, 100, 40)).toContain('MASTER -> BACKUP');
 });

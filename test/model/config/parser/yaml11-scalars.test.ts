@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Raw } from '../../../../src/model/config/parser/raw-tree.ts';
-import { readDocument } from '../../../../src/model/config/parser/yaml-document.ts';
-import { yaml11Value } from '../../../../src/model/config/parser/yaml11-scalars.ts';
+import { parseYamlDocument } from '../../../../src/model/config/parser/yaml-document.ts';
+import { parseYaml11Scalar } from '../../../../src/model/config/parser/yaml11-scalars.ts';
 
 describe('plain scalars have the value that PyYAML 6 gives them', () => {
   it.each([
@@ -45,22 +45,23 @@ describe('plain scalars have the value that PyYAML 6 gives them', () => {
     ['1.2.3.4', '1.2.3.4'],
     ['-', '-'],
     ['..', '..'],
-  ])('%s', (source, value) => expect(yaml11Value(source)).toBe(value));
+  ])('%s', (source, value) => expect(parseYaml11Scalar(source)).toBe(value));
 });
 
 describe('documents in the dialect of Ansible', () => {
-  const valuesOf = (text: string): unknown => {
-    const { root, findings } = readDocument(text, 'ansible');
+  const parseValues = (text: string): unknown => {
+    const { root, findings } = parseYamlDocument(text, 'ansible');
     expect(findings).toEqual([]);
     return root?.kind === 'list' ? root.items.map((item: Raw) => item.kind === 'scalar' && item.value) : undefined;
   };
 
   it('plain scalars alone are read the old way', () => {
-    expect(valuesOf('[yes, "yes", !!str yes, 0644, "0644"]')).toEqual([true, 'yes', 'yes', 420, '0644']);
+    expect(parseValues('[yes, "yes", !!str yes, 0644, "0644"]')).toEqual([true, 'yes', 'yes', 420, '0644']);
   });
 
   it('says that a vault is not read', () => {
-    const at = (text: string) => readDocument(text, 'ansible').findings.map(({ line, message }) => [line, message]);
+    const at = (text: string) =>
+      parseYamlDocument(text, 'ansible').findings.map(({ line, message }) => [line, message]);
     const message = expect.stringContaining('encrypted by ansible-vault');
     expect(at('a: 1\nb: !vault |\n  $ANSIBLE_VAULT;1.1;AES256\n  3061\n')).toEqual([[2, message]]);
     expect(at('$ANSIBLE_VAULT;1.1;AES256\n3061\n')).toEqual([[1, message]]);

@@ -2,28 +2,33 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  bonusOf,
-  companyThatTurns,
-  duelOf,
-  isLevelled,
-  type Runner,
+  type Candidate,
+  findFailoverCombination,
+  isTiedByClamping,
+  simulateElection,
+  sumPositiveWeights,
 } from '../../../../src/model/config/validate/election-simulation.ts';
-import { effectivePriority } from '../../../../src/model/config/vrrp-priority.ts';
+import { computeEffectivePriority } from '../../../../src/model/config/vrrp-priority.ts';
 
 interface Tracker {
   readonly weight: number;
 }
 
 /** Whether some rival, of whom nothing fails, is above the keeper in every instance, when `failing` do on the keeper. */
-function isBeaten(keeper: Runner, rivals: readonly Runner[], all: readonly Tracker[], failing: ReadonlySet<Tracker>) {
-  return rivals.some((rival) =>
-    keeper.bases.every((base, member) => {
-      const mine = effectivePriority(
+function isBeaten(
+  master: Candidate,
+  challengers: readonly Candidate[],
+  all: readonly Tracker[],
+  failing: ReadonlySet<Tracker>,
+) {
+  return challengers.some((challenger) =>
+    master.bases.every((base, member) => {
+      const mine = computeEffectivePriority(
         base,
-        all.map((one) => ({ weight: one.weight, isDown: failing.has(one) })),
+        all.map((tracker) => ({ weight: tracker.weight, isDown: failing.has(tracker) })),
       );
-      const theirs = effectivePriority(
-        rival.bases[member] ?? 0,
+      const theirs = computeEffectivePriority(
+        challenger.bases[member] ?? 0,
         all.map(({ weight }) => ({ weight, isDown: false })),
       );
       return theirs > mine;
@@ -38,9 +43,9 @@ function subsets<T>(items: readonly T[]): T[][] {
 const weight = fc.oneof(
   fc.integer({ min: 1, max: 40 }),
   fc.integer({ min: -40, max: -1 }),
-  fc.integer({ min: -253, max: 253 }).filter((one) => one !== 0),
+  fc.integer({ min: -253, max: 253 }).filter((candidate) => candidate !== 0),
 );
-const contest = fc
+const scenario = fc
   .record({
     weights: fc.array(weight, { minLength: 1, maxLength: 6 }),
     /** The keeper's priorities, and how much less each rival has. */
@@ -51,7 +56,7 @@ const contest = fc
     }),
   })
   .map(({ weights, bases, less }) => ({
-    trackers: weights.map((one): Tracker => ({ weight: one })),
+    trackers: weights.map((item): Tracker => ({ weight: item })),
     keeper: { director: 'keeper', bases },
     rivals: less.map((of, index) => ({
       director: `rival${index}`,
@@ -62,17 +67,17 @@ const contest = fc
 describe('a contest', () => {
   it('is decided by a tracker exactly where some combination shows it', () => {
     fc.assert(
-      fc.property(contest, ({ trackers, keeper, rivals }) => {
-        const duel = duelOf(keeper, rivals, bonusOf(trackers))!;
-        fc.pre(!isLevelled(duel, trackers));
-        for (const one of trackers) {
-          const others = trackers.filter((other) => other !== one);
-          const turns = (set: readonly Tracker[]): boolean =>
-            !isBeaten(keeper, rivals, trackers, new Set(set)) &&
-            isBeaten(keeper, rivals, trackers, new Set([...set, one]));
-          const company = companyThatTurns(one, others, duel.gap);
-          expect(company !== undefined).toBe(subsets(others).some(turns));
-          if (company !== undefined) expect(turns(company)).toBe(true);
+      fc.property(scenario, ({ trackers, keeper: master, rivals: challengers }) => {
+        const election = simulateElection(master, challengers, sumPositiveWeights(trackers))!;
+        fc.pre(!isTiedByClamping(election, trackers));
+        for (const tracker of trackers) {
+          const others = trackers.filter((other) => other !== tracker);
+          const causesFailover = (set: readonly Tracker[]): boolean =>
+            !isBeaten(master, challengers, trackers, new Set(set)) &&
+            isBeaten(master, challengers, trackers, new Set([...set, tracker]));
+          const combination = findFailoverCombination(tracker, others, election.gap);
+          expect(combination !== undefined).toBe(subsets(others).some(causesFailover));
+          if (combination !== undefined) expect(causesFailover(combination)).toBe(true);
         }
       }),
     );
@@ -80,29 +85,35 @@ describe('a contest', () => {
 
   it('keeps the order with all well, unless it is levelled', () => {
     fc.assert(
-      fc.property(contest, ({ trackers, keeper, rivals }) => {
-        const duel = duelOf(keeper, rivals, bonusOf(trackers))!;
+      fc.property(scenario, ({ trackers, keeper: master, rivals: challengers }) => {
+        const election = simulateElection(master, challengers, sumPositiveWeights(trackers))!;
         const none = new Set<Tracker>();
-        expect(isBeaten(keeper, rivals, trackers, none)).toBe(false);
-        const all = trackers.map((one) => ({ weight: one.weight, isDown: false }));
-        const [mine, theirs] = [keeper, duel.rival].map(({ bases }) => effectivePriority(bases[duel.member] ?? 0, all));
-        const isEqual = mine === theirs && keeper.bases[duel.member] !== duel.rival.bases[duel.member];
-        if (isEqual) expect(isLevelled(duel, trackers)).toBe(true);
+        expect(isBeaten(master, challengers, trackers, none)).toBe(false);
+        const all = trackers.map((tracker) => ({ weight: tracker.weight, isDown: false }));
+        const [mine, theirs] = [master, election.rival].map(({ bases }) =>
+          computeEffectivePriority(bases[election.member] ?? 0, all),
+        );
+        const isEqual = mine === theirs && master.bases[election.member] !== election.rival.bases[election.member];
+        if (isEqual) expect(isTiedByClamping(election, trackers)).toBe(true);
       }),
     );
   });
 
   it('is levelled too where the rival comes to the upper end exactly and the keeper is cut off there', () => {
-    const trackers = [40, 37, 68, 108].map((one): Tracker => ({ weight: one }));
-    const duel = duelOf({ director: 'keeper', bases: [2] }, [{ director: 'rival', bases: [1] }], bonusOf(trackers))!;
-    expect(isLevelled(duel, trackers)).toBe(true);
+    const trackers = [40, 37, 68, 108].map((item): Tracker => ({ weight: item }));
+    const election = simulateElection(
+      { director: 'keeper', bases: [2] },
+      [{ director: 'rival', bases: [1] }],
+      sumPositiveWeights(trackers),
+    )!;
+    expect(isTiedByClamping(election, trackers)).toBe(true);
   });
 
   it('of hundreds of trackers takes no time worth speaking of', () => {
     const trackers = Array.from({ length: 400 }, (_, index): Tracker => ({ weight: -1 - (index % 7) }));
     const bases = [254];
-    const duel = duelOf({ director: 'a', bases }, [{ director: 'b', bases: [1 + 1] }], 0)!;
-    const company = companyThatTurns(trackers[0]!, trackers.slice(1), duel.gap);
-    expect(company?.reduce((sum, one) => sum - one.weight, 0)).toBe(duel.gap);
+    const election = simulateElection({ director: 'a', bases }, [{ director: 'b', bases: [1 + 1] }], 0)!;
+    const combination = findFailoverCombination(trackers[0]!, trackers.slice(1), election.gap);
+    expect(combination?.reduce((sum, tracker) => sum - tracker.weight, 0)).toBe(election.gap);
   });
 });

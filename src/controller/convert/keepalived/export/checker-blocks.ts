@@ -1,22 +1,22 @@
 /** A check as the checker of a `real_server`. */
 import type { CheckConfig, CheckTiming, HttpExpectation } from '../../../../model/config/virtual-service.ts';
-import { seconds, type Written, when, word } from './conf-syntax.ts';
-import type { Telling } from './unsupported-settings.ts';
+import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
+import type { UnsupportedSettings } from './unsupported-settings.ts';
 
 /** Timing that stands in the virtual_server, which its checkers inherit. */
-export function timingLines(timing: CheckTiming, inherited: CheckTiming | null = null): string[] {
-  const lines = (one: CheckTiming) => [
-    `delay_loop ${seconds(one.intervalMs)}`,
-    `connect_timeout ${seconds(one.timeoutMs)}`,
-    `retry ${one.retries}`,
-    `delay_before_retry ${seconds(one.retryDelayMs)}`,
-    `warmup ${seconds(one.warmupMs)}`,
+export function buildTimingLines(timing: CheckTiming, inherited: CheckTiming | null = null): string[] {
+  const lines = (checkTiming: CheckTiming) => [
+    `delay_loop ${formatSeconds(checkTiming.intervalMs)}`,
+    `connect_timeout ${formatSeconds(checkTiming.timeoutMs)}`,
+    `retry ${checkTiming.retries}`,
+    `delay_before_retry ${formatSeconds(checkTiming.retryDelayMs)}`,
+    `warmup ${formatSeconds(checkTiming.warmupMs)}`,
   ];
   const known = inherited === null ? [] : lines(inherited);
   return lines(timing).filter((line) => !known.includes(line));
 }
 
-export interface Around {
+export interface CheckerContext {
   readonly timing: CheckTiming;
   /** Where a checker connects unless it says otherwise. */
   readonly port: number;
@@ -25,83 +25,97 @@ export interface Around {
 }
 
 /** None for what keepalived cannot check. */
-export function checkerBlock(check: CheckConfig, around: Around, telling: Telling): readonly Written[] {
-  const { path } = around;
-  telling.sayIf(check.target.via === 'vip', path, 'via: vip: keepalived asks the RIP, whatever clients get');
-  telling.sayIf(check.timing.rise > USUAL_RISE, path, 'rise: keepalived takes a realserver back after one success');
-  const lines = [...placeLines(check, around), ...timingLines(check.timing, around.timing)];
+export function buildCheckerBlock(
+  check: CheckConfig,
+  context: CheckerContext,
+  unsupported: UnsupportedSettings,
+): readonly ConfNode[] {
+  const { path } = context;
+  unsupported.addIf(check.target.via === 'vip', path, 'via: vip: keepalived asks the RIP, whatever clients get');
+  unsupported.addIf(
+    check.timing.rise > DEFAULT_RISE,
+    path,
+    'rise: keepalived takes a realserver back after one success',
+  );
+  const lines = [...buildTargetLines(check, context), ...buildTimingLines(check.timing, context.timing)];
   switch (check.kind) {
     case 'tcp':
       return [['TCP_CHECK', lines]];
     case 'ping':
       return [['PING_CHECK', lines]];
     case 'http':
-      tellHttp(check, path, telling);
-      return [['HTTP_GET', [['url', urlLines(check)], ...lines]]];
+      reportHttpOptions(check, path, unsupported);
+      return [['HTTP_GET', [['url', buildUrlLines(check)], ...lines]]];
     case 'https':
-      tellHttp(check, path, telling);
-      telling.sayIf(check.verify, path, 'keepalived looks at no certificate');
-      telling.sayIf(check.expiresWithinMs !== null, path, 'expires_within: keepalived looks at no certificate');
-      return [['SSL_GET', [['url', urlLines(check)], ...when(check.sni !== null, 'enable_sni'), ...lines]]];
+      reportHttpOptions(check, path, unsupported);
+      unsupported.addIf(check.verify, path, 'keepalived looks at no certificate');
+      unsupported.addIf(check.expiresWithinMs !== null, path, 'expires_within: keepalived looks at no certificate');
+      return [['SSL_GET', [['url', buildUrlLines(check)], ...includeIf(check.sni !== null, 'enable_sni'), ...lines]]];
     case 'smtp':
-      return [['SMTP_CHECK', [...when(check.helo !== null, `helo_name ${word(check.helo ?? '')}`), ...lines]]];
+      return [
+        ['SMTP_CHECK', [...includeIf(check.helo !== null, `helo_name ${quoteWord(check.helo ?? '')}`), ...lines]],
+      ];
     case 'dns':
-      telling.sayIf(check.expect !== null, path, 'expect: keepalived does not look at what a DNS server answers');
-      return [['DNS_CHECK', [`type ${check.type}`, `name ${word(check.name)}`, ...lines]]];
+      unsupported.addIf(check.expect !== null, path, 'expect: keepalived does not look at what a DNS server answers');
+      return [['DNS_CHECK', [`type ${check.type}`, `name ${quoteWord(check.name)}`, ...lines]]];
     case 'udp':
       return [
         ['UDP_CHECK', [`payload ${check.sendHex}`, `require_reply ${check.expectHex ?? ''}`.trimEnd(), ...lines]],
       ];
     case 'script':
-      return scriptBlock(check, path, telling);
+      return buildMiscCheckBlock(check, path, unsupported);
     case 'file':
-      telling.say(path, `file ${check.path}: a file counts by the number in it in keepalived (FILE_CHECK)`);
+      unsupported.add(path, `file ${check.path}: a file counts by the number in it in keepalived (FILE_CHECK)`);
       return [];
   }
 }
 
 /** The default: keepalived's one success is told in the manual, not with every check. */
-const USUAL_RISE = 2;
+const DEFAULT_RISE = 2;
 
-function scriptBlock(
+function buildMiscCheckBlock(
   check: Extract<CheckConfig, { kind: 'script' }>,
   path: string,
-  telling: Telling,
-): readonly Written[] {
-  const command = telling.command('misc_path', check.run, null, path);
+  unsupported: UnsupportedSettings,
+): readonly ConfNode[] {
+  const command = unsupported.formatCommand('misc_path', check.run, null, path);
   const lines = [
     ...command,
-    `misc_timeout ${seconds(check.timing.timeoutMs)}`,
-    ...when(check.setsWeight, 'misc_dynamic'),
-    `user ${word(check.user)}`,
+    `misc_timeout ${formatSeconds(check.timing.timeoutMs)}`,
+    ...includeIf(check.setsWeight, 'misc_dynamic'),
+    `user ${quoteWord(check.user)}`,
   ];
   return command.length === 0 ? [] : [['MISC_CHECK', lines]];
 }
 
-function placeLines({ kind, target }: CheckConfig, { port }: Around): string[] {
-  const own = kind !== 'ping' && target.port !== null && target.port !== port;
+function buildTargetLines({ kind, target }: CheckConfig, { port }: CheckerContext): string[] {
+  const hasOwnPort = kind !== 'ping' && target.port !== null && target.port !== port;
   return [
     ...(target.address === null ? [] : [`connect_ip ${target.address}`]),
-    ...(own ? [`connect_port ${target.port}`] : []),
+    ...(hasOwnPort ? [`connect_port ${target.port}`] : []),
     ...(target.from?.address == null ? [] : [`bindto ${target.from.address}`]),
     ...(target.from == null || target.from.port === 0 ? [] : [`bind_port ${target.from.port}`]),
     ...(target.mark === null ? [] : [`fwmark ${target.mark}`]),
   ];
 }
 
-function urlLines({ path, status, md5, body, host }: HttpExpectation): string[] {
+function buildUrlLines({ path, status, md5, body, host }: HttpExpectation): string[] {
   const ranges = status.map(([first, last]) => (first === last ? String(first) : `${first}-${last}`));
   return [
-    `path ${word(path)}`,
+    `path ${quoteWord(path)}`,
     `status_code ${ranges.join(' ')}`,
-    ...(host === null ? [] : [`virtualhost ${word(host)}`]),
+    ...(host === null ? [] : [`virtualhost ${quoteWord(host)}`]),
     ...(md5 === null ? [] : [`digest ${md5}`]),
-    ...(body === null ? [] : [`regex ${word(body)}`]),
+    ...(body === null ? [] : [`regex ${quoteWord(body)}`]),
   ];
 }
 
-function tellHttp({ method, headers, sha256 }: HttpExpectation, path: string, telling: Telling): void {
-  telling.sayIf(method !== 'GET', path, `method: ${method}: keepalived asks by GET`);
-  telling.sayIf(Object.keys(headers).length > 0, path, 'headers: keepalived sends none of its user');
-  telling.sayIf(sha256 !== null, path, 'sha256: keepalived knows MD5 only');
+function reportHttpOptions(
+  { method, headers, sha256 }: HttpExpectation,
+  path: string,
+  unsupported: UnsupportedSettings,
+): void {
+  unsupported.addIf(method !== 'GET', path, `method: ${method}: keepalived asks by GET`);
+  unsupported.addIf(Object.keys(headers).length > 0, path, 'headers: keepalived sends none of its user');
+  unsupported.addIf(sha256 !== null, path, 'sha256: keepalived knows MD5 only');
 }

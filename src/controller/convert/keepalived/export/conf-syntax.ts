@@ -1,36 +1,36 @@
 /** keepalived.conf as it is written: statements and blocks (keepalived.conf(5), "Configuration syntax"). */
 
 /** A line, or a block with its head. */
-export type Written = string | readonly [head: string, body: readonly Written[]];
+export type ConfNode = string | readonly [head: string, body: readonly ConfNode[]];
 
-export function confText(statements: readonly Written[]): string {
-  return statements.map((one) => `${linesOf(one, '').join('\n')}\n`).join('\n');
+export function formatConf(statements: readonly ConfNode[]): string {
+  return statements.map((statement) => `${formatNode(statement, '').join('\n')}\n`).join('\n');
 }
 
-function linesOf(written: Written, indent: string): string[] {
-  if (typeof written === 'string') return [`${indent}${written}`];
-  const [head, body] = written;
-  return [`${indent}${head} {`, ...body.flatMap((one) => linesOf(one, `${indent}  `)), `${indent}}`];
+function formatNode(node: ConfNode, indent: string): string[] {
+  if (typeof node === 'string') return [`${indent}${node}`];
+  const [head, body] = node;
+  return [`${indent}${head} {`, ...body.flatMap((written) => formatNode(written, `${indent}  `)), `${indent}}`];
 }
 
 /** A value as one word. */
-export function word(text: string): string {
+export function quoteWord(text: string): string {
   if (/^[^\s"'{}#!\\$@~]+$/.test(text)) return text;
   return `"${text.replaceAll(/["\\]/g, (letter) => `\\${letter}`)}"`;
 }
 
 /** keepalived splits a command by spaces; single quotes keep words together. undefined: it cannot be said. */
-export function commandText(argv: readonly string[]): string | undefined {
-  if (argv.some((one) => /['"\\\n]/.test(one) || one === '')) return undefined;
-  return `"${argv.map((one) => (/\s/.test(one) ? `'${one}'` : one)).join(' ')}"`;
+export function quoteCommand(argv: readonly string[]): string | undefined {
+  if (argv.some((candidate) => /['"\\\n]/.test(candidate) || candidate === '')) return undefined;
+  return `"${argv.map((item) => (/\s/.test(item) ? `'${item}'` : item)).join(' ')}"`;
 }
 
 /** Milliseconds as keepalived's seconds. */
-export function seconds(ms: number): string {
+export function formatSeconds(ms: number): string {
   return String(ms / 1000);
 }
 
 /** `when(x, 'line')`: the line, or nothing. */
-export function when(holds: boolean, ...written: readonly Written[]): readonly Written[] {
-  return holds ? written : [];
+export function includeIf(condition: boolean, ...nodes: readonly ConfNode[]): readonly ConfNode[] {
+  return condition ? nodes : [];
 }

@@ -1,143 +1,156 @@
 /** A service as `virtual_server`s: one a port, for a real_server of keepalived has one port. */
 
-import { familyOf, hostPrefix } from '../../../../model/address.ts';
+import { getFamily, getHostPrefix } from '../../../../model/address.ts';
 import type { DestinationConfig, Listener, ServiceConfig } from '../../../../model/config/virtual-service.ts';
-import { dotted } from '../../ipvsadm-rules.ts';
-import { usualName } from '../service-name.ts';
-import { checkerBlock, timingLines } from './checker-blocks.ts';
-import { seconds, type Written, when, word } from './conf-syntax.ts';
-import type { Telling } from './unsupported-settings.ts';
+import { formatNetmask } from '../../ipvsadm-rules.ts';
+import { getDefaultServiceName } from '../service-name.ts';
+import { buildCheckerBlock, buildTimingLines } from './checker-blocks.ts';
+import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
+import type { UnsupportedSettings } from './unsupported-settings.ts';
 
-export function serviceBlocks(service: ServiceConfig, telling: Telling): readonly Written[] {
-  tellService(service, telling);
+export function buildServiceBlocks(service: ServiceConfig, unsupported: UnsupportedSettings): readonly ConfNode[] {
+  reportServiceSettings(service, unsupported);
   const { name, listen, mark } = service;
   if (mark !== null) {
-    telling.say(`services.${name}.fwmark`, `keepalived marks no packets; mark those to ${listen.map(text).join(', ')}`);
-    return [serverBlock(`fwmark ${mark}`, service, listen[0], telling)];
+    unsupported.add(
+      `services.${name}.fwmark`,
+      `keepalived marks no packets; mark those to ${listen.map(formatListener).join(', ')}`,
+    );
+    return [buildVirtualServerBlock(`fwmark ${mark}`, service, listen[0], unsupported)];
   }
   const ports = Map.groupBy(listen, ({ port, protocol }) => `${port}/${protocol}`);
-  telling.sayIf(
+  unsupported.addIf(
     ports.size > 1,
     `services.${name}.listen`,
     'keepalived has one virtual_server a port, each with its checks',
   );
-  return [...ports.values()].flatMap((some, index) => {
-    const [first] = some;
+  return [...ports.values()].flatMap((listeners, index) => {
+    const [first] = listeners;
     if (first === undefined) return [];
-    const own = index === 0 ? name : `${name}-${first.port}-${first.protocol}`;
-    if (some.length === 1 && usualName(first.port, first.protocol) === own)
-      return [serverBlock(`${first.address} ${first.port}`, service, first, telling)];
-    const group: Written = [`virtual_server_group ${word(own)}`, some.map(({ address, port }) => `${address} ${port}`)];
-    return [group, serverBlock(`group ${word(own)}`, service, first, telling)];
+    const groupName = index === 0 ? name : `${name}-${first.port}-${first.protocol}`;
+    if (listeners.length === 1 && getDefaultServiceName(first.port, first.protocol) === groupName)
+      return [buildVirtualServerBlock(`${first.address} ${first.port}`, service, first, unsupported)];
+    const group: ConfNode = [
+      `virtual_server_group ${quoteWord(groupName)}`,
+      listeners.map(({ address, port }) => `${address} ${port}`),
+    ];
+    return [group, buildVirtualServerBlock(`group ${quoteWord(groupName)}`, service, first, unsupported)];
   });
 }
 
-function text({ address, port, protocol }: Listener): string {
+function formatListener({ address, port, protocol }: Listener): string {
   return `${address} ${protocol}/${port}`;
 }
 
-function serverBlock(head: string, service: ServiceConfig, listener: Listener | undefined, telling: Telling): Written {
+function buildVirtualServerBlock(
+  head: string,
+  service: ServiceConfig,
+  listener: Listener | undefined,
+  unsupported: UnsupportedSettings,
+): ConfNode {
   const { name, realservers, quorum, notify, onFail, start } = service;
   const timing = realservers.flatMap(({ checks }) => checks)[0]?.timing ?? null;
   const path = `services.${name}`;
   return [
     `virtual_server ${head}`,
     [
-      ...(timing === null ? [] : timingLines(timing)),
-      ...schedulerLines(service),
-      `lvs_method ${methodText(service)}`,
-      ...when(service.mark === null, `protocol ${(listener?.protocol ?? 'tcp').toUpperCase()}`),
-      ...persistenceLines(service),
-      ...when(service.onePacket, 'ops'),
-      ...when(start === 'down', 'alpha'),
-      ...when(quorum.onStop === 'down', 'omega'),
-      ...when(onFail.action === 'quiesce', 'inhibit_on_failure'),
+      ...(timing === null ? [] : buildTimingLines(timing)),
+      ...buildSchedulerLines(service),
+      `lvs_method ${formatMethod(service)}`,
+      ...includeIf(service.mark === null, `protocol ${(listener?.protocol ?? 'tcp').toUpperCase()}`),
+      ...buildPersistenceLines(service),
+      ...includeIf(service.onePacket, 'ops'),
+      ...includeIf(start === 'down', 'alpha'),
+      ...includeIf(quorum.onStop === 'down', 'omega'),
+      ...includeIf(onFail.action === 'quiesce', 'inhibit_on_failure'),
       `quorum ${quorum.weight}`,
-      ...when(quorum.hysteresis > 0, `hysteresis ${quorum.hysteresis}`),
-      ...telling.command('quorum_up', quorum.up, word(notify.user), `${path}.quorum.up`),
-      ...telling.command('quorum_down', quorum.down, word(notify.user), `${path}.quorum.down`),
-      ...sorryLines(service, listener),
-      ...realservers.map((one) => destinationBlock(one, service, listener, telling)),
+      ...includeIf(quorum.hysteresis > 0, `hysteresis ${quorum.hysteresis}`),
+      ...unsupported.formatCommand('quorum_up', quorum.up, quoteWord(notify.user), `${path}.quorum.up`),
+      ...unsupported.formatCommand('quorum_down', quorum.down, quoteWord(notify.user), `${path}.quorum.down`),
+      ...buildSorryLines(service, listener),
+      ...realservers.map((realserver) => buildRealServerBlock(realserver, service, listener, unsupported)),
     ],
   ];
 }
 
-function schedulerLines({ scheduler, schedulerPort, schedulerFallback }: ServiceConfig): readonly Written[] {
+function buildSchedulerLines({ scheduler, schedulerPort, schedulerFallback }: ServiceConfig): readonly ConfNode[] {
   return [
     `lvs_sched ${scheduler}`,
-    ...when(schedulerPort, `${scheduler}-port`),
-    ...when(schedulerFallback, `${scheduler}-fallback`),
+    ...includeIf(schedulerPort, `${scheduler}-port`),
+    ...includeIf(schedulerFallback, `${scheduler}-fallback`),
   ];
 }
 
-function methodText({ mode, tunnel }: ServiceConfig): string {
+function formatMethod({ mode, tunnel }: ServiceConfig): string {
   if (mode !== 'tun') return mode.toUpperCase();
   if (tunnel.type === 'ipip') return 'TUN';
   const port = tunnel.type === 'gue' ? ` port ${tunnel.port}` : '';
   return `TUN type ${tunnel.type}${port} ${tunnel.checksum ? 'csum' : 'nocsum'}`;
 }
 
-function persistenceLines({ persistence, listen: [first] }: ServiceConfig): string[] {
+function buildPersistenceLines({ persistence, listen: [first] }: ServiceConfig): string[] {
   if (persistence === null) return [];
   const { timeoutMs, netmask } = persistence;
-  const whole = first === undefined ? 32 : hostPrefix(first.address);
-  const isV6 = first !== undefined && familyOf(first.address) === 6;
-  const mask = isV6 ? String(netmask) : dotted(netmask);
+  const hostBits = first === undefined ? 32 : getHostPrefix(first.address);
+  const isV6 = first !== undefined && getFamily(first.address) === 6;
+  const mask = isV6 ? String(netmask) : formatNetmask(netmask);
   return [
-    `persistence_timeout ${seconds(timeoutMs)}`,
-    ...(netmask === whole ? [] : [`persistence_granularity ${mask}`]),
+    `persistence_timeout ${formatSeconds(timeoutMs)}`,
+    ...(netmask === hostBits ? [] : [`persistence_granularity ${mask}`]),
   ];
 }
 
-function sorryLines({ sorry, mode }: ServiceConfig, listener: Listener | undefined): readonly Written[] {
+function buildSorryLines({ sorry, mode }: ServiceConfig, listener: Listener | undefined): readonly ConfNode[] {
   if (sorry === null) return [];
   const port = listener?.port ?? 0;
   if (sorry.kind === 'local')
-    return [`sorry_server ${listener !== undefined && familyOf(listener.address) === 6 ? '::1' : '127.0.0.1'} ${port}`];
+    return [
+      `sorry_server ${listener !== undefined && getFamily(listener.address) === 6 ? '::1' : '127.0.0.1'} ${port}`,
+    ];
   return [
     `sorry_server ${sorry.address} ${sorry.port ?? port}`,
-    ...when(sorry.quiesce, 'sorry_server_inhibit'),
-    ...when(sorry.mode !== mode, `sorry_server_lvs_method ${sorry.mode.toUpperCase()}`),
+    ...includeIf(sorry.quiesce, 'sorry_server_inhibit'),
+    ...includeIf(sorry.mode !== mode, `sorry_server_lvs_method ${sorry.mode.toUpperCase()}`),
   ];
 }
 
-function destinationBlock(
+function buildRealServerBlock(
   { name: realserver, address, weight, checks, upperThreshold, lowerThreshold, ...own }: DestinationConfig,
   { name, notify, mark, realservers }: ServiceConfig,
   listener: Listener | undefined,
-  telling: Telling,
-): Written {
+  unsupported: UnsupportedSettings,
+): ConfNode {
   const port = own.port ?? (mark === null ? (listener?.port ?? 0) : 0);
   const path = `services.${name}`;
-  const timing = realservers.flatMap((one) => one.checks)[0]?.timing;
+  const timing = realservers.flatMap((config) => config.checks)[0]?.timing;
   return [
     `real_server ${address} ${port}`,
     [
       `# ${realserver}`,
       `weight ${weight}`,
-      ...when(upperThreshold > 0, `uthreshold ${upperThreshold}`),
-      ...when(lowerThreshold > 0, `lthreshold ${lowerThreshold}`),
-      ...telling.command('notify_up', notify.up, word(notify.user), `${path}.notify.up`),
-      ...telling.command('notify_down', notify.down, word(notify.user), `${path}.notify.down`),
+      ...includeIf(upperThreshold > 0, `uthreshold ${upperThreshold}`),
+      ...includeIf(lowerThreshold > 0, `lthreshold ${lowerThreshold}`),
+      ...unsupported.formatCommand('notify_up', notify.up, quoteWord(notify.user), `${path}.notify.up`),
+      ...unsupported.formatCommand('notify_down', notify.down, quoteWord(notify.user), `${path}.notify.down`),
       ...checks.flatMap((check) =>
-        timing === undefined ? [] : checkerBlock(check, { timing, port, path: `${path}.checks` }, telling),
+        timing === undefined ? [] : buildCheckerBlock(check, { timing, port, path: `${path}.checks` }, unsupported),
       ),
     ],
   ];
 }
 
-function tellService(service: ServiceConfig, telling: Telling): void {
+function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedSettings): void {
   const { name, slowStartMs, onFail, sorry, onlyWhenMaster, drain } = service;
   const path = `services.${name}`;
-  telling.sayIf(slowStartMs > 0, `${path}.slow_start`, 'keepalived gives a realserver its whole weight at once');
-  telling.sayIf(onFail.afterMs > 0, `${path}.on_fail.after`, 'keepalived acts at once');
-  telling.sayIf(onlyWhenMaster, `${path}.only_when_master`, 'keepalived has ha_suspend, which goes by the VIP');
-  telling.sayIf(
+  unsupported.addIf(slowStartMs > 0, `${path}.slow_start`, 'keepalived gives a realserver its whole weight at once');
+  unsupported.addIf(onFail.afterMs > 0, `${path}.on_fail.after`, 'keepalived acts at once');
+  unsupported.addIf(onlyWhenMaster, `${path}.only_when_master`, 'keepalived has ha_suspend, which goes by the VIP');
+  unsupported.addIf(
     drain.persistent === 'wait',
     `${path}.drain`,
     'keepalived drains nothing: it deletes what leaves the file',
   );
-  telling.sayIf(
+  unsupported.addIf(
     sorry?.kind === 'host' && sorry.checks.length > 0,
     `${path}.sorry.checks`,
     'keepalived does not check a sorry server',

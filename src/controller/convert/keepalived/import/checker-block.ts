@@ -2,29 +2,29 @@
 import { parseAddress } from '../../../../model/address.ts';
 import { entry, map, values } from '../../topology-draft.ts';
 import {
-  addressIn,
-  commandIn,
-  duration,
-  type Handlers,
+  escapeSecretSyntax,
+  formatDuration,
+  formatStatement,
+  getBlockStatements,
   isOn,
-  linesOf,
-  literal,
+  type KeywordHandlers,
   type Part,
+  parseAddressArgument,
+  parseCommand,
+  parseInteger,
+  parseSecondsAsMs,
   readBlock,
-  secondsIn,
   type Tree,
-  textOf,
-  wholeIn,
 } from './block-reader.ts';
-import type { At, Notes } from './import-notes.ts';
-import { CHECK_PASSED, URL_PASSED } from './skipped-keywords.ts';
+import type { At, ImportNotes } from './import-notes.ts';
+import { SKIPPED_IN_CHECKER, SKIPPED_IN_URL } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 
 /** Key of a check → its part. */
 export type Timing = Readonly<Record<string, Part>>;
 
 /** What a check inherits from its real_server. */
-export interface Surroundings {
+export interface InheritedCheckSettings {
   readonly timing: Timing;
   readonly virtualhost: Part | null;
   /** Where it connects unless it says otherwise. */
@@ -34,15 +34,15 @@ export interface Surroundings {
 }
 
 /** Keywords for the timing, wherever they stand: in a virtual_server, a real_server or a checker. `read` gets what they say. */
-export function timingHandlers(read: { timing: Timing }, notes: Notes): Handlers {
-  const put = (at: At, key: string, of: string | number | undefined): void => {
-    if (of !== undefined) read.timing = { ...read.timing, [key]: entry(key, of, at) };
+export function createTimingHandlers(state: { timing: Timing }, notes: ImportNotes): KeywordHandlers {
+  const put = (at: At, key: string, value: string | number | undefined): void => {
+    if (value !== undefined) state.timing = { ...state.timing, [key]: entry(key, value, at) };
   };
   const time = (key: string) => (statement: Statement) => {
-    const ms = secondsIn(statement, notes);
-    put(statement.at, key, ms === undefined ? undefined : duration(ms));
+    const ms = parseSecondsAsMs(statement, notes);
+    put(statement.at, key, ms === undefined ? undefined : formatDuration(ms));
   };
-  const count = (key: string) => (statement: Statement) => put(statement.at, key, wholeIn(statement, notes));
+  const count = (key: string) => (statement: Statement) => put(statement.at, key, parseInteger(statement, notes));
   return {
     delay_loop: time('interval'),
     connect_timeout: time('timeout'),
@@ -54,7 +54,7 @@ export function timingHandlers(read: { timing: Timing }, notes: Notes): Handlers
   };
 }
 
-interface Reading {
+interface CheckerState {
   timing: Timing;
   virtualhost: Part | null;
   port: number | null;
@@ -79,12 +79,12 @@ export const CHECKERS = [
 ] as const;
 
 /** One for each url of a HTTP_GET. */
-export function checksIn(statement: Statement, around: Surroundings, notes: Notes): Tree[] {
+export function parseChecker(statement: Statement, inherited: InheritedCheckSettings, notes: ImportNotes): Tree[] {
   const keyword = statement.words[0] ?? '';
-  const read: Reading = {
-    timing: around.timing,
-    virtualhost: around.virtualhost,
-    port: around.port,
+  const state: CheckerState = {
+    timing: inherited.timing,
+    virtualhost: inherited.virtualhost,
+    port: inherited.port,
     connect: null,
     argument: null,
     from: [],
@@ -93,93 +93,101 @@ export function checksIn(statement: Statement, around: Surroundings, notes: Note
     urls: [],
   };
   readBlock(
-    linesOf(statement),
-    { ...commonHandlers(read, notes), ...ownHandlers(keyword, read, notes) },
-    CHECK_PASSED,
+    getBlockStatements(statement),
+    { ...createCommonHandlers(state, notes), ...createKindHandlers(keyword, state, notes) },
+    SKIPPED_IN_CHECKER,
     notes,
   );
-  return headsOf(keyword, statement, read, notes).map((head) =>
-    map(...head, ...placeOf(read, around, keyword, statement.at)),
+  return buildKindEntries(keyword, statement, state, notes).map((head) =>
+    map(...head, ...buildTargetAndTiming(state, inherited, keyword, statement.at)),
   );
 }
 
-function commonHandlers(read: Reading, notes: Notes): Handlers {
+function createCommonHandlers(state: CheckerState, notes: ImportNotes): KeywordHandlers {
   return {
-    ...timingHandlers(read, notes),
-    connect_port: (one) => {
-      read.port = wholeIn(one, notes) ?? read.port;
+    ...createTimingHandlers(state, notes),
+    connect_port: (statement) => {
+      state.port = parseInteger(statement, notes) ?? state.port;
     },
-    connect_ip: (one) => {
-      const address = addressIn(one, notes);
-      if (address !== undefined) read.connect = entry('address', address, one.at);
+    connect_ip: (statement) => {
+      const address = parseAddressArgument(statement, notes);
+      if (address !== undefined) state.connect = entry('address', address, statement.at);
     },
-    bindto: (one) => {
-      const address = addressIn(one, notes);
-      if (address !== undefined) read.from.push(entry('address', address, one.at));
+    bindto: (statement) => {
+      const address = parseAddressArgument(statement, notes);
+      if (address !== undefined) state.from.push(entry('address', address, statement.at));
     },
-    bind_port: (one) => {
-      const port = wholeIn(one, notes);
-      if (port !== undefined) read.from.push(entry('port', port, one.at));
+    bind_port: (statement) => {
+      const port = parseInteger(statement, notes);
+      if (port !== undefined) state.from.push(entry('port', port, statement.at));
     },
-    fwmark: (one) => {
-      const mark = wholeIn(one, notes);
-      if (mark !== undefined) read.more.push(entry('mark', mark, one.at));
+    fwmark: (statement) => {
+      const mark = parseInteger(statement, notes);
+      if (mark !== undefined) state.more.push(entry('mark', mark, statement.at));
     },
   };
 }
 
-function ownHandlers(keyword: string, read: Reading, notes: Notes): Handlers {
-  const text = (key: string) => (one: Statement) => {
-    read.more.push(entry(key, literal(one.words[1] ?? ''), one.at));
+function createKindHandlers(keyword: string, state: CheckerState, notes: ImportNotes): KeywordHandlers {
+  const text = (key: string) => (statement: Statement) => {
+    state.more.push(entry(key, escapeSecretSyntax(statement.words[1] ?? ''), statement.at));
   };
-  const own: Readonly<Record<string, Handlers>> = {
-    HTTP_GET: { url: (one) => void read.urls.push(one), virtualhost: (one) => hostIn(one, read) },
+  const handlersByKind: Readonly<Record<string, KeywordHandlers>> = {
+    HTTP_GET: {
+      url: (statement) => void state.urls.push(statement),
+      virtualhost: (statement) => parseVirtualHost(statement, state),
+    },
     SMTP_CHECK: { helo_name: text('helo') },
     DNS_CHECK: {
-      name: (one) => {
-        read.argument = { kind: 'value', value: literal(one.words[1] ?? '.') };
+      name: (statement) => {
+        state.argument = { kind: 'value', value: escapeSecretSyntax(statement.words[1] ?? '.') };
       },
       type: text('type'),
     },
     MISC_CHECK: {
-      misc_path: (one) => {
-        read.argument = commandIn(one, notes) ?? null;
+      misc_path: (statement) => {
+        state.argument = parseCommand(statement, notes) ?? null;
       },
-      misc_dynamic: (one) => {
-        if (isOn(one)) read.more.push(entry('sets_weight', true, one.at));
+      misc_dynamic: (statement) => {
+        if (isOn(statement)) state.more.push(entry('sets_weight', true, statement.at));
       },
       user: text('user'),
     },
     UDP_CHECK: {
-      payload: (one) => {
-        const hex = entry('hex', one.words.slice(1).join(''), one.at);
-        read.argument = map(hex);
+      payload: (statement) => {
+        const hex = entry('hex', statement.words.slice(1).join(''), statement.at);
+        state.argument = map(hex);
       },
-      require_reply: (one) => {
-        const hex = one.words.slice(1).join('');
-        if (hex !== '') read.more.push(entry('expect', hex, one.at));
+      require_reply: (statement) => {
+        const hex = statement.words.slice(1).join('');
+        if (hex !== '') state.more.push(entry('expect', hex, statement.at));
       },
     },
   };
-  const ssl: Handlers = {
-    enable_sni: (one) => {
-      read.sni = isOn(one);
+  const ssl: KeywordHandlers = {
+    enable_sni: (statement) => {
+      state.sni = isOn(statement);
     },
   };
-  return keyword === 'SSL_GET' ? { ...own['HTTP_GET'], ...ssl } : (own[keyword] ?? {});
+  return keyword === 'SSL_GET' ? { ...handlersByKind['HTTP_GET'], ...ssl } : (handlersByKind[keyword] ?? {});
 }
 
-function hostIn(one: Statement, read: { virtualhost: Part | null }): void {
-  read.virtualhost = entry('host', literal(one.words[1] ?? ''), one.at);
+function parseVirtualHost(statement: Statement, state: { virtualhost: Part | null }): void {
+  state.virtualhost = entry('host', escapeSecretSyntax(statement.words[1] ?? ''), statement.at);
 }
 
-type Head = readonly (Part | null)[];
+type CheckEntries = readonly (Part | null)[];
 
 /** The kinds with their arguments. */
-function headsOf(keyword: string, statement: Statement, read: Reading, notes: Notes): Head[] {
+function buildKindEntries(
+  keyword: string,
+  statement: Statement,
+  state: CheckerState,
+  notes: ImportNotes,
+): CheckEntries[] {
   const { at } = statement;
-  const { argument, more } = read;
-  if (keyword === 'HTTP_GET' || keyword === 'SSL_GET') return urlHeads(keyword, statement, read, notes);
+  const { argument, more } = state;
+  if (keyword === 'HTTP_GET' || keyword === 'SSL_GET') return buildUrlEntries(keyword, statement, state, notes);
   if (keyword === 'TCP_CHECK') return [[entry('tcp', true, at), ...more]];
   if (keyword === 'PING_CHECK') return [[entry('ping', true, at), ...more]];
   if (keyword === 'SMTP_CHECK') return [[entry('smtp', true, at), ...more]];
@@ -189,10 +197,10 @@ function headsOf(keyword: string, statement: Statement, read: Reading, notes: No
     return [[entry('dns', argument ?? '.', at), type, ...more]];
   }
   if (argument === null) {
-    notes.say(
+    notes.add(
       'lost',
       at,
-      textOf(statement),
+      formatStatement(statement),
       keyword === 'UDP_CHECK' ? 'lvsctl sends no random payload' : 'it runs nothing',
     );
     return [];
@@ -200,46 +208,56 @@ function headsOf(keyword: string, statement: Statement, read: Reading, notes: No
   return [[entry(keyword === 'UDP_CHECK' ? 'udp' : 'script', argument, at), ...more]];
 }
 
-function urlHeads(keyword: string, statement: Statement, read: Reading, notes: Notes): Head[] {
+function buildUrlEntries(
+  keyword: string,
+  statement: Statement,
+  state: CheckerState,
+  notes: ImportNotes,
+): CheckEntries[] {
   const { at } = statement;
-  if (read.urls.length === 0) notes.say('lost', at, textOf(statement), 'it asks for no url');
+  if (state.urls.length === 0) notes.add('lost', at, formatStatement(statement), 'it asks for no url');
   const kind = keyword === 'SSL_GET' ? 'https' : 'http';
-  return read.urls.map((url) => {
+  return state.urls.map((url) => {
     const found = new Map<string, Part>();
-    const host = { virtualhost: read.virtualhost };
-    const handlers: Handlers = {
-      path: (one) => void found.set('path', entry(kind, literal(one.words[1] ?? '/'), one.at)),
-      digest: (one) => void found.set('digest', entry('md5', one.words[1] ?? '', one.at)),
-      status_code: (one) =>
-        void found.set('status', entry('status', values(one.words.slice(1).map(status), one.at), one.at)),
-      regex: (one) => void found.set('regex', entry('body', literal(one.words[1] ?? ''), one.at)),
-      virtualhost: (one) => hostIn(one, host),
+    const host = { virtualhost: state.virtualhost };
+    const handlers: KeywordHandlers = {
+      path: (item) => void found.set('path', entry(kind, escapeSecretSyntax(item.words[1] ?? '/'), item.at)),
+      digest: (item) => void found.set('digest', entry('md5', item.words[1] ?? '', item.at)),
+      status_code: (item) =>
+        void found.set('status', entry('status', values(item.words.slice(1).map(parseStatus), item.at), item.at)),
+      regex: (item) => void found.set('regex', entry('body', escapeSecretSyntax(item.words[1] ?? ''), item.at)),
+      virtualhost: (item) => parseVirtualHost(item, host),
     };
-    readBlock(linesOf(url), handlers, URL_PASSED, notes);
+    readBlock(getBlockStatements(url), handlers, SKIPPED_IN_URL, notes);
     const path = found.get('path') ?? entry(kind, '/', url.at);
     const rest = ['status', 'digest', 'regex'].map((key) => found.get(key) ?? null);
     const name = host.virtualhost?.draft;
     const isName = name?.kind === 'value' && parseAddress(String(name.value)) === undefined;
-    const sni = read.sni && isName ? entry('sni', name, at) : null;
+    const sni = state.sni && isName ? entry('sni', name, at) : null;
     // check_ssl.c looks at no certificate
     const verify = kind === 'https' ? entry('verify', false, at) : null;
-    return [path, host.virtualhost, sni, verify, ...rest, ...read.more];
+    return [path, host.virtualhost, sni, verify, ...rest, ...state.more];
   });
 }
 
-function status(word: string): number | string {
+function parseStatus(word: string): number | string {
   return /^\d+$/.test(word) ? Number(word) : word;
 }
 
 /** Where it connects, and when: what differs from what lvsctl does by itself. */
-function placeOf(read: Reading, around: Surroundings, keyword: string, at: At): Head {
-  const hasPort = keyword !== 'PING_CHECK' && keyword !== 'MISC_CHECK' && read.port !== around.ownPort;
-  const port = hasPort && read.port !== null ? entry('port', read.port, at) : null;
+function buildTargetAndTiming(
+  state: CheckerState,
+  inherited: InheritedCheckSettings,
+  keyword: string,
+  at: At,
+): CheckEntries {
+  const hasPort = keyword !== 'PING_CHECK' && keyword !== 'MISC_CHECK' && state.port !== inherited.ownPort;
+  const port = hasPort && state.port !== null ? entry('port', state.port, at) : null;
   const order = ['interval', 'timeout', 'retries', 'retry_delay', 'warmup'];
   return [
     port,
-    read.connect === null ? null : entry('connect', map(read.connect), at),
-    read.from.length === 0 ? null : entry('from', map(...read.from), at),
-    ...order.map((key) => read.timing[key] ?? null),
+    state.connect === null ? null : entry('connect', map(state.connect), at),
+    state.from.length === 0 ? null : entry('from', map(...state.from), at),
+    ...order.map((key) => state.timing[key] ?? null),
   ];
 }

@@ -2,11 +2,11 @@
 import type { Address } from '../../../../model/address.ts';
 import { type Entry, entry, map, values } from '../../topology-draft.ts';
 import type { Tree } from './block-reader.ts';
-import type { At, Notes } from './import-notes.ts';
-import type { Director, Router } from './merge-directors.ts';
+import type { At, ImportNotes } from './import-notes.ts';
+import type { ImportedDirector, VirtualRouter } from './merge-directors.ts';
 import type { KeepalivedInstance } from './vrrp-instance-block.ts';
 
-export interface GivenAddress {
+export interface DirectorAddress {
   readonly director: string;
   readonly interface: string;
   readonly address: Address;
@@ -17,11 +17,11 @@ const PLACEHOLDER = '192.0.2.';
 /** RFC 3849. */
 const PLACEHOLDER_V6 = '2001:db8::';
 
-export function directorsSection(
-  directors: readonly Director[],
-  routers: readonly Router[],
-  given: readonly GivenAddress[],
-  notes: Notes,
+export function buildDirectorsSection(
+  directors: readonly ImportedDirector[],
+  routers: readonly VirtualRouter[],
+  given: readonly DirectorAddress[],
+  notes: ImportNotes,
 ): Tree {
   const placeholders = { count: 10 };
   return map(
@@ -31,43 +31,51 @@ export function directorsSection(
       const sides = routers.flatMap((router) => router.sides.filter(({ director }) => director === name));
       // In the order of the instances: VRRP speaks on the first unless an instance says otherwise.
       for (const { instance } of sides) {
-        const { interface: on, source } = instance;
-        if (on === null) continue;
-        const known = source ?? own.find((one) => one.interface === on)?.address;
-        if (known !== undefined) add(dips, on, known);
-        else makeUp(name, instance, dips, placeholders, notes);
+        const { interface: interfaceName, source } = instance;
+        if (interfaceName === null) continue;
+        const known = source ?? own.find((givenAddress) => givenAddress.interface === interfaceName)?.address;
+        if (known !== undefined) addDip(dips, interfaceName, known);
+        else addPlaceholderAddress(name, instance, dips, placeholders, notes);
       }
-      for (const one of own) add(dips, one.interface, one.address);
-      if (dips.size === 0) add(dips, 'eth0', `${PLACEHOLDER}${++placeholders.count}`);
-      return directorEntry(name, dips, sides[0]?.instance.at ?? null);
+      for (const givenAddress of own) addDip(dips, givenAddress.interface, givenAddress.address);
+      if (dips.size === 0) addDip(dips, 'eth0', `${PLACEHOLDER}${++placeholders.count}`);
+      return buildDirectorEntry(name, dips, sides[0]?.instance.at ?? null);
     }),
   );
 }
 
-function makeUp(
+function addPlaceholderAddress(
   name: string,
-  { interface: on, family, at, name: instance }: KeepalivedInstance,
+  { interface: interfaceName, family, at, name: instance }: KeepalivedInstance,
   dips: Map<string, Set<string>>,
   placeholders: { count: number },
-  notes: Notes,
+  notes: ImportNotes,
 ): void {
-  if (on === null || dips.has(on)) return;
-  add(dips, on, family === 4 ? `${PLACEHOLDER}${++placeholders.count}` : `${PLACEHOLDER_V6}${++placeholders.count}`);
-  const why = `its own address on ${on} is not in the file: say --dip ${name}:${on}=ADDRESS`;
-  notes.say('decide', at, `vrrp_instance ${instance}`, why);
+  if (interfaceName === null || dips.has(interfaceName)) return;
+  addDip(
+    dips,
+    interfaceName,
+    family === 4 ? `${PLACEHOLDER}${++placeholders.count}` : `${PLACEHOLDER_V6}${++placeholders.count}`,
+  );
+  const reason = `its own address on ${interfaceName} is not in the file: say --dip ${name}:${interfaceName}=ADDRESS`;
+  notes.add('decide', at, `vrrp_instance ${instance}`, reason);
 }
 
 /** @param at of its first instance: where a person looks when there is something wrong with it */
-function directorEntry(name: string, dips: ReadonlyMap<string, ReadonlySet<string>>, at: At | null): Entry {
+function buildDirectorEntry(name: string, dips: ReadonlyMap<string, ReadonlySet<string>>, at: At | null): Entry {
   const addresses = [...dips.values()].flatMap((all) => [...all]);
-  const isMadeUp = addresses.some((one) => one.startsWith(PLACEHOLDER) || one.startsWith(PLACEHOLDER_V6));
-  const comment = isMadeUp
+  const hasPlaceholder = addresses.some(
+    (address) => address.startsWith(PLACEHOLDER) || address.startsWith(PLACEHOLDER_V6),
+  );
+  const comment = hasPlaceholder
     ? `DECIDE: ${name}'s own addresses; those that begin with ${PLACEHOLDER} or ${PLACEHOLDER_V6} are placeholders.`
     : null;
-  const dip = [...dips].map(([on, all]) => entry(on, all.size === 1 ? ([...all][0] ?? '') : values([...all], null)));
+  const dip = [...dips].map(([interfaceName, all]) =>
+    entry(interfaceName, all.size === 1 ? ([...all][0] ?? '') : values([...all], null)),
+  );
   return entry(name, map(entry('dip', map(...dip))), at, comment);
 }
 
-function add(dips: Map<string, Set<string>>, on: string, address: string): void {
-  dips.set(on, new Set([...(dips.get(on) ?? []), address]));
+function addDip(dips: Map<string, Set<string>>, interfaceName: string, address: string): void {
+  dips.set(interfaceName, new Set([...(dips.get(interfaceName) ?? []), address]));
 }

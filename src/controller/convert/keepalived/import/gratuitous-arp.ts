@@ -1,28 +1,28 @@
 /** Gratuitous ARP, in `vrrp_instance` and, with `vrrp_` before the names, in `global_defs`. */
 import { entry, map } from '../../topology-draft.ts';
-import { duration, type Handlers, type Part, secondsIn, wholeIn } from './block-reader.ts';
-import type { At, Notes } from './import-notes.ts';
+import { formatDuration, type KeywordHandlers, type Part, parseInteger, parseSecondsAsMs } from './block-reader.ts';
+import type { At, ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 
 /** Key of the topology → its part. `count` and `again` are one number of keepalived's. */
 export type GarpSettings = Readonly<Record<string, Part>>;
 
-export function garpHandlers(
+export function createGarpHandlers(
   prefix: 'garp_' | 'vrrp_garp_',
   current: () => GarpSettings,
   set: (settings: GarpSettings) => void,
-  notes: Notes,
-): Handlers {
+  notes: ImportNotes,
+): KeywordHandlers {
   const put = (at: At, ...pairs: (readonly [key: string, value: string | number])[]): void =>
     set({ ...current(), ...Object.fromEntries(pairs.map(([key, value]) => [key, entry(key, value, at)])) });
   const time = (key: string) => (statement: Statement) => {
-    const ms = secondsIn(statement, notes);
-    if (ms !== undefined) put(statement.at, [key, duration(ms)]);
+    const ms = parseSecondsAsMs(statement, notes);
+    if (ms !== undefined) put(statement.at, [key, formatDuration(ms)]);
   };
   const count =
     (...keys: string[]) =>
     (statement: Statement) => {
-      const number = wholeIn(statement, notes);
+      const number = parseInteger(statement, notes);
       if (number !== undefined) put(statement.at, ...keys.map((key) => [key, number] as const));
     };
   return {
@@ -36,9 +36,9 @@ export function garpHandlers(
   };
 }
 
-export function garpEntry(settings: GarpSettings): Part[] {
-  const plain = ['count', 'again_after', 'again', 'refresh', 'refresh_count', 'interval'];
-  const parts = plain.flatMap((key) => settings[key] ?? []);
+export function buildGarpEntry(settings: GarpSettings): Part[] {
+  const directKeys = ['count', 'again_after', 'again', 'refresh', 'refresh_count', 'interval'];
+  const parts = directKeys.flatMap((key) => settings[key] ?? []);
   const lower = [
     ['count', 'lower_count'],
     ['after', 'lower_after'],

@@ -8,97 +8,115 @@ import type { Address } from '../../../../model/address.ts';
 import type { Config } from '../../../../model/config/config.ts';
 import { loadTopology } from '../../../../model/config/load-topology.ts';
 import type { Problem } from '../../../../model/config/problem.ts';
-import { yamlText } from '../../format-yaml.ts';
-import { entry, type Item, map, partsAt, without } from '../../topology-draft.ts';
+import { formatYaml } from '../../format-yaml.ts';
+import { entry, findItemsOnPath, type Item, map, removeItems } from '../../topology-draft.ts';
 import type { Part, Tree } from './block-reader.ts';
-import { directorsSection, type GivenAddress } from './directors-section.ts';
-import { type Note, Notes } from './import-notes.ts';
-import { keepalivedIn } from './keepalived-config.ts';
-import { type Director, freeName, type Names, realserverNames, routersOf, servicesOf } from './merge-directors.ts';
-import { gateways } from './nat-gateways.ts';
-import { type Include, type SourceFile, statementsOf } from './statement-parser.ts';
-import { syncGroups, vrrpSection } from './vrrp-section.ts';
+import { buildDirectorsSection, type DirectorAddress } from './directors-section.ts';
+import { type ImportNote, ImportNotes } from './import-notes.ts';
+import { parseKeepalivedConfig } from './keepalived-config.ts';
+import {
+  assignRealserverNames,
+  claimUniqueName,
+  type ImportedDirector,
+  mergeServices,
+  mergeVirtualRouters,
+  type RealserverNames,
+} from './merge-directors.ts';
+import { guessNatGateways } from './nat-gateways.ts';
+import { type IncludeResolver, parseStatements, type SourceFile } from './statement-parser.ts';
+import { buildSyncGroupsSection, buildVrrpSection } from './vrrp-section.ts';
 
 export interface ImportRequest {
   /** Files with the names of their directors; null: found out from the file. */
   readonly files: readonly { readonly director: string | null; readonly file: SourceFile }[];
-  readonly include: Include;
+  readonly include: IncludeResolver;
   /** Own addresses of directors that their files do not say. */
-  readonly addresses: readonly GivenAddress[];
+  readonly addresses: readonly DirectorAddress[];
   /** Names of realservers. */
-  readonly names: Names;
+  readonly names: RealserverNames;
   /** null: not said yet. */
   readonly cluster: string | null;
   /** How passwords come into the topology. @default 'reference' */
   readonly secrets?: 'reference' | 'text';
 }
 
-export interface Imported {
+export interface ImportResult {
   /** null: there is none; then some note is `wrong`. */
   readonly topology: { readonly text: string; readonly config: Config; readonly warnings: readonly Problem[] } | null;
-  readonly notes: readonly Note[];
+  readonly notes: readonly ImportNote[];
 }
 
-export function importKeepalived(request: ImportRequest): Imported {
-  const notes = new Notes();
-  const directors = directorsOf(request, notes);
+export function importKeepalived(request: ImportRequest): ImportResult {
+  const notes = new ImportNotes();
+  const directors = parseDirectorFiles(request, notes);
   if (notes.all.some(({ kind }) => kind === 'wrong')) return { topology: null, notes: notes.all };
-  const topology = acceptable(withoutEmptyServices(draftOf(directors, request, notes), notes), notes);
+  const topology = pruneUntilValid(removeEmptyServices(buildDraft(directors, request, notes), notes), notes);
   return { topology, notes: notes.all };
 }
 
 /** `lb1.conf` is lb1; a file with keepalived's own name is known by its router_id. */
-function directorsOf({ files, include }: ImportRequest, notes: Notes): Director[] {
+function parseDirectorFiles({ files, include }: ImportRequest, notes: ImportNotes): ImportedDirector[] {
   const taken = new Set(files.flatMap(({ director }) => director ?? []));
   return files.map(({ director, file }) => {
-    const keepalived = keepalivedIn(statementsOf(file, include, notes), notes);
+    const keepalived = parseKeepalivedConfig(parseStatements(file, include, notes), notes);
     if (director !== null) return { name: director, keepalived };
     const stem = file.name.replace(/^.*\//, '').replace(/\.[^.]*$/, '');
-    const wish = stem === 'keepalived' ? (keepalived.routerId ?? 'lb1') : stem;
-    return { name: freeName(wish, 'lb1', taken), keepalived };
+    const preferredName = stem === 'keepalived' ? (keepalived.routerId ?? 'lb1') : stem;
+    return { name: claimUniqueName(preferredName, 'lb1', taken), keepalived };
   });
 }
 
-function draftOf(directors: readonly Director[], request: ImportRequest, notes: Notes): Tree {
+function buildDraft(directors: readonly ImportedDirector[], request: ImportRequest, notes: ImportNotes): Tree {
   const { names: given, cluster, secrets = 'reference' } = request;
-  const routers = routersOf(directors);
-  const names = realserverNames(directors, given);
-  const services = servicesOf(directors, names, notes).filter((one) => !isBareMark(one, notes));
-  const sections = sectionsOf(directors, notes);
-  const scripts = scriptsOf(directors, notes);
+  const routers = mergeVirtualRouters(directors);
+  const names = assignRealserverNames(directors, given);
+  const services = mergeServices(directors, names, notes).filter(
+    (candidate) => !reportIfFwmarkService(candidate, notes),
+  );
+  const sections = mergeGlobalSections(directors, notes);
+  const scripts = mergeScripts(directors, notes);
   return map(
-    entry('cluster', cluster ?? 'imported', null, cluster === null ? CLUSTER : null),
-    entry('directors', directorsSection(directors, routers, request.addresses, notes), null, HOSTS),
+    entry('cluster', cluster ?? 'imported', null, cluster === null ? CLUSTER_COMMENT : null),
+    entry('directors', buildDirectorsSection(directors, routers, request.addresses, notes), null, HOSTS_COMMENT),
     names.size === 0
       ? null
-      : entry('realservers', realserversSection(names, given, gateways(directors, routers)), null, REALSERVERS),
+      : entry(
+          'realservers',
+          buildRealserversSection(names, given, guessNatGateways(directors, routers)),
+          null,
+          REALSERVERS_COMMENT,
+        ),
     scripts.length === 0 ? null : entry('scripts', map(...scripts)),
-    routers.length === 0 ? null : entry('vrrp', vrrpSection(routers, secrets, notes)),
-    ...syncGroups(directors, routers, notes),
+    routers.length === 0 ? null : entry('vrrp', buildVrrpSection(routers, secrets, notes)),
+    ...buildSyncGroupsSection(directors, routers, notes),
     ...sections,
     services.length === 0 ? null : entry('services', map(...services)),
   );
 }
 
 /** lvsctl makes the rules that mark packets itself, so it has to know which packets. */
-function isBareMark({ key, draft, at }: Part, notes: Notes): boolean {
-  const isBare = draft.kind === 'map' && draft.entries.some((one) => one.key === 'fwmark');
-  if (isBare && at !== null)
-    notes.say(
+function reportIfFwmarkService({ key, draft, at }: Part, notes: ImportNotes): boolean {
+  const hasFwmark = draft.kind === 'map' && draft.entries.some((candidate) => candidate.key === 'fwmark');
+  if (hasFwmark && at !== null)
+    notes.add(
       'lost',
       at,
       `virtual_server fwmark (${key})`,
       'lvsctl makes the marking rules: write the service with `fwmark` and, under `listen`, the addresses and ports that are marked',
     );
-  return isBare;
+  return hasFwmark;
 }
 
-const CLUSTER = 'DECIDE: the name of the cluster, which managed files and locks carry.';
-const HOSTS =
+const CLUSTER_COMMENT = 'DECIDE: the name of the cluster, which managed files and locks carry.';
+const HOSTS_COMMENT =
   'DECIDE: lvsctl reaches hosts by SSH under these names (~/.ssh/config, `ssh: { host, user }`, or an inventory with -i).';
-const REALSERVERS = `${HOSTS}\nNames are made up where none were given (--name ADDRESS=NAME).`;
+const REALSERVERS_COMMENT = `${HOSTS_COMMENT}\nNames are made up where none were given (--name ADDRESS=NAME).`;
 
-function realserversSection(names: Names, given: Names, via: ReadonlyMap<Address, Address>): Tree {
+function buildRealserversSection(
+  names: RealserverNames,
+  given: RealserverNames,
+  via: ReadonlyMap<Address, Address>,
+): Tree {
   return map(
     ...[...names].map(([address, name]) => {
       const gateway = via.get(address);
@@ -113,16 +131,13 @@ function realserversSection(names: Names, given: Names, via: ReadonlyMap<Address
 }
 
 /** `sync` and `ipvs`: of the first file that has them. */
-function sectionsOf(directors: readonly Director[], notes: Notes): Part[] {
+function mergeGlobalSections(directors: readonly ImportedDirector[], notes: ImportNotes): Part[] {
   const found = new Map<string, Part>();
   for (const part of directors.flatMap(({ keepalived }) => keepalived.sections)) {
     const before = found.get(part.key);
     if (before === undefined) found.set(part.key, part);
-    else if (
-      JSON.stringify(before.draft, withoutPlace) !== JSON.stringify(part.draft, withoutPlace) &&
-      part.at !== null
-    )
-      notes.say(
+    else if (JSON.stringify(before.draft, omitOrigin) !== JSON.stringify(part.draft, omitOrigin) && part.at !== null)
+      notes.add(
         'decide',
         part.at,
         part.key === 'sync' ? 'lvs_sync_daemon' : 'lvs_timeouts',
@@ -132,20 +147,20 @@ function sectionsOf(directors: readonly Director[], notes: Notes): Part[] {
   return [...found.values()];
 }
 
-function withoutPlace(key: string, of: unknown): unknown {
-  return key === 'at' ? undefined : of;
+function omitOrigin(key: string, value: unknown): unknown {
+  return key === 'at' ? undefined : value;
 }
 
-function scriptsOf(directors: readonly Director[], notes: Notes): Part[] {
+function mergeScripts(directors: readonly ImportedDirector[], notes: ImportNotes): Part[] {
   const found = new Map<string, Part>();
   for (const script of directors.flatMap(({ keepalived }) => keepalived.scripts)) {
     const before = found.get(script.key);
     if (before === undefined) found.set(script.key, script);
     else if (
-      JSON.stringify(before.draft, withoutPlace) !== JSON.stringify(script.draft, withoutPlace) &&
+      JSON.stringify(before.draft, omitOrigin) !== JSON.stringify(script.draft, omitOrigin) &&
       script.at !== null
     )
-      notes.say(
+      notes.add(
         'decide',
         script.at,
         `vrrp_script ${script.key}`,
@@ -156,33 +171,34 @@ function scriptsOf(directors: readonly Director[], notes: Notes): Part[] {
 }
 
 /** Without `realservers` a service would have all of them. */
-function withoutEmptyServices(draft: Tree, notes: Notes): Tree {
+function removeEmptyServices(draft: Tree, notes: ImportNotes): Tree {
   const services = draft.kind === 'map' ? draft.entries.find(({ key }) => key === 'services')?.draft : undefined;
   if (services?.kind !== 'map') return draft;
   const empty = services.entries.filter(
-    (one) => one.draft.kind !== 'map' || !one.draft.entries.some(({ key }) => key === 'realservers'),
+    (candidate) => candidate.draft.kind !== 'map' || !candidate.draft.entries.some(({ key }) => key === 'realservers'),
   );
-  for (const { key, at } of empty) if (at !== null) notes.say('lost', at, `virtual_server (${key})`, NOBODY_LEFT);
-  return empty.length === 0 ? draft : without(draft, new Set(empty));
+  for (const { key, at } of empty)
+    if (at !== null) notes.add('lost', at, `virtual_server (${key})`, NO_REALSERVERS_REASON);
+  return empty.length === 0 ? draft : removeItems(draft, new Set(empty));
 }
 
-const NOBODY_LEFT = 'no realserver of it is left';
+const NO_REALSERVERS_REASON = 'no realserver of it is left';
 
 /** Removing one thing may bring up another, but every pass removes something. */
-const MOST_PASSES = 100;
+const MAX_PASSES = 100;
 
-function acceptable(first: Tree, notes: Notes): Imported['topology'] {
+function pruneUntilValid(first: Tree, notes: ImportNotes): ImportResult['topology'] {
   let draft = first;
-  for (let pass = 0; pass < MOST_PASSES; pass++) {
-    const text = `${HEADER}${yamlText(draft)}`;
+  for (let pass = 0; pass < MAX_PASSES; pass++) {
+    const text = `${HEADER}${formatYaml(draft)}`;
     const loaded = loadTopology(text, 'topology.yaml');
     if (!('problems' in loaded)) return { text, config: loaded.config, warnings: loaded.warnings };
-    const refused = loaded.problems.filter(({ severity }) => severity === 'error');
-    const gone = new Set(refused.flatMap((problem) => goneFor(problem, draft, notes) ?? []));
-    if (gone.size === 0) break;
-    draft = withoutEmptyServices(without(draft, gone), notes);
+    const errors = loaded.problems.filter(({ severity }) => severity === 'error');
+    const removed = new Set(errors.flatMap((problem) => findItemToRemove(problem, draft, notes) ?? []));
+    if (removed.size === 0) break;
+    draft = removeEmptyServices(removeItems(draft, removed), notes);
   }
-  notes.say(
+  notes.add(
     'wrong',
     { file: 'topology.yaml', line: 1 },
     'the topology',
@@ -192,24 +208,24 @@ function acceptable(first: Tree, notes: Notes): Imported['topology'] {
 }
 
 /** The part that is taken out for a problem: what is refused, or the smallest thing around it that makes sense without it. */
-function goneFor(problem: Problem, draft: Tree, notes: Notes): Item | undefined {
-  const parts = partsAt(draft, problem.path);
-  const whole = wholeOf(problem.path);
-  const part = partsAt(draft, whole).at(-1) ?? parts.at(-1);
+function findItemToRemove(problem: Problem, draft: Tree, notes: ImportNotes): Item | undefined {
+  const parts = findItemsOnPath(draft, problem.path);
+  const unitPath = getRemovalPath(problem.path);
+  const part = findItemsOnPath(draft, unitPath).at(-1) ?? parts.at(-1);
   if (part === undefined) return undefined;
-  const at = [...parts].reverse().find((one) => one.at !== null)?.at;
+  const at = [...parts].reverse().find((item) => item.at !== null)?.at;
   if (at != null)
-    notes.say(
+    notes.add(
       'lost',
       at,
-      whole || problem.path,
+      unitPath || problem.path,
       [problem.message, problem.expected].filter(Boolean).join('; expected '),
     );
   return part;
 }
 
 /** A check without its kind, a tracker without its weight, or a service without its listener is another one, or none. */
-function wholeOf(path: string): string {
+function getRemovalPath(path: string): string {
   const item = /^.*?\.(?:checks|track\.[a-z]+)\[\d+\](?=\.|$)/.exec(path)?.[0];
   return item ?? path.replace(/^(services\.[^.[]+)\.listen$/, '$1');
 }

@@ -3,7 +3,7 @@ import type { Origin } from '../../topology-draft.ts';
 
 export type At = Origin;
 
-export interface Note {
+export interface ImportNote {
   readonly at: At;
   /** wrong: the text cannot be read on; lost: lvsctl will not do it; decide: a person has to; harmless: nothing depends on it. */
   readonly kind: 'wrong' | 'lost' | 'decide' | 'harmless';
@@ -14,29 +14,34 @@ export interface Note {
 }
 
 /** Takes what is to be told while something is read. */
-export class Notes {
-  readonly #all: Note[] = [];
+export class ImportNotes {
+  readonly #all: ImportNote[] = [];
 
   /** In the order of files and lines, each once. */
-  get all(): readonly Note[] {
-    const unique = new Map(this.#all.map((note) => [`${atText(note.at)} ${note.what} ${note.why}`, note]));
+  get all(): readonly ImportNote[] {
+    const unique = new Map(this.#all.map((note) => [`${formatOrigin(note.at)} ${note.what} ${note.why}`, note]));
     const files = [...new Set(this.#all.map(({ at }) => at.file))];
-    const place = ({ at }: Note): number => files.indexOf(at.file);
-    return [...unique.values()].sort((a, b) => place(a) - place(b) || a.at.line - b.at.line);
+    const fileIndex = ({ at }: ImportNote): number => files.indexOf(at.file);
+    return [...unique.values()].sort((a, b) => fileIndex(a) - fileIndex(b) || a.at.line - b.at.line);
   }
 
-  say(kind: Note['kind'], at: At, what: string, why: string): void {
-    this.#all.push({ kind, at, what: what.length > LONGEST ? `${what.slice(0, LONGEST)}…` : what, why });
+  add(kind: ImportNote['kind'], at: At, what: string, why: string): void {
+    this.#all.push({
+      kind,
+      at,
+      what: what.length > MAX_QUOTE_LENGTH ? `${what.slice(0, MAX_QUOTE_LENGTH)}…` : what,
+      why,
+    });
   }
 }
 
-const LONGEST = 80;
+const MAX_QUOTE_LENGTH = 80;
 
-export function atText({ file, line }: At): string {
+export function formatOrigin({ file, line }: At): string {
   return `${file}:${line}`;
 }
 
 /** `file:line: what: why` */
-export function noteLine({ at, what, why }: Note): string {
-  return `${atText(at)}: ${what}: ${why}`;
+export function formatImportNote({ at, what, why }: ImportNote): string {
+  return `${formatOrigin(at)}: ${what}: ${why}`;
 }

@@ -1,26 +1,26 @@
 /** A whole keepalived.conf in the topology's words, with notes of what it says besides. */
 import { entry, map } from '../../topology-draft.ts';
 import {
-  addressIn,
-  duration,
-  type Handlers,
-  linesOf,
+  formatDuration,
+  getBlockStatements,
+  type KeywordHandlers,
   type Part,
+  parseAddressArgument,
+  parseInteger,
   readBlock,
   type Tree,
-  wholeIn,
 } from './block-reader.ts';
-import { type GarpSettings, garpHandlers } from './gratuitous-arp.ts';
-import type { Notes } from './import-notes.ts';
-import { groupIn, type Listener } from './listeners.ts';
-import { type Notified, notifyEntry, notifyHandlers, takeUser } from './notify-commands.ts';
-import { GLOBAL_PASSED, GROUP_PASSED, TOP_PASSED } from './skipped-keywords.ts';
+import { createGarpHandlers, type GarpSettings } from './gratuitous-arp.ts';
+import type { ImportNotes } from './import-notes.ts';
+import { type KeepalivedListener, parseServerGroup } from './listeners.ts';
+import { buildNotifyEntry, createNotifyHandlers, type NotifyState, parseUser } from './notify-commands.ts';
+import { SKIPPED_AT_TOP_LEVEL, SKIPPED_IN_GLOBAL_DEFS, SKIPPED_IN_SYNC_GROUP } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
-import { scriptIn } from './track-blocks.ts';
-import { type KeepalivedService, serviceIn } from './virtual-server-block.ts';
-import { type InstanceDefaults, instanceIn, type KeepalivedInstance } from './vrrp-instance-block.ts';
+import { parseVrrpScript } from './track-blocks.ts';
+import { type KeepalivedService, parseVirtualServer } from './virtual-server-block.ts';
+import { type InstanceDefaults, type KeepalivedInstance, parseInstance } from './vrrp-instance-block.ts';
 
-export interface Keepalived {
+export interface KeepalivedConfig {
   readonly routerId: string | null;
   readonly instances: readonly KeepalivedInstance[];
   /** Sync groups; their members are names of instances in this file. */
@@ -40,7 +40,7 @@ interface Globals {
   readonly sections: Part[];
 }
 
-export function keepalivedIn(statements: readonly Statement[], notes: Notes): Keepalived {
+export function parseKeepalivedConfig(statements: readonly Statement[], notes: ImportNotes): KeepalivedConfig {
   const globals: Globals = {
     routerId: null,
     version: 2,
@@ -49,12 +49,13 @@ export function keepalivedIn(statements: readonly Statement[], notes: Notes): Ke
     group: { 4: null, 6: null },
     sections: [],
   };
-  const named = (keyword: string): readonly Statement[] => statements.filter(({ words }) => words[0] === keyword);
+  const findBlocks = (keyword: string): readonly Statement[] => statements.filter(({ words }) => words[0] === keyword);
   // In the order in which they depend on each other, whatever the order in the file.
-  for (const block of named('global_defs'))
-    readBlock(linesOf(block), globalHandlers(globals, notes), GLOBAL_PASSED, notes);
-  const groups = new Map<string, Listener[]>();
-  for (const block of named('virtual_server_group')) groups.set(block.words[1] ?? '', groupIn(block, notes));
+  for (const block of findBlocks('global_defs'))
+    readBlock(getBlockStatements(block), createGlobalHandlers(globals, notes), SKIPPED_IN_GLOBAL_DEFS, notes);
+  const groups = new Map<string, KeepalivedListener[]>();
+  for (const block of findBlocks('virtual_server_group'))
+    groups.set(block.words[1] ?? '', parseServerGroup(block, notes));
   const defaults: InstanceDefaults = { version: globals.version, group: globals.group, garp: globals.garp };
   const known = new Set([
     'global_defs',
@@ -67,41 +68,41 @@ export function keepalivedIn(statements: readonly Statement[], notes: Notes): Ke
   readBlock(
     statements.filter(({ words }) => !known.has(words[0] ?? '')),
     {},
-    TOP_PASSED,
+    SKIPPED_AT_TOP_LEVEL,
     notes,
   );
   return {
     routerId: globals.routerId,
-    instances: named('vrrp_instance').flatMap((block) => instanceIn(block, defaults, notes) ?? []),
-    groups: named('vrrp_sync_group').map((block) => syncGroupIn(block, notes)),
-    scripts: named('vrrp_script').map((block) => scriptIn(block, globals.user, notes)),
+    instances: findBlocks('vrrp_instance').flatMap((block) => parseInstance(block, defaults, notes) ?? []),
+    groups: findBlocks('vrrp_sync_group').map((block) => parseSyncGroup(block, notes)),
+    scripts: findBlocks('vrrp_script').map((block) => parseVrrpScript(block, globals.user, notes)),
     sections: globals.sections,
-    services: named('virtual_server').flatMap((block) => serviceIn(block, groups, notes)),
+    services: findBlocks('virtual_server').flatMap((block) => parseVirtualServer(block, groups, notes)),
   };
 }
 
-function globalHandlers(globals: Globals, notes: Notes): Handlers {
-  const multicast = (family: 4 | 6) => (one: Statement) => {
-    const address = addressIn(one, notes);
-    if (address !== undefined) globals.group[family] = entry('multicast_group', address, one.at);
+function createGlobalHandlers(globals: Globals, notes: ImportNotes): KeywordHandlers {
+  const multicast = (family: 4 | 6) => (statement: Statement) => {
+    const address = parseAddressArgument(statement, notes);
+    if (address !== undefined) globals.group[family] = entry('multicast_group', address, statement.at);
   };
   return {
     router_id: ({ words }) => {
       globals.routerId = words[1] ?? null;
     },
-    vrrp_version: (one) => {
-      globals.version = wholeIn(one, notes) === 3 ? 3 : 2;
+    vrrp_version: (statement) => {
+      globals.version = parseInteger(statement, notes) === 3 ? 3 : 2;
     },
     vrrp_mcast_group4: multicast(4),
     vrrp_mcast_group6: multicast(6),
-    script_user: (one) => {
-      const named: { user: Part | null } = { user: null };
-      takeUser(one, 1, named, notes);
-      globals.user = named.user;
+    script_user: (statement) => {
+      const holder: { user: Part | null } = { user: null };
+      parseUser(statement, 1, holder, notes);
+      globals.user = holder.user;
     },
-    lvs_sync_daemon: (one) => void globals.sections.push(syncIn(one, notes)),
-    lvs_timeouts: (one) => void globals.sections.push(...timeoutsIn(one, notes)),
-    ...garpHandlers(
+    lvs_sync_daemon: (statement) => void globals.sections.push(parseSyncDaemon(statement, notes)),
+    lvs_timeouts: (statement) => void globals.sections.push(...parseTimeouts(statement, notes)),
+    ...createGarpHandlers(
       'vrrp_garp_',
       () => globals.garp,
       (garp) => {
@@ -113,7 +114,7 @@ function globalHandlers(globals: Globals, notes: Notes): Handlers {
 }
 
 /** `lvs_sync_daemon INTERFACE [[inst] INSTANCE] [id N] …`; without an id it is the VRID of the instance, as lvsctl's. */
-function syncIn({ words, at }: Statement, notes: Notes): Part {
+function parseSyncDaemon({ words, at }: Statement, notes: ImportNotes): Part {
   const keys: Readonly<Record<string, 'number' | 'text'>> = {
     id: 'number',
     maxlen: 'number',
@@ -128,33 +129,34 @@ function syncIn({ words, at }: Statement, notes: Notes): Part {
     if (kind === undefined) continue;
     const text = words[++index] ?? '';
     if (kind === 'text' || /^\d{1,6}$/.test(text)) parts.push(entry(word, kind === 'text' ? text : Number(text), at));
-    else notes.say('lost', at, `${word} ${text}`, 'a number was expected');
+    else notes.add('lost', at, `${word} ${text}`, 'a number was expected');
   }
   return entry('sync', map(...parts), at);
 }
 
-function timeoutsIn({ words, at }: Statement, notes: Notes): Part[] {
+function parseTimeouts({ words, at }: Statement, notes: ImportNotes): Part[] {
   const keys: Readonly<Record<string, string>> = { tcp: 'tcp', tcpfin: 'tcp_fin', udp: 'udp' };
   const parts: Part[] = [];
   for (let index = 1; index < words.length; index += 2) {
     const [key, seconds = ''] = [keys[words[index] ?? ''], words[index + 1]];
-    if (key !== undefined && /^\d{1,7}$/.test(seconds)) parts.push(entry(key, duration(Number(seconds) * 1000), at));
-    else notes.say('lost', at, words.slice(index, index + 2).join(' '), 'tcp, tcpfin or udp with seconds was expected');
+    if (key !== undefined && /^\d{1,7}$/.test(seconds))
+      parts.push(entry(key, formatDuration(Number(seconds) * 1000), at));
+    else notes.add('lost', at, words.slice(index, index + 2).join(' '), 'tcp, tcpfin or udp with seconds was expected');
   }
   return parts.length === 0 ? [] : [entry('ipvs', map(entry('timeouts', map(...parts), at)), at)];
 }
 
-function syncGroupIn(statement: Statement, notes: Notes): Keepalived['groups'][number] {
-  const notified: Notified = { commands: new Map(), user: null };
+function parseSyncGroup(statement: Statement, notes: ImportNotes): KeepalivedConfig['groups'][number] {
+  const notified: NotifyState = { commands: new Map(), user: null };
   const members: string[] = [];
-  const handlers: Handlers = {
+  const handlers: KeywordHandlers = {
     // One a line, or several.
-    group: (one) => void members.push(...linesOf(one).flatMap(({ words }) => words)),
-    ...notifyHandlers(notified, notes),
+    group: (item) => void members.push(...getBlockStatements(item).flatMap(({ words }) => words)),
+    ...createNotifyHandlers(notified, notes),
   };
-  readBlock(linesOf(statement), handlers, GROUP_PASSED, notes);
+  readBlock(getBlockStatements(statement), handlers, SKIPPED_IN_SYNC_GROUP, notes);
   const { at, words } = statement;
   const list: Tree = { kind: 'list', items: members.map((name) => ({ draft: { kind: 'value', value: name }, at })) };
   const name = words[1] ?? '';
-  return { name, members, part: entry(name, map(entry('members', list, at), ...notifyEntry(notified)), at) };
+  return { name, members, part: entry(name, map(entry('members', list, at), ...buildNotifyEntry(notified)), at) };
 }

@@ -1,57 +1,62 @@
 /** Two directors' files as one cluster: what is the same, what is each one's own, and where they contradict each other. */
 import type { Address } from '../../../../model/address.ts';
-import { type Draft, type Entry, entry, isSame, map, value } from '../../topology-draft.ts';
+import { areDraftsEqual, type Draft, type Entry, entry, map, value } from '../../topology-draft.ts';
 import type { Part, Tree } from './block-reader.ts';
-import { atText, type Notes } from './import-notes.ts';
-import type { Keepalived } from './keepalived-config.ts';
+import { formatOrigin, type ImportNotes } from './import-notes.ts';
+import type { KeepalivedConfig } from './keepalived-config.ts';
 import type { KeepalivedInstance } from './vrrp-instance-block.ts';
 
-export interface Director {
+export interface ImportedDirector {
   readonly name: string;
-  readonly keepalived: Keepalived;
+  readonly keepalived: KeepalivedConfig;
 }
 
 /** A virtual router with what each director says of it. */
-export interface Router {
+export interface VirtualRouter {
   readonly name: string;
   readonly sides: readonly { readonly director: string; readonly instance: KeepalivedInstance }[];
 }
 
 /** Virtual routers are told apart by VRID and family; where a file has the same twice, by interface too. */
-export function routersOf(directors: readonly Director[]): Router[] {
+export function mergeVirtualRouters(directors: readonly ImportedDirector[]): VirtualRouter[] {
   const sides = directors.flatMap(({ name, keepalived }) =>
     keepalived.instances.map((instance) => ({ director: name, instance })),
   );
-  const routers: Router[] = [];
+  const routers: VirtualRouter[] = [];
   const taken = new Set<string>();
   for (const side of sides) {
     const { instance, director } = side;
     const known = routers.find(
-      (one) =>
-        one.sides[0]?.instance.vrid === instance.vrid &&
-        one.sides[0].instance.family === instance.family &&
-        !one.sides.some((other) => other.director === director) &&
-        isSegment(one.sides[0].instance, instance, directors),
+      (router) =>
+        router.sides[0]?.instance.vrid === instance.vrid &&
+        router.sides[0].instance.family === instance.family &&
+        !router.sides.some((other) => other.director === director) &&
+        isSameSegment(router.sides[0].instance, instance, directors),
     );
-    if (known === undefined) routers.push({ name: freeName(instance.name, 'router', taken), sides: [side] });
+    if (known === undefined) routers.push({ name: claimUniqueName(instance.name, 'router', taken), sides: [side] });
     else (known.sides as (typeof side)[]).push(side);
   }
   return routers;
 }
 
 /** One VRID on two interfaces of a director is two routers; otherwise the names of interfaces may differ from host to host. */
-function isSegment(one: KeepalivedInstance, other: KeepalivedInstance, directors: readonly Director[]): boolean {
-  const isDouble = directors.some(
+function isSameSegment(
+  instance: KeepalivedInstance,
+  other: KeepalivedInstance,
+  directors: readonly ImportedDirector[],
+): boolean {
+  const hasDuplicateVrid = directors.some(
     ({ keepalived }) =>
-      keepalived.instances.filter(({ vrid, family }) => vrid === one.vrid && family === one.family).length > 1,
+      keepalived.instances.filter(({ vrid, family }) => vrid === instance.vrid && family === instance.family).length >
+      1,
   );
-  return !isDouble || one.interface === other.interface;
+  return !hasDuplicateVrid || instance.interface === other.interface;
 }
 
 /** Letters, digits, `_` and `-`, once. */
-export function freeName(wish: string, fallback: string, taken: Set<string>): string {
+export function claimUniqueName(preferredName: string, fallback: string, taken: Set<string>): string {
   const clean =
-    wish
+    preferredName
       .replaceAll(/[^A-Za-z0-9_-]/g, '-')
       .replace(/^[^A-Za-z0-9]+/, '')
       .slice(0, 56) || fallback;
@@ -63,36 +68,39 @@ export function freeName(wish: string, fallback: string, taken: Set<string>): st
   }
 }
 
-export function preferred({ sides }: Router): Router['sides'][number] | undefined {
+export function findHighestPrioritySide({ sides }: VirtualRouter): VirtualRouter['sides'][number] | undefined {
   return [...sides].sort((a, b) => b.instance.priority - a.instance.priority)[0];
 }
 
 /** Parts of several files, by key; where they differ the first one's count, and a person is told. */
-export function agreed(sides: readonly (readonly Part[])[], what: string, notes: Notes): Part[] {
+export function mergeEntries(sides: readonly (readonly Part[])[], what: string, notes: ImportNotes): Part[] {
   const [first = [], ...others] = sides;
   for (const other of others) {
     for (const mine of first) {
       const theirs = other.find(({ key }) => key === mine.key);
-      if (theirs !== undefined && isSame(mine.draft, theirs.draft)) continue;
-      differ(mine, theirs, what, notes);
+      if (theirs !== undefined && areDraftsEqual(mine.draft, theirs.draft)) continue;
+      reportDifference(mine, theirs, what, notes);
     }
     for (const theirs of other.filter(({ key }) => !first.some((mine) => mine.key === key)))
-      differ(theirs, undefined, what, notes);
+      reportDifference(theirs, undefined, what, notes);
   }
   return [...first];
 }
 
-function differ(one: Part, other: Part | undefined, what: string, notes: Notes): void {
-  if (one.at === null) return;
-  const where = other?.at ? `not the same as in ${atText(other.at)}` : 'not in the other file';
-  notes.say('decide', one.at, `${one.key} of ${what}`, `${where}; the topology has one value for both`);
+function reportDifference(item: Part, other: Part | undefined, what: string, notes: ImportNotes): void {
+  if (item.at === null) return;
+  const where = other?.at ? `not the same as in ${formatOrigin(other.at)}` : 'not in the other file';
+  notes.add('decide', item.at, `${item.key} of ${what}`, `${where}; the topology has one value for both`);
 }
 
 /** Address → name of the realserver. */
-export type Names = ReadonlyMap<Address, string>;
+export type RealserverNames = ReadonlyMap<Address, string>;
 
 /** In the order in which they are met: web1 … are names that a person may have given. */
-export function realserverNames(directors: readonly Director[], given: Names): Map<Address, string> {
+export function assignRealserverNames(
+  directors: readonly ImportedDirector[],
+  given: RealserverNames,
+): Map<Address, string> {
   const names = new Map<Address, string>();
   const taken = new Set([...given.values(), ...directors.map(({ name }) => name)]);
   const all = directors.flatMap(({ keepalived }) => keepalived.services.flatMap(({ destinations }) => destinations));
@@ -110,8 +118,12 @@ export function realserverNames(directors: readonly Director[], given: Names): M
 }
 
 /** The services of all files; those that listen on the same are one. */
-export function servicesOf(directors: readonly Director[], names: Names, notes: Notes): Entry[] {
-  const found = new Map<string, Keepalived['services'][number][]>();
+export function mergeServices(
+  directors: readonly ImportedDirector[],
+  names: RealserverNames,
+  notes: ImportNotes,
+): Entry[] {
+  const found = new Map<string, KeepalivedConfig['services'][number][]>();
   for (const { keepalived } of directors) {
     for (const service of keepalived.services) {
       const key = service.mark === null ? service.listen.join() : `mark ${service.mark}`;
@@ -119,33 +131,33 @@ export function servicesOf(directors: readonly Director[], names: Names, notes: 
     }
   }
   const taken = new Set<string>();
-  return [...found.values()].flatMap((same) => {
-    const [first] = same;
+  return [...found.values()].flatMap((copies) => {
+    const [first] = copies;
     if (first === undefined) return [];
-    const name = freeName(first.name, 'service', taken);
-    if (directors.length > 1 && same.length === 1)
-      notes.say('decide', first.at, `virtual_server (${name})`, 'not in the other file; the topology has it on both');
-    const inside = same.map((service) => {
-      const uses = usesOf(service, names);
+    const name = claimUniqueName(first.name, 'service', taken);
+    if (directors.length > 1 && copies.length === 1)
+      notes.add('decide', first.at, `virtual_server (${name})`, 'not in the other file; the topology has it on both');
+    const entriesPerFile = copies.map((service) => {
+      const realservers = buildRealserverList(service, names);
       return service.destinations.length === 0
         ? service.parts
-        : [...service.parts, entry('realservers', uses, service.at)];
+        : [...service.parts, entry('realservers', realservers, service.at)];
     });
-    const parts = agreed(inside, name, notes);
+    const parts = mergeEntries(entriesPerFile, name, notes);
     const order = ['mode', 'tunnel', 'scheduler', 'one_packet', 'persistence', 'realservers'];
-    const place = ({ key }: Part): number => (order.indexOf(key) + order.length + 1) % (order.length + 1);
+    const rank = ({ key }: Part): number => (order.indexOf(key) + order.length + 1) % (order.length + 1);
     const mark = first.mark === null ? null : entry('fwmark', first.mark, first.at);
-    return [entry(name, map(listenEntry(first), mark, ...parts.sort((a, b) => place(a) - place(b))), first.at)];
+    return [entry(name, map(buildListenEntry(first), mark, ...parts.sort((a, b) => rank(a) - rank(b))), first.at)];
   });
 }
 
-function listenEntry({ listen, at }: Keepalived['services'][number]): Part {
+function buildListenEntry({ listen, at }: KeepalivedConfig['services'][number]): Part {
   const [only, ...more] = listen;
-  const list: Tree = { kind: 'list', items: listen.map((one) => ({ draft: value(one), at })) };
+  const list: Tree = { kind: 'list', items: listen.map((item) => ({ draft: value(item), at })) };
   return entry('listen', more.length === 0 && only !== undefined ? only : list, at);
 }
 
-function usesOf({ destinations }: Keepalived['services'][number], names: Names): Draft {
+function buildRealserverList({ destinations }: KeepalivedConfig['services'][number], names: RealserverNames): Draft {
   return {
     kind: 'list',
     items: destinations.map(({ at, address, parts, checks }) => {

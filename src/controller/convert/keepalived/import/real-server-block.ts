@@ -1,23 +1,23 @@
 /** `real_server … { … }` of a virtual_server. */
 import { type Address, parseAddress } from '../../../../model/address.ts';
-import { entry, isSame, map } from '../../topology-draft.ts';
+import { areDraftsEqual, entry, map } from '../../topology-draft.ts';
 import {
-  commandIn,
-  type Handlers,
+  escapeSecretSyntax,
+  formatStatement,
+  getBlockStatements,
   isOn,
-  linesOf,
-  literal,
+  type KeywordHandlers,
+  optionalEntry,
   type Part,
-  part,
+  parseCommand,
+  parseInteger,
   readBlock,
   type Tree,
-  textOf,
-  wholeIn,
 } from './block-reader.ts';
-import { CHECKERS, checksIn, type Timing, timingHandlers } from './checker-block.ts';
-import type { At, Notes } from './import-notes.ts';
-import { takeUser } from './notify-commands.ts';
-import { SERVER_PASSED } from './skipped-keywords.ts';
+import { CHECKERS, createTimingHandlers, parseChecker, type Timing } from './checker-block.ts';
+import type { At, ImportNotes } from './import-notes.ts';
+import { parseUser } from './notify-commands.ts';
+import { SKIPPED_IN_REAL_SERVER } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 
 export interface KeepalivedDestination {
@@ -29,7 +29,7 @@ export interface KeepalivedDestination {
 }
 
 /** What its virtual_server says, and what it may add to it. */
-export interface ServiceReading {
+export interface ParentServiceState {
   readonly parts: Map<string, Part>;
   readonly notified: { up: Part | null; down: Part | null; user: Part | null };
   readonly timing: Timing;
@@ -37,58 +37,71 @@ export interface ServiceReading {
   readonly mode: string;
 }
 
-export function destinationIn(
+export function parseRealServer(
   server: Statement,
-  service: ServiceReading,
+  service: ParentServiceState,
   servicePort: number | null,
-  notes: Notes,
+  notes: ImportNotes,
 ): KeepalivedDestination | undefined {
   const { at, words } = server;
   const address = parseAddress(words[1] ?? '');
   if (address === undefined) {
-    notes.say('lost', at, textOf(server), 'an address was expected');
+    notes.add('lost', at, formatStatement(server), 'an address was expected');
     return undefined;
   }
-  const own = words[2] === undefined ? null : (wholeIn(server, notes, 2) ?? null);
+  const serverPort = words[2] === undefined ? null : (parseInteger(server, notes, 2) ?? null);
   // ipvs_cmd: DR and TUN cannot change the port
-  const isFree = service.mode === 'nat' && own !== null && own !== servicePort;
-  const parts: Part[] = isFree ? [entry('port', own, at)] : [];
+  const translatesPort = service.mode === 'nat' && serverPort !== null && serverPort !== servicePort;
+  const parts: Part[] = translatesPort ? [entry('port', serverPort, at)] : [];
   const inherited = { timing: service.timing, virtualhost: service.virtualhost };
   const checkers: Statement[] = [];
-  const number = (key: string) => (one: Statement) => {
-    const found = part(key, wholeIn(one, notes), one.at);
+  const number = (key: string) => (statement: Statement) => {
+    const found = optionalEntry(key, parseInteger(statement, notes), statement.at);
     if (found !== null && !(key === 'weight' && found.draft.kind === 'value' && found.draft.value === 1))
       parts.push(found);
   };
-  const command = (key: 'up' | 'down') => (one: Statement) => notifyIn(key, one, service, notes);
-  const handlers: Handlers = {
-    ...timingHandlers(inherited, notes),
-    ...Object.fromEntries(CHECKERS.map((keyword) => [keyword, (one: Statement) => void checkers.push(one)])),
+  const command = (key: 'up' | 'down') => (statement: Statement) => parseNotifyCommand(key, statement, service, notes);
+  const handlers: KeywordHandlers = {
+    ...createTimingHandlers(inherited, notes),
+    ...Object.fromEntries(
+      CHECKERS.map((keyword) => [keyword, (statement: Statement) => void checkers.push(statement)]),
+    ),
     weight: number('weight'),
     uthreshold: number('upper_threshold'),
     lthreshold: number('lower_threshold'),
     notify_up: command('up'),
     notify_down: command('down'),
-    virtualhost: (one) => {
-      inherited.virtualhost = entry('host', literal(one.words[1] ?? ''), one.at);
+    virtualhost: (statement) => {
+      inherited.virtualhost = entry('host', escapeSecretSyntax(statement.words[1] ?? ''), statement.at);
     },
-    inhibit_on_failure: (one) => {
-      if (isOn(one)) service.parts.set('on_fail', entry('on_fail', map(entry('action', 'quiesce', one.at)), one.at));
+    inhibit_on_failure: (statement) => {
+      if (isOn(statement))
+        service.parts.set('on_fail', entry('on_fail', map(entry('action', 'quiesce', statement.at)), statement.at));
     },
   };
-  readBlock(linesOf(server), handlers, SERVER_PASSED, notes);
-  const ownPort = service.mode === 'nat' ? own : servicePort === 0 ? null : servicePort;
-  const around = { ...inherited, port: own ?? servicePort, ownPort };
-  return { at, address, parts, checks: checkers.flatMap((one) => checksIn(one, around, notes)) };
+  readBlock(getBlockStatements(server), handlers, SKIPPED_IN_REAL_SERVER, notes);
+  const ownPort = service.mode === 'nat' ? serverPort : servicePort === 0 ? null : servicePort;
+  const checkSettings = { ...inherited, port: serverPort ?? servicePort, ownPort };
+  return { at, address, parts, checks: checkers.flatMap((checker) => parseChecker(checker, checkSettings, notes)) };
 }
 
 /** One command for all realservers of a service: the first that is named. */
-function notifyIn(key: 'up' | 'down', one: Statement, { notified }: ServiceReading, notes: Notes): void {
-  const command = commandIn(one, notes);
+function parseNotifyCommand(
+  key: 'up' | 'down',
+  statement: Statement,
+  { notified }: ParentServiceState,
+  notes: ImportNotes,
+): void {
+  const command = parseCommand(statement, notes);
   if (command === undefined) return;
   const before = notified[key];
-  if (before !== null && !isSame(before.draft, command))
-    notes.say('lost', one.at, textOf(one), 'a service has one such command for all its realservers');
-  notified[key] ??= entry(key, command, one.at);
-  takeUser(one, 2, notified, notes);
+  if (before !== null && !areDraftsEqual(before.draft, command))
+    notes.add(
+      'lost',
+      statement.at,
+      formatStatement(statement),
+      'a service has one such command for all its realservers',
+    );
+  notified[key] ??= entry(key, command, statement.at);
+  parseUser(statement, 2, notified, notes);
 }

@@ -1,11 +1,11 @@
 /** Keywords that are known and not carried: whether something is lost by it, and why. */
-import type { Passed } from './block-reader.ts';
+import type { SkippedKeywords } from './block-reader.ts';
 
-const OTHERWISE = 'lvsctl does so anyway';
+const ALWAYS_ENABLED = 'lvsctl does so anyway';
 
 const ROUTES = 'lvsctl moves addresses only; a command of `notify` may set routes';
 
-export const INSTANCE_PASSED: Passed = {
+export const SKIPPED_IN_INSTANCE: SkippedKeywords = {
   virtual_routes: ['lost', ROUTES],
   virtual_rules: ['lost', ROUTES],
   use_vmac_addr: ['lost', 'virtual MAC addresses are not carried'],
@@ -15,8 +15,8 @@ export const INSTANCE_PASSED: Passed = {
   track_bfd: ['lost', 'lvsctl has no BFD'],
   track_file: ['lost', 'a file of lvsctl counts by its existence, not by the number in it (`track.files`)'],
   native_ipv6: ['harmless', 'the family is that of the addresses'],
-  promote_secondaries: ['harmless', OTHERWISE],
-  check_unicast_src: ['harmless', OTHERWISE],
+  promote_secondaries: ['harmless', ALWAYS_ENABLED],
+  check_unicast_src: ['harmless', ALWAYS_ENABLED],
   skip_check_adv_addr: ['harmless', 'lvsctl does not compare the lists of addresses'],
   smtp_alert: ['harmless', 'alerts of all instances go out once `alerts` is set'],
   debug: ['harmless', 'lvs-agent has its own log'],
@@ -24,7 +24,7 @@ export const INSTANCE_PASSED: Passed = {
   no_accept: ['lost', 'lvsctl always accepts packets to its addresses'],
   strict_mode: ['harmless', 'there is no such mode'],
   lower_prio_no_advert: ['lost', 'lvsctl answers a lower priority at once, as RFC 9568 has it'],
-  higher_prio_send_advert: ['harmless', OTHERWISE],
+  higher_prio_send_advert: ['harmless', ALWAYS_ENABLED],
   unicast_ttl: ['lost', 'lvsctl sends with TTL 255'],
   unicast_fault_no_peer: ['harmless', 'the peers are known from the topology'],
   old_unicast_checksum: ['lost', 'the checksum of keepalived 1.3.6 and older is not spoken'],
@@ -37,7 +37,7 @@ export const INSTANCE_PASSED: Passed = {
   track_src_ip: ['harmless', 'the address is checked before lvsctl changes anything'],
 };
 
-export const SERVICE_PASSED: Passed = {
+export const SKIPPED_IN_VIRTUAL_SERVER: SkippedKeywords = {
   persistence_engine: ['lost', 'lvsctl has no persistence engine'],
   ha_suspend: ['lost', 'a BACKUP checks too; `only_when_master` is what comes closest'],
   omega: ['lost', '`quorum.on_stop: down` runs the command of a lost quorum when the agent stops'],
@@ -49,7 +49,7 @@ export const SERVICE_PASSED: Passed = {
   'flag-3': ['lost', 'use the name of the flag'],
 };
 
-export const SERVER_PASSED: Passed = {
+export const SKIPPED_IN_REAL_SERVER: SkippedKeywords = {
   alpha: ['harmless', 'realservers start down (`start`)'],
   smtp_alert: ['harmless', 'alerts go out once `alerts` is set'],
   snmp_name: ['harmless', 'there is no SNMP'],
@@ -60,7 +60,7 @@ export const SERVER_PASSED: Passed = {
 
 const REGEX = 'regular expressions are those of JavaScript, and look at the whole body';
 
-export const CHECK_PASSED: Passed = {
+export const SKIPPED_IN_CHECKER: SkippedKeywords = {
   alpha: ['harmless', 'realservers start down (`start`)'],
   log_all_failures: ['harmless', 'the state has the last failure of each check'],
   fast_recovery: ['harmless', 'every url is a check of its own'],
@@ -72,7 +72,7 @@ export const CHECK_PASSED: Passed = {
   sni_name: ['lost', 'set `sni` of the check'],
 };
 
-export const URL_PASSED: Passed = {
+export const SKIPPED_IN_URL: SkippedKeywords = {
   regex_no_match: ['lost', 'a body can only be asked for what it must have: turn the expression round'],
   regex_options: ['lost', REGEX],
   regex_stack: ['harmless', REGEX],
@@ -84,7 +84,7 @@ const MAIL = 'set `alerts.smtp`, which wants to know how the mail server does TL
 
 const PROCESS = 'lvs-vrrp runs with real-time priority by itself';
 
-export const GLOBAL_PASSED: Passed = {
+export const SKIPPED_IN_GLOBAL_DEFS: SkippedKeywords = {
   notification_email: ['lost', MAIL],
   notification_email_from: ['lost', MAIL],
   smtp_server: ['lost', MAIL],
@@ -123,7 +123,7 @@ export const GLOBAL_PASSED: Passed = {
   use_symlink_paths: ['harmless', 'it is about the processes of keepalived'],
 };
 
-export const GROUP_PASSED: Passed = {
+export const SKIPPED_IN_SYNC_GROUP: SkippedKeywords = {
   global_tracking: ['harmless', 'what one member tracks counts for all'],
   sync_group_tracking_weight: ['harmless', 'what one member tracks counts for all'],
   smtp_alert: ['harmless', 'alerts go out once `alerts` is set'],
@@ -133,7 +133,7 @@ export const GROUP_PASSED: Passed = {
   track_file: ['lost', 'a file of lvsctl counts by its existence (`track.files`)'],
 };
 
-export const TOP_PASSED: Passed = {
+export const SKIPPED_AT_TOP_LEVEL: SkippedKeywords = {
   static_ipaddress: ['lost', 'addresses without VRRP stand under `vips` of a director'],
   static_routes: ['lost', 'lvsctl sets no routes on directors'],
   static_rules: ['lost', 'lvsctl sets no rules on directors'],

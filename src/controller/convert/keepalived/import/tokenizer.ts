@@ -1,16 +1,16 @@
 /** One line of keepalived.conf: statements and braces, quotes and comments gone. */
 
 /** Words of a statement, or a brace. */
-export type Line = readonly (readonly string[] | '{' | '}')[];
+export type TokenizedLine = readonly (readonly string[] | '{' | '}')[];
 
-const LONGEST = 65_536;
+const MAX_LINE_LENGTH = 65_536;
 
 /** White space, a comment, a brace, a word that may have quoted parts, a quote without an end. */
 const TOKEN = /\s+|[#!].*|[{}]|(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[^\s"'{}#!])+|["']/gs;
 
 /** A text says what is wrong with the line. */
-export function wordsOf(line: string): Line | string {
-  if (line.length > LONGEST) return `the line has more than ${LONGEST} characters`;
+export function tokenizeLine(line: string): TokenizedLine | string {
+  if (line.length > MAX_LINE_LENGTH) return `the line has more than ${MAX_LINE_LENGTH} characters`;
   const parts: (string[] | '{' | '}')[] = [];
   let words: string[] | null = null;
   for (const [token] of line.matchAll(TOKEN)) {
@@ -19,9 +19,9 @@ export function wordsOf(line: string): Line | string {
     if (token === '{' || token === '}') {
       parts.push(token);
       words = null;
-    } else if (words !== null) words.push(unquoted(token));
+    } else if (words !== null) words.push(unquote(token));
     else {
-      words = [unquoted(token)];
+      words = [unquote(token)];
       parts.push(words);
     }
   }
@@ -30,13 +30,13 @@ export function wordsOf(line: string): Line | string {
 
 const ESCAPED: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 
-function unquoted(word: string): string {
+function unquote(word: string): string {
   return word.replaceAll(/"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'/gs, (_whole, double, single) =>
     String(double ?? single).replaceAll(/\\(.)/gs, (_pair, letter: string) => ESCAPED[letter] ?? letter),
   );
 }
 
 /** A command as keepalived splits it: by spaces, single quotes keep words together. */
-export function commandWords(command: string): string[] {
+export function splitCommand(command: string): string[] {
   return [...command.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? '');
 }

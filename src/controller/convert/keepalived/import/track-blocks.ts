@@ -1,72 +1,73 @@
 /** What an instance tracks, and the scripts that are tracked. */
 import { entry, map, value } from '../../topology-draft.ts';
 import {
-  commandIn,
-  duration,
-  type Handlers,
-  linesOf,
+  formatDuration,
+  formatStatement,
+  getBlockStatements,
+  type KeywordHandlers,
+  optionalEntry,
   type Part,
-  type Passed,
-  part,
+  parseCommand,
+  parseInteger,
+  parseSecondsAsMs,
   readBlock,
-  secondsIn,
-  textOf,
-  wholeIn,
+  type SkippedKeywords,
 } from './block-reader.ts';
-import type { Notes } from './import-notes.ts';
-import { takeUser } from './notify-commands.ts';
+import type { ImportNotes } from './import-notes.ts';
+import { parseUser } from './notify-commands.ts';
 import type { Statement } from './statement-parser.ts';
 
 /** `into`: kind of the topology → its items, which are entries without a key that counts. */
-export function trackedHandlers(into: Map<string, Part[]>, notes: Notes): Handlers {
+export function createTrackHandlers(into: Map<string, Part[]>, notes: ImportNotes): KeywordHandlers {
   const take = (kind: string) => (statement: Statement) => {
-    for (const line of linesOf(statement)) {
-      const item = trackedIn(line, notes);
+    for (const line of getBlockStatements(statement)) {
+      const item = parseTrackedItem(line, notes);
       into.set(kind, [...(into.get(kind) ?? []), item]);
     }
   };
   return { track_interface: take('interfaces'), track_script: take('scripts') };
 }
 
-function trackedIn(line: Statement, notes: Notes): Part {
+function parseTrackedItem(line: Statement, notes: ImportNotes): Part {
   const [name = '', ...rest] = line.words;
-  const weight = rest[0] === 'weight' ? wholeIn(line, notes, 2) : undefined;
+  const weight = rest[0] === 'weight' ? parseInteger(line, notes, 2) : undefined;
   for (const word of rest.slice(weight === undefined ? 0 : 2))
-    if (!/^no_?reverse$/.test(word)) notes.say('lost', line.at, textOf(line), `lvsctl has nothing like ${word} here`);
+    if (!/^no_?reverse$/.test(word))
+      notes.add('lost', line.at, formatStatement(line), `lvsctl has nothing like ${word} here`);
   const draft =
     weight === undefined ? value(name) : map(entry('name', name, line.at), entry('weight', weight, line.at));
   return entry(name, draft as Part['draft'], line.at);
 }
 
 /** `vrrp_script NAME { … }` → an entry of `scripts`. */
-export function scriptIn(statement: Statement, user: Part | null, notes: Notes): Part {
+export function parseVrrpScript(statement: Statement, user: Part | null, notes: ImportNotes): Part {
   const parts = new Map<string, Part | null>();
-  const named: { user: Part | null } = { user: null };
+  const holder: { user: Part | null } = { user: null };
   const put =
-    (key: string, read: (one: Statement) => Part['draft'] | string | number | undefined) => (one: Statement) => {
-      parts.set(key, part(key, read(one), one.at));
+    (key: string, read: (item: Statement) => Part['draft'] | string | number | undefined) => (item: Statement) => {
+      parts.set(key, optionalEntry(key, read(item), item.at));
     };
-  const time = (one: Statement): string | undefined => {
-    const ms = secondsIn(one, notes);
-    return ms === undefined ? undefined : duration(ms);
+  const time = (item: Statement): string | undefined => {
+    const ms = parseSecondsAsMs(item, notes);
+    return ms === undefined ? undefined : formatDuration(ms);
   };
-  const handlers: Handlers = {
-    script: put('run', (one) => commandIn(one, notes)),
+  const handlers: KeywordHandlers = {
+    script: put('run', (item) => parseCommand(item, notes)),
     interval: put('interval', time),
     timeout: put('timeout', time),
-    weight: (one) => {
-      parts.set('weight', part('weight', wholeIn(one, notes), one.at));
-      if (/^reverse$/.test(one.words[2] ?? '')) parts.set('reverse', entry('reverse', true, one.at));
+    weight: (item) => {
+      parts.set('weight', optionalEntry('weight', parseInteger(item, notes), item.at));
+      if (/^reverse$/.test(item.words[2] ?? '')) parts.set('reverse', entry('reverse', true, item.at));
     },
-    rise: put('rise', (one) => wholeIn(one, notes)),
-    fall: put('fall', (one) => wholeIn(one, notes)),
-    user: (one) => takeUser(one, 1, named, notes),
+    rise: put('rise', (item) => parseInteger(item, notes)),
+    fall: put('fall', (item) => parseInteger(item, notes)),
+    user: (item) => parseUser(item, 1, holder, notes),
     init_fail: put('start', () => 'down'),
   };
-  readBlock(linesOf(statement), handlers, SCRIPT_PASSED, notes);
+  readBlock(getBlockStatements(statement), handlers, SKIPPED_IN_SCRIPT, notes);
   const order = ['run', 'interval', 'timeout', 'weight', 'reverse', 'rise', 'fall', 'start'];
   const all = order.map((key) => parts.get(key) ?? null);
-  return entry(statement.words[1] ?? '', map(...all, named.user ?? user), statement.at);
+  return entry(statement.words[1] ?? '', map(...all, holder.user ?? user), statement.at);
 }
 
-const SCRIPT_PASSED: Passed = { debug: ['harmless', 'lvs-agent has its own log'] };
+const SKIPPED_IN_SCRIPT: SkippedKeywords = { debug: ['harmless', 'lvs-agent has its own log'] };

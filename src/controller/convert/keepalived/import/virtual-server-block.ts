@@ -1,24 +1,24 @@
 /** `virtual_server … { … }` and the groups that it may name (keepalived.conf(5), "LVS configuration"). */
-import { familyOf } from '../../../../model/address.ts';
-import { entry, isSame, map, values } from '../../topology-draft.ts';
-import { nameOf } from '../service-name.ts';
+import { getFamily } from '../../../../model/address.ts';
+import { areDraftsEqual, entry, map, values } from '../../topology-draft.ts';
+import { chooseServiceName } from '../service-name.ts';
 import {
-  commandIn,
-  duration,
-  type Handlers,
-  linesOf,
-  literal,
+  escapeSecretSyntax,
+  formatDuration,
+  getBlockStatements,
+  type KeywordHandlers,
+  optionalEntry,
   type Part,
-  part,
+  parseCommand,
+  parseInteger,
   readBlock,
   type Tree,
-  wholeIn,
 } from './block-reader.ts';
-import { type Timing, timingHandlers } from './checker-block.ts';
-import type { At, Notes } from './import-notes.ts';
-import { type Listener, listenersOf } from './listeners.ts';
-import { destinationIn, type KeepalivedDestination } from './real-server-block.ts';
-import { SERVICE_PASSED } from './skipped-keywords.ts';
+import { createTimingHandlers, type Timing } from './checker-block.ts';
+import type { At, ImportNotes } from './import-notes.ts';
+import { type KeepalivedListener, resolveListeners } from './listeners.ts';
+import { type KeepalivedDestination, parseRealServer } from './real-server-block.ts';
+import { SKIPPED_IN_VIRTUAL_SERVER } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 
 export interface KeepalivedService {
@@ -32,7 +32,7 @@ export interface KeepalivedService {
   readonly destinations: readonly KeepalivedDestination[];
 }
 
-interface Reading {
+interface ServiceState {
   readonly parts: Map<string, Part>;
   readonly quorum: Map<string, Part>;
   readonly notified: { up: Part | null; down: Part | null; user: Part | null };
@@ -45,12 +45,12 @@ interface Reading {
   sorry: Part[];
 }
 
-export function serviceIn(
+export function parseVirtualServer(
   statement: Statement,
-  groups: ReadonlyMap<string, readonly Listener[]>,
-  notes: Notes,
+  groups: ReadonlyMap<string, readonly KeepalivedListener[]>,
+  notes: ImportNotes,
 ): KeepalivedService[] {
-  const read: Reading = {
+  const state: ServiceState = {
     parts: new Map(),
     quorum: new Map(),
     notified: { up: null, down: null, user: null },
@@ -62,96 +62,101 @@ export function serviceIn(
     mode: 'nat',
     sorry: [],
   };
-  readBlock(linesOf(statement), handlersFor(read, notes), SERVICE_PASSED, notes);
-  const listeners = listenersOf(statement, groups, notes);
-  const plain = listeners.filter(({ mark }) => mark === null);
+  readBlock(getBlockStatements(statement), createHandlers(state, notes), SKIPPED_IN_VIRTUAL_SERVER, notes);
+  const listeners = resolveListeners(statement, groups, notes);
+  const addressListeners = listeners.filter(({ mark }) => mark === null);
   const marks = listeners.flatMap(({ mark }) => mark ?? []);
-  const make = (some: readonly Listener[], mark: number | null): KeepalivedService => ({
+  const buildService = (serviceListeners: readonly KeepalivedListener[], mark: number | null): KeepalivedService => ({
     at: statement.at,
-    name: nameOf(statement, some, read.protocol, mark),
-    listen: some.map((one) => listenText(one, read.protocol)),
+    name: chooseServiceName(statement, serviceListeners, state.protocol, mark),
+    listen: serviceListeners.map((listener) => formatListen(listener, state.protocol)),
     mark,
-    ...insideOf(read, some[0]?.port ?? null, statement.at, notes),
+    ...buildServiceContents(state, serviceListeners[0]?.port ?? null, statement.at, notes),
   });
-  return [...(plain.length > 0 ? [make(plain, null)] : []), ...marks.map((mark) => make([], mark))];
+  return [
+    ...(addressListeners.length > 0 ? [buildService(addressListeners, null)] : []),
+    ...marks.map((mark) => buildService([], mark)),
+  ];
 }
 
-function listenText({ address, port }: Listener, protocol: string): string {
-  const host = address !== null && familyOf(address) === 6 ? `[${address}]` : address;
+function formatListen({ address, port }: KeepalivedListener, protocol: string): string {
+  const host = address !== null && getFamily(address) === 6 ? `[${address}]` : address;
   return `${host}:${port}${protocol === 'tcp' ? '' : `/${protocol}`}`;
 }
 
-function insideOf(
-  read: Reading,
+function buildServiceContents(
+  state: ServiceState,
   port: number | null,
   at: At,
-  notes: Notes,
+  notes: ImportNotes,
 ): Pick<KeepalivedService, 'parts' | 'destinations'> {
-  const destinations = read.servers.flatMap((server) => destinationIn(server, read, port, notes) ?? []);
-  const shared = sharedChecks(destinations);
-  const { up, down, user } = read.notified;
+  const destinations = state.servers.flatMap((server) => parseRealServer(server, state, port, notes) ?? []);
+  const shared = findSharedChecks(destinations);
+  const { up, down, user } = state.notified;
   const notify = up === null && down === null ? null : entry('notify', map(up, down, user), at);
   const parts = [
-    entry('mode', read.mode, read.parts.get('mode')?.at ?? at),
-    ...['tunnel', 'scheduler', 'one_packet', 'persistence'].flatMap((key) => withFlags(key, read)),
-    ...(shared === null ? [] : [entry('checks', listOf(shared, at), at)]),
-    ...['start', 'on_fail'].flatMap((key) => read.parts.get(key) ?? []),
-    ...(read.quorum.size > 0 ? [entry('quorum', map(...read.quorum.values()), at)] : []),
-    ...(read.sorry.length > 0 ? [sorryEntry(read.sorry)] : []),
+    entry('mode', state.mode, state.parts.get('mode')?.at ?? at),
+    ...['tunnel', 'scheduler', 'one_packet', 'persistence'].flatMap((key) => getEntryWithFlags(key, state)),
+    ...(shared === null ? [] : [entry('checks', toDraftList(shared, at), at)]),
+    ...['start', 'on_fail'].flatMap((key) => state.parts.get(key) ?? []),
+    ...(state.quorum.size > 0 ? [entry('quorum', map(...state.quorum.values()), at)] : []),
+    ...(state.sorry.length > 0 ? [buildSorryEntry(state.sorry)] : []),
     ...(notify === null ? [] : [notify]),
   ];
   return {
     parts,
-    destinations: shared === null ? destinations : destinations.map((one) => ({ ...one, checks: [] })),
+    destinations: shared === null ? destinations : destinations.map((destination) => ({ ...destination, checks: [] })),
   };
 }
 
-function listOf(of: readonly Tree[], at: At): Tree {
-  return { kind: 'list', items: of.map((draft) => ({ draft, at })) };
+function toDraftList(drafts: readonly Tree[], at: At): Tree {
+  return { kind: 'list', items: drafts.map((draft) => ({ draft, at })) };
 }
 
 /** What every realserver is checked by; null: they differ, or are not checked. */
-function sharedChecks(destinations: readonly KeepalivedDestination[]): readonly Tree[] | null {
+function findSharedChecks(destinations: readonly KeepalivedDestination[]): readonly Tree[] | null {
   const [first] = destinations;
   if (first === undefined || first.checks.length === 0) return null;
-  const list = (one: KeepalivedDestination): Tree => listOf(one.checks, one.at);
-  return destinations.every((one) => isSame(list(one), list(first))) ? first.checks : null;
+  const list = (destination: KeepalivedDestination): Tree => toDraftList(destination.checks, destination.at);
+  return destinations.every((destination) => areDraftsEqual(list(destination), list(first))) ? first.checks : null;
 }
 
-function withFlags(key: string, read: Reading): Part[] {
-  const found = read.parts.get(key);
-  if (found === undefined || key !== 'scheduler' || read.flags.size === 0) return found === undefined ? [] : [found];
-  const flags = read.flags.has('port') ? entry('flags', values(['port'], found.at), found.at) : null;
-  const fallback = read.flags.has('fallback') ? entry('fallback', true, found.at) : null;
+function getEntryWithFlags(key: string, state: ServiceState): Part[] {
+  const found = state.parts.get(key);
+  if (found === undefined || key !== 'scheduler' || state.flags.size === 0) return found === undefined ? [] : [found];
+  const flags = state.flags.has('port') ? entry('flags', values(['port'], found.at), found.at) : null;
+  const fallback = state.flags.has('fallback') ? entry('fallback', true, found.at) : null;
   return [{ ...found, draft: map(entry('name', found.draft, found.at), flags, fallback) }];
 }
 
-function sorryEntry(parts: readonly Part[]): Part {
+function buildSorryEntry(parts: readonly Part[]): Part {
   const [address] = parts;
   const at = address?.at ?? null;
   const isLocal = address?.draft.kind === 'value' && /^(127\.|::1$)/.test(String(address.draft.value));
   return entry('sorry', isLocal ? 'local' : map(...parts), at);
 }
 
-function handlersFor(read: Reading, notes: Notes): Handlers {
+function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandlers {
   const put = (key: string, draft: Tree | string | number | boolean | undefined, at: At): void => {
-    if (draft !== undefined) read.parts.set(key, entry(key, draft, at));
+    if (draft !== undefined) state.parts.set(key, entry(key, draft, at));
   };
-  const method = (one: Statement): void => {
-    const [, how = 'NAT', ...rest] = one.words;
-    read.mode = how.toLowerCase();
-    put('mode', read.mode, one.at);
-    const tunnel = tunnelIn(rest, one.at, notes);
-    if (tunnel !== null) put('tunnel', tunnel, one.at);
+  const method = (statement: Statement): void => {
+    const [, methodName = 'NAT', ...rest] = statement.words;
+    state.mode = methodName.toLowerCase();
+    put('mode', state.mode, statement.at);
+    const tunnel = parseTunnel(rest, statement.at, notes);
+    if (tunnel !== null) put('tunnel', tunnel, statement.at);
   };
-  const quorum = (key: string, of: (one: Statement) => Tree | number | undefined) => (one: Statement) => {
-    const found = part(key, of(one), one.at);
-    if (found !== null) read.quorum.set(key, found);
-  };
-  const scheduler = (one: Statement): void => put('scheduler', (one.words[1] ?? '').toLowerCase(), one.at);
-  const flag = (name: string) => () => void read.flags.add(name);
+  const quorum =
+    (key: string, parse: (statement: Statement) => Tree | number | undefined) => (statement: Statement) => {
+      const found = optionalEntry(key, parse(statement), statement.at);
+      if (found !== null) state.quorum.set(key, found);
+    };
+  const scheduler = (statement: Statement): void =>
+    put('scheduler', (statement.words[1] ?? '').toLowerCase(), statement.at);
+  const flag = (name: string) => () => void state.flags.add(name);
   return {
-    ...timingHandlers(read, notes),
+    ...createTimingHandlers(state, notes),
     lb_algo: scheduler,
     lvs_sched: scheduler,
     lb_kind: method,
@@ -160,37 +165,41 @@ function handlersFor(read: Reading, notes: Notes): Handlers {
     'mh-port': flag('port'),
     'sh-fallback': flag('fallback'),
     'mh-fallback': flag('fallback'),
-    ops: (one) => put('one_packet', true, one.at),
-    protocol: (one) => {
-      read.protocol = (one.words[1] ?? 'tcp').toLowerCase();
+    ops: (statement) => put('one_packet', true, statement.at),
+    protocol: (statement) => {
+      state.protocol = (statement.words[1] ?? 'tcp').toLowerCase();
     },
-    persistence_timeout: (one) => persistence(read, one.at, { seconds: Number(one.words[1] ?? 360) }, notes),
-    persistence_granularity: (one) => persistence(read, one.at, { mask: one.words[1] ?? '' }, notes),
-    virtualhost: (one) => {
-      read.virtualhost = entry('host', literal(one.words[1] ?? ''), one.at);
+    persistence_timeout: (statement) =>
+      parsePersistence(state, statement.at, { seconds: Number(statement.words[1] ?? 360) }, notes),
+    persistence_granularity: (statement) =>
+      parsePersistence(state, statement.at, { mask: statement.words[1] ?? '' }, notes),
+    virtualhost: (statement) => {
+      state.virtualhost = entry('host', escapeSecretSyntax(statement.words[1] ?? ''), statement.at);
     },
-    alpha: (one) => put('start', 'down', one.at),
-    inhibit_on_failure: (one) => put('on_fail', map(entry('action', 'quiesce', one.at)), one.at),
-    quorum: quorum('weight', (one) => wholeIn(one, notes)),
-    hysteresis: quorum('hysteresis', (one) => wholeIn(one, notes)),
-    quorum_up: quorum('up', (one) => commandIn(one, notes)),
-    quorum_down: quorum('down', (one) => commandIn(one, notes)),
-    sorry_server: (one) => {
-      const port = one.words[2] === undefined ? null : entry('port', wholeIn(one, notes, 2) ?? 0, one.at);
-      read.sorry.unshift(entry('address', one.words[1] ?? '', one.at), ...(port === null ? [] : [port]));
+    alpha: (statement) => put('start', 'down', statement.at),
+    inhibit_on_failure: (statement) => put('on_fail', map(entry('action', 'quiesce', statement.at)), statement.at),
+    quorum: quorum('weight', (statement) => parseInteger(statement, notes)),
+    hysteresis: quorum('hysteresis', (statement) => parseInteger(statement, notes)),
+    quorum_up: quorum('up', (statement) => parseCommand(statement, notes)),
+    quorum_down: quorum('down', (statement) => parseCommand(statement, notes)),
+    sorry_server: (statement) => {
+      const port =
+        statement.words[2] === undefined ? null : entry('port', parseInteger(statement, notes, 2) ?? 0, statement.at);
+      state.sorry.unshift(entry('address', statement.words[1] ?? '', statement.at), ...(port === null ? [] : [port]));
     },
-    sorry_server_inhibit: (one) => void read.sorry.push(entry('quiesce', true, one.at)),
-    sorry_server_lvs_method: (one) => void read.sorry.push(entry('mode', (one.words[1] ?? '').toLowerCase(), one.at)),
-    real_server: (one) => void read.servers.push(one),
+    sorry_server_inhibit: (statement) => void state.sorry.push(entry('quiesce', true, statement.at)),
+    sorry_server_lvs_method: (statement) =>
+      void state.sorry.push(entry('mode', (statement.words[1] ?? '').toLowerCase(), statement.at)),
+    real_server: (statement) => void state.servers.push(statement),
   };
 }
 
 /** `type gue port 6080 nocsum`; without a word keepalived asks for no checksum (ipvs_cmd's flags are 0). */
-function tunnelIn(words: readonly string[], at: At, notes: Notes): Tree | null {
+function parseTunnel(words: readonly string[], at: At, notes: ImportNotes): Tree | null {
   if (words[0] !== 'type') return null;
   const [, type = ''] = words;
   const port = words[words.indexOf('port') + 1];
-  if (words.includes('remcsum')) notes.say('lost', at, 'remcsum', 'a checksum that the inner packet makes up for');
+  if (words.includes('remcsum')) notes.add('lost', at, 'remcsum', 'a checksum that the inner packet makes up for');
   return map(
     entry('type', type, at),
     words.includes('port') ? entry('port', Number(port), at) : null,
@@ -199,13 +208,18 @@ function tunnelIn(words: readonly string[], at: At, notes: Notes): Tree | null {
 }
 
 /** The mask alone implies the default time (check_parser.c). */
-function persistence(read: Reading, at: At, found: { seconds?: number; mask?: string }, notes: Notes): void {
-  const before = read.parts.get('persistence')?.draft;
+function parsePersistence(
+  state: ServiceState,
+  at: At,
+  found: { seconds?: number; mask?: string },
+  notes: ImportNotes,
+): void {
+  const before = state.parts.get('persistence')?.draft;
   const old = (key: string): Part | null =>
-    (before?.kind === 'map' ? before.entries.find((one) => one.key === key) : undefined) ?? null;
+    (before?.kind === 'map' ? before.entries.find((candidate) => candidate.key === key) : undefined) ?? null;
   const { seconds, mask } = found;
   if (seconds !== undefined && !Number.isSafeInteger(seconds)) {
-    notes.say('lost', at, 'persistence_timeout', 'a number was expected');
+    notes.add('lost', at, 'persistence_timeout', 'a number was expected');
     return;
   }
   // It is off with 0.
@@ -213,7 +227,7 @@ function persistence(read: Reading, at: At, found: { seconds?: number; mask?: st
   const timeout =
     seconds === undefined
       ? (old('timeout') ?? entry('timeout', '6m', at))
-      : entry('timeout', duration(seconds * 1000), at);
+      : entry('timeout', formatDuration(seconds * 1000), at);
   const netmask = mask === undefined ? old('netmask') : entry('netmask', /^\d+$/.test(mask) ? Number(mask) : mask, at);
-  read.parts.set('persistence', entry('persistence', map(timeout, netmask), at));
+  state.parts.set('persistence', entry('persistence', map(timeout, netmask), at));
 }

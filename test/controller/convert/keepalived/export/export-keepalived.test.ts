@@ -9,17 +9,17 @@ import { loadTopology } from '../../../../../src/model/config/load-topology.ts';
 
 const TOPOLOGIES = resolve(import.meta.dirname, '../../../../../inventory/topologies');
 
-function configOf(text: string): Config {
+function loadConfig(text: string): Config {
   const loaded = loadTopology(text, 'topology.yaml', TOPOLOGIES);
   if ('problems' in loaded) throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
   return loaded.config;
 }
 
-function shipped(name: string): Config {
-  return configOf(readFileSync(resolve(TOPOLOGIES, `${name}.yaml`), 'utf8'));
+function loadExample(name: string): Config {
+  return loadConfig(readFileSync(resolve(TOPOLOGIES, `${name}.yaml`), 'utf8'));
 }
 
-function back(config: Config): Config {
+function roundTrip(config: Config): Config {
   const { files } = exportKeepalived(config, 'shown');
   const { topology, notes } = importKeepalived({
     files: files.map(({ director, text }) => ({ director, file: { name: `${director}.conf`, text } })),
@@ -34,19 +34,19 @@ function back(config: Config): Config {
 }
 
 /** lvsctl takes the interface of the last dip by itself, keepalived wants it said. A realserver's weight may stand with it or with the service, a check's port go without saying. */
-function meant(config: Config): unknown {
+function normalize(config: Config): unknown {
   return {
     ...config,
     sync: { ...config.sync, interface: config.sync.interface ?? config.directors[0]?.dips.at(-1)?.interface },
     realservers: config.realservers.map(({ weight: _weight, ...rest }) => rest),
     services: config.services.map((service) => ({
       ...service,
-      realservers: service.realservers.map((one) => ({
-        ...one,
-        port: one.port ?? service.listen[0]?.port,
-        checks: one.checks.map((check) => ({
+      realservers: service.realservers.map((realserver) => ({
+        ...realserver,
+        port: realserver.port ?? service.listen[0]?.port,
+        checks: realserver.checks.map((check) => ({
           ...check,
-          target: { ...check.target, port: check.target.port ?? one.port ?? service.listen[0]?.port },
+          target: { ...check.target, port: check.target.port ?? realserver.port ?? service.listen[0]?.port },
         })),
       })),
     })),
@@ -55,13 +55,13 @@ function meant(config: Config): unknown {
 
 describe('a topology that is exported and imported', () => {
   it.each(['dr', 'nat', 'tun', 'ipv6', 'vrrp-only'])('%s.yaml is the same, and nothing is untold', (name) => {
-    const config = shipped(name);
+    const config = loadExample(name);
     expect(exportKeepalived(config, 'shown').untold).toEqual([]);
-    expect(meant(back(config))).toEqual(meant(config));
+    expect(normalize(roundTrip(config))).toEqual(normalize(config));
   });
 
   it('tells by path what keepalived has no word for', () => {
-    const { untold } = exportKeepalived(shipped('full'), 'left out');
+    const { untold } = exportKeepalived(loadExample('full'), 'left out');
     const paths = untold.map(({ path }) => path);
     expect(new Set(untold.map(({ path, why }) => `${path} ${why}`)).size).toBe(untold.length);
     expect(paths).toEqual(
@@ -77,7 +77,7 @@ describe('a topology that is exported and imported', () => {
 
   it('says nothing that could be taken for another word', () => {
     const [first] = exportKeepalived(
-      configOf(`
+      loadConfig(`
 cluster: odd
 directors: { lb1: { dip: { eth1: 10.77.1.11 } } }
 realservers: { web1: { rip: 10.77.1.21 } }
