@@ -1,15 +1,15 @@
 /**
- * IP addresses as values. An Address is the canonical text of an IPv4 or IPv6 address (RFC 5952 for IPv6), so that
- * `===` compares, JSON carries it and a log line shows it; the bytes are made where a codec needs them.
+ * IP addresses as values. An Address is the canonical text of an IPv4 or IPv6 address (RFC 5952 for IPv6), so it can be
+ * compared with `===`, stored in JSON and logged. Codecs convert it to bytes when needed.
  */
 import ipaddr from 'ipaddr.js';
 
-/** Canonical text of an address, made by {@link parseAddress} or {@link addressFromBytes} only. */
+/** The canonical text of an address. Create one only with {@link parseAddress} or {@link addressFromBytes}. */
 export type Address = string & { readonly __address: never };
 
 export type Family = 4 | 6;
 
-/** The address that `text` writes, or undefined when it writes none. Zone ids, short IPv4 forms and leading zeros are refused. */
+/** Returns undefined if `text` is not a valid address. Zone IDs, short IPv4 forms and leading zeros are rejected. */
 export function parseAddress(text: string): Address | undefined {
   if (ipaddr.IPv4.isValidFourPartDecimal(text)) return text as Address;
   if (!text.includes(':') || text.includes('%') || !ipaddr.IPv6.isValid(text)) return undefined;
@@ -25,13 +25,13 @@ export function addressFromBytes(bytes: Uint8Array): Address {
   return (value instanceof ipaddr.IPv6 ? value.toRFC5952String() : value.toString()) as Address;
 }
 
-/** 4 or 16 bytes in network order. */
+/** Returns 4 or 16 bytes in network order. */
 export function addressToBytes(address: Address): Uint8Array {
   if (getFamily(address) === 4) return ipv4ToBytes(address);
   return Uint8Array.from(ipaddr.parse(address).toByteArray());
 }
 
-/** By hand, because a large table of services has tens of thousands of them. */
+/** Parsed without the library for speed: a large IPVS table has tens of thousands of addresses. */
 function ipv4ToBytes(address: Address): Uint8Array {
   const bytes = new Uint8Array(4);
   let at = 0;
@@ -47,17 +47,17 @@ export function getFamily(address: Address): Family {
   return address.includes(':') ? 6 : 4;
 }
 
-/** Bits of a whole address of that family: a VIP's prefix length unless it is written otherwise. */
+/** Returns the prefix length of a single host in the address's family. It is the default for a VIP. */
 export function getHostPrefix(address: Address): 32 | 128 {
   return getFamily(address) === 4 ? 32 : 128;
 }
 
-/** fe80::/10 (RFC 4291 section 2.5.6): means something on its own link only. */
+/** Whether the address is in fe80::/10, the IPv6 link-local range (RFC 4291 section 2.5.6). */
 export function isLinkLocal(address: Address): boolean {
   return /^fe[89ab]/.test(address);
 }
 
-/** Whether `address` lies in `network`/`prefixLength`; never across families. */
+/** Whether `address` is in `network`/`prefixLength`. Always false if the families differ. */
 export function isInNetwork(address: Address, network: Address, prefixLength: number): boolean {
   if (getFamily(address) !== getFamily(network)) return false;
   const left = addressToBytes(address);
@@ -70,14 +70,14 @@ export function isInNetwork(address: Address, network: Address, prefixLength: nu
   return true;
 }
 
-/** How many leading bits two addresses share; none across families. */
+/** Returns how many leading bits two addresses share, or 0 if their families differ. */
 export function commonPrefixLength(left: Address, right: Address): number {
   let length = 0;
   while (length < getHostPrefix(left) && isInNetwork(left, right, length + 1)) length += 1;
   return length;
 }
 
-/** Numeric order of two addresses of one family (RFC 9568 section 6.4.3 compares senders so); IPv4 sorts before IPv6. */
+/** Compares addresses numerically, as RFC 9568 section 6.4.3 does for senders. IPv4 sorts before IPv6. */
 export function compareAddresses(left: Address, right: Address): number {
   if (getFamily(left) !== getFamily(right)) return getFamily(left) - getFamily(right);
   const [a, b] = [addressToBytes(left), addressToBytes(right)];

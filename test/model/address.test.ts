@@ -48,7 +48,7 @@ describe('address', () => {
     expect(parseAddress(text)).toBeUndefined();
   });
 
-  it('turns text to bytes in network order', () => {
+  it('converts text to bytes in network order', () => {
     expect([...addressToBytes(address('10.77.1.254'))]).toEqual([10, 77, 1, 254]);
     expect([...addressToBytes(address('2001:db8::17'))].map((byte) => byte.toString(16)).join(' ')).toBe(
       '20 1 d b8 0 0 0 0 0 0 0 0 0 0 0 17',
@@ -103,7 +103,7 @@ describe('address', () => {
     expect(isLinkLocal(text as Address)).toBe(is);
   });
 
-  it('orders by number, not by text', () => {
+  it('sorts numerically, not as text', () => {
     const sorted = ['10.0.0.10', '2001:db8::1', '10.0.0.9', '9.255.0.0'].map(address).sort(compareAddresses);
     expect(sorted).toEqual(['9.255.0.0', '10.0.0.9', '10.0.0.10', '2001:db8::1']);
   });

@@ -1,19 +1,19 @@
-/** What neighbours say of who has an address: ARP and neighbour advertisements, heard for as long as somebody asks. */
+/** The interface for listening to ARP and neighbour advertisements, to learn which hosts claim an address. */
 import type { Address, Family } from '../../model/address.ts';
 import type { KernelError } from './kernel-error.ts';
 
-/** A neighbour says that it has an address. */
+/** A neighbour's announcement that it has an address. */
 export interface AddressClaim {
   readonly interface: string;
   readonly address: Address;
-  /** null: it does not say under which MAC. */
+  /** null if the message has no MAC address. */
   readonly mac: string | null;
 }
 
 export interface ClaimListener {
   /**
-   * Hears what is said on an interface from now on, also by ourselves where a loop in the network brings it back.
-   * @returns stops; or why it cannot hear
+   * Starts listening on an interface. This host's own messages are reported too if a network loop returns them.
+   * @returns a function that stops listening, or the error
    */
   listen(interfaceName: string, family: Family, onClaim: (claim: AddressClaim) => void): (() => void) | KernelError;
 }

@@ -1,4 +1,4 @@
-/** Interfaces and their addresses: what the kernel has, and how VIPs come and go. */
+/** The interface for listing network interfaces and addresses, and for adding and removing VIPs. */
 import type { Address } from '../../model/address.ts';
 import type { AddressMessage } from '../wire/rtnetlink-address.ts';
 import type { LinkMessage } from '../wire/rtnetlink-link.ts';
@@ -7,13 +7,16 @@ import type { KernelError } from './kernel-error.ts';
 export type Link = LinkMessage;
 
 export interface KernelAddress extends Omit<AddressMessage, 'createdCs' | 'updatedCs'> {
-  /** When it was created and last added again or refreshed, on {@link Clock.now}'s scale; grain 10 ms, and as jiffies began to
-   * count later than the clock, up to some 300 ms too old (the same all the time that the kernel is up). */
+  /**
+   * When the address was created and last refreshed, on the scale of {@link Clock.now}. The resolution is 10 ms.
+   * Jiffies start counting later than the clock, so the values can be up to about 300 ms too old; this offset is
+   * constant until reboot.
+   */
   readonly createdAtMs: number;
   readonly refreshedAtMs: number;
 }
 
-/** A VIP to add, or to refresh: adding one that is there renews its lifetime (NLM_F_REPLACE). */
+/** A VIP to add or refresh. Adding an existing address renews its lifetime (NLM_F_REPLACE). */
 export interface AddressRequest {
   readonly interface: string;
   readonly address: Address;
@@ -21,14 +24,14 @@ export interface AddressRequest {
   readonly scope: 'global' | 'link' | 'host';
   readonly label: string | null;
   readonly broadcast: Address | null;
-  /** Whole seconds until the kernel removes it unless refreshed; null: for ever. */
+  /** Whole seconds until the kernel removes the address unless it is refreshed, or null for no expiry. */
   readonly validSeconds: number | null;
 }
 
 export interface AddressEvents {
   onLink(link: Link, change: 'new' | 'deleted'): void;
   onAddress(address: KernelAddress, change: 'new' | 'deleted'): void;
-  /** Events were lost (buffer overrun): read everything again. */
+  /** Called when events were lost (buffer overrun). The listener must read everything again. */
   onLost(): void;
 }
 
@@ -37,19 +40,26 @@ export interface Addresses {
   links(): readonly Link[];
   /** @throws KernelError */
   addresses(): readonly KernelAddress[];
-  /** Adds, or replaces and so renews. IPv6: without duplicate address detection, and deprecated, so that the host does not take it as source of its own traffic. */
+  /**
+   * Adds an address, or renews it if it exists. An IPv6 address skips duplicate address detection and is marked
+   * deprecated, so that the host does not use it as a source address.
+   */
   add(request: AddressRequest): KernelError | undefined;
   /**
-   * Blocks until the host takes packets to these addresses for its own; IPv4 costs nothing. An IPv6 address that was just
-   * added has no local route, also without duplicate address detection, until a work queue has seen to it (addrconf_dad_work in
-   * net/ipv6/addrconf.c), and that does not run while a real-time process has the processor. A host that forwards would meanwhile route
-   * such packets on, and redirect their senders.
-   * @returns false when it has slept for 50 ms in vain, or the kernel cannot be asked
+   * Blocks until the host accepts packets for these addresses. Returns immediately for IPv4.
+   *
+   * Even without duplicate address detection, a new IPv6 address has no local route until a kernel work queue adds one
+   * (addrconf_dad_work in net/ipv6/addrconf.c). That queue does not run while a real-time process holds the CPU. In the
+   * meantime a forwarding host would route such packets onward and send redirects.
+   * @returns false after waiting 50 ms without success, or if the kernel cannot be queried
    */
   awaitUsable(added: readonly Pick<AddressRequest, 'address'>[]): boolean;
-  /** Deleting what is not there is no error. */
+  /** Removing an address that does not exist is not an error. */
   remove(target: Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>): KernelError | undefined;
-  /** @returns stops watching. @throws KernelError */
+  /**
+   * @returns a function that stops watching
+   * @throws KernelError
+   */
   watch(events: AddressEvents): () => void;
   close(): void;
 }

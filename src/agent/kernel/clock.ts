@@ -1,19 +1,19 @@
-/** Time as the agent sees it: a monotonic clock that timers follow, and the wall clock for what people read. */
+/** The agent's clocks: a monotonic clock for timers and the wall clock for timestamps. */
 
 export interface Clock {
-  /** CLOCK_MONOTONIC, ms with fractions. Comparable with {@link KernelAddress.refreshedAtMs} of addresses.ts and between processes. */
+  /** CLOCK_MONOTONIC in fractional ms. Comparable between processes and with {@link KernelAddress.refreshedAtMs}. */
   now(): number;
   /** Epoch ms. Never used for intervals. */
   wall(): number;
   /**
-   * Calls `fn` once at `atMs` of {@link now} or as soon as possible after; an `atMs` in the past means the next turn of the loop,
-   * never a call from within. At most 1 ms early (the grain of libuv's timers).
-   * @returns cancels the timer; harmless after it fired.
+   * Calls `fn` once when {@link now} reaches `atMs`, at most 1 ms early (the resolution of libuv's timers). A time in
+   * the past fires on the next event loop iteration, never synchronously.
+   * @returns a function that cancels the timer; safe to call after the timer has fired
    */
   setTimer(atMs: number, fn: () => void): () => void;
 }
 
-/** setTimeout overflows into "at once" beyond this (2^31 − 1 ms); longer timers are taken in steps. */
+/** setTimeout fires immediately for delays above 2^31 − 1 ms, so longer timers run in steps. */
 const MAX_TIMEOUT_MS = 2_147_483_647;
 
 function monotonicMs(): number {

@@ -1,7 +1,8 @@
 /**
- * TCP connections that have ended and that IPVS remembers for two minutes all the same. A director that stands by has them from
- * connection sync, and takes packets of a new connection from the same port for theirs when it has not seen its beginning.
- * The kernel has no way to forget one, but believes what connection sync says: here this host says it to itself.
+ * Expires closed TCP connections from the IPVS connection table, which keeps them for two minutes. A BACKUP gets these
+ * entries through connection sync. If it misses the start of a new connection from the same port, it matches the
+ * packets to the old entry. The kernel has no command to delete an entry, so this module sends sync messages with a
+ * short timeout to the local sync daemon.
  */
 import { createSocket } from 'node:dgram';
 import { createReadStream } from 'node:fs';
@@ -11,7 +12,7 @@ import { type Address, addressFromBytes, addressToBytes, getFamily } from '../..
 import { encodeExpiryMessages, type SyncedConnection } from '../wire/ipvs-sync.ts';
 
 export interface SyncEndpoint {
-  /** Where this host's daemons speak. */
+  /** The interface that the local sync daemons use. */
   readonly device: string;
   readonly address: Address;
   readonly id: number;
@@ -20,15 +21,18 @@ export interface SyncEndpoint {
 }
 
 export interface ClosedConnections {
-  /** Resolves when those to these addresses are forgotten: after a second, if there were any. @throws Error */
+  /**
+   * Expires the closed connections to these VIPs. Takes about a second if there are any.
+   * @throws Error
+   */
   expire(vips: readonly Address[], endpoint: SyncEndpoint): Promise<void>;
 }
 
-/** The second of the messages, and what the kernel's timers may add. */
+/** The one-second timeout in the sync messages, plus slack for the kernel's timers. */
 const EXPIRY_WAIT_MS = 1_100;
 
 const CONNECTION_TABLE_PATH = '/proc/net/ip_vs_conn';
-/** Whoever waits for this has little time: of a very big table only the beginning is read. */
+/** The caller cannot wait long, so only the first part of a very large table is read. */
 const MAX_READ_MS = 500;
 
 export const systemClosedConnections: ClosedConnections = {
@@ -55,7 +59,11 @@ async function readClosedConnections(vips: readonly Address[]): Promise<SyncedCo
 
 const CLOSED_STATES = /^(FIN_WAIT|TIME_WAIT|CLOSE|CLOSE_WAIT|LAST_ACK)$/;
 
-/** @param listeners - as the kernel writes addresses @returns undefined: it is none of them, or has not ended */
+/**
+ * Parses one line of /proc/net/ip_vs_conn.
+ * @param listeners - VIPs in the kernel's notation
+ * @returns undefined if the connection is to another address or is not closed
+ */
 export function parseClosedConnection(line: string, listeners: ReadonlySet<string>): SyncedConnection | undefined {
   const [protocol, client = '', clientPort = '', virtual = '', virtualPort = '', destination = '', port = '', state] =
     line.trimStart().split(/\s+/);
@@ -71,7 +79,7 @@ export function parseClosedConnection(line: string, listeners: ReadonlySet<strin
   };
 }
 
-/** `0A4D0164`, `2001:0db8:0000:…` (ip_vs_conn.c, ip_vs_conn_seq_show). */
+/** Formats an address like ip_vs_conn_seq_show in ip_vs_conn.c: `0A4D0164`, `2001:0db8:0000:…`. */
 function formatKernelAddress(address: Address): string {
   const hex = Buffer.from(addressToBytes(address)).toString('hex');
   return getFamily(address) === 4 ? hex.toUpperCase() : (hex.match(/.{4}/g) ?? []).join(':');
@@ -81,11 +89,14 @@ function parseKernelAddress(text: string): Address {
   return addressFromBytes(Buffer.from(text.replaceAll(':', ''), 'hex'));
 }
 
-/** The kernel's daemon is an ordinary thread, and what does not find room in its socket (208 KiB) is lost. */
+/**
+ * Send in small bursts. The sync daemon is an ordinary kernel thread, and messages that overflow its socket buffer (208
+ * KiB) are lost.
+ */
 const BURST_SIZE = 16;
 const BURST_PAUSE_MS = 4;
 
-/** With a TTL of 0 nothing of it leaves this host. */
+/** Uses a multicast TTL of 0, so the messages never leave this host. */
 async function sendToLocalDaemon(
   messages: readonly Uint8Array[],
   { device, address, group, port }: SyncEndpoint,

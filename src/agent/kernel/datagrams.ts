@@ -1,22 +1,22 @@
-/** UDP datagrams between the agents of a cluster. */
+/** UDP sockets for messages between the agents of a cluster. */
 import { createSocket } from 'node:dgram';
 import { type Address, getFamily, parseAddress } from '../../model/address.ts';
 
 export interface DatagramHandlers {
   onOpen(): void;
   onDatagram(bytes: Uint8Array, source: Address): void;
-  /** It could not be opened, or a datagram not be sent: one clause. After the first the socket is closed. */
+  /** Called when opening the socket or sending a datagram fails. If opening failed, the socket is closed. */
   onError(problem: string, isClosed: boolean): void;
 }
 
 export interface DatagramSocket {
-  /** Failures come by {@link DatagramHandlers.onError}. */
+  /** Failures are reported through {@link DatagramHandlers.onError}. */
   send(bytes: Uint8Array, to: Address): void;
   close(): void;
 }
 
 export interface Datagrams {
-  /** Sends from and receives at `address` and `port`; receives from whatever port. Never throws. */
+  /** Binds to `address` and `port`, and accepts datagrams from any source port. Never throws. */
   open(at: { readonly address: Address; readonly port: number }, handlers: DatagramHandlers): DatagramSocket;
 }
 

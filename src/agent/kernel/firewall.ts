@@ -1,24 +1,33 @@
-/** Rules that mark packets to VIPs for fwmark services and relays: a table (nftables) or a chain (iptables-legacy) of our own, replaced as one. */
+/**
+ * The interface for the firewall rules that mark packets for fwmark services and relays. The agent has its own nftables
+ * table or iptables-legacy chain and replaces it atomically.
+ */
 import type { Address } from '../../model/address.ts';
 import type { KernelError } from './kernel-error.ts';
 
 export interface MarkRule {
   readonly address: Address;
   readonly protocol: 'tcp' | 'udp' | 'sctp';
-  /** 0: every port. */
+  /** 0 matches every port. */
   readonly port: number;
   /** Replaces the packet's whole mark (ip_vs compares all 32 bits). */
   readonly mark: number;
-  /** TCP only: packets that do not open a connection (of FIN, SYN, RST and ACK they have not SYN alone). Default: every packet. */
+  /** TCP only: match packets that do not open a connection (`! --syn`). By default every packet matches. */
   readonly midstream?: boolean;
 }
 
 export interface Firewall {
-  /** Makes exactly these rules ours, in this order; an empty list removes all that is ours. */
+  /** Replaces the agent's rules with these, in this order. An empty list removes the agent's table or chain. */
   apply(rules: readonly MarkRule[]): Promise<KernelError | undefined>;
-  /** What is there of ours; what another has put among them is left out. @throws KernelError */
+  /**
+   * Returns the agent's rules, without any that another program has inserted.
+   * @throws KernelError
+   */
   read(): Promise<readonly MarkRule[]>;
-  /** Whether the kernel has exactly these and nothing else among them. @throws KernelError */
+  /**
+   * Whether the agent's table or chain contains exactly these rules.
+   * @throws KernelError
+   */
   hasExactly(rules: readonly MarkRule[]): Promise<boolean>;
 }
 

@@ -1,13 +1,13 @@
-/** Whole Ethernet frames out of an interface: gratuitous ARP and unsolicited neighbour advertisements. */
+/** The interface for sending raw Ethernet frames: gratuitous ARP and unsolicited neighbour advertisements. */
 import type { KernelError } from './kernel-error.ts';
 
 export interface FrameSender {
   /**
-   * @param frame with its Ethernet header; the bytes are made by src/agent/wire.
-   * @returns why it was not sent, or undefined.
+   * @param frame - a complete frame, including the Ethernet header
+   * @returns the error, or undefined if the frame was sent
    */
   sendFrame(interfaceName: string, frame: Uint8Array): KernelError | undefined;
-  /** The interface's own MAC (6 bytes), or undefined when there is no such interface or it has none. */
+  /** Returns the interface's MAC address (6 bytes), or undefined if the interface does not exist or has none. */
   getMac(interfaceName: string): Uint8Array | undefined;
   close(): void;
 }

@@ -1,4 +1,6 @@
-/** Our chain as text for `iptables-legacy-restore --noflush`, and back from `iptables-legacy-save`. Pure. */
+/**
+ * Formats the agent's chain for `iptables-legacy-restore --noflush` and parses it from `iptables-legacy-save`. Pure.
+ */
 import { getFamily, getHostPrefix, parseAddress } from '../../model/address.ts';
 import type { MarkRule } from './firewall.ts';
 
@@ -6,9 +8,10 @@ export const IPTABLES_CHAIN = 'LVS-AGENT';
 const JUMP = `PREROUTING -j ${IPTABLES_CHAIN}`;
 
 /**
- * One transaction on the mangle table (iptables-restore commits a table as a whole): our chain written anew, and the jump to it
- * if `saved` (what `iptables-legacy-save -t mangle` told) has none. Without rules chain and jump go.
- * @returns undefined when nothing of ours is to be written or removed.
+ * Builds one transaction on the mangle table (iptables-restore commits a table atomically). It rewrites the agent's
+ * chain and adds the jump to it if that is missing. With no rules, it removes the chain and the jump.
+ * @param saved - the output of `iptables-legacy-save -t mangle`
+ * @returns undefined if there is nothing to write or remove
  */
 export function buildIptablesScript(rules: readonly MarkRule[], saved: string): string | undefined {
   const lines = saved.split('\n');
@@ -18,7 +21,7 @@ export function buildIptablesScript(rules: readonly MarkRule[], saved: string): 
   const removals = rules.length === 0 ? jumps : Math.max(0, jumps - 1);
   return [
     '*mangle',
-    // With --noflush this empties a chain that is there already.
+    // With --noflush, declaring an existing chain empties it.
     `:${IPTABLES_CHAIN} - [0:0]`,
     ...rules.map((rule) => `-A ${IPTABLES_CHAIN} ${formatIptablesRule(rule)}`),
     ...Array.from({ length: removals }, () => `-D ${JUMP}`),
@@ -29,20 +32,20 @@ export function buildIptablesScript(rules: readonly MarkRule[], saved: string): 
   ].join('\n');
 }
 
-/** As iptables-save writes it, so that text compares. */
+/** Uses the same notation as iptables-save, so that the texts can be compared. */
 function formatIptablesRule({ address, protocol, port, mark, midstream }: MarkRule): string {
   const options = [...(port === 0 ? [] : [`--dport ${port}`]), ...(midstream ? [MIDSTREAM] : [])];
   const match = options.length === 0 ? '' : ` -m ${protocol} ${options.join(' ')}`;
   return `-d ${address}/${getHostPrefix(address)} -p ${protocol}${match} -j MARK --set-xmark 0x${mark.toString(16)}/0xffffffff`;
 }
 
-/** What `! --syn` is saved as. */
+/** The form in which iptables-save prints `! --syn`. */
 const MIDSTREAM = '! --tcp-flags FIN,SYN,RST,ACK SYN';
 const RULE = new RegExp(
   String.raw`^-d ([0-9a-f.:]+)/(\d+) -p (tcp|udp|sctp)(?: -m \3(?: --dport (\d+))?( ${MIDSTREAM})?)? -j MARK --set-xmark 0x([0-9a-f]+)/0xffffffff$`,
 );
 
-/** The rules of our chain, in order; undefined stands for one that we did not write, and for a jump that is missing. */
+/** Returns the rules of the agent's chain in order. An undefined item is a foreign rule or a missing jump. */
 export function parseIptablesRules(saved: string): (MarkRule | undefined)[] {
   const lines = saved.split('\n');
   const prefix = `-A ${IPTABLES_CHAIN} `;
@@ -59,7 +62,6 @@ function parseRule(text: string): MarkRule | undefined {
   return flags === undefined ? rule : { ...rule, midstream: true };
 }
 
-/** The rules of one family. */
 export function filterByFamily(rules: readonly MarkRule[], family: 4 | 6): readonly MarkRule[] {
   return rules.filter(({ address }) => getFamily(address) === family);
 }

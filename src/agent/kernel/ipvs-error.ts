@@ -1,4 +1,4 @@
-/** What a refused change of the IPVS table means: the kernel gives a bare errno (no extended acknowledgement), the words are ours. */
+/** Explains why the kernel rejected an IPVS change. IPVS returns only an errno, without an extended acknowledgement. */
 import { destinationKey, type IpvsChange, serviceKey } from '../wire/ipvs.ts';
 import type { Acknowledgement } from '../wire/netlink.ts';
 import { KernelError } from './kernel-error.ts';
@@ -15,7 +15,7 @@ const OPERATIONS: Readonly<Record<IpvsChange['op'], string>> = {
   'delete-destination': 'delete destination',
 };
 
-/** @returns undefined for a change that was done. */
+/** @returns undefined if the change succeeded */
 export function toChangeError(change: IpvsChange, ack: Acknowledgement | undefined): KernelError | undefined {
   if (ack === undefined || ack.errno === 0) return undefined;
   const detail = ack.text ?? explainErrno(change, ack.errno);

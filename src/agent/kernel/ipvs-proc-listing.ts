@@ -1,23 +1,23 @@
 /**
- * /proc/net/ip_vs (net/netfilter/ipvs/ip_vs_ctl.c): the whole table in a few system calls, though not all that is known of it. What
- * it says of a service is compared with what it said before, never understood: only the service's own name is.
+ * Reads /proc/net/ip_vs (net/netfilter/ipvs/ip_vs_ctl.c), which lists the whole table in a few system calls but omits
+ * some fields. It is only used to detect changes: the name of each service is parsed, and the rest is compared as text.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { addressToBytes, getFamily } from '../../model/address.ts';
 import type { ServiceId } from '../wire/ipvs.ts';
 
 const PATH = '/proc/net/ip_vs';
-/** The kernel gives a page at a time. */
+/** The kernel returns one page per read. */
 const PAGE_BYTES = 4096;
 
-/** By name, what is said of a service and its destinations. */
+/** The text of each service and its destinations, by listed name. */
 export type Listing = ReadonlyMap<string, string>;
 
-/** Reads it again and again into the same memory: of a big table it is most of a megabyte, twice a second. */
+/** Reuses one buffer, because a large table is almost a megabyte and is read twice a second. */
 export class ListingReader {
   readonly #path: string;
   #bytes = Buffer.alloc(16 * PAGE_BYTES);
-  /** As it was understood last. */
+  /** The content that `#listing` was parsed from. */
   #lastContent = Buffer.alloc(0);
   #listing: Listing = new Map();
 
@@ -25,7 +25,7 @@ export class ListingReader {
     this.#path = path;
   }
 
-  /** The same object as before where it says the same; empty where there is none. */
+  /** Returns the previous object if the content is unchanged, and an empty listing if the file cannot be read. */
   read(): Listing {
     const length = this.#fill();
     const content = this.#bytes.subarray(0, length);
@@ -35,7 +35,7 @@ export class ListingReader {
     return this.#listing;
   }
 
-  /** @returns how many bytes there are */
+  /** @returns the number of bytes read */
   #fill(): number {
     let fd: number | undefined;
     let length = 0;
@@ -56,18 +56,21 @@ export class ListingReader {
   }
 }
 
-/** A service is a line that begins at the margin, and those below it that do not. */
+/** Each service is an unindented line followed by the indented lines of its destinations. */
 export function parseListing(text: string): Listing {
   const listing = new Map<string, string>();
   for (const part of text.split(/\n(?=\S)/)) {
     const name = part.slice(0, part.indexOf(' ', 5));
-    // Marks of both families have one name: whatever changes in one, both have changed.
+    // IPv4 and IPv6 fwmark services share a name, so a change in either counts as a change in both.
     listing.set(name, `${listing.get(name) ?? ''}${part}`);
   }
   return listing;
 }
 
-/** `TCP  0A4D0164:0050`, `UDP  [2001:0db8:0000:0000:0000:0000:0000:0001]:0035`, `FWM  00000005`. */
+/**
+ * Formats a service ID as the listing does: `TCP  0A4D0164:0050`, `UDP
+ * [2001:0db8:0000:0000:0000:0000:0000:0001]:0035`, `FWM  00000005`.
+ */
 export function formatListedName(id: ServiceId): string {
   if (id.kind === 'mark') return `FWM  ${hex(id.mark, 8)}`;
   const bytes = Buffer.from(addressToBytes(id.address)).toString('hex');

@@ -1,9 +1,12 @@
 /**
- * Reads the whole table again and again. The kernel has no dump of all destinations, and asking for those of a thousand services
- * costs thousands of system calls; so only those are asked for that may say something else than before: the dump of services,
- * which has their counters, or the kernel's listing of the table has changed. What neither tells (thresholds and tunnels that
- * another program has edited, connections that only persistence remembers) is found some readings later, when each has its turn.
- * What has not changed stays the same object, a service as well as the table: whoever gets it need not compare it again.
+ * Reads the whole IPVS table repeatedly, with a cache.
+ *
+ * The kernel has no dump of all destinations, and querying them for a thousand services takes thousands of system
+ * calls. So a service's destinations are read only if its entry in the service dump (which includes counters) or in
+ * /proc/net/ip_vs has changed. Neither shows thresholds and tunnels edited by another program, or persistence
+ * templates. A rolling refresh of all services picks those up a few reads later.
+ *
+ * Unchanged services and an unchanged table keep their object identity, so callers can skip comparing them.
  */
 import { setImmediate as turn } from 'node:timers/promises';
 import {
@@ -17,25 +20,31 @@ import { decodeDestination, decodeService } from '../wire/ipvs-codec.ts';
 import { formatListedName, type Listing } from './ipvs-proc-listing.ts';
 import { type Dump, decodeDump } from './netlink-socket.ts';
 
-/** Readings until every service was asked for, changed or not; of many services more, of which each reading asks for so many. */
+/**
+ * The rolling refresh covers every service within `readings` reads, or takes longer if that needs more than `services`
+ * per read.
+ */
 const FULL_REFRESH = { readings: 8, services: 50 } as const;
 /**
- * Readings for which a service that has changed is asked for again: the kernel adds up counters every two seconds, those of
- * destinations apart from those of their service.
+ * How many more reads query a service after it has changed. The kernel sums counters every two seconds, separately for
+ * destinations and their service.
  */
 const REREADS_AFTER_CHANGE = 6;
-/** Dumps of destinations between two turns of the loop. */
+/** The number of destination dumps before yielding to the event loop. */
 const DUMPS_PER_TICK = 50;
 
-/** What the kernel is asked. Of dumps `before` is what was answered the last time, and is returned itself when it is the same. */
+/**
+ * The kernel queries. Each dump takes the previous result as `before` and returns that same object if nothing has
+ * changed.
+ */
 export interface TableSource {
   readonly services: (before: Dump | undefined) => Dump;
   readonly destinations: (id: ServiceId, before: Dump | undefined) => Dump;
-  /** The same object while it says the same. */
+  /** Returns the same object while the content is unchanged. */
   readonly listing: () => Listing;
 }
 
-/** A service in the dump of services. */
+/** One entry of the service dump: a service without its destinations. */
 interface ServiceHeader {
   readonly key: string;
   readonly listedName: string;
@@ -44,18 +53,18 @@ interface ServiceHeader {
 
 interface ServiceHeaders {
   readonly dump: Dump | undefined;
-  /** In the order of the dump, and what each was made of. */
+  /** The decoded entries in dump order. `payloads` has the bytes of each. */
   readonly all: readonly ServiceHeader[];
   readonly payloads: readonly Uint8Array[];
 }
 
 interface CachedService {
   readonly head: ServiceHeader;
-  /** What the kernel's listing said of it; undefined: nothing. */
+  /** The service's text in /proc/net/ip_vs, or undefined if it is not listed. */
   readonly listed: string | undefined;
   readonly dump: Dump;
   readonly entry: ServiceEntry;
-  /** Readings for which it is still asked for. */
+  /** How many more reads will query this service's destinations. */
   readonly rereadsLeft: number;
 }
 
@@ -70,7 +79,7 @@ export class TableReader {
     this.#source = source;
   }
 
-  /** Whoever changes a service forgets it. */
+  /** Drops a service from the cache. Call this after changing the service. */
   invalidate(id: ServiceId): void {
     this.#cache.delete(serviceKey(id));
   }
@@ -119,11 +128,11 @@ export class TableReader {
   }
 }
 
-/** Only what has changed is decoded. */
+/** Reuses the previous header object for every entry whose bytes are unchanged. */
 function decodeHeaders(dump: Dump, before: ServiceHeaders): ServiceHeaders {
   if (dump === before.dump) return before;
   const payloads = decodeDump(dump).map(({ payload }) => payload);
-  // Where services have come or gone, the others have moved.
+  // If services were added or deleted, the others have new positions.
   const positions =
     payloads.length === before.all.length ? undefined : new Map(before.all.map(({ key }, position) => [key, position]));
   const findUnchanged = (position: number | undefined, payload: Uint8Array): ServiceHeader | undefined => {
@@ -145,7 +154,7 @@ function decodeHeader(payload: Uint8Array): ServiceHeader {
   return { key: serviceKey(id), listedName: formatListedName(id), entry };
 }
 
-/** Of what of a service is seen without asking for its destinations. */
+/** Restarts the countdown if the service's header or listing has changed, and otherwise decrements it. */
 function countRereadsLeft(head: ServiceHeader, listed: string | undefined, before: CachedService | undefined): number {
   if (before === undefined) return 0;
   const isSame = listed !== undefined && listed === before.listed && head === before.head;

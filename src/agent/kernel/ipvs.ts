@@ -1,33 +1,33 @@
-/** The kernel's IPVS table: read whole, changed in batches. */
+/** The interface to the kernel's IPVS table, which is read as a whole and changed in batches. */
 import type { DestinationEntry, IpvsChange, IpvsTimeouts, ServiceEntry, ServiceId, SyncDaemon } from '../wire/ipvs.ts';
 import type { KernelError } from './kernel-error.ts';
 
 export interface IpvsInfo {
-  /** `1.2.1`. */
+  /** For example `1.2.1`. */
   readonly version: string;
-  /** Buckets of the connection table. */
+  /** The number of hash buckets in the connection table. */
   readonly connectionTableSize: number;
 }
 
 /** All reads reject with IpvsNotLoadedError when the module is missing, with KernelError otherwise. */
 export interface Ipvs {
   info(): Promise<IpvsInfo>;
-  /** The same object as before while the kernel says the same. */
+  /** Returns the same object as before if the table is unchanged. */
   read(): Promise<readonly ServiceEntry[]>;
-  /** Of one service; none where there is no such service. */
+  /** Returns the destinations of one service, or an empty list if the service does not exist. */
   destinations(id: ServiceId): Promise<readonly DestinationEntry[]>;
   /**
-   * Applies every change in order; one that fails does not stop the rest.
-   * @returns one entry a change: undefined when it was done.
+   * Applies the changes in order. A failed change does not stop the rest.
+   * @returns one item per change: its error, or undefined on success
    */
   apply(changes: readonly IpvsChange[]): Promise<readonly (KernelError | undefined)[]>;
   flush(): Promise<void>;
   timeouts(): Promise<IpvsTimeouts>;
-  /** A null leaves that timeout as it is. */
+  /** A null value leaves that timeout unchanged. */
   setTimeouts(timeouts: { readonly [Key in keyof IpvsTimeouts]: number | null }): Promise<void>;
   daemons(): Promise<readonly SyncDaemon[]>;
   startDaemon(daemon: SyncDaemon): Promise<void>;
-  /** Stopping one that does not run is no error. */
+  /** Stopping a daemon that is not running is not an error. */
   stopDaemon(role: SyncDaemon['role'], id: number): Promise<void>;
   close(): void;
 }

@@ -1,14 +1,14 @@
-/** A request that the kernel refused: the facts, and the one place that puts them into words. */
+/** The error for a failed kernel request, and the format of its message. */
 import { getSystemErrorName } from 'node:util';
 
 export interface KernelErrorDetails {
-  /** What was asked, as a verb with its object's kind: `add address`, `read IPVS table`. */
+  /** The operation, as a verb and an object: `add address`, `read IPVS table`. */
   readonly operation: string;
-  /** On what: `10.77.1.100/32 dev eth1`, `tcp 10.77.1.100:80`. */
+  /** What it was applied to: `10.77.1.100/32 dev eth1`, `tcp 10.77.1.100:80`. */
   readonly target: string;
   /** Positive errno, 0 when the kernel gave none. */
   readonly errno: number;
-  /** The kernel's own words (netlink extended acknowledgement), or ours where it has none. */
+  /** The kernel's message (netlink extended acknowledgement), or the agent's own explanation. */
   readonly detail?: string | undefined;
 }
 
@@ -16,7 +16,7 @@ export class KernelError extends Error {
   readonly operation: string;
   readonly target: string;
   readonly errno: number;
-  /** `ENOENT`; `ERROR` without an errno. */
+  /** The errno name, such as `ENOENT`, or `ERROR` if there is no errno. */
   readonly code: string;
   readonly detail: string | undefined;
 
@@ -42,7 +42,7 @@ export class IpvsNotLoadedError extends KernelError {
   }
 }
 
-/** `ENODEV` of 19. */
+/** Returns the symbolic name of an errno, such as `ENODEV` for 19. */
 export function getErrnoName(errno: number): string {
   if (errno === 0) return 'ERROR';
   try {

@@ -1,4 +1,4 @@
-/** Numbers of Linux's user-space ABI, the same on x86_64 and aarch64, by their names in the kernel's headers. */
+/** Constants of the Linux user-space ABI, named as in the kernel headers. They are the same on x86_64 and aarch64. */
 
 /** socket(2): include/linux/socket.h, include/linux/net.h. */
 export const AF_UNIX = 1;

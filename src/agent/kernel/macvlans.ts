@@ -1,26 +1,26 @@
-/** Interfaces of our own on top of others, for virtual MAC addresses: made, set up and down, and taken away. */
+/** The interface for managing the macvlan links that carry virtual MAC addresses. */
 import type { Ipv4Settings } from '../wire/rtnetlink-link.ts';
 import type { KernelError } from './kernel-error.ts';
 
 export interface Macvlan {
   readonly name: string;
-  /** The name of what it lies on. */
+  /** The name of the parent interface. */
   readonly base: string;
   /** `00:00:5e:00:01:33`. */
   readonly mac: string;
-  /** Written to it (IFLA_IFALIAS), so that we know it again. */
+  /** Stored on the link (IFLA_IFALIAS), so that the agent can recognize its own links. */
   readonly alias: string;
   readonly ipv4: Ipv4Settings;
 }
 
 export interface Macvlans {
   /**
-   * Makes one that is down, in VEPA mode, and gives itself no IPv6 address. One of that name that is there is left alone, and
-   * an error. One that could not be made whole is taken away again.
+   * Creates a macvlan that is down, in VEPA mode and without an automatic IPv6 address. Fails if the name exists, and
+   * leaves that link untouched. A link that cannot be fully configured is deleted again.
    */
   add(macvlan: Macvlan): KernelError | undefined;
   setUp(name: string, up: boolean): KernelError | undefined;
-  /** Deleting what is not there is no error. */
+  /** Removing a link that does not exist is not an error. */
   remove(index: number): KernelError | undefined;
   close(): void;
 }

@@ -1,4 +1,4 @@
-/** A netlink socket that only listens: rtnetlink's multicast groups. */
+/** Subscribes to link and address events on rtnetlink's multicast groups. */
 import { MalformedError, Writer } from '../wire/byte-cursor.ts';
 import { decodeMessages, type NetlinkMessage, NLMSG_OVERRUN } from '../wire/netlink.ts';
 import { KernelError } from './kernel-error.ts';
@@ -17,19 +17,25 @@ import { type Rawio, READABLE } from './rawio.ts';
 /** uapi/linux/rtnetlink.h, enum rtnetlink_groups. */
 const GROUPS = { link: 1, ipv4Address: 5, ipv6Address: 9 } as const;
 
-/** Bursts (10,000 events were seen with nothing lost) fit; beyond it {@link NetlinkEventHandlers.onLost}. */
+/**
+ * Large enough for bursts: 10,000 events were tested without loss. An overflow triggers {@link
+ * NetlinkEventHandlers.onLost}.
+ */
 const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
-/** Datagrams a wakeup, so that a storm of events does not keep timers waiting. */
+/** Limits the work per wake-up, so that an event storm does not delay timers. */
 const MAX_READS_PER_WAKEUP = 64;
 
 export interface NetlinkEventHandlers {
-  /** Its payload is overwritten by the next read. */
+  /** The message's payload is overwritten by the next read. */
   onMessage(message: NetlinkMessage): void;
   /** The kernel dropped events (ENOBUFS). */
   onLost(): void;
 }
 
-/** @returns stops listening. @throws KernelError */
+/**
+ * @returns a function that stops listening
+ * @throws KernelError
+ */
 export function watchRtnetlink(rawio: Rawio, handlers: NetlinkEventHandlers): () => void {
   const context = { operation: 'watch interfaces and addresses', target: '' };
   const fd = rawio.socket(AF_NETLINK, SOCK_RAW, NETLINK_ROUTE);
@@ -53,7 +59,8 @@ export function watchRtnetlink(rawio: Rawio, handlers: NetlinkEventHandlers): ()
 function subscribe(rawio: Rawio, fd: number): number {
   const encodeU32 = (value: number): Uint8Array => new Uint8Array(Uint32Array.of(value).buffer);
   rawio.setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, encodeU32(RECEIVE_BUFFER_BYTES));
-  // Bound to a port of the kernel's choice: the kernel's broadcasts leave out port 0, the sender's own, which an unbound socket has.
+  // Bind to a port that the kernel chooses. An unbound socket has port 0, which broadcasts skip because it is the
+  // kernel's own port.
   const bound = rawio.bind(fd, new Writer(12).u16Host(AF_NETLINK).zeros(10).done());
   if (bound < 0) return bound;
   const joined = Object.values(GROUPS).map((group) =>
@@ -66,13 +73,14 @@ const receiveBuffer = new Uint8Array(65_536);
 
 interface Watch {
   open: boolean;
-  /** The kernel has dropped events; it goes on dropping, without another word, until the queue is empty. */
+  /** The kernel has dropped events. It keeps dropping them silently until the queue is empty. */
   overrun: boolean;
 }
 
 /**
- * After an overrun, {@link NetlinkEventHandlers.onLost} comes when the queue is empty: whoever reads everything again any sooner
- * would miss what is dropped meanwhile (net/netlink/af_netlink.c, NETLINK_S_CONGESTED). What is queued is old news, and skipped.
+ * After an overrun, {@link NetlinkEventHandlers.onLost} is called only when the queue is empty. A listener that
+ * reloaded earlier would miss the events dropped in the meantime (net/netlink/af_netlink.c, NETLINK_S_CONGESTED). The
+ * queued events are stale and are skipped.
  */
 function read(rawio: Rawio, fd: number, watch: Watch, handlers: NetlinkEventHandlers): void {
   for (let count = 0; watch.open && count < MAX_READS_PER_WAKEUP; count++) {
@@ -89,7 +97,7 @@ function read(rawio: Rawio, fd: number, watch: Watch, handlers: NetlinkEventHand
   }
 }
 
-/** What cannot be read counts as lost: whoever watches reads everything again. */
+/** A malformed datagram counts as lost events, so the listener reloads everything. */
 function deliver(datagram: Uint8Array, handlers: NetlinkEventHandlers): void {
   let messages: NetlinkMessage[];
   try {

@@ -1,4 +1,4 @@
-/** {@link Ipvs} on the real kernel, by generic netlink. */
+/** Implements {@link Ipvs} with generic netlink. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { decodeFamilyId, encodeFamilyRequest, GENL_ID_CTRL } from '../wire/genetlink.ts';
 import { type IpvsChange, type ServiceId, type SyncDaemon, serviceKey } from '../wire/ipvs.ts';
@@ -24,10 +24,13 @@ import type { Rawio } from './rawio.ts';
 import { withRaisedBufferLimit } from './sync-socket-buffer.ts';
 import { systemSysctls } from './sysctls.ts';
 
-/** Bytes of one sendmsg: the kernel works through it before the call returns, and the loop stands still meanwhile. */
+/** The maximum size of one sendmsg. The kernel processes it synchronously, which blocks the event loop. */
 const CHUNK_BYTES = 32 * 1024;
 
-/** The module may be missing now and come later: it is looked for at each call until it is there. @throws KernelError */
+/**
+ * The ip_vs module may be loaded later, so every call looks it up until it is found.
+ * @throws KernelError
+ */
 export function openIpvs(rawio: Rawio): Ipvs {
   const socket = new NetlinkSocket(rawio, NETLINK_GENERIC);
   let familyId: number | undefined;
@@ -111,7 +114,7 @@ function stopDaemon(channel: IpvsChannel, role: 'master' | 'backup', id: number)
   }
 }
 
-/** A module that was unloaded has another number when it is there again: the one that is known is then nobody's. */
+/** Reloading the module changes its family ID. If the cached ID is no longer valid, look it up again. */
 function dumpServices(channel: IpvsChannel, before: Dump | undefined): Dump {
   const operation = 'read IPVS table';
   const read = (): Dump => {
@@ -158,7 +161,7 @@ interface EncodedChange {
   readonly payload: Uint8Array;
 }
 
-/** Encoded as it goes, so that the first chunk is not kept waiting by the encoding of the last. */
+/** Encodes lazily, so that the first chunk can be sent before the rest is encoded. */
 function* encodeInChunks(changes: readonly IpvsChange[]): Generator<readonly EncodedChange[]> {
   let chunk: EncodedChange[] = [];
   let bytes = 0;

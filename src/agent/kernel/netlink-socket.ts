@@ -1,6 +1,6 @@
 /**
- * A netlink socket for commands. The kernel queues its answer before sendmsg returns, so requests are synchronous: send, then
- * read until the acknowledgement. Events never come here (they get a socket of their own, netlink-events.ts).
+ * A netlink socket for commands. The kernel queues its reply before sendmsg returns, so requests are synchronous: send,
+ * then read until the acknowledgement. Events use a separate socket (netlink-events.ts).
  */
 import { align, getU16, getU32, putU32 } from '../wire/host-byte-order.ts';
 import {
@@ -33,13 +33,13 @@ import {
 } from './linux-abi.ts';
 import type { Rawio } from './rawio.ts';
 
-/** The kernel fills pages of a dump up to 32 KiB; nothing else is longer. */
+/** The kernel fills dump datagrams up to 32 KiB. No other reply is longer. */
 const RECEIVE_BYTES = 65_536;
-/** Answers to one batch; each is at most some 100 bytes, in a socket buffer that counts about 1 KiB. */
+/** Must hold the replies to one batch. Each is about 100 bytes but takes about 1 KiB of socket buffer. */
 const RECEIVE_BUFFER_BYTES = 8 * 1024 * 1024;
-/** A dump that the table changed under is read again this often. */
+/** How often to try a dump when the table changes while it is being read. */
 const MAX_DUMP_ATTEMPTS = 5;
-/** Numbers start again before they leave 31 bits, never within a batch. */
+/** Sequence numbers wrap before they exceed 31 bits, but never within a batch. */
 const MAX_SEQUENCE = 0x7fff_ffff;
 
 export interface NetlinkRequest {
@@ -48,18 +48,21 @@ export interface NetlinkRequest {
   readonly payload: Uint8Array;
 }
 
-/** Facts of an error that the socket cannot know. */
+/** Describes a request for error messages. */
 export interface RequestContext {
   readonly operation: string;
   readonly target: string;
 }
 
-/** An answer as it came, but for the sequence numbers. */
+/** The raw reply to a dump request, with the sequence numbers set to zero. */
 export interface Dump {
   readonly datagrams: readonly Uint8Array[];
 }
 
-/** In their order, with views of their payloads. @throws MalformedError */
+/**
+ * Returns the messages in order. Their payloads are views of the datagrams.
+ * @throws MalformedError
+ */
 export function decodeDump({ datagrams }: Dump): NetlinkMessage[] {
   return datagrams.flatMap((datagram) => decodeMessages(datagram).filter(({ type }) => type !== NLMSG_DONE));
 }
@@ -85,7 +88,10 @@ export class NetlinkSocket {
     rawio.setsockopt(this.#fd, SOL_SOCKET, SO_RCVBUFFORCE, size);
   }
 
-  /** One request with an acknowledgement, and the answer before it if the kernel gives one. @throws KernelError */
+  /**
+   * Sends one request and waits for its acknowledgement. Returns the reply, if there is one.
+   * @throws KernelError
+   */
   request(request: NetlinkRequest, context: RequestContext): NetlinkMessage | undefined {
     const sequence = this.#send([{ ...request, flags: request.flags | NLM_F_REQUEST | NLM_F_ACK }], context);
     let reply: NetlinkMessage | undefined;
@@ -101,8 +107,9 @@ export class NetlinkSocket {
   }
 
   /**
-   * @param before what the same request was answered the last time
-   * @returns `before` itself when the answer is the same to the byte. @throws KernelError, also when the table kept changing (EINTR).
+   * @param before - the previous result of the same request
+   * @returns `before` itself if the reply is byte-identical
+   * @throws KernelError, with EINTR if the table changed during every attempt
    */
   dump(request: NetlinkRequest, context: RequestContext, before?: Dump): Dump {
     for (let tries = 1; ; tries++) {
@@ -113,9 +120,10 @@ export class NetlinkSocket {
   }
 
   /**
-   * Sends many requests in one system call; only the last asks for an acknowledgement, but the kernel reports every failure and
-   * goes on with the next.
-   * @returns one acknowledgement a request, errno 0 when done. @throws KernelError when the socket itself failed.
+   * Sends many requests in one system call. Only the last one asks for an acknowledgement, but the kernel reports each
+   * failure and continues.
+   * @returns one acknowledgement per request, with errno 0 on success
+   * @throws KernelError if the socket itself fails
    */
   batch(requests: readonly NetlinkRequest[], context: RequestContext): Acknowledgement[] {
     const results = requests.map((): Acknowledgement => ({ errno: 0, text: undefined }));
@@ -138,7 +146,7 @@ export class NetlinkSocket {
     this.#rawio.close(this.#fd);
   }
 
-  /** null: the table changed meanwhile. */
+  /** Returns null if the table changed during the dump. */
   #dumpOnce(request: NetlinkRequest, context: RequestContext, before: Dump | undefined): Dump | null {
     const sequence = this.#send([{ ...request, flags: request.flags | NLM_F_REQUEST | NLM_F_DUMP }], context);
     const datagrams: Uint8Array[] = [];
@@ -160,7 +168,7 @@ export class NetlinkSocket {
     }
   }
 
-  /** @returns the sequence number of the last request; those before count up to it. */
+  /** @returns the sequence number of the last request; the requests are numbered consecutively */
   #send(requests: readonly NetlinkRequest[], context: RequestContext): number {
     if (this.#sequence + requests.length >= MAX_SEQUENCE) this.#sequence = 0;
     const messages = requests.map(({ type, flags, payload }) => {
@@ -172,7 +180,7 @@ export class NetlinkSocket {
     return this.#sequence;
   }
 
-  /** Views of the receive buffer: one is overwritten when the datagram after its own is read. */
+  /** The payloads are views of the receive buffer and are overwritten by the next datagram. */
   *#readReplies(context: RequestContext): Generator<NetlinkMessage, void> {
     for (;;) yield* decodeMessages(this.#receive(context));
   }
@@ -198,8 +206,8 @@ interface DumpProgress {
 }
 
 /**
- * Takes the sequence numbers off a datagram, so that it can be compared with an earlier one, and tells whether it is the last.
- * null: it answers something else.
+ * Zeroes the sequence numbers in a datagram, so that it can be compared with an earlier dump, and reports whether it is
+ * the last one. Returns null if the datagram belongs to another request.
  */
 function scanDumpDatagram(datagram: Uint8Array, sequence: number): DumpProgress | null {
   let interrupted = false;

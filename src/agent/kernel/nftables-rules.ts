@@ -1,12 +1,14 @@
-/** Our nftables table as text for `nft -f -`, and back from `nft -j list table` (libnftables-json(5)). Pure. */
+/**
+ * Formats the agent's nftables table for `nft -f -` and parses it from `nft -j list table` (libnftables-json(5)). Pure.
+ */
 import { getFamily, parseAddress } from '../../model/address.ts';
 import type { MarkRule } from './firewall.ts';
 
 export const NFT_TABLE = ['inet', 'lvs_agent'] as const;
 
 /**
- * Replaces the table in one transaction: added so that deleting it cannot fail, deleted, written anew. Before the routing
- * decision, where iptables' mangle stands: IPVS looks at the mark in the input hook.
+ * Replaces the table in one transaction: add it (so that the delete cannot fail), delete it, then define it again. The
+ * chain runs in prerouting at mangle priority, because IPVS reads the mark in the input hook.
  */
 export function buildNftScript(rules: readonly MarkRule[]): string {
   const table = `table ${NFT_TABLE.join(' ')}`;
@@ -18,7 +20,7 @@ export function buildNftScript(rules: readonly MarkRule[]): string {
 
 function formatNftRule({ address, protocol, port, mark, midstream }: MarkRule): string {
   const destination = `${getFamily(address) === 4 ? 'ip' : 'ip6'} daddr ${address}`;
-  // a match of flags says the protocol already; nft would not tell of it twice
+  // A TCP flags match implies the protocol, and nft would omit the redundant match from its listing.
   const anyPort = midstream ? [] : [`meta l4proto ${protocol}`];
   const ports = port === 0 ? anyPort : [`${protocol} dport ${port}`];
   const flags = midstream ? [`tcp flags & (${FLAGS.join(' | ')}) != syn`] : [];
@@ -28,8 +30,8 @@ function formatNftRule({ address, protocol, port, mark, midstream }: MarkRule): 
 const FLAGS = ['fin', 'syn', 'rst', 'ack'] as const;
 
 /**
- * The rules of `nft -j list table inet lvs_agent`, in order; undefined stands for one that we did not write.
- * @throws SyntaxError when it is no JSON.
+ * Parses the output of `nft -j list table inet lvs_agent`, in order. An undefined item is a foreign rule.
+ * @throws SyntaxError if the text is not JSON
  */
 export function parseNftRules(json: string): (MarkRule | undefined)[] {
   const listing = getField(JSON.parse(json), 'nftables');
@@ -53,10 +55,10 @@ function parseRule(expressions: unknown): MarkRule | undefined {
   return rule.protocol === 'tcp' ? { ...rule, midstream } : undefined;
 }
 
-/** What a match of flags alone means. */
+/** The protocol match that a TCP flags match implies. */
 const ANY_TCP = { match: { op: '==', left: { meta: { key: 'l4proto' } }, right: 'tcp' } };
 
-/** The flags are a list, or joined by `|` where nft is another. */
+/** Depending on the nft version, the flags are a list or are joined by `|`. */
 function isMidstream(expression: unknown): boolean {
   const match = getField(expression, 'match');
   const [payload, mask] = asList(getField(match, 'left', '&'));
@@ -90,7 +92,7 @@ function toMarkRule(destination: unknown, ports: unknown, mangle: unknown): Mark
   return { address: parsed, protocol, port: typeof port === 'number' ? port : 0, mark };
 }
 
-/** The right side of a match for equality with this field of a header. */
+/** Returns the value that an equality match compares with the named header field. */
 function getMatchedValue(expression: unknown, name: string): unknown {
   const match = getField(expression, 'match');
   const isThis = getField(match, 'left', 'payload', 'field') === name && getField(match, 'op') === '==';

@@ -1,4 +1,4 @@
-/** {@link FrameSender} on the real kernel: one AF_PACKET socket that never receives. */
+/** Implements {@link FrameSender} with a send-only AF_PACKET socket. */
 import type { FrameSender } from './frame-sender.ts';
 import { KernelError } from './kernel-error.ts';
 import { AF_PACKET, SOCK_RAW } from './linux-abi.ts';
@@ -7,7 +7,7 @@ import { encodePacketSockaddr } from './socket-address.ts';
 
 /** @throws KernelError */
 export function openFrameSender(rawio: Rawio): FrameSender {
-  // Protocol 0: nothing is delivered to it, however busy the interfaces are.
+  // With protocol 0 the socket receives nothing, however busy the interfaces are.
   const fd = rawio.socket(AF_PACKET, SOCK_RAW, 0);
   if (fd < 0) throw new KernelError({ operation: 'open packet socket', target: '', errno: -fd });
   return {

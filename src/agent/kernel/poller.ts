@@ -1,6 +1,7 @@
 /**
- * Many short-lived descriptors, watched by one epoll of their own, which the process's loop watches as one. A watch costs one system
- * call this way and ends with its descriptor; libuv's own costs six (epoll_ctl four times, ioctl, and a close later in the loop).
+ * Watches many short-lived descriptors with a private epoll instance, which the event loop watches as one descriptor.
+ * Each watch costs one system call and ends when its descriptor is closed. A libuv watch costs six (four epoll_ctl, an
+ * ioctl and a deferred close).
  */
 import { KernelError } from './kernel-error.ts';
 import { type PollHandle, type Rawio, READABLE } from './rawio.ts';
@@ -11,9 +12,9 @@ export const EPOLLOUT = 0x4;
 export const EPOLLERR = 0x8;
 export const EPOLLHUP = 0x10;
 export const EPOLLRDHUP = 0x2000;
-/** Said once, and nothing after it. */
+/** Report one event and then disable the watch. */
 export const EPOLLONESHOT = 0x4000_0000;
-/** Said once for each change, so that nothing has to be armed anew. */
+/** Edge-triggered: report each change once, with no need to re-arm. */
 export const EPOLLET = 0x8000_0000 | 0;
 
 const MAX_READY_EVENTS = 64;
@@ -31,7 +32,7 @@ export class Poller {
     this.#rawio = rawio;
   }
 
-  /** @returns a token for {@link forget}, or −errno */
+  /** @returns a token for {@link unwatch}, or −errno */
   watch(fd: number, events: number, handler: (events: number) => void): number {
     const watch = this.#open();
     do this.#token = this.#token === MAX_TOKEN ? 1 : this.#token + 1;
@@ -43,7 +44,7 @@ export class Poller {
     return this.#token;
   }
 
-  /** Whoever calls it closes the descriptor, too: that is what ends the kernel's part of it. */
+  /** The caller must also close the descriptor, which removes it from the epoll set. */
   unwatch(token: number): void {
     if (this.#handlers.delete(token) && this.#handlers.size === 0 && this.#watch !== undefined)
       this.#rawio.pollRef(this.#watch, 0);
@@ -60,7 +61,10 @@ export class Poller {
     return watch;
   }
 
-  /** What is left is told at the loop's next turn: the watch goes on saying so. */
+  /**
+   * Events that do not fit in one batch are handled on the next event loop iteration, because the epoll descriptor
+   * stays readable.
+   */
   #dispatch(): void {
     const count = this.#rawio.epollWait(this.#epoll, this.#ready);
     for (let at = 0; at < 2 * count; at += 2) this.#handlers.get(this.#ready[at] ?? 0)?.(this.#ready[at + 1] ?? 0);

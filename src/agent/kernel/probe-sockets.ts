@@ -1,6 +1,6 @@
 /**
- * Sockets that speak with one peer, for probes: UDP, and echo of ICMP or ICMPv6. The kernel drops what others send, and tells of
- * every ICMP error about what was sent (IP_RECVERR, ip(7)): Node's own sockets hear of a closed port, never of a host that is gone.
+ * Connected datagram sockets for UDP and ping probes. The kernel drops datagrams from other hosts and reports every
+ * ICMP error (IP_RECVERR, ip(7)). Node's own sockets report a closed port but not an unreachable host.
  */
 import { type Address, type Family, getFamily } from '../../model/address.ts';
 import { ECHO_REPLY } from '../wire/icmp-echo.ts';
@@ -32,16 +32,20 @@ export interface ProbePeer {
   readonly address: Address;
   /** 0 for echo. */
   readonly port: number;
-  /** Where it is sent from; null and 0: as the kernel chooses. */
+  /** The source address and port. With null or 0 the kernel chooses. */
   readonly from: { readonly address: Address | null; readonly port: number } | null;
-  /** Firewall mark of what is sent (SO_MARK, socket(7)); null: none. */
+  /** The firewall mark for outgoing packets (SO_MARK, socket(7)), or null for none. */
   readonly mark: number | null;
 }
 
 export interface ProbeSocketHandlers {
-  /** A datagram of the peer; of echo an ICMP message without its IP header. */
+  /** Receives a datagram from the peer. For echo, it is the ICMP message without the IP header. */
   onData(bytes: Uint8Array): void;
-  /** `ECONNREFUSED`: the socket could not be made, or something could not be sent, or came back as an ICMP error. Once; it is closed then. @param isUnsent - it failed here, before anything was sent */
+  /**
+   * Called once if opening or sending fails or an ICMP error arrives. The socket is closed by then.
+   * @param code - for example `ECONNREFUSED`
+   * @param isUnsent - whether it failed locally, before anything was sent
+   */
   onError(code: string, isUnsent: boolean): void;
 }
 
@@ -55,9 +59,9 @@ export interface ProbeSockets {
   open(peer: ProbePeer, handlers: ProbeSocketHandlers): ProbeSocket;
 }
 
-/** More than any datagram. One for all: what came is copied out at once. */
+/** Larger than any datagram. Shared by all sockets, because data is copied out immediately. */
 const receiveBuffer = new Uint8Array(65_536);
-/** Of one socket in one turn, so that a flood does not keep the others waiting. */
+/** Limits the reads per socket and wake-up, so that a flood does not starve other sockets. */
 const MAX_READS_PER_WAKEUP = 16;
 const ON = new Uint8Array(Int32Array.of(1).buffer);
 const CLOSED: ProbeSocket = { send: () => {}, close: () => {} };
@@ -107,12 +111,12 @@ export function openProbeSockets(rawio: Rawio): ProbeSockets {
   };
 }
 
-/** raw(7): of IPv4 the header comes along, of IPv6 it does not. */
+/** A raw IPv4 socket delivers the IP header and a raw IPv6 socket does not (raw(7)). */
 function stripIpHeader(bytes: Uint8Array, kind: ProbePeer['kind'], family: Family): Uint8Array {
   return kind === 'echo' && family === 4 ? bytes.subarray(((bytes[0] ?? 0) & 15) * 4) : bytes;
 }
 
-/** @returns its descriptor, or −errno */
+/** @returns the file descriptor, or −errno */
 function openConnectedSocket(rawio: Rawio, { kind, address, port, from, mark }: ProbePeer, family: Family): number {
   const domain = family === 4 ? AF_INET : AF_INET6;
   const fd =
@@ -127,7 +131,7 @@ function openConnectedSocket(rawio: Rawio, { kind, address, port, from, mark }: 
       family === 4
         ? rawio.setsockopt(fd, IPPROTO_IP, IP_RECVERR, ON)
         : rawio.setsockopt(fd, IPPROTO_IPV6, IPV6_RECVERR, ON),
-    // Of several that share a port each hears its own peer: the kernel takes the one that is connected to the sender.
+    // Sockets can share a source port: the kernel delivers each datagram to the socket that is connected to its sender.
     () => (from === null || from.port === 0 ? 0 : rawio.setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, ON)),
     () => (mark === null ? 0 : rawio.setsockopt(fd, SOL_SOCKET, SO_MARK, new Uint8Array(Uint32Array.of(mark).buffer))),
     () => (from === null ? 0 : rawio.bind(fd, encodeInetSockaddr(from.address ?? any, from.port, 0))),
@@ -142,7 +146,10 @@ function openConnectedSocket(rawio: Rawio, { kind, address, port, from, mark }: 
   return fd;
 }
 
-/** A bit set keeps a type out (RFC 3542 section 3.2); errors come another way. */
+/**
+ * Lets only echo replies pass. A set bit blocks an ICMP type (RFC 3542 section 3.2). Errors still arrive through
+ * IP_RECVERR.
+ */
 function setEchoReplyFilter(rawio: Rawio, fd: number, family: Family): number {
   const type = ECHO_REPLY[family];
   const filter = new Uint32Array(family === 4 ? 1 : 8).fill(0xffff_ffff);

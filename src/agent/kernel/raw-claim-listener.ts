@@ -1,6 +1,6 @@
 /**
- * {@link ClaimListener} on the real kernel. ARP comes through a packet socket for its ether type alone; neighbour advertisements
- * through a raw ICMPv6 socket that lets nothing else pass, so that the traffic of a busy interface never wakes us.
+ * Implements {@link ClaimListener}. ARP arrives on a packet socket bound to its EtherType, and neighbour advertisements
+ * on a filtered raw ICMPv6 socket. Other traffic on a busy interface never wakes the process.
  */
 import type { Family } from '../../model/address.ts';
 import { parseArpSender } from '../wire/arp.ts';
@@ -22,12 +22,12 @@ import {
 import { META, type Rawio, READABLE } from './rawio.ts';
 import { encodePacketSockaddr } from './socket-address.ts';
 
-/** More than any message that counts. */
+/** Larger than any relevant message. */
 const RECEIVE_BYTES = 2048;
-/** So that a storm of ARP does not keep the timers of advertisements waiting. */
+/** Limits the work per wake-up, so that an ARP storm does not delay the advertisement timers. */
 const MAX_READS_PER_WAKEUP = 64;
 const NEIGHBOUR_ADVERTISEMENT = 136;
-/** RFC 4861 section 7.1.2: no router has forwarded it. */
+/** RFC 4861 section 7.1.2: this hop limit proves that no router forwarded the packet. */
 const HOP_LIMIT = 255;
 
 export function openClaimListener(rawio: Rawio): ClaimListener {
@@ -40,7 +40,7 @@ export function openClaimListener(rawio: Rawio): ClaimListener {
       const handlePacket = (bytes: Uint8Array, hopLimit: number): boolean => {
         const claim = family === 4 ? parseArpClaim(bytes) : parseNdpClaim(bytes, hopLimit);
         if (claim !== undefined) onClaim({ interface: interfaceName, ...claim });
-        return isOpen; // whoever heard it may have heard enough
+        return isOpen; // The callback may have stopped listening.
       };
       if (typeof poll === 'number') {
         rawio.close(fd);
@@ -57,7 +57,7 @@ export function openClaimListener(rawio: Rawio): ClaimListener {
 
 type ParsedClaim = Omit<AddressClaim, 'interface'>;
 
-/** One who only asks has no address yet (RFC 5227 section 1.1). */
+/** An ARP probe has sender address 0.0.0.0 and claims nothing (RFC 5227 section 1.1). */
 function parseArpClaim(frame: Uint8Array): ParsedClaim | undefined {
   const sender = parseArpSender(frame);
   return sender?.address === '0.0.0.0' ? undefined : sender;
@@ -71,16 +71,16 @@ function read(rawio: Rawio, fd: number, onPacket: (bytes: Uint8Array, hopLimit: 
   const [into, meta] = [new Uint8Array(RECEIVE_BYTES), new Int32Array(META.size)];
   for (let count = 0; count < MAX_READS_PER_WAKEUP; count++) {
     const length = rawio.recvmsg(fd, into, null, meta, 0);
-    if (length < 0) return; // nothing more; or ENETDOWN, of which the link's own event tells
+    if (length < 0) return; // No more data, or ENETDOWN, which the link event also reports.
     if (!onPacket(into.subarray(0, length), meta[META.ttl] ?? -1)) return;
   }
 }
 
-/** @returns its descriptor */
+/** @returns the file descriptor, or the error */
 function openSocket(rawio: Rawio, interfaceName: string, family: Family): number | KernelError {
   const ifindex = rawio.ifIndex(interfaceName);
   if (ifindex < 0) return toListenError(interfaceName, ifindex);
-  // protocol 0: nothing comes before it is bound
+  // With protocol 0 the socket receives nothing until it is bound.
   const fd = family === 4 ? rawio.socket(AF_PACKET, SOCK_RAW, 0) : rawio.socket(AF_INET6, SOCK_RAW, IPPROTO_ICMPV6);
   if (fd < 0) return toListenError(interfaceName, fd);
   const result =
@@ -90,7 +90,10 @@ function openSocket(rawio: Rawio, interfaceName: string, family: Family): number
   return toListenError(interfaceName, result);
 }
 
-/** To one interface, and to neighbour advertisements: a bit set keeps a type out (RFC 3542 section 3.2). */
+/**
+ * Restricts the socket to one interface and to neighbour advertisements. A set bit blocks an ICMP type (RFC 3542
+ * section 3.2).
+ */
 function restrictSocket(rawio: Rawio, fd: number, interfaceName: string): number {
   const filter = new Uint32Array(8).fill(0xffff_ffff);
   filter[NEIGHBOUR_ADVERTISEMENT >> 5] = (0xffff_ffff & ~(1 << (NEIGHBOUR_ADVERTISEMENT & 31))) >>> 0;

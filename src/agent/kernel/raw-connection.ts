@@ -1,6 +1,6 @@
 /**
- * A TCP connection that is no more than its descriptor: for a question and its answer. Node's own stream takes three times the
- * processor time, most of it for what a probe never asks of it.
+ * A minimal TCP connection on a bare file descriptor, for request-response probes. A Node stream uses three times the
+ * CPU, mostly for features that probes do not need.
  */
 
 import { getErrnoName } from './kernel-error.ts';
@@ -8,17 +8,17 @@ import { EAGAIN } from './linux-abi.ts';
 import { EPOLLERR, EPOLLHUP, EPOLLIN, EPOLLOUT, EPOLLRDHUP } from './poller.ts';
 import type { Rawio } from './rawio.ts';
 
-/** What a probe needs of a connection; Node's sockets have it, too. */
+/** The part of a connection that probes use. Node's sockets also implement it. */
 export interface ProbeConnection {
   on(event: 'data', listener: (data: Buffer) => void): unknown;
-  /** The other side has said all. */
+  /** The peer has closed its side of the connection. */
   on(event: 'end', listener: () => void): unknown;
   on(event: 'error', listener: (error: NodeJS.ErrnoException) => void): unknown;
   write(data: string | Uint8Array): unknown;
 }
 
 const RECEIVE_BYTES = 65_536;
-/** One for all: what is received is copied before anybody sees it. */
+/** Shared by all connections. Data is copied out before it is passed to a listener. */
 const receiveBuffer = new Uint8Array(RECEIVE_BYTES);
 
 type Listener = (value?: unknown) => void;
@@ -35,7 +35,7 @@ export class RawConnection implements ProbeConnection {
     this.#fd = fd;
   }
 
-  /** One listener an event. */
+  /** Each event has only one listener. */
   on(event: 'data' | 'end' | 'error', listener: (value: never) => void): this {
     this.#listeners[event] = listener as Listener;
     return this;
@@ -47,13 +47,13 @@ export class RawConnection implements ProbeConnection {
     this.#flush();
   }
 
-  /** Of the poller, which says each change once. */
+  /** Handles edge-triggered events from the poller. */
   handleEvents(events: number): void {
     if ((events & EPOLLOUT) !== 0 && this.#unsent !== undefined) this.#flush();
     if ((events & ~EPOLLOUT) !== 0) this.#read(events);
   }
 
-  /** Nothing is heard after it, and the descriptor is gone. */
+  /** Closes the descriptor. No events are emitted afterwards. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -68,12 +68,14 @@ export class RawConnection implements ProbeConnection {
     else this.#unsent = sent < this.#unsent.length ? this.#unsent.subarray(sent) : undefined;
   }
 
-  /** An end that stands behind what is there needs no question of its own; a reset does. */
+  /**
+   * A FIN after the data is visible in the event flags and needs no extra read. A reset needs one, to get the errno.
+   */
   #read(events: number): void {
     const isPeerClosed = (events & (EPOLLRDHUP | EPOLLHUP)) !== 0;
     const hasFailed = (events & EPOLLERR) !== 0;
     let length = RECEIVE_BYTES;
-    // Less than there was room for: that was all (epoll(7), on edge-triggered events).
+    // A short read means that the socket is drained (see edge-triggered events in epoll(7)).
     while ((length === RECEIVE_BYTES || (hasFailed && length > 0)) && !this.#isClosed) {
       length = this.#rawio.recvmsg(this.#fd, receiveBuffer, null, null, 0);
       if (length > 0) this.#listeners.data?.(Buffer.from(receiveBuffer.subarray(0, length)));
@@ -89,5 +91,5 @@ export class RawConnection implements ProbeConnection {
   }
 }
 
-/** What a line is watched for from its beginning. */
+/** The epoll events to watch on a raw connection. */
 export const CONNECTION_EVENTS = EPOLLIN | EPOLLOUT | EPOLLRDHUP;

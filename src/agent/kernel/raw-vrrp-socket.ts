@@ -1,4 +1,7 @@
-/** {@link VrrpNetwork} on the real kernel: a raw socket an instance, opened again whenever its interface was recreated. */
+/**
+ * Implements {@link VrrpNetwork} with one raw socket per instance. The socket is reopened when its interface is
+ * recreated.
+ */
 import { type Address, addressFromBytes, getFamily } from '../../model/address.ts';
 import type { Addresses } from './addresses.ts';
 import type { Clock } from './clock.ts';
@@ -9,9 +12,9 @@ import { decodeSockaddr, encodeInetSockaddr, encodePacketInfo } from './socket-a
 import type { VrrpHandlers, VrrpNetwork, VrrpPacket, VrrpSocket, VrrpSocketOptions } from './vrrp-socket.ts';
 import { listVrrpSocketOptions } from './vrrp-socket-options.ts';
 
-/** More than the longest VRRP packet: 60 (IPv4 header) + 8 + 255 addresses of 16 bytes + trailer. */
+/** Larger than the longest VRRP packet: 60 (IPv4 header) + 8 + 255 addresses of 16 bytes + trailer. */
 const RECEIVE_BYTES = 8192;
-/** So that a flood does not keep the timers of our own adverts waiting. */
+/** Limits the work per wake-up, so that a flood does not delay the advertisement timers. */
 const MAX_READS_PER_WAKEUP = 64;
 
 interface Dependencies {
@@ -20,7 +23,7 @@ interface Dependencies {
   readonly addresses: Addresses;
 }
 
-/** @param parts its `addresses` tells when interfaces come and go. */
+/** @param dependencies - `addresses` reports when interfaces are created and deleted */
 export function openVrrpNetwork(dependencies: Dependencies): VrrpNetwork {
   return { open: (options, handlers) => new RawVrrpSocket(dependencies, options, handlers) };
 }
@@ -47,7 +50,7 @@ class RawVrrpSocket implements VrrpSocket {
       onAddress: () => {},
       onLost: () => this.#reopenIfReplaced(),
     });
-    // Not from within the constructor: the caller has no socket yet when onError speaks.
+    // Report the error asynchronously, because the caller does not have the socket until the constructor returns.
     const problem = this.#reopen(dependencies.rawio.ifIndex(options.interface));
     if (problem !== undefined) queueMicrotask(() => this.#handlers.onError(problem));
   }
@@ -70,7 +73,7 @@ class RawVrrpSocket implements VrrpSocket {
     this.#release();
   }
 
-  /** The interface may be another one by the same name: a socket stays bound to the index that it was opened with. */
+  /** A socket stays bound to its interface index, so reopen it if the name now refers to another interface. */
   #reopenIfReplaced(): void {
     const ifindex = this.#dependencies.rawio.ifIndex(this.#options.interface);
     if (this.#closed || ifindex === this.#open?.ifindex) return;
@@ -108,7 +111,7 @@ class RawVrrpSocket implements VrrpSocket {
     this.#open = undefined;
   }
 
-  /** A handler may close the socket: look again before each read. */
+  /** A handler may close the socket, so check before each read. */
   #read(): void {
     for (let count = 0; this.#open !== undefined && count < MAX_READS_PER_WAKEUP; count++) {
       const length = this.#dependencies.rawio.recvmsg(this.#open.fd, this.#receiveBuffer, this.#from, this.#meta, 0);
@@ -122,7 +125,7 @@ class RawVrrpSocket implements VrrpSocket {
     }
   }
 
-  /** ENETDOWN comes once when the link goes down and tells nothing that the link event does not. */
+  /** Ignores ENETDOWN: it occurs once when the link goes down, and the link event reports the same thing. */
   #onReadError(errno: number): void {
     if (errno === ENETDOWN) return;
     const target = `dev ${this.#options.interface}`;

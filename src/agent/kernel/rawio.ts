@@ -1,12 +1,12 @@
 /**
- * The addon src/agent/native/rawio.c, typed and found: beside the bundle in a release, in dist/native/<arch>/ in a clone or an installed
- * package. Every call answers a number ≥ 0 or −errno; none throws for an errno.
+ * Types and loader for the native addon (native/rawio.c). In a release the addon is next to the bundle. In a clone or
+ * an installed package it is in dist/native/<arch>/. Calls return a number ≥ 0 or −errno, and never throw for an errno.
  */
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 
-/** A watched descriptor; only for {@link Rawio.pollUpdate} and {@link Rawio.pollStop}. */
+/** An opaque handle for a watched descriptor, used with {@link Rawio.pollUpdate} and {@link Rawio.pollStop}. */
 export type PollHandle = { readonly __pollHandle: never };
 
 export interface Rawio {
@@ -18,31 +18,42 @@ export interface Rawio {
   setsockopt(fd: number, level: number, name: number, value: Uint8Array): number;
   getsockopt(fd: number, level: number, name: number, into: Uint8Array): number;
   sendmsg(fd: number, data: Uint8Array, address: Uint8Array | null, control: Uint8Array | null, flags: number): number;
-  /** @param meta filled as {@link META} says. */
+  /** @param meta - receives the fields listed in {@link META} */
   recvmsg(fd: number, into: Uint8Array, address: Uint8Array | null, meta: Int32Array | null, flags: number): number;
   close(fd: number): number;
   ifIndex(name: string): number;
-  /** The six bytes of an Ethernet interface, asked through any socket (netdevice(7), SIOCGIFHWADDR); -EINVAL for other kinds. */
+  /**
+   * Reads the MAC address of an Ethernet interface through any socket (netdevice(7), SIOCGIFHWADDR). Returns −EINVAL
+   * for other interface types.
+   */
   ifMac(fd: number, name: string, into: Uint8Array): number;
   /**
-   * Calls back with UV_READABLE (1) and UV_WRITABLE (2); a pending socket error counts as readable. An exception in the callback
-   * becomes an uncaughtException. The descriptor is closed only after {@link pollStop}.
+   * Calls back with UV_READABLE (1) or UV_WRITABLE (2). A pending socket error counts as readable. An exception in the
+   * callback becomes an uncaughtException. Call {@link pollStop} before closing the descriptor.
    */
   poll(fd: number, events: number, callback: (events: number) => void): PollHandle | number;
   pollUpdate(handle: PollHandle, events: number): number;
-  /** Once only; the handle is dead afterwards. */
+  /** Call this only once. The handle is invalid afterwards. */
   pollStop(handle: PollHandle): number;
-  /** Whether the watch keeps the process alive; it does from its beginning. */
+  /** Sets whether the watch keeps the process alive. By default it does. */
   pollRef(handle: PollHandle, isKept: 0 | 1): number;
-  /** A descriptor of epoll(7). */
+  /** Creates an epoll(7) descriptor. */
   epoll(): number;
-  /** Until `fd` is closed. @param events EPOLLIN and so on @param token tells it from others */
+  /**
+   * Watches `fd` until it is closed.
+   * @param events - EPOLLIN and similar flags
+   * @param token - identifies this watch in the results
+   */
   epollAdd(epoll: number, fd: number, events: number, token: number): number;
-  /** Never waits. @param into filled with pairs of token and events @returns how many */
+  /**
+   * Never blocks.
+   * @param into - receives pairs of token and events
+   * @returns the number of pairs
+   */
   epollWait(epoll: number, into: Int32Array): number;
 }
 
-/** What {@link Rawio.recvmsg} tells, by index; −1 where it was not told. */
+/** Indices into the `meta` array of {@link Rawio.recvmsg}. A field that the kernel did not supply is −1. */
 export const META = {
   addressLength: 0,
   flags: 1,
@@ -60,7 +71,7 @@ export const READABLE = 1;
 
 let loaded: Rawio | undefined;
 
-/** @throws Error that says where the addon was looked for, or why it does not load. */
+/** @throws Error if the addon is not found (the message lists the paths tried) or cannot be loaded */
 export function loadRawio(): Rawio {
   loaded ??= load();
   return loaded;

@@ -1,4 +1,4 @@
-/** {@link Addresses} on the real kernel, by rtnetlink. */
+/** Implements {@link Addresses} with rtnetlink. */
 import { getFamily } from '../../model/address.ts';
 import { MalformedError } from '../wire/byte-cursor.ts';
 import { type NetlinkMessage, NLM_F_CREATE, NLM_F_REPLACE } from '../wire/netlink.ts';
@@ -68,10 +68,13 @@ function listAddresses(socket: NetlinkSocket): KernelAddress[] {
     .map(({ payload }) => toKernelAddress(decodeAddress(payload)));
 }
 
-/** Counted, not timed: while a virtual machine stands still its clock runs on, and the kernel's work queue does not. */
+/**
+ * Count sleeps instead of measuring time: while a virtual machine is paused, its clock advances but the kernel's work
+ * queue does not run.
+ */
 const MAX_SLEEPS = 50;
 const SLEEP_MS = 1;
-/** Nobody wakes who waits on it. */
+/** Never notified, so Atomics.wait on it is a plain blocking sleep. */
 const SLEEP_CELL = new Int32Array(new SharedArrayBuffer(4));
 
 function awaitUsable(socket: NetlinkSocket, added: readonly Pick<AddressRequest, 'address'>[]): boolean {
@@ -90,7 +93,7 @@ function awaitUsable(socket: NetlinkSocket, added: readonly Pick<AddressRequest,
   }
 }
 
-/** The address itself does not tell: without duplicate address detection it is never tentative. */
+/** The address flags do not show this, because an address without duplicate address detection is never tentative. */
 function haveLocalRoutes(socket: NetlinkSocket, addresses: readonly KernelAddress[]): boolean {
   const request = { type: RTM_GETROUTE, flags: 0, payload: encodeLocalRouteDump() };
   const dump = socket.dump(request, { operation: 'list local routes', target: '' });
@@ -100,7 +103,7 @@ function haveLocalRoutes(socket: NetlinkSocket, addresses: readonly KernelAddres
   );
 }
 
-/** The kernel's stamps count jiffies since boot, which CLOCK_MONOTONIC does, too. */
+/** The kernel's timestamps count from boot, like CLOCK_MONOTONIC. */
 function toKernelAddress({ createdCs, updatedCs, ...rest }: AddressMessage): KernelAddress {
   return { ...rest, createdAtMs: createdCs * 10, refreshedAtMs: updatedCs * 10 };
 }

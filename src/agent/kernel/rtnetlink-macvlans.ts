@@ -1,4 +1,4 @@
-/** {@link Macvlans} on the real kernel, by rtnetlink: everything that is needed can be said by it, so nothing is written below /proc. */
+/** Implements {@link Macvlans} with rtnetlink only, so nothing has to be written under /proc. */
 import { NLM_F_CREATE, NLM_F_EXCL } from '../wire/netlink.ts';
 import {
   encodeAlias,
@@ -31,8 +31,9 @@ export function openMacvlans(rawio: Rawio): Macvlans {
 }
 
 /**
- * In two steps: only after the first one do we know that the name is ours. What comes after it the kernel takes of links that
- * are there only (net/core/rtnetlink.c, rtnl_newlink_create against do_setlink).
+ * Creates the link first and configures it afterwards. Only a successful create proves that the name belongs to the
+ * agent, and the kernel accepts the other settings only for existing links (net/core/rtnetlink.c: compare
+ * rtnl_newlink_create with do_setlink).
  */
 function add(rawio: Rawio, socket: NetlinkSocket, macvlan: Macvlan): KernelError | undefined {
   const { name, base, mac } = macvlan;
@@ -58,7 +59,7 @@ function configure(
   const ipv4Error = tryRequest(socket, change(encodeIpv4Settings(name, ipv4)), context);
   if (ipv4Error !== undefined) return ipv4Error;
   const ipv6Error = tryRequest(socket, change(encodeNoIpv6Address(name)), context);
-  // a kernel without IPv6, or one that does not use it on this interface
+  // EAFNOSUPPORT means that IPv6 is disabled in the kernel or on this interface.
   return ipv6Error?.errno === EAFNOSUPPORT ? undefined : ipv6Error;
 }
 

@@ -1,18 +1,18 @@
-/** A program of the system, without a shell: for the few things that have no other interface. */
+/** Runs a system program without a shell, for the few operations that have no kernel API here. */
 import { spawn } from 'node:child_process';
 
 export interface ProgramResult {
-  /** null when it was killed (the timeout), 127 when there is no such program. */
+  /** The exit code: null if the program was killed (timeout), 127 if it was not found. */
   readonly status: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-/** On a busy host a list of rules has taken eleven seconds. */
+/** Listing firewall rules has been seen to take 11 s on a busy host. */
 const TIMEOUT_MS = 30_000;
 
-/** Never rejects: whatever happened is in the result. */
+/** Never rejects. Failures are reported in the result. */
 export function runProgram(file: string, args: readonly string[], input = ''): Promise<ProgramResult> {
   return new Promise((resolve) => {
     const child = spawn(file, args, { env: { PATH, LC_ALL: 'C' }, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' });
@@ -25,7 +25,7 @@ export function runProgram(file: string, args: readonly string[], input = ''): P
     });
     child.on('error', (error) => resolve({ status: 127, stdout, stderr: error.message }));
     child.on('close', (status) => resolve({ status, stdout, stderr }));
-    // EPIPE when it ended without reading: its status says why.
+    // Ignore EPIPE from a program that exits without reading. Its exit code reports the failure.
     child.stdin.on('error', () => {});
     child.stdin.end(input);
   });

@@ -1,4 +1,7 @@
-/** Socket addresses and control messages as bytes: struct sockaddr_*, mreqn, pktinfo (uapi/linux/in.h, in6.h, if_packet.h). */
+/**
+ * Encodes socket addresses and control messages: struct sockaddr_*, mreqn and pktinfo (uapi/linux/in.h, in6.h,
+ * if_packet.h).
+ */
 import { type Address, addressFromBytes, addressToBytes, type Family } from '../../model/address.ts';
 import { Writer } from '../wire/byte-cursor.ts';
 import { AF_INET, AF_INET6, AF_PACKET, AF_UNIX, IP_PKTINFO, IPPROTO_IP, IPPROTO_IPV6 } from './linux-abi.ts';
@@ -7,7 +10,7 @@ const IPV6_PKTINFO = 50;
 /** sizeof(struct cmsghdr): length u64 | level i32 | type i32. */
 const CMSG_HEADER = 16;
 
-/** @param scopeId the interface of a link-local IPv6 address, else 0. */
+/** @param scopeId - the interface index for a link-local IPv6 address, otherwise 0 */
 export function encodeInetSockaddr(address: Address, port: number, scopeId: number): Uint8Array {
   const bytes = addressToBytes(address);
   const out = new Writer(28).u16Host(bytes.length === 4 ? AF_INET : AF_INET6).u16(port);
@@ -15,20 +18,20 @@ export function encodeInetSockaddr(address: Address, port: number, scopeId: numb
   return out.u32(0).bytes(bytes).u32Host(scopeId).done();
 }
 
-/** The address of a sockaddr_in or sockaddr_in6 that the kernel filled. */
+/** Extracts the IP address from a sockaddr_in or sockaddr_in6. */
 export function decodeSockaddr(sockaddr: Uint8Array, family: Family): Address {
   return addressFromBytes(family === 4 ? sockaddr.subarray(4, 8) : sockaddr.subarray(8, 24));
 }
 
 /**
- * sockaddr_ll with only the interface: a frame that is sent carries everything else.
- * @param etherType - to receive; 0: nothing
+ * Encodes a sockaddr_ll with only the interface set, because an outgoing frame contains everything else.
+ * @param etherType - the EtherType to receive, or 0 for none
  */
 export function encodePacketSockaddr(ifindex: number, etherType = 0): Uint8Array {
   return new Writer(20).u16Host(AF_PACKET).u16(etherType).u32Host(ifindex).zeros(12).done();
 }
 
-/** A path, or an abstract name written with a leading `@`. */
+/** @param path - a file path, or an abstract socket name with a leading `@` */
 export function encodeUnixSockaddr(path: string): Uint8Array {
   const name = new TextEncoder().encode(path);
   if (path.startsWith('@')) name[0] = 0;
@@ -39,14 +42,14 @@ export function encodeUnixSockaddr(path: string): Uint8Array {
     .done();
 }
 
-/** ip_mreqn or ipv6_mreq: a group on an interface. */
+/** Encodes an ip_mreqn or ipv6_mreq: a multicast group on an interface. */
 export function encodeMembership(group: Address, ifindex: number): Uint8Array {
   const bytes = addressToBytes(group);
   const out = new Writer(20).bytes(bytes);
   return (bytes.length === 4 ? out.zeros(4) : out).u32Host(ifindex).done();
 }
 
-/** A control message that fixes a packet's source address and interface. */
+/** Encodes a control message that sets a packet's source address and interface. */
 export function encodePacketInfo(source: Address, ifindex: number): Uint8Array {
   const bytes = addressToBytes(source);
   const isV4 = bytes.length === 4;

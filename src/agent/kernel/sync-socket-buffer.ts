@@ -1,13 +1,14 @@
 /**
- * Room for messages of connection sync that wait for the kernel's daemon. It takes net.ipv4.vs.sync_sock_size when it starts, cut
- * at net.core.rmem_max, which is every program's limit (ip_vs_sync.c, set_sock_size): it is raised for this one moment.
+ * Gives the connection sync daemon a large receive buffer. At start the daemon reads net.ipv4.vs.sync_sock_size and
+ * caps it at net.core.rmem_max (ip_vs_sync.c, set_sock_size). That limit applies to every program, so it is raised only
+ * while the daemon starts.
  */
 import type { Sysctls } from './sysctls.ts';
 
 const SYNC_SOCK_SIZE = 'net.ipv4.vs.sync_sock_size';
 const RMEM_MAX = 'net.core.rmem_max';
 
-/** @param start - begins and ends within the call, so that nobody else sees the limit raised */
+/** @param start - must be synchronous, so that the limit is raised as briefly as possible */
 export function withRaisedBufferLimit(sysctls: Sysctls, start: () => void): void {
   const [wanted, limit] = [sysctls.read(SYNC_SOCK_SIZE), sysctls.read(RMEM_MAX)];
   const isRaised =

@@ -1,10 +1,13 @@
-/** Kernel settings by name (`net.ipv4.vs.sloppy_tcp`), as sysctl(8) has them; words of a value are parted by one space. */
+/**
+ * Reads and writes sysctls by their sysctl(8) names, such as `net.ipv4.vs.sloppy_tcp`. The words of a value are
+ * separated by one space.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { KernelError } from './kernel-error.ts';
 
 export interface Sysctls {
-  /** undefined: this kernel has none of that name (or its module is not loaded). */
+  /** Returns undefined if the sysctl does not exist, for example because its module is not loaded. */
   read(name: string): string | undefined;
   write(name: string, value: string): KernelError | undefined;
 }
@@ -28,7 +31,7 @@ export const systemSysctls: Sysctls = {
   },
 };
 
-/** A slash in a name stands for a dot in an interface's. */
+/** As in sysctl(8), a slash in the name stands for a dot in an interface name. */
 function toProcPath(name: string): string {
   return resolve('/proc/sys', name.replaceAll('.', '\0').replaceAll('/', '.').replaceAll('\0', '/'));
 }

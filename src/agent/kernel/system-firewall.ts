@@ -1,4 +1,7 @@
-/** {@link Firewall} on the real system: nftables where the kernel has it, else iptables-legacy (the other flavour is nftables, too). */
+/**
+ * Implements {@link Firewall} with nftables if the kernel supports it, and otherwise with iptables-legacy (iptables-nft
+ * also needs nftables).
+ */
 
 import type { Family } from '../../model/address.ts';
 import { areSameRules, type Firewall, type MarkRule } from './firewall.ts';
@@ -9,7 +12,10 @@ import { type ProgramResult, runProgram } from './run-program.ts';
 
 interface Backend {
   apply(rules: readonly MarkRule[]): Promise<KernelError | undefined>;
-  /** undefined stands for a rule that we did not write. @throws KernelError */
+  /**
+   * An undefined item is a foreign rule.
+   * @throws KernelError
+   */
   read(): Promise<readonly (MarkRule | undefined)[]>;
 }
 
@@ -26,12 +32,14 @@ export function openFirewall(): Firewall {
   };
 }
 
-/** IPv4 before IPv6, else as they were: two tables in iptables, and so everywhere. */
+/** Puts IPv4 rules before IPv6 rules. iptables has one table per family, so both backends use this order. */
 function sortByFamily(rules: readonly MarkRule[]): readonly MarkRule[] {
   return [...filterByFamily(rules, 4), ...filterByFamily(rules, 6)];
 }
 
-/** Checked with the kernel, not by a version: a kernel may have nf_tables without the inet family. Changes nothing. */
+/**
+ * Tests the kernel with a dry run instead of checking versions, because nf_tables can be built without the inet family.
+ */
 async function hasNftables(): Promise<boolean> {
   return (await runProgram('nft', ['-c', '-f', '-'], `add table ${NFT_TABLE.join(' ')}\n`)).status === 0;
 }
@@ -52,9 +60,12 @@ const FAMILIES = [
   [6, 'ip6tables-legacy'],
 ] as const;
 
-/** A planned hand-over waits for this: a program that need not be started is tenths of a second on a busy director. */
+/**
+ * Skips families that have no rules. A planned failover waits for this, and each program run takes tenths of a second
+ * on a busy director.
+ */
 function openIptables(): Backend {
-  /** Families whose table has nothing of ours. */
+  /** The families whose table is known to have none of the agent's rules. */
   const clean = new Set<Family>();
   const trackClean = (family: Family, rules: readonly unknown[]) => {
     if (rules.length === 0) clean.add(family);
@@ -89,7 +100,7 @@ function openIptables(): Backend {
 
 async function replaceRules(program: string, wanted: readonly MarkRule[]): Promise<KernelError | undefined> {
   const saved = await readMangleTable(program);
-  // A host without IPv6 has no such table, and needs none.
+  // A host without IPv6 has no IPv6 table, which is fine if no rules are needed.
   if (saved instanceof KernelError) return wanted.length === 0 ? undefined : saved;
   const script = buildIptablesScript(wanted, saved);
   if (script === undefined) return undefined;

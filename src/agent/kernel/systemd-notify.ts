@@ -1,10 +1,10 @@
-/** What systemd is told (sd_notify(3)). */
+/** Sends service notifications to systemd (sd_notify(3)). */
 import { AF_UNIX, SOCK_DGRAM } from './linux-abi.ts';
 import type { Rawio } from './rawio.ts';
 import { encodeUnixSockaddr } from './socket-address.ts';
 
 export interface ServiceManager {
-  /** READY=1: start-up is over. */
+  /** READY=1: start-up is complete. */
   ready(): void;
   /** WATCHDOG=1: still alive. */
   watchdog(): void;
@@ -12,13 +12,13 @@ export interface ServiceManager {
   status(line: string): void;
   /** STOPPING=1. */
   stopping(): void;
-  /** How often {@link watchdog} should be called (half of $WATCHDOG_USEC), ms; null when systemd does not watch. */
+  /** How often to call {@link watchdog}, in ms (half of $WATCHDOG_USEC), or null if the watchdog is disabled. */
   readonly watchdogIntervalMs: number | null;
 }
 
 /**
- * Without $NOTIFY_SOCKET (not started by systemd) nothing is told to anybody. A datagram that cannot be sent is lost without a
- * word: systemd's watchdog is what notices.
+ * Does nothing if $NOTIFY_SOCKET is unset (not started by systemd). Send errors are ignored; systemd's watchdog detects
+ * missing notifications.
  */
 export function openServiceManager(rawio: Rawio, environment: NodeJS.ProcessEnv): ServiceManager {
   const path = environment['NOTIFY_SOCKET'];

@@ -1,7 +1,7 @@
 /**
- * TCP connections whose packets carry a firewall mark (SO_MARK, socket(7)), which Node's own sockets cannot have: the kernel's
- * socket is made here, and is Node's once it is connected. And connections that are only tried, or hear one answer: Node's streams
- * take several times their processor time.
+ * Opens TCP connections for probes on native sockets, for two reasons. Node's sockets cannot set a firewall mark
+ * (SO_MARK, socket(7)), so a marked socket is connected here and then handed to Node. Also, for connect-only and
+ * single-response probes, Node's streams use several times more CPU.
  */
 import { Socket } from 'node:net';
 import { type Address, getFamily } from '../../model/address.ts';
@@ -25,43 +25,47 @@ import { encodeInetSockaddr } from './socket-address.ts';
 export interface TcpTarget {
   readonly address: Address;
   readonly port: number;
-  /** Where it connects from; null and 0: as the kernel chooses. */
+  /** The source address and port. With null or 0 the kernel chooses. */
   readonly from: { readonly address: Address | null; readonly port: number } | null;
-  /** null: none. */
+  /** The firewall mark, or null for none. */
   readonly mark: number | null;
 }
 
 export interface SocketHandlers {
-  /** Connected; from now on the socket is the receiver's to close. */
+  /** Called when connected. The handler must close the socket. */
   onOpen(socket: Socket): void;
-  /** `ECONNREFUSED`. Once, and then nothing more. @param isUnsent - it failed here, before anything was sent */
+  /**
+   * Called at most once, and no other handler follows.
+   * @param code - for example `ECONNREFUSED`
+   * @param isUnsent - whether it failed locally, before anything was sent
+   */
   onError(code: string, isUnsent: boolean): void;
 }
 
 export interface ConnectOnlyHandlers {
-  /** Somebody accepted; it is reset already, so that no TIME_WAIT is left behind. */
+  /** The server accepted the connection. It has already been reset, so it leaves no TIME_WAIT entry. */
   onConnected(): void;
   onError: SocketHandlers['onError'];
 }
 
 export interface RawConnectionHandlers {
-  /** Connected; the line is ended by {@link PendingStream.close}. */
+  /** Called when connected. Close the connection with {@link PendingConnection.close}. */
   onOpen(connection: ProbeConnection): void;
   onError: SocketHandlers['onError'];
 }
 
-/** A connection that is under way. */
+/** A connection attempt in progress. */
 export interface PendingConnection {
-  /** Ends it; does nothing once one of the handlers was called. */
+  /** Cancels the attempt. Except with `openRaw`, it does nothing after a handler has been called. */
   close(): void;
 }
 
 export interface TcpConnector {
   /** Never throws; may call `onError` before it returns. */
   open(target: TcpTarget, handlers: SocketHandlers): PendingConnection;
-  /** Connects, and no more. The same holds. */
+  /** Only tests whether the connection is accepted. Reports errors like `open`. */
   connectOnly(target: TcpTarget, handlers: ConnectOnlyHandlers): PendingConnection;
-  /** For plain TCP. `close` ends it whenever it is called, with a reset. */
+  /** Opens a lightweight connection for plain TCP. `close` resets it at any stage. */
   openRaw(target: TcpTarget, handlers: RawConnectionHandlers): PendingConnection;
 }
 
@@ -88,7 +92,7 @@ interface Dependencies {
   readonly poller: Poller;
 }
 
-/** @param onConnected - gets the descriptor, to close */
+/** @param onConnected - receives the descriptor and must close it */
 function connectAndWait(
   { rawio, poller }: Dependencies,
   target: TcpTarget,
@@ -158,7 +162,7 @@ function reportUnsent(result: number, onError: SocketHandlers['onError']): Pendi
   return NOTHING_PENDING;
 }
 
-/** 0: it is connected. */
+/** Returns 0 if the socket is connected. */
 function getConnectErrno(events: number, rawio: Rawio, fd: number): number {
   return (events & (EPOLLERR | EPOLLHUP)) === 0 ? 0 : readSocketError(rawio, fd);
 }
@@ -167,7 +171,7 @@ const ON = encodeInt(1);
 /** struct linger: on, for 0 seconds. */
 const NO_LINGER = new Uint8Array(Uint32Array.of(1, 0).buffer);
 
-/** @returns its descriptor, or −errno */
+/** @returns the file descriptor, or −errno */
 function startConnect(rawio: Rawio, { address, port, from, mark }: TcpTarget): number {
   const family = getFamily(address);
   const fd = rawio.socket(family === 4 ? AF_INET : AF_INET6, SOCK_STREAM, 0);
@@ -176,9 +180,10 @@ function startConnect(rawio: Rawio, { address, port, from, mark }: TcpTarget): n
   const fixedPort = from !== null && from.port !== 0;
   const steps = [
     () => (mark === null ? 0 : rawio.setsockopt(fd, SOL_SOCKET, SO_MARK, encodeInt(mark))),
-    // However it ends, it is reset: nothing of it stays behind.
+    // Always close with a reset, so that no TIME_WAIT entry remains.
     () => rawio.setsockopt(fd, SOL_SOCKET, SO_LINGER, NO_LINGER),
-    // Of two connections from one port to two listeners the second would be refused else; a port that the kernel chooses is free.
+    // Without this, a second connection from the same fixed port to another listener would fail. Ports that the kernel
+    // chooses do not need it.
     () => (fixedPort ? rawio.setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, ON) : 0),
     () => (from === null ? 0 : rawio.bind(fd, encodeInetSockaddr(from.address ?? any, from.port, 0))),
     () => rawio.connect(fd, encodeInetSockaddr(address, port, 0)),
@@ -204,7 +209,7 @@ function wrapInSocket(fd: number): Socket {
   return socket;
 }
 
-/** An int, or a 32-bit mark, as the kernel reads it. */
+/** Encodes an int or a 32-bit mark in host byte order. */
 function encodeInt(value: number): Uint8Array {
   return new Uint8Array(Uint32Array.of(value).buffer);
 }

@@ -1,4 +1,4 @@
-/** The socket options of a VRRP socket, each with its reason. */
+/** Lists the socket options for a VRRP socket. */
 import type { Address } from '../../model/address.ts';
 import {
   IP_ADD_MEMBERSHIP,
@@ -35,18 +35,20 @@ interface SocketOption {
   readonly value: Uint8Array;
 }
 
-/** RFC 9568 section 5.1.1.3: 255, so that a receiver knows that no router forwarded it. */
+/** RFC 9568 section 5.1.1.3: a TTL of 255 proves to the receiver that no router forwarded the packet. */
 const VRRP_TTL = 255;
-/** Precedence "internetwork control", as routing protocols send (RFC 791); keepalived and FRR do the same. */
+/** IP precedence "internetwork control" (RFC 791), as used by routing protocols, keepalived and FRR. */
 const VRRP_TOS = 0xc0;
-/** Where the checksum lies in the VRRP message; for IPv6 the kernel computes it over its pseudo-header. */
+/**
+ * The offset of the checksum in a VRRP message. For IPv6 the kernel computes the checksum, including the pseudo-header.
+ */
 const CHECKSUM_OFFSET = 6;
 
 const ANY_V4 = '0.0.0.0' as Address;
 
 export function listVrrpSocketOptions(options: VrrpSocketOptions, ifindex: number): readonly SocketOption[] {
   const device = new TextEncoder().encode(`${options.interface}\0`);
-  // First: a packet of another interface must not slip in before it.
+  // Bind to the interface first, so that no packet from another interface is queued.
   const bound = { level: SOL_SOCKET, name: SO_BINDTODEVICE, value: device };
   return [bound, ...(options.family === 4 ? listIpv4Options(options, ifindex) : listIpv6Options(options, ifindex))];
 }
@@ -63,7 +65,7 @@ function listIpv4Options({ group, transport, sendsOnly }: VrrpSocketOptions, ifi
     ...common,
     set(IP_MULTICAST_TTL, VRRP_TTL),
     set(IP_MULTICAST_LOOP, 0),
-    // Only groups that this very socket joined, not those of every socket of the host.
+    // Receive only the groups that this socket joined, not those joined by other sockets on the host.
     set(IP_MULTICAST_ALL, 0),
     set(IP_MULTICAST_IF, encodeMembership(ANY_V4, ifindex)),
     ...(sendsOnly ? [] : [set(IP_ADD_MEMBERSHIP, encodeMembership(group, ifindex))]),
@@ -90,7 +92,7 @@ function listIpv6Options({ group, transport, sendsOnly }: VrrpSocketOptions, ifi
     set(IPV6_MULTICAST_LOOP, 0),
     set(IPV6_MULTICAST_ALL, 0),
     set(IPV6_MULTICAST_IF, ifindex),
-    // A link-local source would else have to be on the very interface that it is sent from.
+    // Without FREEBIND, a link-local source address must be on the sending interface.
     sendsOnly ? set(IPV6_FREEBIND, 1) : set(IPV6_ADD_MEMBERSHIP, encodeMembership(group, ifindex)),
   ];
 }

@@ -1,16 +1,19 @@
-/** Raw sockets for VRRP (IP protocol 112), one an instance: TTL 255, TOS 0xC0, bound to the interface. */
+/**
+ * The interface for VRRP raw sockets (IP protocol 112). Each instance has one, bound to its interface, with TTL 255 and
+ * TOS 0xC0.
+ */
 import type { Address, Family } from '../../model/address.ts';
 import type { KernelError } from './kernel-error.ts';
 
 export interface VrrpPacket {
-  /** The VRRP message without the IP header; the receiver's to keep. */
+  /** The VRRP message without the IP header. It is a copy that the handler may keep. */
   readonly payload: Uint8Array;
   readonly source: Address;
   readonly destination: Address;
   /** TTL or hop limit as received. */
   readonly ttl: number;
   readonly ifindex: number;
-  /** {@link Clock.now} when it was read. */
+  /** The value of {@link Clock.now} when the packet was read. */
   readonly receivedAtMs: number;
 }
 
@@ -21,24 +24,24 @@ export interface VrrpSocketOptions {
   readonly transport: 'unicast' | 'multicast';
   /** Joined when the transport is multicast. */
   readonly group: Address;
-  /** It hears nothing that is sent to the group, and may speak from an address of another interface. */
+  /** The socket does not join the group, and may use a source address from another interface. */
   readonly sendsOnly?: true;
 }
 
 export interface VrrpHandlers {
-  /** Never one of our own packets on this interface. */
+  /** Never called for this host's own packets on this interface. */
   onPacket(packet: VrrpPacket): void;
-  /** The socket could not be opened, re-opened or read; it goes on trying when the interface changes. */
+  /** Called when the socket cannot be opened, reopened or read. Opening is retried when the interface changes. */
   onError(error: KernelError): void;
 }
 
 export interface VrrpSocket {
-  /** @returns why it was not sent (ENETDOWN, ENODEV while the interface is away), or undefined. */
+  /** @returns the error (ENETDOWN, or ENODEV while the interface is missing), or undefined if the packet was sent */
   send(payload: Uint8Array, destination: Address): KernelError | undefined;
   close(): void;
 }
 
 export interface VrrpNetwork {
-  /** Never throws: a socket on an interface that does not exist yet is opened when the interface comes. */
+  /** Never throws. If the interface does not exist yet, the socket is opened when it appears. */
   open(options: VrrpSocketOptions, handlers: VrrpHandlers): VrrpSocket;
 }

@@ -1,8 +1,11 @@
 /*
- * lvs-run USER -- PROGRAM [ARGUMENTS]: becomes USER for good and runs PROGRAM with no capability left, so that scripts of a
- * topology (checks, trackers, notifications) hold nothing of the agent's power. Needs CAP_SETUID and CAP_SETGID; CAP_SETPCAP to
- * empty the bounding set, too (without it no_new_privs alone keeps that set from mattering).
- * Exit 125: could not become USER; 126, 127: could not run PROGRAM, as a shell says it.
+ * lvs-run USER -- PROGRAM [ARGUMENTS]: switches permanently to USER, drops all capabilities and runs PROGRAM. Scripts
+ * from the topology (checks, trackers, notifications) therefore get none of the agent's privileges.
+ *
+ * Needs CAP_SETUID and CAP_SETGID. With CAP_SETPCAP it also empties the bounding set; without it, no_new_privs makes
+ * that set harmless.
+ *
+ * Exit codes: 125 if switching to USER fails; 126 or 127 if PROGRAM cannot be run, as in a shell.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -22,7 +25,7 @@ static void fail(int status, const char *what, const char *target) {
   exit(status);
 }
 
-/* While still privileged: capabilities(7), "Transformation of capabilities during execve". */
+/* Must run while still privileged. See capabilities(7), "Transformation of capabilities during execve". */
 static void empty_bounding_set(void) {
   for (unsigned long one = 0; prctl(PR_CAPBSET_READ, one, 0, 0, 0) >= 0; one++)
     if (prctl(PR_CAPBSET_DROP, one, 0, 0, 0) < 0 && errno != EPERM) fail(125, "cannot drop", "the bounding set");

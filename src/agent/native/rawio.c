@@ -1,9 +1,10 @@
 /*
- * rawio: the system calls that Node lacks, as a plain-C Node-API addon. Every call is non-blocking and returns a number >= 0
- * or -errno; nothing throws for an errno. All meaning (addresses, options, protocols) is in TypeScript; see src/agent/kernel/rawio.ts
- * for the typed face and src/agent/kernel/linux-abi.ts for the numbers.
+ * rawio: a Node-API addon in plain C for the system calls that Node lacks. Every call is non-blocking and returns a
+ * number >= 0 or -errno; nothing throws for an errno. Addresses, options and protocols are handled in TypeScript: see
+ * kernel/rawio.ts for the types and kernel/linux-abi.ts for the constants.
  *
- * Built with -nostdlib: libc's symbols come from the node process unversioned, so that one file serves every glibc and musl.
+ * Built with -nostdlib. The libc symbols are resolved from the node process without versions, so one binary works with
+ * every glibc and with musl.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -35,7 +36,7 @@ static napi_value number(napi_env env, int64_t value) {
   return result;
 }
 
-/* A system call's result as JavaScript sees it. */
+/* Converts a system call's result to a JavaScript number: the result, or -errno. */
 static napi_value answer(napi_env env, ssize_t result) {
   return number(env, result < 0 ? -errno : result);
 }
@@ -45,7 +46,7 @@ static int integer(napi_env env, napi_value value) {
   return napi_get_value_int32(env, value, &result) == napi_ok ? result : -1;
 }
 
-/* The memory of a Uint8Array, Buffer or Int32Array; nothing for null and undefined. */
+/* Returns the memory of a Uint8Array, Buffer or Int32Array, or an empty range for null and undefined. */
 static bytes memory(napi_env env, napi_value value) {
   bytes result = {NULL, 0};
   napi_typedarray_type type;
@@ -76,13 +77,13 @@ CALL(rawio_bind)
   return answer(env, bind(INT(0), address.data, address.length));
 END
 
-/* connect(fd, sockaddr): -EINPROGRESS is the usual answer */
+/* connect(fd, sockaddr): usually returns -EINPROGRESS */
 CALL(rawio_connect)
   bytes address = MEM(1);
   return answer(env, connect(INT(0), address.data, address.length));
 END
 
-/* getsockname(fd, into): its length */
+/* getsockname(fd, into): returns the address length */
 CALL(rawio_getsockname)
   bytes into = MEM(1);
   socklen_t length = into.length;
@@ -96,7 +97,7 @@ CALL(rawio_setsockopt)
   return answer(env, setsockopt(INT(0), INT(1), INT(2), value.data, value.length));
 END
 
-/* getsockopt(fd, level, name, into): its length */
+/* getsockopt(fd, level, name, into): returns the value length */
 CALL(rawio_getsockopt)
   bytes into = MEM(3);
   socklen_t length = into.length;
@@ -104,7 +105,7 @@ CALL(rawio_getsockopt)
   return answer(env, result < 0 ? result : (ssize_t)length);
 END
 
-/* sendmsg(fd, data, sockaddr | null, control | null, flags): bytes sent */
+/* sendmsg(fd, data, sockaddr | null, control | null, flags): returns the bytes sent */
 CALL(rawio_sendmsg)
   bytes data = MEM(1), address = MEM(2), control = MEM(3);
   struct iovec part = {data.data, data.length};
@@ -112,7 +113,7 @@ CALL(rawio_sendmsg)
   return answer(env, sendmsg(INT(0), &message, INT(4) | MSG_NOSIGNAL | MSG_DONTWAIT));
 END
 
-/* What recvmsg tells besides the data: indices of its Int32Array, the same as META in rawio.ts. */
+/* Indices into the metadata array of recvmsg. Keep them in sync with META in rawio.ts. */
 enum { META_ADDRESS_LENGTH, META_FLAGS, META_TTL, META_IFINDEX, META_TOS, META_DESTINATION_LENGTH, META_DESTINATION, META_SIZE = META_DESTINATION + 4 };
 
 static void read_control(struct msghdr *message, int32_t *meta) {
@@ -138,8 +139,8 @@ static void read_control(struct msghdr *message, int32_t *meta) {
 }
 
 /*
- * recvmsg(fd, into, sockaddr | null, meta Int32Array | null, flags): bytes received; -1 stands in meta for what was not told.
- * Without MSG_CMSG_CLOEXEC, which packet sockets refuse: nobody passes descriptors to us.
+ * recvmsg(fd, into, sockaddr | null, meta Int32Array | null, flags): returns the bytes received. Missing meta fields
+ * are -1. MSG_CMSG_CLOEXEC is not set: packet sockets reject it, and no descriptors are ever passed to this process.
  */
 CALL(rawio_recvmsg)
   bytes into = MEM(1), address = MEM(2), meta = MEM(3);
@@ -187,7 +188,7 @@ CALL(rawio_if_mac)
   return number(env, 0);
 END
 
-/* A watched descriptor. Freed by libuv's close callback, never while libuv knows it. */
+/* A watched descriptor. It is freed in libuv's close callback, when libuv no longer uses it. */
 typedef struct {
   uv_poll_t handle;
   napi_env env;
@@ -210,7 +211,7 @@ static void stop(watch *self) {
   uv_close((uv_handle_t *)&self->handle, on_closed);
 }
 
-/* The environment (a worker, the process) ends with the watch open. */
+/* Called if the Node environment (a worker or the process) exits while the watch is open. */
 static void on_cleanup(napi_async_cleanup_hook_handle hook, void *data) {
   (void)hook;
   stop(data);
@@ -219,8 +220,9 @@ static void on_cleanup(napi_async_cleanup_hook_handle hook, void *data) {
 static void on_ready(uv_poll_t *handle, int status, int events);
 
 /*
- * libuv ends a poll on any POLLERR and reports UV_EBADF (an overrun netlink socket, an interface that went down). The socket is
- * fine: arm it again and call back as readable, so that recvmsg takes the real errno off the socket.
+ * On any POLLERR, libuv stops polling and reports UV_EBADF, for example after a netlink overrun or when an interface
+ * goes down. The socket is still usable, so restart polling and report it as readable. recvmsg then returns the real
+ * errno.
  */
 static void on_ready(uv_poll_t *handle, int status, int events) {
   watch *self = handle->data;
@@ -242,7 +244,9 @@ static void on_ready(uv_poll_t *handle, int status, int events) {
   napi_close_handle_scope(env, scope);
 }
 
-/* poll(fd, events, callback): the watch (an external), or -errno. The descriptor must stay open until pollStop. */
+/*
+ * poll(fd, events, callback): returns the watch (an external), or -errno. The descriptor must stay open until pollStop.
+ */
 CALL(rawio_poll)
   uv_loop_t *loop;
   napi_value result;
@@ -272,7 +276,7 @@ CALL(rawio_poll_update)
   return number(env, uv_poll_start(&self->handle, self->events, on_ready));
 END
 
-/* pollStop(watch): once only; the watch must not be used afterwards */
+/* pollStop(watch): call only once; the watch is invalid afterwards */
 CALL(rawio_poll_stop)
   watch *self;
   if (napi_get_value_external(env, args[0], (void **)&self) != napi_ok) return number(env, -EINVAL);
@@ -280,7 +284,7 @@ CALL(rawio_poll_stop)
   return number(env, 0);
 END
 
-/* pollRef(watch, 0 | 1): whether it keeps the process alive */
+/* pollRef(watch, 0 | 1): sets whether the watch keeps the process alive */
 CALL(rawio_poll_ref)
   watch *self;
   if (napi_get_value_external(env, args[0], (void **)&self) != napi_ok) return number(env, -EINVAL);
@@ -293,13 +297,13 @@ CALL(rawio_epoll)
   return answer(env, epoll_create1(EPOLL_CLOEXEC));
 END
 
-/* epollAdd(epoll, fd, events, token): until fd is closed */
+/* epollAdd(epoll, fd, events, token): watches fd until it is closed */
 CALL(rawio_epoll_add)
   struct epoll_event event = {.events = INT(2), .data.u32 = INT(3)};
   return answer(env, epoll_ctl(INT(0), EPOLL_CTL_ADD, INT(1), &event));
 END
 
-/* epollWait(epoll, into Int32Array): how many are ready now; of each the token and the events */
+/* epollWait(epoll, into Int32Array): writes a token and events for each ready descriptor, and returns their number */
 CALL(rawio_epoll_wait)
   struct epoll_event ready[MAX_READY];
   bytes into = MEM(1);

@@ -1,7 +1,7 @@
 /*
- * The entry of a small C program, in place of the compiler's crt1.o: that one asks for __libc_start_main of the C library it was
- * built with (2.34 and later under Debian 12), and the program would not start on older hosts. The dynamic loader has set libc up
- * by itself before _start runs. Link with -nostartfiles.
+ * The entry point for the small C programs, replacing the compiler's crt1.o. That file needs the __libc_start_main
+ * version of the build host (glibc 2.34 or later on Debian 12), so the programs would not start on older hosts. The
+ * dynamic loader initializes libc before _start runs. Link with -nostartfiles.
  */
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /*
- * stdio SOCKETPATH: copies standard input to a Unix stream socket and what comes from it to standard output, until the socket
- * closes. End of input half-closes the socket. This is `lvs-agent stdio`, the far end of lvsctl's requests over SSH: in C because
- * starting Node costs a second on a small host.
+ * stdio SOCKETPATH: copies standard input to a Unix stream socket, and the socket to standard output, until the socket
+ * closes. End of input half-closes the socket. This is `lvs-agent stdio`, the remote end of lvsctl's requests over SSH.
+ * It is written in C because starting Node takes a second on a small host.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -14,7 +14,7 @@
 
 #include "start.h"
 
-/* One direction: what was read from `from` and is not yet written to `to`. */
+/* The buffer for one direction: data read from `from` and not yet written to `to`. */
 typedef struct {
   int from, to;
   size_t start, end;
@@ -30,8 +30,8 @@ static int fail(const char *what, const char *path) {
 }
 
 /*
- * Without waiting where `to` is a socket (sshd gives socket pairs); on a pipe poll has promised room for 4096 bytes. Waiting in a
- * write would stop the other direction too.
+ * Writes without blocking, because a blocked write would also stop the other direction. A socket (sshd uses socket
+ * pairs) takes MSG_DONTWAIT. For a pipe, poll guarantees room for 4096 bytes.
  */
 static ssize_t put(int to, const char *data, size_t length) {
   ssize_t sent = send(to, data, length, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -44,7 +44,7 @@ static short wanted(const pump *self, int side) {
   return self->end == self->start && !self->ended ? POLLIN : 0;
 }
 
-/* Returns -1 on an error that ends the program. */
+/* Returns -1 on a fatal error. */
 static int fill(pump *self) {
   ssize_t got = read(self->from, self->data, sizeof self->data);
   if (got < 0) return errno == EINTR || errno == EAGAIN ? 0 : -1;
@@ -65,7 +65,7 @@ static int copy(int agent) {
   up.from = 0, up.to = agent;
   down.from = agent, down.to = 1;
   for (;;) {
-    /* A descriptor that nothing is wanted of is left out (-1): a hung-up one would be reported for ever. */
+    /* Exclude idle descriptors (-1). Otherwise poll would report a hung-up descriptor forever. */
     struct pollfd ready[] = {
         {wanted(&up, 0) ? 0 : -1, POLLIN, 0},
         {wanted(&up, agent) || wanted(&down, agent) ? agent : -1, wanted(&up, agent) | wanted(&down, agent), 0},

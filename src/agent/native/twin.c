@@ -1,14 +1,15 @@
 /*
- * twin COMMAND [ARGUMENT]…: keeps two processes of COMMAND, one that works and one that is loaded and waits. When the first dies,
- * the second has its turn at once: a program that needs a second to start is away for milliseconds.
+ * twin COMMAND [ARGUMENT]…: runs two processes of COMMAND, one active and one loaded as a standby. When the active
+ * process dies, the standby takes over immediately, so a program that takes a second to start is down for only
+ * milliseconds.
  *
- * Standard input of each is a socket. The process writes `r` there when it is loaded, and waits; it gets `g` when it is its
- * turn, which happens only after the one before was reaped: never do two of them work. The one that waits has ordinary priority,
- * so that its loading does not disturb the one that works; with its turn it gets the scheduling that twin itself was started
- * with (LimitRTPRIO in the unit allows it).
+ * The standard input of each process is a socket. A process writes `r` to it when it has loaded, and then waits. It
+ * receives `g` when it is activated, which happens only after the previous process has been reaped, so two are never
+ * active at once. The standby runs at normal priority, so that loading does not disturb the active process. On
+ * activation it gets the scheduling policy that twin was started with (allowed by LimitRTPRIO in the unit).
  *
- * SIGHUP: another one is loaded (from COMMAND as it is then: an upgrade), and only when it is ready does the one that works get
- * SIGTERM. SIGTERM, SIGINT: passed on to the one that works, and twin ends with it.
+ * SIGHUP loads a new standby from the current COMMAND (an upgrade), and sends SIGTERM to the active process once the
+ * standby is ready. SIGTERM and SIGINT stop the active process, and twin exits with it.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -30,22 +31,22 @@
 
 #include "start.h"
 
-/* Between the death of a process and the start of the next one, doubled with each that dies before it is loaded. */
+/* The delay between the exit of a process and the next start. It doubles each time a process dies while loading. */
 enum { PAUSE_MS = 100, LONGEST_PAUSE_MS = 5000 };
 
-/* ENDING: killed by us, not reaped yet. */
+/* KILLED: killed by twin, but not reaped yet. */
 typedef enum { NONE, LOADING, WAITING, WORKING, ENDING } stage;
 
 typedef struct {
   pid_t pid;
-  /* Our end of its standard input. */
+  /* The parent's end of the socket that is the process's standard input. */
   int link;
   stage stage;
 } process;
 
 static process twins[2];
 static char **command;
-/* How twin itself was started: what the one that works gets. */
+/* The scheduling policy and priority that twin was started with. The active process gets them. */
 static int policy;
 static struct sched_param priority;
 static int failures;
@@ -68,7 +69,7 @@ static process *at_stage(stage wanted) {
 static void become(int link, bool is_spare, const sigset_t *before) {
   struct sched_param ordinary = {0};
   if (is_spare) sched_setscheduler(0, SCHED_OTHER, &ordinary);
-  /* Nobody is left to see to it that only one works. */
+  /* Die with the parent, because without twin nothing ensures that only one process is active. */
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   sigprocmask(SIG_SETMASK, before, NULL);
   dup2(link, 0);
@@ -91,7 +92,7 @@ static void start(process *self, const sigset_t *before) {
   *self = (process){pid, ends[0], LOADING};
 }
 
-/* Every thread: those that V8 has made already do not take it from the first one. */
+/* Sets every thread, because threads that V8 has already created do not inherit the change. */
 static void give_priority(pid_t pid) {
   char path[32];
   snprintf(path, sizeof path, "/proc/%d/task", pid);
@@ -123,7 +124,10 @@ static void listen_to(process *self) {
     failures = 0;
   }
   if (got > 0) return;
-  /* Whoever cannot be told of its turn any more is of no use; the one that works needs no more words. */
+  /*
+   * The socket was closed. A standby can no longer be activated, so kill it. The active process does not need the
+   * socket.
+   */
   close(self->link);
   self->link = -1;
   if (self->stage == WAITING) end(self);
@@ -161,7 +165,7 @@ static void on_signal(int number) {
   process *working = at_stage(WORKING);
   switch (number) {
     case SIGHUP:
-      /* Without one that works there is nothing to renew: what loads next is new. */
+      /* Without an active process there is nothing to replace: the next one to load is already the new version. */
       is_renewing = working != NULL && !is_stopping;
       end_spare();
       start_at = 0;
@@ -175,7 +179,7 @@ static void on_signal(int number) {
   }
 }
 
-/* What has to be done next, from what is. Returns for how long nothing is, in ms; -1: for ever. */
+/* Takes the next step for the current state. Returns the poll timeout in ms, or -1 for no timeout. */
 static int settle(const sigset_t *before) {
   process *working = at_stage(WORKING), *waiting = at_stage(WAITING), *loading = at_stage(LOADING);
   if (is_stopping) return -1;
@@ -184,7 +188,7 @@ static int settle(const sigset_t *before) {
     return 0;
   }
   if (is_renewing && waiting != NULL) {
-    /* Its end gives the other its turn. */
+    /* The standby is activated when this process has exited. */
     kill(working->pid, SIGTERM);
     is_renewing = false;
     return -1;

@@ -18,14 +18,18 @@ const HARDWARE_AND_PROTOCOL = [0x00, 0x01, 0x08, 0x00, 0x06, 0x04];
 const REQUEST = [0x00, 0x01];
 const NO_MAC = [0, 0, 0, 0, 0, 0];
 const NO_ADDRESS = [0, 0, 0, 0];
-/** Ethernet header and message; the driver pads what it sends, and what it received may be padded. */
+/**
+ * The size of the Ethernet header plus the ARP message. The driver pads outgoing frames, and received frames may be
+ * padded.
+ */
 const FRAME_BYTES = 42;
 
 /**
- * RFC 5227 section 3, RFC 9568 section 8.1.2. The request form with the VIP as sender and as target, and the broadcast address as
- * target MAC: what keepalived sends (vrrp_arp.c), so that whatever a switch or host was seen to accept from it is accepted from us.
- * @param mac of the sending interface, or the virtual MAC
- * @throws RangeError when `mac` has not 6 bytes or `address` is not IPv4.
+ * Encodes a gratuitous ARP (RFC 5227 section 3, RFC 9568 section 8.1.2): a request with the VIP as both sender and
+ * target, and the broadcast address as target MAC. keepalived sends the same bytes (vrrp_arp.c), so any switch or host
+ * that works with keepalived accepts it.
+ * @param mac - the MAC of the sending interface, or the virtual MAC
+ * @throws RangeError if `mac` is not 6 bytes long or `address` is not IPv4
  */
 export function encodeGratuitousArp(mac: Uint8Array, address: Address): Uint8Array {
   const ip = validateAndGetIp(mac, address);
@@ -33,24 +37,26 @@ export function encodeGratuitousArp(mac: Uint8Array, address: Address): Uint8Arr
 }
 
 /**
- * RFC 5227 section 2.1.1: asks who has an address without saying that we do, so that nobody's neighbour table changes.
- * @param mac of the sending interface
- * @throws RangeError when `mac` has not 6 bytes or `address` is not IPv4.
+ * Encodes an ARP probe (RFC 5227 section 2.1.1). It asks who has an address without claiming it, so no neighbour table
+ * changes.
+ * @param mac - the MAC of the sending interface
+ * @throws RangeError if `mac` is not 6 bytes long or `address` is not IPv4
  */
 export function encodeArpProbe(mac: Uint8Array, address: Address): Uint8Array {
   return encodeRequest(mac, NO_ADDRESS, NO_MAC, validateAndGetIp(mac, address));
 }
 
-/** What a neighbour says of itself; `address` is 0.0.0.0 in a probe. */
+/** The sender fields of an ARP message. In a probe, `address` is 0.0.0.0. */
 export interface ArpSender {
   readonly mac: string;
   readonly address: Address;
 }
 
 /**
- * Who sent an ARP request or reply: a sender address is a claim to it, whichever of the two it is (RFC 5227 section 2.1.1).
- * @param frame - with its Ethernet header
- * @returns undefined for anything but ARP for IPv4 over Ethernet, and for what is cut short
+ * Parses the sender of an ARP request or reply. In both, the sender address counts as a claim to that address (RFC 5227
+ * section 2.1.1).
+ * @param frame - a complete frame, including the Ethernet header
+ * @returns undefined if the frame is truncated or is not ARP for IPv4 over Ethernet
  */
 export function parseArpSender(frame: Uint8Array): ArpSender | undefined {
   if (frame.length < FRAME_BYTES) return undefined;
@@ -70,7 +76,7 @@ function validateAndGetIp(mac: Uint8Array, address: Address): Uint8Array {
   return ip;
 }
 
-/** To everybody, {@link FRAME_BYTES} long. */
+/** Encodes a broadcast ARP request of {@link FRAME_BYTES} bytes. */
 function encodeRequest(
   mac: Uint8Array,
   sender: Iterable<number>,

@@ -1,6 +1,9 @@
-/** Cursors over bytes: network order by default, `Host` for what the kernel takes in its own (little-endian on every CPU we run on). */
+/**
+ * A reader and a writer for binary data. They use network byte order, except for the `Host` methods, which are for
+ * kernel structures (little-endian on all supported CPUs).
+ */
 
-/** The bytes ended, or said something impossible: the peer's fault or the network's, never a bug of ours. */
+/** The input is truncated or invalid. This indicates a fault in the peer or the network, not a bug in this program. */
 export class MalformedError extends Error {
   constructor(message: string) {
     super(message);
@@ -8,7 +11,7 @@ export class MalformedError extends Error {
   }
 }
 
-/** Reads from the front. Every read beyond the end is a MalformedError. */
+/** Reads sequentially. Reading past the end throws MalformedError. */
 export class Reader {
   readonly #view: DataView;
   readonly #bytes: Uint8Array;
@@ -61,7 +64,7 @@ export class Reader {
     return Number(this.#view.getBigUint64(this.#advance(8), true));
   }
 
-  /** A view of the input, not a copy. */
+  /** Returns a view of the input, not a copy. */
   bytes(length: number): Uint8Array {
     const start = this.#advance(length);
     return this.#bytes.subarray(start, start + length);
@@ -85,7 +88,7 @@ export class Reader {
   }
 }
 
-/** Appends; grows as needed. */
+/** Appends to a buffer that grows as needed. */
 export class Writer {
   #bytes: Uint8Array;
   #view: DataView;
@@ -148,7 +151,7 @@ export class Writer {
     return this;
   }
 
-  /** Overwrites 16 bits that were written before, in network order: a length or checksum known only now. */
+  /** Overwrites 16 bits in network order, for a length or checksum that is only known later. */
   patchU16(offset: number, value: number): this {
     this.#view.setUint16(offset, value);
     return this;
@@ -164,12 +167,15 @@ export class Writer {
     return this;
   }
 
-  /** What was written; a copy. */
+  /** Returns a copy of the written bytes. */
   done(): Uint8Array {
     return this.#bytes.slice(0, this.#length);
   }
 
-  /** Room for `count` zero bytes; may replace the buffer and the view, so they are read after it. */
+  /**
+   * Reserves `count` zero bytes and returns their offset. It may replace the buffer and the view, so call it before
+   * using them.
+   */
   #extend(count: number): number {
     const start = this.#length;
     const needed = start + count;

@@ -1,8 +1,9 @@
 /** The Internet checksum (RFC 1071), which VRRP, ICMP and IPv4 headers use. */
 
 /**
- * One's complement of the one's complement sum of 16-bit words over all parts as if they were one text, an odd last byte padded
- * with zero. Over bytes whose checksum field holds the right value it is 0. Each part but the last has an even length.
+ * Returns the one's complement of the one's complement sum of all 16-bit words in the concatenated parts. An odd last
+ * byte is padded with zero, and all parts but the last must have an even length. The result is 0 for data that includes
+ * a correct checksum.
  */
 export function internetChecksum(...parts: readonly Uint8Array[]): number {
   let sum = 0;

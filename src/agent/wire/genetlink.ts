@@ -1,15 +1,15 @@
-/** Generic netlink (uapi/linux/genetlink.h): its header, and the request by which a family's number is found. */
+/** Generic netlink (uapi/linux/genetlink.h): the message header, and the request that looks up a family ID. */
 import { MalformedError } from './byte-cursor.ts';
 import { type Attributes, AttributeWriter, decodeAttributes } from './netlink-attributes.ts';
 
-/** The controller's own, fixed message type. */
+/** The fixed message type of the generic netlink controller. */
 export const GENL_ID_CTRL = 0x10;
 const CTRL_CMD_GETFAMILY = 3;
 const CTRL_ATTR_FAMILY_ID = 1;
 const CTRL_ATTR_FAMILY_NAME = 2;
 
 const SLAB_BYTES = 64 * 1024;
-/** One for all: encoding never waits, and `build` only writes. */
+/** Shared by all calls, which is safe because encoding is synchronous and `build` only writes. */
 const scratch = new AttributeWriter(SLAB_BYTES);
 
 /** genlmsghdr: command u8 | version u8 | reserved u16, then attributes. */
@@ -26,7 +26,7 @@ export function decodeGeneric(payload: Uint8Array): { readonly command: number; 
   return { command, attributes: decodeAttributes(payload.subarray(4)) };
 }
 
-/** Asks for the number of a family by its name; ENOENT when no module offers it. */
+/** Encodes a lookup of a family ID by name. The kernel replies ENOENT if no module provides the family. */
 export function encodeFamilyRequest(name: string): Uint8Array {
   return encodeGeneric(CTRL_CMD_GETFAMILY, 1, (out) => out.text(CTRL_ATTR_FAMILY_NAME, name));
 }

@@ -1,4 +1,7 @@
-/** Numbers in host order (little-endian on every CPU we run on) at a place in bytes: faster than a DataView by the ten thousand. */
+/**
+ * Reads and writes integers in host byte order (little-endian on all supported CPUs). For tens of thousands of values
+ * this is faster than a DataView.
+ */
 
 /** NLMSG_ALIGN and NLA_ALIGN. */
 export function align(length: number): number {

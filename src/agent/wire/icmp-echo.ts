@@ -1,13 +1,13 @@
-/** Echo requests and replies of ICMP (RFC 792) and ICMPv6 (RFC 4443 section 4), as raw sockets send and give them. */
+/** Encodes echo requests and parses echo replies for raw ICMP (RFC 792) and ICMPv6 (RFC 4443 section 4) sockets. */
 import type { Family } from '../../model/address.ts';
 import { Writer } from './byte-cursor.ts';
 import { internetChecksum } from './checksum.ts';
 
 export interface Echo {
-  /** 16 bits each. */
+  /** `id` and `sequence` are 16 bits each. */
   readonly id: number;
   readonly sequence: number;
-  /** Comes back as it went out. */
+  /** The reply echoes the payload unchanged. */
   readonly payload: Uint8Array;
 }
 
@@ -16,14 +16,17 @@ export const ECHO_REPLY = { 4: 0, 6: 129 } as const;
 /** Type, code, checksum, id and sequence. */
 const HEADER = 8;
 
-/** The checksum of ICMPv6 covers addresses that only the kernel knows: it fills in that. */
+/** For ICMPv6 the kernel fills in the checksum, because it covers addresses that only the kernel knows. */
 export function encodeEchoRequest(family: Family, { id, sequence, payload }: Echo): Uint8Array {
   const out = new Writer(HEADER + payload.length).u8(REQUEST[family]).u8(0).u16(0).u16(id).u16(sequence).bytes(payload);
   if (family === 4) out.patchU16(2, internetChecksum(out.done()));
   return out.done();
 }
 
-/** @param message - without an IP header; of ICMPv6 the kernel has verified the checksum. @returns undefined: no echo reply, or a damaged one */
+/**
+ * @param message - the ICMP message without the IP header; for ICMPv6 the kernel has already verified the checksum
+ * @returns undefined if the message is not an echo reply or is corrupt
+ */
 export function parseEchoReply(family: Family, message: Uint8Array): Echo | undefined {
   if (message.length < HEADER || message[0] !== ECHO_REPLY[family] || message[1] !== 0) return undefined;
   if (family === 4 && internetChecksum(message) !== 0) return undefined;

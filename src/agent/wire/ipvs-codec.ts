@@ -1,6 +1,7 @@
 /**
- * IPVS over generic netlink (uapi/linux/ip_vs.h; net/netfilter/ipvs/ip_vs_ctl.c): services and destinations ⇄ attributes.
- * Everything is in host order but addresses and ports, and the IPv4 netmask.
+ * Encodes and decodes IPVS services and destinations as generic netlink attributes (uapi/linux/ip_vs.h,
+ * net/netfilter/ipvs/ip_vs_ctl.c). Addresses, ports and the IPv4 netmask are in network byte order; everything else is
+ * in host order.
  */
 import { type Address, addressFromBytes, addressToBytes, type Family, getFamily } from '../../model/address.ts';
 import { MalformedError, Writer } from './byte-cursor.ts';
@@ -39,13 +40,13 @@ const FORWARDING_MASK = 0x7;
 const TUNNEL_TYPES: readonly Tunnel['type'][] = ['ipip', 'gue', 'gre'];
 const TUNNEL_CHECKSUMS: readonly Tunnel['checksum'][] = ['none', 'full', 'remote'];
 
-/** union nf_inet_addr: IPv4 in the first four, zeros after. */
+/** The size of union nf_inet_addr. An IPv4 address uses the first four bytes, followed by zeros. */
 const INET_ADDRESS_BYTES = 16;
 
 const PROTOCOLS = { tcp: 6, udp: 17, sctp: 132 } as const;
 const FAMILIES = { 4: 2, 6: 10 } as const;
 
-/** A generic netlink payload that makes this change. */
+/** Encodes a change as a generic netlink payload. */
 export function encodeChange(change: IpvsChange): Uint8Array {
   return encodeCommand(COMMANDS[change.op], (out) => {
     if ('service' in change) {
@@ -70,7 +71,7 @@ const COMMANDS: Readonly<Record<IpvsChange['op'], number>> = {
   'delete-destination': CMD.deleteDestination,
 };
 
-/** The dump of a service's destinations. */
+/** Encodes the request that dumps a service's destinations. */
 export function encodeDestinationDump(id: ServiceId): Uint8Array {
   return encodeCommand(CMD.getDestination, (out) => out.nested(CMD_ATTR.service, (inner) => putIdentity(inner, id)));
 }
@@ -103,7 +104,7 @@ function putService(out: AttributeWriter, service: IpvsService): void {
     .raw(SERVICE_ATTR.netmask, encodeNetmask(family, persistence?.prefixLength ?? (family === 4 ? 32 : 128)));
 }
 
-/** One attribute, two meanings: IPv4's mask in network order, IPv6's prefix length as a number in host order. */
+/** The attribute is a mask in network order for IPv4, but a prefix length in host order for IPv6. */
 function encodeNetmask(family: Family, prefixLength: number): Uint8Array {
   if (family === 6) return new Writer(4).u32Host(prefixLength).done();
   return new Writer(4).u32(prefixLength === 0 ? 0 : (0xffff_ffff << (32 - prefixLength)) >>> 0).done();
@@ -115,7 +116,10 @@ function decodeNetmask(family: Family, attributes: Attributes): number {
   return [...value.toString(2)].filter((bit) => bit === '1').length;
 }
 
-/** A service and its totals, without its destinations. @throws MalformedError */
+/**
+ * Decodes a service and its counters, without its destinations.
+ * @throws MalformedError
+ */
 export function decodeService(payload: Uint8Array): Omit<ServiceEntry, 'destinations'> {
   const attributes = decodeGeneric(payload).attributes.nested(CMD_ATTR.service);
   const family = decodeFamily(attributes.u16(SERVICE_ATTR.family));
@@ -194,7 +198,7 @@ export function decodeDestination(payload: Uint8Array, serviceFamily: Family): D
   };
 }
 
-/** Kernels before 5.2 know only IPIP and tell nothing. */
+/** Kernels before 5.2 support only IPIP and omit the tunnel attributes. */
 function decodeTunnel(attributes: Attributes): Tunnel {
   if (attributes.get(DESTINATION_ATTR.tunnelType) === undefined) return { type: 'ipip', port: 0, checksum: 'none' };
   const flags =

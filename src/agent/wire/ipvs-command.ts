@@ -1,4 +1,4 @@
-/** The commands of IPVS's generic netlink family and their first level of attributes (uapi/linux/ip_vs.h). */
+/** The commands and top-level attributes of the IPVS generic netlink family (uapi/linux/ip_vs.h). */
 import { encodeGeneric } from './genetlink.ts';
 import type { AttributeWriter } from './netlink-attributes.ts';
 

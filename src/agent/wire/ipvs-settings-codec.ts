@@ -1,4 +1,4 @@
-/** IPVS's kernel-wide settings over generic netlink: version, timeouts, connection sync daemons. See ipvs-codec.ts. */
+/** Encodes and decodes the global IPVS settings for generic netlink: version, timeouts and connection sync daemons. */
 import { addressFromBytes, addressToBytes, getFamily } from '../../model/address.ts';
 import { MalformedError } from './byte-cursor.ts';
 import { decodeGeneric } from './genetlink.ts';
@@ -10,7 +10,10 @@ const INFO_ATTR = { version: 1, connectionTableSize: 2 } as const;
 const DAEMON_ATTR = { state: 1, interface: 2, id: 3, maxlen: 4, group: 5, group6: 6, port: 7, ttl: 8 } as const;
 const DAEMON_STATES = { master: 1, backup: 2 } as const;
 
-/** Version as `1.2.1`; buckets of the connection table. @throws MalformedError */
+/**
+ * Decodes the IPVS version (such as `1.2.1`) and the number of buckets in the connection table.
+ * @throws MalformedError
+ */
 export function decodeInfo(payload: Uint8Array): { readonly version: string; readonly connectionTableSize: number } {
   const { attributes } = decodeGeneric(payload);
   const version = attributes.u32(INFO_ATTR.version);
@@ -20,7 +23,7 @@ export function decodeInfo(payload: Uint8Array): { readonly version: string; rea
   };
 }
 
-/** A null timeout is left out, and so left as it is. */
+/** A null timeout is omitted, so the kernel leaves it unchanged. */
 export function encodeTimeouts(timeouts: { readonly [Key in keyof IpvsTimeouts]: number | null }): Uint8Array {
   return encodeCommand(CMD.setConfig, (out) => {
     const put = (type: number, ms: number | null): void => {

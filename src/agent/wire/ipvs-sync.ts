@@ -26,14 +26,20 @@ const [TYPE_4, TYPE_6] = [0, 1];
 const TCP = 6;
 /** IP_VS_TCP_S_CLOSE */
 const CLOSED = 6;
-/** IP_VS_CONN_F_INACTIVE, _NOOUTPUT and _DROUTE. With the first a connection that has another destination by now is left alone. */
+/**
+ * IP_VS_CONN_F_INACTIVE, _NOOUTPUT and _DROUTE. With INACTIVE, the kernel ignores the message if the connection now has
+ * another destination.
+ */
 const FLAGS = 0x0100 | 0x0080 | 0x0003;
-/** The least there is: none means the state's usual time. */
+/** The shortest possible timeout. 0 would select the default for the state. */
 const TIMEOUT_SECONDS = 1;
-/** Every daemon that listens takes so much, however short the messages are that it is to send (start_sync_thread, min_mtu). */
+/** Every receiving daemon accepts this size, however low its configured maxlen is (start_sync_thread, min_mtu). */
 const MAX_MESSAGE_BYTES = 1024;
 
-/** @returns messages that have a kernel forget these TCP connections after a second; one or more for each family */
+/**
+ * Encodes sync messages that make the kernel expire these TCP connections after one second. Each message has a single
+ * address family.
+ */
 export function encodeExpiryMessages(syncId: number, connections: readonly SyncedConnection[]): Uint8Array[] {
   return [4, 6].flatMap((family) => {
     const [size, type] = family === 4 ? [36, TYPE_4] : [72, TYPE_6];

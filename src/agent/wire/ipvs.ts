@@ -1,6 +1,6 @@
 /**
- * IPVS as values: services, destinations, counters, and changes to the kernel's table. What the kernel calls a service is one
- * listener or one firewall mark (ipvsadm(8)); how it travels is in ipvs-codec.ts.
+ * Value types for IPVS: services, destinations, counters and table changes. A kernel service is one listener or one
+ * firewall mark (ipvsadm(8)). The netlink encoding is in ipvs-codec.ts.
  */
 import { type Address, type Family, getFamily } from '../../model/address.ts';
 
@@ -17,20 +17,20 @@ export interface IpvsService {
   readonly id: ServiceId;
   readonly scheduler: string;
   readonly onePacket: boolean;
-  /** Scheduler flag 1, what sh and mh call fallback. */
+  /** Scheduler flag 1: `fallback` for sh and mh. */
   readonly schedulerFallback: boolean;
-  /** Scheduler flag 2, what sh and mh call port. */
+  /** Scheduler flag 2: `port` for sh and mh. */
   readonly schedulerPort: boolean;
-  /** Prefix length by which clients are grouped: 32 or 128 for single clients. Timeout in ms, a multiple of 1000. */
+  /** Clients are grouped by `prefixLength` (32 or 128 for single clients). `timeoutMs` is a multiple of 1000. */
   readonly persistence: { readonly timeoutMs: number; readonly prefixLength: number } | null;
 }
 
-/** dr, nat, tun, and what only the kernel itself makes: local and bypass. */
+/** Only the kernel itself sets `local` and `bypass`. */
 export type Forwarding = 'dr' | 'nat' | 'tun' | 'local' | 'bypass';
 
 export interface Tunnel {
   readonly type: 'ipip' | 'gue' | 'gre';
-  /** GUE's UDP port, else 0. */
+  /** The UDP port for GUE, otherwise 0. */
   readonly port: number;
   readonly checksum: 'none' | 'full' | 'remote';
 }
@@ -43,14 +43,14 @@ export interface DestinationId {
 export interface IpvsDestination extends DestinationId {
   readonly forward: Forwarding;
   readonly weight: number;
-  /** Connections; 0: no limit. */
+  /** The connection limit, or 0 for no limit. */
   readonly upperThreshold: number;
   readonly lowerThreshold: number;
-  /** Meant only with `forward: 'tun'`; null elsewhere. */
+  /** null unless `forward` is `tun`. */
   readonly tunnel: Tunnel | null;
 }
 
-/** Totals since the entry was made. Numbers: exact up to 2^53. */
+/** Totals since the entry was created. Exact up to 2^53. */
 export interface IpvsStats {
   readonly connections: number;
   readonly inPackets: number;
@@ -60,7 +60,10 @@ export interface IpvsStats {
 }
 
 export interface DestinationEntry {
-  /** A second, as the kernel estimates it over the last eight (net/netfilter/ipvs/ip_vs_est.c); absent: all are 0. */
+  /**
+   * Rates per second, as the kernel estimates them over the last 8 s (net/netfilter/ipvs/ip_vs_est.c). Absent if all
+   * are 0.
+   */
   readonly rates?: IpvsStats;
   readonly destination: IpvsDestination;
   readonly active: number;
@@ -97,7 +100,7 @@ export interface SyncDaemon {
   readonly role: 'master' | 'backup';
   readonly interface: string;
   readonly id: number;
-  /** Bytes of a sync message; 0: the kernel's default. */
+  /** The maximum size of a sync message in bytes, or 0 for the kernel's default. */
   readonly maxlen: number;
   readonly group: Address;
   readonly port: number;
@@ -108,7 +111,10 @@ export function getServiceFamily(id: ServiceId): Family {
   return id.kind === 'mark' ? id.family : getFamily(id.address);
 }
 
-/** `tcp 10.77.1.100:80`, `tcp [2001:db8::1]:80`, `fwm 5`, `fwm6 5`: one text for one kernel service, for maps and messages. */
+/**
+ * Returns the unique text of a kernel service, for map keys and messages: `tcp 10.77.1.100:80`, `tcp [2001:db8::1]:80`,
+ * `fwm 5`, `fwm6 5`.
+ */
 export function serviceKey(id: ServiceId): string {
   if (id.kind === 'mark') return `${id.family === 4 ? 'fwm' : 'fwm6'} ${id.mark}`;
   return `${id.protocol} ${destinationKey(id)}`;

@@ -1,6 +1,6 @@
-/** MAC addresses as text: lower case with colons, as ip(8) and the kernel's netlink attributes are shown by us. */
+/** Formats MAC addresses in lower case with colons, like ip(8). */
 
-/** @param bytes - 6 of them */
+/** @param bytes - the 6 bytes of the address */
 export function formatMac(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(':');
 }

@@ -25,19 +25,20 @@ const NEIGHBOUR_SOLICITATION = 135;
 const NEIGHBOUR_ADVERTISEMENT = 136;
 const ROUTER = 0x8000_0000;
 const OVERRIDE = 0x2000_0000;
-/** Its length counts units of 8 bytes. */
+/** The type of the target link-layer address option. Option lengths are in units of 8 bytes. */
 const TARGET_LINK_LAYER_ADDRESS = 2;
 /** RFC 4861 section 7.1.2: receivers drop what a router may have forwarded. */
 const HOP_LIMIT = 255;
-/** Of a solicitation or advertisement, without options. */
+/** The size of a solicitation or advertisement without options. */
 const MESSAGE_BYTES = 24;
 
 /**
- * Router and Override are set, Solicited is not. The source is the VIP itself, an address of the interface by then; the same
- * bytes as keepalived's on a host that forwards (vrrp_ndisc.c), which leaves Router out on one that does not.
- * @param mac of the sending interface, or the virtual MAC
- * @returns the whole frame, 86 bytes
- * @throws RangeError when `mac` has not 6 bytes or `address` is not IPv6.
+ * Encodes an unsolicited neighbour advertisement with the Router and Override flags set and Solicited clear. The source
+ * is the VIP, which is already on the interface. keepalived sends the same bytes on a forwarding host (vrrp_ndisc.c),
+ * and omits Router on other hosts.
+ * @param mac - the MAC of the sending interface, or the virtual MAC
+ * @returns the complete frame of 86 bytes
+ * @throws RangeError if `mac` is not 6 bytes long or `address` is not IPv6
  */
 export function encodeNeighbourAdvertisement(mac: Uint8Array, address: Address): Uint8Array {
   const ip = validateAndGetIp(mac, address);
@@ -54,11 +55,12 @@ export function encodeNeighbourAdvertisement(mac: Uint8Array, address: Address):
 }
 
 /**
- * RFC 4862 section 5.4.2: asks who has an address without saying that we do; who has it tells all nodes. It carries no option,
- * because nobody is to learn anything of us (RFC 4861 section 4.3).
- * @param mac of the sending interface
- * @returns the whole frame, 78 bytes
- * @throws RangeError when `mac` has not 6 bytes or `address` is not IPv6.
+ * Encodes a duplicate address detection probe (RFC 4862 section 5.4.2). It asks who has an address without claiming it,
+ * and the owner replies to all nodes. It has no options, so that neighbours do not update their caches (RFC 4861
+ * section 4.3).
+ * @param mac - the MAC of the sending interface
+ * @returns the complete frame of 78 bytes
+ * @throws RangeError if `mac` is not 6 bytes long or `address` is not IPv6
  */
 export function encodeDadSolicitation(mac: Uint8Array, address: Address): Uint8Array {
   const ip = validateAndGetIp(mac, address);
@@ -73,14 +75,15 @@ export function encodeDadSolicitation(mac: Uint8Array, address: Address): Uint8A
 
 export interface NeighbourClaim {
   readonly address: Address;
-  /** null: it does not say. */
+  /** null if the advertisement has no link-layer address option. */
   readonly mac: string | null;
 }
 
 /**
- * Who has an address, by a neighbour advertisement: RFC 4861 section 7.1.2, but for hop limit and checksum, which are not in it.
- * @param message - ICMPv6, from its type on
- * @returns undefined for any other message, and for a malformed one
+ * Parses a neighbour advertisement and validates it as in RFC 4861 section 7.1.2. The hop limit and checksum need the
+ * IP header and are not checked here.
+ * @param message - the ICMPv6 message, starting at its type field
+ * @returns undefined for other or malformed messages
  */
 export function parseNeighbourAdvertisement(message: Uint8Array): NeighbourClaim | undefined {
   if (message.length < MESSAGE_BYTES || message[0] !== NEIGHBOUR_ADVERTISEMENT || message[1] !== 0) return undefined;
@@ -91,7 +94,7 @@ export function parseNeighbourAdvertisement(message: Uint8Array): NeighbourClaim
   return { address: addressFromBytes(target), mac: mac === undefined ? null : formatMac(mac) };
 }
 
-/** undefined: one has length 0, or goes beyond the end. */
+/** Returns undefined if an option has length 0 or extends past the end. */
 function parseOptions(reader: Reader): { readonly type: number; readonly bytes: Uint8Array }[] | undefined {
   const options = [];
   while (reader.remaining > 0) {
@@ -111,7 +114,10 @@ function validateAndGetIp(mac: Uint8Array, address: Address): Uint8Array {
   return ip;
 }
 
-/** With the message's checksum over the pseudo-header (RFC 8200 section 8.1), to a group where Ethernet carries it (RFC 2464 section 7). */
+/**
+ * Fills in the checksum over the pseudo-header (RFC 8200 section 8.1) and adds the IPv6 header and the Ethernet
+ * multicast header (RFC 2464 section 7).
+ */
 function buildFrame(mac: Uint8Array, source: Uint8Array, destination: Uint8Array, message: Writer): Uint8Array {
   const pseudoHeader = new Writer(40).bytes(source).bytes(destination).u32(message.length).u32(ICMPV6).done();
   message.patchU16(2, internetChecksum(pseudoHeader, message.done()));

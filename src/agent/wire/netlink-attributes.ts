@@ -1,19 +1,22 @@
-/** Netlink attributes: `length u16 | type u16 | payload`, padded to 4, in host order unless an attribute says otherwise. */
+/**
+ * Encodes and decodes netlink attributes: `length u16 | type u16 | payload`, padded to 4 bytes. Values are in host byte
+ * order unless noted.
+ */
 import { MalformedError } from './byte-cursor.ts';
 import { align, getU16, getU32, putU16, putU32 } from './host-byte-order.ts';
 
 const NLA_F_NESTED = 0x8000;
-/** Without NLA_F_NESTED and NLA_F_NET_BYTEORDER. */
+/** Masks out NLA_F_NESTED and NLA_F_NET_BYTEORDER. */
 const NLA_TYPE_MASK = 0x3fff;
 
 /**
- * Builds attributes in order, nested ones in place, one text after the other in slabs that the texts are views of: a batch has
- * tens of thousands of attributes, and an allocation for each text costs more than writing it.
+ * Writes attributes in order, including nested ones. Consecutive payloads are views of a shared slab, because a batch
+ * has tens of thousands of attributes and allocating each payload would cost more than writing it.
  */
 export class AttributeWriter {
   readonly #slabBytes: number;
   #bytes: Uint8Array;
-  /** Where the text being written begins, and ends so far. */
+  /** The start and the current end of the payload that is being written. */
   #start = 0;
   #length = 0;
 
@@ -23,7 +26,7 @@ export class AttributeWriter {
   }
 
   u8(type: number, value: number): this {
-    const at = this.#header(type, 1); // may begin another slab
+    const at = this.#header(type, 1); // May switch to a new slab.
     this.#bytes[at] = value;
     return this;
   }
@@ -35,7 +38,7 @@ export class AttributeWriter {
     return this;
   }
 
-  /** In network order: ports. */
+  /** Writes in network byte order, for ports. */
   u16Network(type: number, value: number): this {
     const at = this.#header(type, 2);
     this.#bytes[at] = value >>> 8;
@@ -49,12 +52,12 @@ export class AttributeWriter {
     return this;
   }
 
-  /** NUL-terminated. */
+  /** Writes a NUL-terminated string. */
   text(type: number, value: string): this {
     return this.raw(type, new TextEncoder().encode(`${value}\0`));
   }
 
-  /** @param size with zeros up to so many bytes. */
+  /** @param size - pad the payload with zeros to this many bytes */
   raw(type: number, payload: Uint8Array, size = payload.length): this {
     const at = this.#header(type, size);
     this.#bytes.set(payload, at);
@@ -62,28 +65,28 @@ export class AttributeWriter {
   }
 
   nested(type: number, build: (inner: AttributeWriter) => void): this {
-    // From the text's own beginning: the slab may change meanwhile.
+    // Keep the offset relative to the payload's start, because `build` may switch to a new slab.
     const offset = this.#header(type | NLA_F_NESTED, 0) - 4 - this.#start;
     build(this);
     putU16(this.#bytes, this.#start + offset, this.#length - this.#start - offset);
     return this;
   }
 
-  /** Without a header of its own: what stands before the attributes. */
+  /** Writes plain bytes with no attribute header, for the fixed header before the attributes. */
   prefix(...bytes: readonly number[]): this {
     const at = this.#extend(bytes.length);
     this.#bytes.set(bytes, at);
     return this;
   }
 
-  /** What was written; the writer is empty afterwards and may be used again. */
+  /** Returns the written payload and resets the writer for reuse. */
   done(): Uint8Array {
     const written = this.#bytes.subarray(this.#start, this.#length);
     this.#start = this.#length;
     return written;
   }
 
-  /** @returns where the payload goes; it is zero so far. */
+  /** @returns the offset of the attribute's zero-filled value */
   #header(type: number, payloadLength: number): number {
     const at = this.#extend(4 + align(payloadLength));
     putU16(this.#bytes, at, 4 + payloadLength);
@@ -91,7 +94,7 @@ export class AttributeWriter {
     return at + 4;
   }
 
-  /** A slab's bytes are used once, so what was not written yet is zero. */
+  /** Slab bytes are never reused, so unwritten bytes are always zero. */
   #extend(count: number): number {
     if (this.#length + count > this.#bytes.length) {
       const partial = this.#bytes.subarray(this.#start, this.#length);
@@ -107,8 +110,9 @@ export class AttributeWriter {
 }
 
 /**
- * Attributes by type, flags taken off the type; of a repeated one the last (the kernel's own reading). Only their places are
- * kept: a table of 10,000 destinations has some 250,000 attributes, and a view of each would cost more than reading them.
+ * Looks up attributes by type, ignoring the flag bits. If a type is repeated the last one wins, as in the kernel. Only
+ * offsets are stored: a table of 10,000 destinations has about 250,000 attributes, and creating a view of each would
+ * cost more than reading them.
  */
 export class Attributes {
   readonly #bytes: Uint8Array;
@@ -130,13 +134,13 @@ export class Attributes {
     }
   }
 
-  /** A view, not a copy. */
+  /** Returns a view, not a copy. */
   get(type: number): Uint8Array | undefined {
     const start = this.#starts[type];
     return start === undefined ? undefined : this.#bytes.subarray(start, this.#ends[type]);
   }
 
-  /** @throws MalformedError when it is not there; so do all below, and when it is too short. */
+  /** @throws MalformedError if the attribute is missing; the methods below also throw if it is too short */
   getRequired(type: number): Uint8Array {
     const start = this.#locate(type, 0);
     return this.#bytes.subarray(start, this.#ends[type]);
@@ -150,7 +154,7 @@ export class Attributes {
     return getU16(this.#bytes, this.#locate(type, 2));
   }
 
-  /** In network order: ports. */
+  /** Reads in network byte order, for ports. */
   u16Network(type: number): number {
     const host = this.u16(type);
     return ((host & 0xff) << 8) | (host >>> 8);

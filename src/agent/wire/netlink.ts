@@ -16,7 +16,7 @@ export const NLM_F_REPLACE = 0x100;
 export const NLM_F_EXCL = 0x200;
 export const NLM_F_DUMP = 0x300;
 export const NLM_F_CREATE = 0x400;
-/** On an acknowledgement: the request is not echoed whole; attributes follow. */
+/** Acknowledgement flags. CAPPED: the request is not echoed in full. ACK_TLVS: attributes follow. */
 const NLM_F_CAPPED = 0x100;
 const NLM_F_ACK_TLVS = 0x200;
 
@@ -33,7 +33,7 @@ export interface NetlinkMessage {
   readonly payload: Uint8Array;
 }
 
-/** Requests as one datagram; the port stays 0, the kernel fills it in. */
+/** Encodes requests as one datagram. The port field stays 0, and the kernel fills it in. */
 export function encodeMessages(messages: readonly NetlinkMessage[]): Uint8Array {
   const total = messages.reduce((sum, { payload }) => sum + NLMSG_HEADER + align(payload.length), 0);
   const out = new Uint8Array(total);
@@ -49,7 +49,10 @@ export function encodeMessages(messages: readonly NetlinkMessage[]): Uint8Array 
   return out;
 }
 
-/** All messages of one datagram. @throws MalformedError */
+/**
+ * Decodes all messages in a datagram.
+ * @throws MalformedError
+ */
 export function decodeMessages(datagram: Uint8Array): NetlinkMessage[] {
   const messages: NetlinkMessage[] = [];
   const input = new Reader(datagram);
@@ -64,15 +67,18 @@ export function decodeMessages(datagram: Uint8Array): NetlinkMessage[] {
   return messages;
 }
 
-/** What NLMSG_ERROR says: errno 0 is an acknowledgement. */
+/** The content of an NLMSG_ERROR message. errno 0 means success. */
 export interface Acknowledgement {
   /** Positive errno or 0. */
   readonly errno: number;
-  /** The kernel's own words, where it has some. */
+  /** The kernel's error message, if it sent one. */
   readonly text: string | undefined;
 }
 
-/** Of NLMSG_ERROR, and of NLMSG_DONE (which ends a dump with an errno, too). @throws MalformedError */
+/**
+ * Decodes NLMSG_ERROR, or NLMSG_DONE, which ends a dump and also carries an errno.
+ * @throws MalformedError
+ */
 export function decodeAcknowledgement({ type, flags, payload }: NetlinkMessage): Acknowledgement {
   if (type === NLMSG_DONE && payload.length < 4) return { errno: 0, text: undefined };
   const input = new Reader(payload);

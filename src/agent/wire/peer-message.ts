@@ -17,12 +17,12 @@
  */
 import { MalformedError, Reader, Writer } from './byte-cursor.ts';
 
-/** What was said of a realserver: a weight in place of the configured one, or that it was taken back. Times are epoch ms. */
+/** An override or a tombstone for one realserver. Times are epoch ms. */
 export interface PeerOverrideEntry {
   readonly realserver: string;
-  /** null: in every service. */
+  /** null means every service. */
   readonly service: string | null;
-  /** null: taken back. */
+  /** null marks a tombstone: the override was removed. */
   readonly weight: number | null;
   readonly owner: string;
   readonly reason: string | null;
@@ -33,20 +33,23 @@ export interface PeerOverrideEntry {
 export interface PeerSyncMessage {
   readonly cluster: string;
   readonly director: string;
-  /** When the sender's process started, epoch ms; with the counter it never repeats. */
+  /** When the sender's process started, in epoch ms. Together with `counter` it identifies the message uniquely. */
   readonly startedAt: number;
   readonly counter: number;
   readonly sentAt: number;
   readonly generation: number;
   readonly hash: string;
-  /** Equal where both know the same of all realservers. */
+  /** A digest of the sender's override set. It is equal on directors that are in sync. */
   readonly digest: string;
   /**
-   * The first address of each virtual router that the sender is MASTER of. An address, because names and numbers may be what
-   * two configurations differ in.
+   * The first address of each virtual router for which the sender is MASTER. Addresses are used because instance names
+   * and VRIDs can differ between two configurations.
    */
   readonly masters: readonly string[];
-  /** The first address of each virtual router whose services the sender does not see well; null: it does not say. */
+  /**
+   * The first address of each virtual router whose realservers the sender cannot reach well, or null if the sender does
+   * not report this.
+   */
   readonly blind: readonly string[] | null;
   readonly entries: readonly PeerOverrideEntry[];
 }
@@ -54,12 +57,15 @@ export interface PeerSyncMessage {
 const MAGIC = 0x4c56_5358;
 const VERSION = 1;
 const FIXED_BYTES = 40;
-/** Kinds of what comes after the entries. */
+/** The type of the optional part that lists virtual routers with degraded reachability. */
 const PART_DEGRADED = 1;
-/** Of an entry: bits that say what is null. */
+/** Entry flags. A cleared bit means that the field is null. */
 const [HAS_SERVICE, HAS_WEIGHT, HAS_REASON, HAS_UNTIL] = [1, 2, 4, 8] as const;
 
-/** Everything but the HMAC. Numbers are whole, 0 … 2^53 − 1; weights fit 32 bits, texts 65,535 bytes; up to 255 masters. */
+/**
+ * Encodes a message without its HMAC. Limits: integers from 0 to 2^53 − 1, 32-bit weights, strings of up to 65,535
+ * bytes, and 255 masters.
+ */
 export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   const writer = new Writer(512).u32(MAGIC).u8(VERSION).u8(message.masters.length).u16(message.entries.length);
   writer.u64(message.startedAt).u64(message.counter).u64(message.sentAt).u64(message.generation);
@@ -75,7 +81,7 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   return writer.done();
 }
 
-/** One entry alone: how much room it takes is its length. */
+/** Encodes a single entry. Callers also use it to measure the entry's size. */
 export function encodeEntry(entry: PeerOverrideEntry): Uint8Array {
   const { service, weight, reason, until } = entry;
   const flags =
@@ -93,8 +99,8 @@ export function encodeEntry(entry: PeerOverrideEntry): Uint8Array {
 }
 
 /**
- * What follows the last entry and is not understood is a later release's, and passed over.
- * @throws MalformedError for what is cut off, of another protocol or version, or no text.
+ * Unknown parts after the entries come from a newer release and are skipped.
+ * @throws MalformedError if the message is truncated, has another protocol or version, or contains invalid UTF-8
  */
 export function decodePeerMessage(bytes: Uint8Array): PeerSyncMessage {
   const reader = new Reader(bytes);

@@ -28,11 +28,11 @@ const MAC_BYTES = 16;
 const PSEUDO_HEADER_BYTES = 20;
 const CHECKSUM_OFFSET = 6;
 
-/** HMAC-SHA256 (RFC 2104), 32 bytes; handed in, because this folder is pure. */
+/** Computes HMAC-SHA256 (RFC 2104, 32 bytes). It is passed in because this folder does not import Node modules. */
 export type HmacSha256 = (key: Uint8Array, bytes: Uint8Array) => Uint8Array;
 
 export interface Trailer {
-  /** 1–255 with a sender that means it. */
+  /** 1 to 255 from a valid sender. */
   readonly keyId: number;
   /** 64 bits: seconds, fraction, counter. */
   readonly sequence: bigint;
@@ -40,7 +40,7 @@ export interface Trailer {
   readonly mac: Uint8Array;
 }
 
-/** A message and what makes its signature. */
+/** The inputs for signing a message. */
 export interface Signing {
   readonly source: Address;
   readonly keyId: number;
@@ -48,7 +48,10 @@ export interface Signing {
   readonly sequence: bigint;
 }
 
-/** Message and trailer of what arrived: a trailer is what stands behind a message of the length that its header tells. */
+/**
+ * Splits a received payload into message and trailer. There is a trailer if exactly 28 bytes follow the length declared
+ * in the header.
+ */
 export function splitTrailer(
   payload: Uint8Array,
   family: Family,
@@ -58,13 +61,13 @@ export function splitTrailer(
   return { message: payload.subarray(0, length), trailer: payload.subarray(length) };
 }
 
-/** As src/agent/wire/vrrp.ts has it: 8 bytes, the addresses, in version 2 the authentication data. */
+/** The message length as in vrrp.ts: an 8-byte header, the addresses and, in version 2, the authentication data. */
 function getDeclaredLength(payload: Uint8Array, family: Family): number {
   const [first = 0, , , count = 0] = payload;
   return 8 + count * (family === 4 ? 4 : 16) + (first >> 4 === 2 ? 8 : 0);
 }
 
-/** The trailer of `message`, whose checksum may be there already or not. */
+/** Builds the trailer for `message`. It does not matter whether the message's checksum is already filled in. */
 export function buildTrailer(message: Uint8Array, signing: Signing, hmac: HmacSha256): Uint8Array {
   const bytes = new Uint8Array(TRAILER_BYTES);
   const view = new DataView(bytes.buffer);
@@ -75,7 +78,7 @@ export function buildTrailer(message: Uint8Array, signing: Signing, hmac: HmacSh
   return bytes;
 }
 
-/** The values of a trailer, or undefined for one of another type, with something in its reserved field, or of another length. */
+/** Parses a trailer. Returns undefined if the length or type is wrong or the reserved field is not zero. */
 export function parseTrailer(bytes: Uint8Array): Trailer | undefined {
   if (bytes.length !== TRAILER_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -83,7 +86,7 @@ export function parseTrailer(bytes: Uint8Array): Trailer | undefined {
   return { keyId: view.getUint8(1), sequence: view.getBigUint64(4), mac: bytes.slice(MAC_OFFSET) };
 }
 
-/** Whether `trailer` is what the owner of `key` puts behind `message`. Takes the same time wherever the two differ. */
+/** Whether `trailer` is a valid signature of `message` with `key`. The comparison takes constant time. */
 export function isSignedBy(
   key: Uint8Array,
   {

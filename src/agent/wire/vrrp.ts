@@ -35,9 +35,9 @@ const MS_PER_CENTISECOND = 10;
 export interface Advertisement {
   readonly version: 2 | 3;
   readonly vrid: number;
-  /** 0: the sender gives the role away; 255: it owns the addresses. */
+  /** 0 means that the sender is giving up the MASTER role; 255 means that it owns the addresses. */
   readonly priority: number;
-  /** At least one on the wire. */
+  /** A valid packet has at least one address. */
   readonly addresses: readonly Address[];
   /** A multiple of 1000 up to 255,000 (version 2) or of 10 up to 40,950 (version 3). */
   readonly advertIntervalMs: number;
@@ -48,13 +48,13 @@ export interface Advertisement {
 /** RFC 2338 section 5.3.6: 0 none, 1 simple text password. */
 export interface Authentication {
   readonly type: number;
-  /** At most 8 bytes as Latin-1 characters, trailing zeros taken off. */
+  /** At most 8 bytes as Latin-1 characters, without trailing zeros. */
   readonly data: string;
 }
 
 export type ChecksumForm = 'pseudo-header' | 'plain';
 
-/** The addresses of the IP header around an advertisement: part of the version 3 checksum. */
+/** The source and destination in the IP header. The version 3 checksum covers them. */
 export interface Endpoints {
   readonly source: Address;
   readonly destination: Address;
@@ -64,12 +64,12 @@ export type ParseProblem = 'truncated' | 'version' | 'type' | 'no-addresses' | '
 
 export type ParseResult =
   | { readonly ok: true; readonly advertisement: Advertisement; readonly checksum: ChecksumForm }
-  /** `vrid` and `version` as far as they could be read, so that the right counter goes up. */
+  /** `vrid` and `version` are set if they could be read, so that the error is counted for the right instance. */
   | { readonly ok: false; readonly problem: ParseProblem; readonly vrid?: number; readonly version?: number };
 
 /**
- * @param trailerOf makes what follows the message (src/agent/wire/vrrp-hmac.ts) of the message without its checksum
- * @throws RangeError when a field does not fit the wire: a mistake of the caller's, never of a peer's.
+ * @param makeTrailer - builds the HMAC trailer (vrrp-hmac.ts) from the message, before the checksum is filled in
+ * @throws RangeError if a field is out of range, which is a bug in the caller
  */
 export function encodeAdvertisement(
   value: Advertisement,
@@ -104,9 +104,9 @@ export function encodeAdvertisement(
 }
 
 /**
- * Never throws, whatever the bytes are.
- * @param bytes the message alone
- * @param trailer what followed it
+ * Never throws, whatever the input.
+ * @param bytes - the message without its trailer
+ * @param trailer - the bytes that followed the message
  */
 export function parseAdvertisement(bytes: Uint8Array, endpoints: Endpoints, trailer = NO_TRAILER): ParseResult {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -151,7 +151,7 @@ function readAddresses(bytes: Uint8Array, family: Family, count: number): Addres
   });
 }
 
-/** The form whose checksum is right, or undefined when neither is. */
+/** Returns the checksum form that matches the packet, or undefined if none does. */
 function findChecksumForm(
   bytes: Uint8Array,
   trailer: Uint8Array,
@@ -169,13 +169,15 @@ function isSameChecksum(computed: number, stored: number): boolean {
   return computed === stored || (computed % 0xffff === 0 && stored % 0xffff === 0);
 }
 
-/** Version 2 has no pseudo-header; over IPv6 there always is one (RFC 9568 section 5.2.8). */
+/** Version 2 never uses a pseudo-header, and IPv6 always does (RFC 9568 section 5.2.8). */
 function selectChecksumForm(version: 2 | 3, form: ChecksumForm, endpoints: Endpoints): ChecksumForm {
   if (version === 2) return 'plain';
   return getFamily(endpoints.source) === 6 ? 'pseudo-header' : form;
 }
 
-/** A trailer is part of what the kernel sums up over IPv6, and of nothing over IPv4 (as keepalived 2.4.2 has it). */
+/**
+ * The checksum covers the trailer over IPv6, where the kernel computes it, but not over IPv4 (as in keepalived 2.4.2).
+ */
 function messageChecksum(bytes: Uint8Array, trailer: Uint8Array, form: ChecksumForm, endpoints: Endpoints): number {
   const message = bytes.slice();
   message.fill(0, 6, 8);

@@ -3,14 +3,14 @@ import { systemClock } from '../../../src/agent/kernel/clock.ts';
 import { FakeClock } from './fakes/fake-clock.ts';
 
 describe('the system clock', () => {
-  it("counts on the kernel's monotonic scale", () => {
+  it("uses the kernel's monotonic clock", () => {
     const kernelMs = (): number => Number(process.hrtime.bigint()) / 1e6;
     const [before, now, after] = [kernelMs(), systemClock.now(), kernelMs()];
     expect(now).toBeGreaterThan(before - 1);
     expect(now).toBeLessThan(after + 1);
   });
 
-  it('fires a timer once, not before its time, and never from within setTimer', async () => {
+  it('fires a timer once, not early, and never synchronously', async () => {
     const atMs = systemClock.now() + 20;
     let isWithin = true;
     const firedMs = await new Promise<number>((resolve) => {
@@ -26,7 +26,7 @@ describe('the system clock', () => {
     });
   });
 
-  it('does not take a timer beyond 2^31 ms for one that is due', async () => {
+  it('does not fire a timer of more than 2^31 ms immediately', async () => {
     let hasFired = false;
     const cancel = systemClock.setTimer(systemClock.now() + 2 ** 32, () => {
       hasFired = true;
@@ -40,7 +40,7 @@ describe('the system clock', () => {
 });
 
 describe('the fake clock', () => {
-  it('fires in order of time, then of setting, and at the right moment', () => {
+  it('fires timers at their due time, ordered by time and then by creation', () => {
     const clock = new FakeClock(1000);
     const fired: [string, number][] = [];
     const note = (name: string) => () => fired.push([name, clock.now()]);

@@ -5,7 +5,7 @@ const LISTENERS = new Set(['0A4D0164', '2001:0db8:0000:0000:0000:0000:0000:0064'
 const line = (state: string, virtual = '0A4D0164', protocol = 'TCP'): string =>
   `${protocol.padEnd(3)} 0A4D01C9 9C47 ${virtual} 0050 0A4D0116 0050 ${state.padEnd(11)}     102`;
 
-it('finds what has ended of these listeners in lines of /proc/net/ip_vs_conn', () => {
+it('parses closed connections to the given VIPs from /proc/net/ip_vs_conn', () => {
   expect(parseClosedConnection(line('FIN_WAIT'), LISTENERS)).toEqual({
     client: '10.77.1.201',
     clientPort: 40_007,
@@ -25,6 +25,6 @@ it.each([
   ['UDP', line('UDP', '0A4D0164', 'UDP')],
   ['the head of the table', 'Pro FromIP   FPrt ToIP     TPrt DestIP   DPrt State       Expires PEName PEData'],
   ['nothing', ''],
-])('passes over %s', (_what, text) => {
+])('skips %s', (_what, text) => {
   expect(parseClosedConnection(text, LISTENERS)).toBeUndefined();
 });

@@ -1,4 +1,4 @@
-/** Which destinations are asked for again: a kernel of three services that counts what it is asked. */
+/** Tests which destinations the table reader queries again, using a fake kernel that records its queries. */
 import { rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import type { ServiceEntry, ServiceId } from '../../../src/agent/wire/ipvs.ts';
 import { AttributeWriter } from '../../../src/agent/wire/netlink-attributes.ts';
 import type { Address } from '../../../src/model/address.ts';
 
-/** As net/netfilter/ipvs/ip_vs_ctl.c prints it. */
+/** The format printed by net/netfilter/ipvs/ip_vs_ctl.c. */
 const LISTING = `IP Virtual Server version 1.2.1 (size=4096)
 Prot LocalAddress:Port Scheduler Flags
   -> RemoteAddress:Port Forward Weight ActiveConn InActConn
@@ -29,7 +29,7 @@ const address = (text: string, port: number): ServiceId => ({
   port,
 });
 
-it('a service is found in the listing by its name', () => {
+it('finds a service in the /proc listing by its name', () => {
   const listing = parseListing(LISTING);
   const ids = [address('10.77.1.100', 80), address('2001:db8::1', 443), { kind: 'mark', mark: 5, family: 6 } as const];
   const lines = ids.map((id) => listing.get(formatListedName(id))?.split('\n').length);
@@ -37,7 +37,7 @@ it('a service is found in the listing by its name', () => {
   expect(listing.get(formatListedName(address('10.77.1.100', 81)))).toBeUndefined();
 });
 
-/** Services tcp 10.0.0.1:1 and up, each with a realserver. */
+/** A fake kernel with services on tcp 10.0.0.1, ports 1 and up. Each has one realserver. */
 class Kernel {
   readonly queriedPorts: number[] = [];
   readonly packets: number[];
@@ -63,7 +63,7 @@ class Kernel {
       new Map(this.hasListing ? this.weights.map((weight, index) => [getListedName(index + 1), `${weight}`]) : []),
   });
 
-  /** @returns ports of the services that were asked for */
+  /** @returns the ports of the services whose destinations were queried */
   async read(): Promise<number[]> {
     this.queriedPorts.length = 0;
     this.table = await this.reader.read();
@@ -86,7 +86,7 @@ function counters(out: AttributeWriter, type: number, packets: number): void {
   });
 }
 
-/** Attributes of uapi/linux/ip_vs.h. */
+/** The attribute numbers are from uapi/linux/ip_vs.h. */
 function servicePayload(port: number, packets: number): Uint8Array {
   const out = new AttributeWriter().prefix(1, 1, 0, 0).nested(1, (service) => {
     service.u16(1, 2).u16(2, 6).raw(3, ip(1), 16).u16Network(4, port).text(6, 'rr').u32(7, 0).u32(8, 0).u32(9, 0);
@@ -104,7 +104,7 @@ function destinationPayload(port: number, weight: number): Uint8Array {
   return out.done();
 }
 
-/** A netlink message of this payload: `length u32 | type u16 | flags u16 | sequence u32 | port u32`. */
+/** Wraps a payload in a netlink header: `length u32 | type u16 | flags u16 | sequence u32 | port u32`. */
 function message(payload: Uint8Array): Uint8Array {
   const bytes = Buffer.alloc(16 + payload.length);
   bytes.writeUInt32LE(bytes.length);
@@ -113,7 +113,7 @@ function message(payload: Uint8Array): Uint8Array {
   return new Uint8Array(bytes);
 }
 
-/** What was answered before where it is the same to the byte, as the socket has it. */
+/** Returns `before` if the bytes are identical, as NetlinkSocket.dump does. */
 function buildDump(payloads: readonly Uint8Array[], before: Dump | undefined): Dump {
   const datagrams = payloads.map(message);
   const isSame =
@@ -122,8 +122,8 @@ function buildDump(payloads: readonly Uint8Array[], before: Dump | undefined): D
   return isSame ? before : { datagrams };
 }
 
-describe('the table is read again', () => {
-  it('whole, service by service, over eight readings in which nothing changes', async () => {
+describe('the table reader', () => {
+  it('refreshes every service within eight reads when nothing changes', async () => {
     const kernel = new Kernel(16);
     expect(await kernel.read()).toHaveLength(16);
     const reads = [];
@@ -132,7 +132,7 @@ describe('the table is read again', () => {
     expect(reads.flat().toSorted((a, b) => a - b)).toEqual(Array.from({ length: 16 }, (_, index) => index + 1));
   });
 
-  it('at once where the listing or a counter says something else, and for some readings more', async () => {
+  it('queries a service immediately and for several more reads when its listing or counters change', async () => {
     const kernel = new Kernel(3);
     await kernel.read();
     kernel.weights[1] = 7;
@@ -143,7 +143,7 @@ describe('the table is read again', () => {
     expect(await kernel.read()).toContain(3);
   });
 
-  it('where we have changed it, and everywhere where the kernel has no listing', async () => {
+  it('queries an invalidated service, and all services if there is no listing', async () => {
     const kernel = new Kernel(9);
     await kernel.read();
     kernel.reader.invalidate(address('10.0.0.1', 5));
@@ -153,7 +153,7 @@ describe('the table is read again', () => {
     expect(await kernel.read()).toHaveLength(9);
   });
 
-  it('over more readings where there are many services, fifty in each', async () => {
+  it('refreshes at most fifty services per read', async () => {
     const kernel = new Kernel(600);
     await kernel.read();
     const reads = [];
@@ -162,7 +162,7 @@ describe('the table is read again', () => {
     expect(new Set(reads.flat()).size).toBe(600);
   });
 
-  it('and what has not changed is the same object, each service and the table as a whole', async () => {
+  it('keeps the object identity of unchanged services and of an unchanged table', async () => {
     const kernel = new Kernel(3);
     await kernel.read();
     const { table } = kernel;
@@ -177,16 +177,16 @@ describe('the table is read again', () => {
   });
 });
 
-describe('the listing is read again', () => {
+describe('the listing reader', () => {
   const path = join(tmpdir(), `ip-vs-${process.pid}`);
   afterEach(() => rm(path, { force: true }));
 
-  it('and is the same object while it says the same, however long it is', async () => {
+  it('returns the same object for unchanged content, and reads files of any size', async () => {
     const reader = new ListingReader(path);
     expect(reader.read().size).toBe(0);
     await writeFile(path, LISTING);
     const first = reader.read();
-    expect(first.size).toBe(5); // the head's two lines are parts like any other
+    expect(first.size).toBe(5); // The two header lines count as entries too.
     expect(reader.read()).toBe(first);
     const many = Array.from({ length: 5_000 }, (_, mark) => `FWM  ${mark.toString(16).padStart(8, '0')} rr \n`);
     await writeFile(path, many.join(''));

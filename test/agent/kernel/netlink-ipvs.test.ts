@@ -1,4 +1,4 @@
-/** The IPVS client against a kernel that is a function from request to replies. */
+/** Tests the IPVS client against a fake kernel that maps each request to its replies. */
 import { describe, expect, it } from 'vitest';
 import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
 import type { Rawio } from '../../../src/agent/kernel/rawio.ts';
@@ -11,7 +11,7 @@ import { getPayload, getRecordedExchange } from '../wire/netlink-recordings.ts';
 const FAMILY = getRecordedExchange('ipvsadm -A -t 10.0.0.1:80 -s wrr', 0);
 const FAMILY_ID = 28;
 
-/** NLMSG_ERROR with this errno, by hand. */
+/** Encodes an NLMSG_ERROR with this errno, independently of the code under test. */
 const encodeAck = (sequence: number, errno: number): Uint8Array =>
   new Writer(36)
     .u32Host(36)
@@ -54,7 +54,9 @@ class FakeKernel {
   }
 }
 
-/** Knows the family; refuses changes with `refuse` by their sequence among the changes, and answers the asked-for ACK. */
+/**
+ * A kernel that has the IPVS family. `refuse` gives the errno for each change by index, and requested ACKs are sent.
+ */
 const kernel = (refuse: (index: number) => number): FakeKernel => new FakeKernel(answers(refuse));
 
 function answers(refuse: (index: number) => number): (message: NetlinkMessage) => Uint8Array[] {
@@ -105,7 +107,7 @@ describe('the IPVS client', () => {
     expect(sent.map(({ sequence }) => sequence)).toEqual(sent.map((_, index) => sent[0]!.sequence + index));
   });
 
-  it('gives each refusal to its change and goes on', async () => {
+  it('reports each error for the right change and continues', async () => {
     const errnos = new Map([[0, 17], [500, 3], [999, 2]]); // biome-ignore format: three
     const changes = Array.from({ length: 1000 }, (_, index) => change(index));
     const errors = await openIpvs(kernel((index) => errnos.get(index) ?? 0).rawio()).apply(changes);
@@ -119,7 +121,7 @@ describe('the IPVS client', () => {
     );
   });
 
-  it('says that ip_vs is not loaded, and finds it once it is', async () => {
+  it('reports that ip_vs is not loaded, and works once it is loaded', async () => {
     let isLoaded = false;
     const loaded = answers(() => 0);
     const fake = new FakeKernel((message) => (isLoaded ? loaded(message) : [encodeAck(message.sequence, 2)]));
@@ -129,7 +131,7 @@ describe('the IPVS client', () => {
     expect(await ipvs.apply([change(1)])).toEqual([undefined]);
   });
 
-  it('finds the module again that was unloaded and loaded, and has another number', async () => {
+  it('looks up the family ID again after the module was reloaded', async () => {
     const loaded = answers(() => 0);
     let dumpCount = 0;
     const done = (sequence: number) =>
@@ -145,7 +147,7 @@ describe('the IPVS client', () => {
     expect(dumpCount).toBe(2);
   });
 
-  it('names the scheduler that is missing and its module', async () => {
+  it('names a missing scheduler and its module', async () => {
     const [error] = await openIpvs(kernel(() => 2).rawio()).apply([
       {
         op: 'new-service',
@@ -164,7 +166,7 @@ describe('the IPVS client', () => {
     );
   });
 
-  it('does not wait for a kernel that says nothing', async () => {
+  it('fails immediately if the kernel does not reply', async () => {
     const ipvs = openIpvs(new FakeKernel(() => []).rawio());
     await expect(ipvs.info()).rejects.toThrow('the kernel did not answer');
   });

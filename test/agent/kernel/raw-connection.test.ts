@@ -4,7 +4,7 @@ import { EPOLLERR, EPOLLHUP, EPOLLIN, EPOLLRDHUP } from '../../../src/agent/kern
 import { RawConnection } from '../../../src/agent/kernel/raw-connection.ts';
 import type { Rawio } from '../../../src/agent/kernel/rawio.ts';
 
-/** @param results - of the kernel's recvmsg, in turn */
+/** @param results - the return values of successive recvmsg calls */
 function collectEvents(events: number, results: number[]): string[] {
   const emitted: string[] = [];
   new RawConnection({ recvmsg: () => results.shift() } as unknown as Rawio, 3)
@@ -15,11 +15,11 @@ function collectEvents(events: number, results: number[]): string[] {
   return emitted;
 }
 
-it('an end right behind the data is told without another question', () => {
+it('reports a FIN that follows the data without another read', () => {
   expect(collectEvents(EPOLLIN | EPOLLRDHUP, [5])).toEqual(['5 bytes', 'end']);
 });
 
-it('a reset right behind the data is no end: an answer without a length would pass for whole', () => {
+it('reports a reset after the data as an error, so that a response without a length is not taken as complete', () => {
   const events = EPOLLIN | EPOLLRDHUP | EPOLLHUP | EPOLLERR;
   expect(collectEvents(events, [5, -constants.errno.ECONNRESET])).toEqual(['5 bytes', 'ECONNRESET']);
 });

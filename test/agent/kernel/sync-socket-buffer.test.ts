@@ -23,10 +23,10 @@ function createHarness(values: Record<string, string>, isReadOnly = false) {
   return { start, limits: () => [during, values[LIMIT]] };
 }
 
-describe('the limit of receive queues', () => {
+describe('net.core.rmem_max', () => {
   const vs = 'net.ipv4.vs.sync_sock_size';
 
-  it('is raised while the daemon starts, also when it does not', () => {
+  it('is raised while the daemon starts and restored afterwards, even if the start fails', () => {
     const one = createHarness({ [vs]: '4194304', [LIMIT]: '212992' });
     one.start();
     expect(one.limits()).toEqual(['4194304', '212992']);
@@ -39,7 +39,7 @@ describe('the limit of receive queues', () => {
     ['is not wanted larger', { [vs]: '0', [LIMIT]: '212992' }, false, '212992'],
     ['is not this network namespace’s', { [vs]: '4194304' }, false, undefined],
     ['cannot be written', { [vs]: '4194304', [LIMIT]: '212992' }, true, '212992'],
-  ])('stays as it is where it %s', (_what, values, isReadOnly, limit) => {
+  ])('is unchanged if it %s', (_what, values, isReadOnly, limit) => {
     const one = createHarness(values, isReadOnly);
     one.start();
     expect(one.limits()).toEqual([limit, limit]);

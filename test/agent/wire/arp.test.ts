@@ -12,7 +12,7 @@ describe('gratuitous ARP', () => {
     expect(frame).toBe(golden.announcements['10.9.0.100']);
   });
 
-  it('refuses a MAC of another length, and IPv6', () => {
+  it('rejects a MAC of the wrong length and an IPv6 address', () => {
     expect(() => encodeGratuitousArp(MAC.subarray(1), '10.9.0.100' as Address)).toThrow(RangeError);
     expect(() => encodeGratuitousArp(MAC, '2001:db8::1' as Address)).toThrow(RangeError);
   });
@@ -30,13 +30,13 @@ describe('an ARP probe', () => {
     );
   });
 
-  it('refuses a MAC of another length, and IPv6', () => {
+  it('rejects a MAC of the wrong length and an IPv6 address', () => {
     expect(() => encodeArpProbe(MAC.subarray(1), '10.9.0.100' as Address)).toThrow(RangeError);
     expect(() => encodeArpProbe(MAC, '2001:db8::1' as Address)).toThrow(RangeError);
   });
 });
 
-describe('who sent ARP', () => {
+describe('the sender of an ARP frame', () => {
   const ENDS = '020000000001 0806 0001080006040002 020000000099 0a090064 020000000001 00000000';
   const SENDER = { mac: '02:00:00:00:00:99', address: '10.9.0.100' };
   it.each([
@@ -61,7 +61,7 @@ describe('who sent ARP', () => {
     expect(parseArpSender(hex(text))).toBeUndefined();
   });
 
-  it('is us, in what we send', () => {
+  it('round-trips through the encoders', () => {
     const [four, six] = [4, 6].map((length) => fc.uint8Array({ minLength: length, maxLength: length }));
     fc.assert(
       fc.property(four!, six!, (ip, mac) => {
@@ -75,7 +75,7 @@ describe('who sent ARP', () => {
     );
   });
 
-  it('is read from any bytes without an error', () => {
+  it('is parsed from arbitrary bytes without throwing', () => {
     const start = hex('ffffffffffff 020000000001 0806 000108000604');
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), fc.boolean(), (bytes, isArp) => {

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { MalformedError, Reader, Writer } from '../../../src/agent/wire/byte-cursor.ts';
 import { internetChecksum } from '../../../src/agent/wire/checksum.ts';
 
-describe('cursors', () => {
-  it('writes network order by default and host order where said, growing from nothing', () => {
+describe('byte cursors', () => {
+  it('writes network order by default and host order on request, growing from an empty buffer', () => {
     const out = new Writer(0).u8(1).u16(0x0203).u32(0x0405_0607).u16Host(0x0203).u32Host(0x0405_0607).zeros(2);
     expect([...out.bytes(Uint8Array.of(9, 8)).done()]).toEqual([1, 2, 3, 4, 5, 6, 7, 3, 2, 7, 6, 5, 4, 0, 0, 9, 8]);
   });
@@ -42,24 +42,24 @@ describe('cursors', () => {
     ['u64Host', (input: Reader) => input.u64Host()],
     ['bytes', (input: Reader) => input.bytes(2)],
     ['a negative length', (input: Reader) => input.skip(-1)],
-  ])('refuses to go beyond the end: %s', (_name, read) => {
+  ])('throws when reading past the end: %s', (_name, read) => {
     expect(() => read(new Reader(Uint8Array.of(1)))).toThrow(MalformedError);
   });
 });
 
 describe('Internet checksum', () => {
-  it('is that of RFC 1071 section 3', () => {
+  it('matches the example in RFC 1071 section 3', () => {
     expect(internetChecksum(Uint8Array.of(0x00, 0x01, 0xf2, 0x03, 0xf4, 0xf5, 0xf6, 0xf7))).toBe(~0xddf2 & 0xffff);
   });
 
-  it('is that of a captured IPv4 header, which sums to 0 with it', () => {
+  it('matches a captured IPv4 header, and is 0 over the complete header', () => {
     const header = Uint8Array.from(Buffer.from('45000073000040004011b861c0a80001c0a800c7', 'hex'));
     expect(internetChecksum(header)).toBe(0);
     header.fill(0, 10, 12);
     expect(internetChecksum(header)).toBe(0xb861);
   });
 
-  it('takes parts as one text and pads an odd end', () => {
+  it('treats the parts as concatenated and pads an odd length', () => {
     fc.assert(
       fc.property(fc.uint8Array(), fc.uint8Array(), (left, right) => {
         const even = left.subarray(0, left.length & ~1);

@@ -6,12 +6,12 @@ import { decodeAnswer, encodeQuery, RECORD_TYPES, type RecordType } from '../../
 const hex = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text.replaceAll(' ', ''), 'hex'));
 const EXAMPLE = '07 6578616d706c65 03 636f6d 00';
 
-describe('a question', () => {
+describe('a DNS query', () => {
   it.each<[string, RecordType, string]>([
     ['example.com', 'A', `${EXAMPLE} 0001 0001`],
     ['example.com.', 'AAAA', `${EXAMPLE} 001c 0001`],
     ['.', 'SOA', '00 0006 0001'],
-  ])('for %s %s is these bytes, with recursion desired', (name, type, bytes) => {
+  ])('encodes %s %s with recursion desired', (name, type, bytes) => {
     expect(encodeQuery(0xabcd, { name, type })).toEqual(hex(`abcd 0100 0001 0000 0000 0000 ${bytes}`));
   });
 
@@ -20,19 +20,19 @@ describe('a question', () => {
     ['no label', ''],
     ['a label of 64 bytes', `${'a'.repeat(64)}.de`],
     ['a name of 256 bytes', Array.from({ length: 4 }, () => 'a'.repeat(63)).join('.')],
-  ])('cannot be asked for %s', (_what, name) => {
+  ])('rejects %s', (_what, name) => {
     expect(() => encodeQuery(1, { name, type: 'A' })).toThrow(RangeError);
   });
 });
 
-/** An answer to example.com with these records, each of which begins behind its name. */
+/** Builds a response for example.com. Each record is given as hex, starting after its name. */
 const answer = (type: string, ...records: string[]): Uint8Array =>
   hex(
     `0001 8180 0001 ${records.length.toString(16).padStart(4, '0')} 0000 0000 ${EXAMPLE} ${type} 0001` +
       records.map((record) => `c00c ${record}`).join(''),
   );
 
-describe('an answer', () => {
+describe('a DNS response', () => {
   it.each<[RecordType, string, string[]]>([
     ['A', '0001 0001 00000e10 0004 c0000201', ['192.0.2.1']],
     ['AAAA', '001c 0001 00000e10 0010 20010db8000000000000000000000001', ['2001:db8::1']],
@@ -47,7 +47,7 @@ describe('an answer', () => {
       '0006 0001 00000e10 0018 c00c c00c 78a4b1c0 00000001 00000002 00000003 00000004',
       ['example.com', 'example.com', '2024059328', '1', '2', '3', '4'],
     ],
-  ])('of type %s is told field by field', (type, record, fields) => {
+  ])('decodes the fields of a record of type %s', (type, record, fields) => {
     const number = RECORD_TYPES[type];
     expect(decodeAnswer(answer(number.toString(16).padStart(4, '0'), record))).toEqual({
       id: 1,
@@ -59,12 +59,12 @@ describe('an answer', () => {
     });
   });
 
-  it('shows what is no plain character of a name as zone files do', () => {
+  it('escapes special characters in names as zone files do', () => {
     const record = '0002 0001 00000000 0006 04 2e5c2041 00';
     expect(decodeAnswer(answer('0002', record)).records[0]?.fields).toEqual(['\\.\\\\\\032a']);
   });
 
-  it('tells what its header says, and no records of another class or a type that is not known', () => {
+  it('decodes the header, skips other classes and gives no fields for unknown types', () => {
     expect(decodeAnswer(hex('0001 8183 0000 0000 0000 0000'))).toMatchObject({ rcode: 3, question: null, records: [] });
     expect(decodeAnswer(hex('0001 0100 0000 0000 0000 0000'))).toMatchObject({ isResponse: false });
     const chaos = '0010 0003 00000000 0002 01 61';
@@ -73,7 +73,7 @@ describe('an answer', () => {
     ]);
   });
 
-  it('that was cut off has the records that stand in it', () => {
+  it('keeps the records that are present when it is truncated', () => {
     const whole = answer('0001', '0001 0001 00000e10 0004 c0000201');
     const cut = Uint8Array.from(whole).fill(0x83, 2, 3).fill(5, 7, 8);
     expect(decodeAnswer(cut)).toMatchObject({ isTruncated: true, records: [{ fields: ['192.0.2.1'] }] });
@@ -99,7 +99,7 @@ describe('an answer', () => {
     expect(() => decodeAnswer(bytes)).toThrow(MalformedError);
   });
 
-  it('is read from any bytes, damaged ones too, with no other error and in no time', () => {
+  it('throws only MalformedError for random or corrupted bytes, and terminates', () => {
     const valid = answer('000f', '000f 0001 00000e10 0009 000a 04 6d61696c c00c');
     const damaged = fc.tuple(fc.nat(valid.length - 1), fc.integer({ min: 0, max: 255 })).map(([at, byte]) => {
       const bytes = Uint8Array.from(valid);
@@ -117,7 +117,7 @@ describe('an answer', () => {
     );
   });
 
-  it('repeats the question that it answers', () => {
+  it('round-trips the question section', () => {
     const label = fc.stringMatching(/^[a-z0-9_-]{1,20}$/);
     const name = fc.array(label, { minLength: 1, maxLength: 5 }).map((labels) => labels.join('.'));
     const type = fc.constantFrom(...(Object.keys(RECORD_TYPES) as RecordType[]));

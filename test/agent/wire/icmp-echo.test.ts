@@ -7,7 +7,7 @@ const hex = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text.repla
 const ECHO = { id: 0x1234, sequence: 2, payload: hex('6162') };
 
 describe('an echo request', () => {
-  it('is these bytes over IPv4, with its checksum, and over IPv6 without', () => {
+  it('has a checksum over IPv4 and leaves it zero over IPv6', () => {
     expect(encodeEchoRequest(4, ECHO)).toEqual(hex('0800 8467 1234 0002 6162'));
     expect(encodeEchoRequest(6, ECHO)).toEqual(hex('8000 0000 1234 0002 6162'));
   });
@@ -27,7 +27,7 @@ describe('an echo request', () => {
 });
 
 describe('an echo reply', () => {
-  it('is read', () => {
+  it('is parsed for both families', () => {
     expect(parseEchoReply(4, hex('0000 8c67 1234 0002 6162'))).toEqual(ECHO);
     expect(parseEchoReply(6, hex('8100 ffff 1234 0002 6162'))).toEqual(ECHO);
   });
@@ -40,11 +40,11 @@ describe('an echo reply', () => {
     ['a wrong checksum', 4, '0000 8c68 1234 0002 6162'],
     ['a reply of the other family', 6, '0000 8c67 1234 0002 6162'],
     ['a request of ICMPv6', 6, '8000 ffff 1234 0002 6162'],
-  ])('is not %s', (_what, family, bytes) => {
+  ])('is not parsed from %s', (_what, family, bytes) => {
     expect(parseEchoReply(family, hex(bytes))).toBeUndefined();
   });
 
-  it('is what a host makes of a request: another type, all else the same', () => {
+  it('round-trips a request whose type was changed to reply', () => {
     fc.assert(
       fc.property(fc.nat(0xffff), fc.nat(0xffff), fc.uint8Array({ maxLength: 99 }), (id, sequence, payload) => {
         const bytes = encodeEchoRequest(6, { id, sequence, payload });
@@ -54,7 +54,7 @@ describe('an echo reply', () => {
     );
   });
 
-  it('is read from any bytes without an error', () => {
+  it('is parsed from arbitrary bytes without throwing', () => {
     fc.assert(
       fc.property(fc.constantFrom(4 as const, 6 as const), fc.uint8Array({ maxLength: 40 }), (family, bytes) => {
         const reply = parseEchoReply(family, bytes);

@@ -1,4 +1,4 @@
-/** Services and destinations of IPVS for tests: what a case does not name is as plain as it can be. */
+/** Builds IPVS services and destinations for tests, with defaults for everything that a test does not set. */
 
 import type { IpvsDestination, IpvsService, ServiceId } from '../../../src/agent/wire/ipvs.ts';
 import type { Address } from '../../../src/model/address.ts';

@@ -82,7 +82,7 @@ describe('IPVS changes', () => {
       [number, [number, string][]],
       [number, [number, string][]],
     ];
-    // ipvsadm sends the whole service and a tunnel with every destination; the kernel asks for neither.
+    // ipvsadm sends the whole service and a tunnel with every destination, but the kernel needs neither.
     expect(theirDestination).toEqual(expect.arrayContaining(ourDestination ?? []));
     const [[, ourService] = []] = toAttributeTree(ours.slice(4), [1, 2]) as [[number, [number, string][]]];
     expect(theirService).toEqual(expect.arrayContaining(ourService ?? []));
@@ -94,7 +94,7 @@ describe('IPVS changes', () => {
     );
   });
 
-  it('delete by identity alone', () => {
+  it('send only the identifying attributes for a deletion', () => {
     const ours = encodeChange({ op: 'delete-destination', id: web, destination: limited });
     const theirs = getPayload(getRecordedExchange('ipvsadm -d -t 10.0.0.1:80 -r 10.0.0.22:8080').request);
     expect(ours[0]).toBe(theirs[0]);
@@ -118,7 +118,7 @@ describe('IPVS changes', () => {
 const data = (command: string, at: number) =>
   decodeDatagrams(getRecordedExchange(command, at).answers).filter(({ type }) => type !== NLMSG_DONE && type > 0x10);
 
-/** `ipvsadm -Sn` asks for all services and then for the destinations of each: by what its requests say. */
+/** Returns the recorded replies to `ipvsadm -Sn`, which dumps all services and then the destinations of each. */
 function dumps(): { readonly services: Uint8Array[]; readonly destinations: Map<string, Uint8Array[]> } {
   const destinations = new Map<string, Uint8Array[]>();
   let services: Uint8Array[] = [];
@@ -131,10 +131,10 @@ function dumps(): { readonly services: Uint8Array[]; readonly destinations: Map<
   return { services, destinations };
 }
 
-describe('the table as a real kernel tells it', () => {
+describe('a table recorded from a real kernel', () => {
   const { services, destinations } = dumps();
 
-  it('has the services that ipvsadm made', () => {
+  it('has the services that ipvsadm created', () => {
     const made = services.map((payload) => decodeService(payload).service);
     expect(made).toHaveLength(4);
     expect(made).toEqual(
@@ -142,7 +142,7 @@ describe('the table as a real kernel tells it', () => {
     );
   });
 
-  it('has the destinations that ipvsadm made, asked for as ipvsadm asks', () => {
+  it('has the destinations that ipvsadm created, and is queried as ipvsadm queries it', () => {
     const key = [...destinations.keys()].find((hex) => hex.includes('0a000001') && hex.includes('0050'));
     const found = (destinations.get(key ?? '') ?? []).map((payload) => decodeDestination(payload, 4));
     expect(found.map((entry) => entry.destination)).toEqual(
@@ -161,7 +161,7 @@ describe('the table as a real kernel tells it', () => {
     expect(theirs[0]?.[1]).toEqual(expect.arrayContaining(ours[0]?.[1] ?? []));
   });
 
-  it('is refused when it is cut or lacks what it must have, whatever the place', () => {
+  it('is rejected when truncated at any position', () => {
     const [payload = new Uint8Array()] = services;
     for (let length = 0; length < payload.length; length++) {
       expect(() => decodeService(payload.subarray(0, length))).toThrow(MalformedError);
@@ -172,11 +172,11 @@ describe('the table as a real kernel tells it', () => {
     ['a family that is none', new AttributeWriter().nested(1, (inner) => inner.u16(1, 3)).done(), 'family 3'],
     ['no service', new AttributeWriter().u32(4, 1).done(), 'attribute 1 is missing'],
     ['a short family', new AttributeWriter().nested(1, (inner) => inner.u8(1, 2)).done(), 'too short'],
-  ])('is refused: %s', (_name, attributes, message) => {
+  ])('is rejected: %s', (_name, attributes, message) => {
     expect(() => decodeService(Uint8Array.of(1, 1, 0, 0, ...attributes))).toThrow(message);
   });
 
-  it('counts beyond 32 bits', () => {
+  it('decodes counters above 32 bits', () => {
     const stats = new AttributeWriter();
     for (let type = 1; type <= 10; type++) stats.raw(type, Uint8Array.of(type, 0, 0, 0, 1, 0, 0, 0));
     const bytes = stats.done();
@@ -258,7 +258,7 @@ const anyDestination: fc.Arbitrary<IpvsDestination> = fc
   )
   .map(([base, way]) => ({ ...base, ...way }));
 
-/** The kernel's answer has our request's attributes plus the counters; inner attributes are spliced in by hand. */
+/** Turns a request into a kernel reply by appending counters to its nested attributes. */
 function withCounters(request: Uint8Array, type: number, counters: (inner: AttributeWriter) => void): Uint8Array {
   const parts = toAttributeTree(request.slice(4)) as [number, string][];
   const inner = Buffer.from(parts.find(([one]) => one === type)?.[1] ?? '', 'hex');
@@ -294,7 +294,7 @@ describe('round trips', () => {
     );
   });
 
-  it('thousands of changes in slabs do not disturb each other', () => {
+  it('thousands of changes that share slabs do not overwrite each other', () => {
     const change = (index: number): IpvsChange => ({
       op: 'new-destination',
       id: web,

@@ -26,7 +26,7 @@ const daemon: SyncDaemon = {
 };
 
 describe('IPVS settings', () => {
-  it('set timeouts as ipvsadm does, and leave out what is to stay', () => {
+  it('encode timeouts as ipvsadm does, and omit unchanged ones', () => {
     const ours = encodeTimeouts({ tcpMs: 900_000, tcpFinMs: 120_000, udpMs: 300_000 });
     expect(ours).toEqual(getPayload(getRecordedExchange('ipvsadm --set 900 120 300').request));
     expect(toAttributeTree(encodeTimeouts({ tcpMs: null, tcpFinMs: 1500, udpMs: null }).slice(4))).toEqual([
@@ -59,12 +59,12 @@ describe('IPVS settings', () => {
     );
   });
 
-  it('read the daemon that the kernel runs', () => {
+  it('decode a running daemon from a kernel reply', () => {
     const [answer] = getRecordedExchange('ipvsadm -L --daemon').answers;
     expect(decodeDaemon(getPayload(answer!))).toEqual(daemon);
   });
 
-  it('read back any daemon that they started', () => {
+  it('round-trip any daemon', () => {
     const any = fc.record({
       role: fc.constantFrom('master' as const, 'backup' as const),
       interface: fc.stringMatching(/^[a-z][a-z0-9.]{0,14}$/),
@@ -81,7 +81,7 @@ describe('IPVS settings', () => {
     );
   });
 
-  it('refuse a daemon that is cut, or in no state', () => {
+  it('reject a daemon that is truncated or has an invalid state', () => {
     const whole = encodeStartDaemon(daemon);
     for (let length = 0; length < whole.length; length++) {
       expect(() => decodeDaemon(whole.subarray(0, length))).toThrow(MalformedError);

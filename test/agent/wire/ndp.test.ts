@@ -21,12 +21,12 @@ describe('an unsolicited neighbour advertisement', () => {
     expect([...encodeNeighbourAdvertisement(MAC, 'fd09::100' as Address).subarray(58, 62)]).toEqual([0xa0, 0, 0, 0]);
   });
 
-  it('refuses a MAC of another length, and IPv4', () => {
+  it('rejects a MAC of the wrong length and an IPv4 address', () => {
     expect(() => encodeNeighbourAdvertisement(MAC.subarray(1), 'fd09::100' as Address)).toThrow(RangeError);
     expect(() => encodeNeighbourAdvertisement(MAC, '10.9.0.100' as Address)).toThrow(RangeError);
   });
 
-  it('tells any address and MAC, with a checksum that a receiver computes as 0', () => {
+  it('carries any address and MAC, with a valid checksum', () => {
     const sixteen = fc.uint8Array({ minLength: 16, maxLength: 16 });
     const six = fc.uint8Array({ minLength: 6, maxLength: 6 });
     fc.assert(
@@ -47,8 +47,8 @@ const SIXTEEN = fc.uint8Array({ minLength: 16, maxLength: 16 });
 const SIX = fc.uint8Array({ minLength: 6, maxLength: 6 });
 
 describe('a solicitation of duplicate address detection', () => {
-  it('asks the solicited-node group from the unspecified address, without an option (RFC 4862 section 5.4.2)', () => {
-    // captured of Linux, which took fd09::100 on 02:00:00:00:00:01 with enhanced_dad off
+  it('goes to the solicited-node group from the unspecified address, without options (RFC 4862 section 5.4.2)', () => {
+    // Captured from Linux adding fd09::100 on 02:00:00:00:00:01, with enhanced_dad off.
     const frame = Buffer.from(encodeDadSolicitation(MAC, 'fd09::100' as Address)).toString('hex');
     expect(frame).toBe(
       [
@@ -61,12 +61,12 @@ describe('a solicitation of duplicate address detection', () => {
     );
   });
 
-  it('refuses a MAC of another length, and IPv4', () => {
+  it('rejects a MAC of the wrong length and an IPv4 address', () => {
     expect(() => encodeDadSolicitation(MAC.subarray(1), 'fd09::100' as Address)).toThrow(RangeError);
     expect(() => encodeDadSolicitation(MAC, '10.9.0.100' as Address)).toThrow(RangeError);
   });
 
-  it('goes to the last three bytes of any address, with a checksum that a receiver computes as 0', () => {
+  it('derives the group from the last three bytes of any address, and has a valid checksum', () => {
     fc.assert(
       fc.property(SIXTEEN, SIX, (ip, mac) => {
         const frame = encodeDadSolicitation(mac, addressFromBytes(ip));
@@ -82,7 +82,7 @@ describe('a solicitation of duplicate address detection', () => {
   });
 });
 
-describe('what a neighbour advertisement says', () => {
+describe('parsing a neighbour advertisement', () => {
   const TARGET = 'fd090000000000000000000000000100';
   it.each([
     ['its MAC', `8800d88aa0000000 ${TARGET} 0201020000000001`, '02:00:00:00:00:01'],
@@ -102,11 +102,11 @@ describe('what a neighbour advertisement says', () => {
     ['an option of length 0', `8800000000000000 ${TARGET} 0200020000000001`],
     ['an option beyond the end', `8800000000000000 ${TARGET} 0202020000000001`],
     ['an option cut short', `8800000000000000 ${TARGET} 020102000000`],
-  ])('is not believed: %s (RFC 4861 section 7.1.2)', (_what, message) => {
+  ])('rejects %s (RFC 4861 section 7.1.2)', (_what, message) => {
     expect(parseNeighbourAdvertisement(hex(message))).toBeUndefined();
   });
 
-  it('is what we say ourselves', () => {
+  it('round-trips through the encoder', () => {
     fc.assert(
       fc.property(SIXTEEN, SIX, (ip, mac) => {
         fc.pre(ip[0] !== 0xff);
@@ -122,7 +122,7 @@ describe('what a neighbour advertisement says', () => {
     );
   });
 
-  it('is read from any bytes without an error', () => {
+  it('never throws on arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), fc.boolean(), (bytes, isAdvertisement) => {
         const message = isAdvertisement ? Uint8Array.from([136, 0, ...bytes]) : bytes;

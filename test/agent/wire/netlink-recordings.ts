@@ -1,10 +1,13 @@
-/** What ipvsadm and ip said to a real kernel, and its answers (test/golden/netlink.json, made by capture-netlink.ts). */
+/**
+ * Requests of ipvsadm and ip with the replies of a real kernel (test/golden/netlink.json, recorded by
+ * capture-netlink.ts).
+ */
 import { decodeMessages, type NetlinkMessage } from '../../../src/agent/wire/netlink.ts';
 import recorded from '../../golden/netlink.json' with { type: 'json' };
 
 export const fromHex = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
 
-/** Of a command's exchanges, the one at this place (negative: from the end). */
+/** Returns the command's exchange at this index. A negative index counts from the end. */
 export function getRecordedExchange(
   command: string,
   at = -1,
@@ -14,13 +17,16 @@ export function getRecordedExchange(
   return { request: fromHex(found.request), answers: found.answers.map(fromHex) };
 }
 
-/** The payload of the one message of a datagram, by hand: nlmsghdr has 16 bytes. */
+/** Returns the payload of a single-message datagram by skipping the 16-byte nlmsghdr. */
 export const getPayload = (datagram: Uint8Array): Uint8Array => datagram.slice(16);
 
 export const decodeDatagrams = (datagrams: readonly Uint8Array[]): NetlinkMessage[] =>
   datagrams.flatMap(decodeMessages);
 
-/** Attributes as sorted `type: hex` lines, nested ones opened: independent of src/agent/wire's decoder and of the order. */
+/**
+ * Returns attributes as `[type, hex]` pairs sorted by type, with the `nested` types expanded. It is independent of the
+ * decoder under test.
+ */
 export function toAttributeTree(attributes: Uint8Array, nested: readonly number[] = []): unknown[] {
   const entries: [number, unknown][] = [];
   for (let at = 0; at < attributes.length; ) {

@@ -6,7 +6,7 @@ import { decodeAcknowledgement, decodeMessages, encodeMessages, NLMSG_ERROR } fr
 import { AttributeWriter, decodeAttributes } from '../../../src/agent/wire/netlink-attributes.ts';
 import { fromHex, getPayload, getRecordedExchange } from './netlink-recordings.ts';
 
-/** Linux 6.18's answer to `ip address add 10.1.1.1/32 dev lo`, the address being there: recorded with strace. */
+/** The reply of Linux 6.18 to `ip address add 10.1.1.1/32 dev lo` when the address exists, recorded with strace. */
 const EEXIST = fromHex(
   '60000000020000026668016bb7120000efffffff28000000140005066668' +
     '016b00000000022000000100000008000200' +
@@ -17,7 +17,7 @@ const EEXIST = fromHex(
 const FIRST = 'ipvsadm -A -t 10.0.0.1:80 -s wrr';
 
 describe('netlink messages', () => {
-  it('are byte for byte those that ipvsadm sends, but for its port', () => {
+  it('are byte-identical to those of ipvsadm, except for the port', () => {
     const { request } = getRecordedExchange(FIRST);
     const [message] = decodeMessages(request);
     expect(message).toMatchObject({ flags: 5, payload: getPayload(request) });
@@ -26,7 +26,7 @@ describe('netlink messages', () => {
     expect(encodeMessages([message!])).toEqual(theirs);
   });
 
-  it('come in one datagram or several, an unpadded last one included', () => {
+  it('decode the same from one datagram or several, even if the last message is unpadded', () => {
     const all = getRecordedExchange('ipvsadm -Sn', -5).answers;
     const apart = all.flatMap(decodeMessages);
     const together = decodeMessages(Uint8Array.from(Buffer.concat(all)));
@@ -55,11 +55,11 @@ describe('netlink messages', () => {
     ['a header that is cut', '1000000003'],
     ['a length below the header', '0f000000030000000000000000000000'],
     ['a length beyond the datagram', '11000000030000000000000000000000'],
-  ])('are refused whole: %s', (_name, hex) => {
+  ])('are rejected: %s', (_name, hex) => {
     expect(() => decodeMessages(fromHex(hex))).toThrow(MalformedError);
   });
 
-  it('never throw anything else, whatever the bytes', () => {
+  it('throw only MalformedError for arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         try {
@@ -73,13 +73,13 @@ describe('netlink messages', () => {
 });
 
 describe('acknowledgements', () => {
-  it("carry the errno and the kernel's words", () => {
+  it("carry the errno and the kernel's message", () => {
     expect(decodeMessages(EEXIST).map(decodeAcknowledgement)).toEqual([
       { errno: 17, text: 'ipv4: Address already assigned' },
     ]);
   });
 
-  it('carry errno 0 for what was done, and an errno without words', () => {
+  it('carry errno 0 on success, and may carry an errno without a message', () => {
     const done = getRecordedExchange(FIRST).answers.flatMap(decodeMessages);
     expect(done.map(decodeAcknowledgement)).toEqual([{ errno: 0, text: undefined }]);
     const refused = getRecordedExchange('ipvsadm -A -t 10.0.0.9:80 -s nonesuch').answers.flatMap(decodeMessages);
@@ -87,7 +87,7 @@ describe('acknowledgements', () => {
     expect(refused.map(decodeAcknowledgement)).toEqual([{ errno: 2, text: undefined }]);
   });
 
-  it('end a dump, also without an errno of their own', () => {
+  it('end a dump, with or without an errno', () => {
     const end = { type: 3, flags: 2, sequence: 1, payload: new Uint8Array() };
     expect(decodeAcknowledgement(end)).toEqual({ errno: 0, text: undefined });
     expect(decodeAcknowledgement({ ...end, payload: fromHex('fcffffff') }).errno).toBe(4);
@@ -115,7 +115,7 @@ describe('attributes', () => {
     expect([inner.u16(1), inner.u16Network(2), inner.text(3)]).toEqual([0x0102, 0x0102, 'wrr']);
   });
 
-  it('outgrow a slab within a nest', () => {
+  it('can outgrow a slab inside a nested attribute', () => {
     const out = new AttributeWriter(16);
     const build = (): Uint8Array => out.nested(1, (inner) => inner.raw(1, new Uint8Array(10).fill(7)).u32(2, 5)).done();
     const [first, second] = [build(), build()];
@@ -130,7 +130,7 @@ describe('attributes', () => {
     ['u32', (out: AttributeWriter) => out.u32(2, 7)],
     ['text', (out: AttributeWriter) => out.text(2, '7')],
     ['raw', (out: AttributeWriter) => out.raw(2, new Uint8Array([7]))],
-  ])('begin another slab with any kind: %s', (_kind, put) => {
+  ])('can start a new slab with any value type: %s', (_kind, put) => {
     const fresh = put(new AttributeWriter()).done();
     const full = new AttributeWriter(16);
     full.raw(1, new Uint8Array(12)).done();
@@ -141,11 +141,11 @@ describe('attributes', () => {
     ['a header that is cut', '040001'],
     ['a length below the header', '0300010000000000'],
     ['a length beyond the end', '0900010000000000'],
-  ])('are refused: %s', (_name, hex) => {
+  ])('are rejected: %s', (_name, hex) => {
     expect(() => decodeAttributes(fromHex(hex))).toThrow(MalformedError);
   });
 
-  it('keep any payload', () => {
+  it('round-trip any payload', () => {
     fc.assert(
       fc.property(fc.uniqueArray(fc.nat(0x3fff), { maxLength: 8 }), fc.uint8Array(), (types, payload) => {
         const out = new AttributeWriter();
@@ -158,7 +158,7 @@ describe('attributes', () => {
 });
 
 describe('generic netlink', () => {
-  it("asks for a family's number as ipvsadm does, and reads the kernel's answer", () => {
+  it("looks up a family ID as ipvsadm does, and decodes the kernel's reply", () => {
     const { request, answers } = getRecordedExchange(FIRST, 0);
     expect(Buffer.from(encodeFamilyRequest('IPVS')).subarray(4)).toEqual(Buffer.from(getPayload(request)).subarray(4));
     const family = decodeFamilyId(getPayload(answers[0]!));

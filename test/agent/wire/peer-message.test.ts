@@ -34,24 +34,24 @@ const message: PeerSyncMessage = {
   blind: null,
   entries: [drain, { ...drain, service: 'http', weight: null, reason: null, until: 512 }],
 };
-/** Written by hand from the header's picture. */
+/** The expected bytes, derived from the layout in peer-message.ts without using the encoder. */
 const WRITTEN = `4c565358 01 01 0002
   0000000000000001 0000000000000002 0000010000000000 0000000000000007
   0004 73686f70  0003 6c6231  0002 6630  0002 6431  0008 31302e302e302e31
   06 0000000000000100 0000000000000000 00000000 0004 77656231 0000 0003 616e6e 0002 c3a9
   09 0000000000000100 0000000000000200 00000000 0004 77656231 0004 68747470 0003 616e6e 0000`;
 
-describe('the exchange between directors', () => {
-  it('is written as its picture says', () => {
+describe('a peer sync message', () => {
+  it('is encoded in the documented layout', () => {
     expect(hex(encodePeerMessage(message))).toBe(hex(fromHex(WRITTEN)));
   });
 
-  it('is read back, whatever a later release puts behind it', () => {
+  it('is decoded even if a newer release appends data', () => {
     expect(decodePeerMessage(fromHex(WRITTEN))).toEqual(message);
     expect(decodePeerMessage(fromHex(`${WRITTEN} 0badcafe`))).toEqual(message);
   });
 
-  it('says what its sender does not see well, after what only a later release knows, too', () => {
+  it('carries the routers with degraded reachability, also after unknown parts', () => {
     const degradedPart = `01 000a 0008 31302e302e302e31`;
     const blind = ['10.0.0.1'];
     expect(hex(encodePeerMessage({ ...message, blind }))).toBe(hex(fromHex(WRITTEN + degradedPart)));
@@ -71,11 +71,11 @@ describe('the exchange between directors', () => {
     ['a text longer than the rest', WRITTEN.replace('0003 616e6e 0000', '0003 616e6e 0001')],
     ['a number beyond 2^53', WRITTEN.replace('0000000000000007', '8000000000000007')],
     ['a text that is not UTF-8', WRITTEN.replace('c3a9', 'c3c3')],
-  ])('refuses %s', (_what, text) => {
+  ])('rejects %s', (_what, text) => {
     expect(() => decodePeerMessage(fromHex(text))).toThrow(MalformedError);
   });
 
-  it('refuses to write a text that does not fit', () => {
+  it('rejects a string that is too long to encode', () => {
     expect(() => encodeEntry({ ...drain, owner: 'x'.repeat(65_536) })).toThrow(RangeError);
   });
 
@@ -104,7 +104,7 @@ describe('the exchange between directors', () => {
     entries: fc.array(entry, { maxLength: 4 }),
   });
 
-  it('reads back any message', () => {
+  it('round-trips any message', () => {
     fc.assert(
       fc.property(any, (item) => {
         expect(decodePeerMessage(encodePeerMessage(item))).toEqual(item);
@@ -112,7 +112,7 @@ describe('the exchange between directors', () => {
     );
   });
 
-  it('says MalformedError, and nothing else, of anything cut off or random', () => {
+  it('throws only MalformedError for truncated or random input', () => {
     const tryDecode = (bytes: Uint8Array): void => {
       try {
         decodePeerMessage(bytes);

@@ -29,7 +29,7 @@ describe('rtnetlink addresses', () => {
     expect(toAttributeTree(ours.slice(8))).toEqual(toAttributeTree(getPayload(request).slice(8)));
   });
 
-  it('are added without duplicate address detection and deprecated for IPv6, as ip(8) writes these', () => {
+  it('are added as deprecated and without duplicate address detection for IPv6, as with ip(8)', () => {
     const { request } = getRecordedExchange(ADD6);
     const request6 = { ...vip, address: ip('2001:db8::100'), prefixLength: 128, label: null, broadcast: null };
     const ours = toAttributeTree(encodeAddress({ ...request6, ifindex: 2, validSeconds: null }).slice(8)) as [
@@ -42,11 +42,11 @@ describe('rtnetlink addresses', () => {
     );
     expect(addresses!(ours)).toEqual(addresses!(theirs));
     expect(others!(ours)).toEqual(others!(theirs));
-    // ip writes this flag in the header's eight bits, we in the attribute of 32.
+    // ip sets this flag in the 8-bit header field. The encoder uses the 32-bit IFA_FLAGS attribute.
     expect([getPayload(request)[2], ours.find(([type]) => type === 8)]).toEqual([2, [8, '02000000']]);
   });
 
-  it('are read from a dump of a real kernel', () => {
+  it("are decoded from a real kernel's dump", () => {
     const { answers } = getRecordedExchange('ip address show dev dummy0');
     const found = decodeDatagrams(answers)
       .filter(({ type }) => type === RTM_NEWADDR)
@@ -90,12 +90,12 @@ describe('rtnetlink addresses', () => {
     );
   });
 
-  it('are refused when cut, of another family, or of the wrong length', () => {
+  it('are rejected if truncated, of another family or of the wrong length', () => {
     const whole = encodeAddress({ ...vip, ifindex: 2 });
     for (let length = 0; length < whole.length; length++) {
       const cut = whole.slice(0, length);
       try {
-        // Cut between two attributes it may still be an address: then it is a whole one.
+        // A message cut between two attributes can still be valid, but then the address must be complete.
         expect(decodeAddress(cut).address).toBe('10.1.1.100');
       } catch (error) {
         expect(error).toBeInstanceOf(MalformedError);
@@ -106,7 +106,7 @@ describe('rtnetlink addresses', () => {
     expect(() => decodeAddress(fromHex('0220000002000000'))).toThrow('attribute 1 is missing');
   });
 
-  it('have the local one of a point-to-point pair', () => {
+  it('report the local address of a point-to-point pair', () => {
     const pair = fromHex('0220000002000000' + '080001000a010102' + '080002000a010101');
     expect(decodeAddress(pair)).toMatchObject({ address: '10.1.1.1', validSeconds: null, label: null });
   });

@@ -12,12 +12,12 @@ import {
 } from '../../../src/agent/wire/rtnetlink-link.ts';
 import { decodeDatagrams, fromHex, getPayload, getRecordedExchange, toAttributeTree } from './netlink-recordings.ts';
 
-/** IFLA_LINKINFO, and IFLA_INFO_DATA in it. */
+/** IFLA_LINKINFO and its nested IFLA_INFO_DATA. */
 const LINK_INFO = [18, 2];
 
 const getAttributes = (payload: Uint8Array, nested: readonly number[] = []): unknown[] =>
   toAttributeTree(payload.slice(16), nested);
-/** Without the name: ip(8) tells a link that is there by its index. */
+/** Checks the name attribute and returns the others. ip(8) identifies an existing link by index and sends no name. */
 const named = (payload: Uint8Array, nested: readonly number[] = []): unknown[] => {
   const [first, ...rest] = getAttributes(payload, nested);
   expect(first).toEqual([3, Buffer.from('vrrp.51\0').toString('hex')]);
@@ -26,7 +26,7 @@ const named = (payload: Uint8Array, nested: readonly number[] = []): unknown[] =
 const getFlags = (payload: Uint8Array): string => Buffer.from(payload.slice(8, 16)).toString('hex');
 
 describe('rtnetlink links', () => {
-  it("are read from a real kernel's answer", () => {
+  it("are decoded from a real kernel's reply", () => {
     const { answers } = getRecordedExchange('ip link show dev dummy0');
     const [link] = decodeDatagrams(answers).filter(({ type }) => type === 16);
     expect(decodeLink(link!.payload)).toMatchObject({
@@ -39,7 +39,7 @@ describe('rtnetlink links', () => {
     });
   });
 
-  it('have no MAC where the address is not Ethernet, nor for loopback', () => {
+  it('have no MAC if they are loopback or not Ethernet', () => {
     const header = '0000000001000000' + '4100000000000000';
     const name = '070003006c6f0000';
     expect(decodeLink(fromHex(`${header}${name}0a0001000000000000000000`))).toMatchObject({
@@ -50,12 +50,12 @@ describe('rtnetlink links', () => {
     expect(decodeLink(fromHex(`${header}${name}080001000a000001`)).mac).toBe('');
   });
 
-  it('are refused when cut or nameless', () => {
+  it('are rejected if truncated or without a name', () => {
     expect(() => decodeLink(new Uint8Array(15))).toThrow(MalformedError);
     expect(() => decodeLink(new Uint8Array(16))).toThrow('attribute 3 is missing');
   });
 
-  it('show a macvlan with what it lies on, its mode and its alias', () => {
+  it('report the parent, mode and alias of a macvlan', () => {
     const { answers } = getRecordedExchange('ip -d link show dev vrrp.51', 2);
     const [link] = decodeDatagrams(answers).filter(({ type }) => type === 16);
     expect(decodeLink(link!.payload)).toMatchObject({
@@ -69,7 +69,7 @@ describe('rtnetlink links', () => {
     expect(decodeLink(base!.payload)).toMatchObject({ index: 3, name: 'dummy0', alias: '', macvlan: null });
   });
 
-  it('of other kinds and modes are no such macvlan', () => {
+  it('are not reported as VEPA macvlans if the kind or mode differs', () => {
     const link = (info: string): unknown => decodeLink(fromHex(`${'00'.repeat(16)}07000300780000${'00'}${info}`));
     const kind = '0c0001006d6163766c616e00';
     expect(link('')).toMatchObject({ macvlan: null });
@@ -79,7 +79,7 @@ describe('rtnetlink links', () => {
     expect(() => link(`16001200${kind}0600020004000100`)).toThrow(MalformedError);
   });
 
-  it('are decoded or refused, whatever the bytes', () => {
+  it('throw only MalformedError for arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 0, maxLength: 80 }), (bytes) => {
         try {
@@ -92,19 +92,19 @@ describe('rtnetlink links', () => {
   });
 });
 
-describe('requests for links', () => {
-  it('make a macvlan as ip(8) does', () => {
+describe('link requests', () => {
+  it('create a macvlan as ip(8) does', () => {
     const { request } = getRecordedExchange(
       'ip link add name vrrp.51 link dummy0 address 00:00:5e:00:01:33 type macvlan mode vepa',
     );
     const ours = encodeMacvlan({ name: 'vrrp.51', baseIndex: 3, mac: '00:00:5e:00:01:33' });
     expect(ours.slice(0, 16)).toEqual(new Uint8Array(16));
-    // the kind with its NUL, where ip leaves it out: the kernel takes either (nla_strscpy)
+    // The encoder terminates the kind with NUL and ip does not. The kernel accepts both (nla_strscpy).
     const theirs = JSON.stringify(getAttributes(getPayload(request), LINK_INFO));
     expect(JSON.stringify(getAttributes(ours, LINK_INFO))).toBe(theirs.replace('6d6163766c616e', '6d6163766c616e00'));
   });
 
-  it('name it, keep IPv6 from giving it an address, and set it up, as ip(8) does', () => {
+  it('set the alias, disable IPv6 address generation, and set the link up or delete it, as ip(8) does', () => {
     const theirs = (command: string): Uint8Array => getPayload(getRecordedExchange(command).request);
     const alias = theirs('ip link set dev vrrp.51 alias ours');
     expect(JSON.stringify(named(encodeAlias('vrrp.51', 'ours')))).toBe(
@@ -117,7 +117,7 @@ describe('requests for links', () => {
     expect(encodeLinkRemoval(4)).toEqual(theirs('ip link del dev vrrp.51'));
   });
 
-  it('carry settings of IPv4 by the numbers of uapi/linux/ip.h', () => {
+  it('encode IPv4 settings with the numbers from uapi/linux/ip.h', () => {
     const payload = encodeIpv4Settings('vrrp.51', { rp_filter: 2, arp_filter: 0, arp_ignore: 1 });
     // IFLA_INET_CONF with IPV4_DEVCONF_RP_FILTER, _ARPFILTER and _ARP_IGNORE
     const conf = `1c000180${'08000800' + '02000000'}${'08000d00' + '00000000'}${'08001300' + '01000000'}`;

@@ -30,7 +30,7 @@ const toEndpoints = (item: Vector) => ({ source: item.source as Address, destina
 const toSequence = ({ seconds, fraction, counter }: Vector): bigint =>
   (BigInt(seconds) << 32n) | (BigInt(fraction) << 16n) | BigInt(counter);
 
-/** As a receiver takes it apart. */
+/** Splits a payload into message and trailer, as a receiver does. */
 function split(payload: Uint8Array, source: Address): { message: Uint8Array; trailer: Uint8Array } {
   const { message, trailer } = splitTrailer(payload, getFamily(source));
   if (trailer === null) throw new Error('no trailer');
@@ -40,13 +40,13 @@ function split(payload: Uint8Array, source: Address): { message: Uint8Array; tra
 const signedBy = (key: string, hex: string, source: string): boolean =>
   isSignedBy(fromHex(key), { ...split(fromHex(hex), source as Address), source: source as Address }, hmac);
 
-describe('signed advertisements that another program made', () => {
-  it('are here in every form, with the two of the draft', () => {
+describe('signed advertisements from an independent implementation', () => {
+  it('cover every form, including the two examples in the draft', () => {
     const names = golden.vectors.map(({ name }) => name);
     expect(names).toEqual(expect.arrayContaining(['draft, IPv4', 'draft, IPv6', 'version 2', 'passphrase']));
   });
 
-  it.each(golden.vectors)('$name is what we would send', (item) => {
+  it.each(golden.vectors)('$name matches the encoder output', (item) => {
     const source = item.source as Address;
     const signing = { source, keyId: item.keyId, key: fromHex(item.key), sequence: toSequence(item) };
     const bytes = encodeAdvertisement(toAdvertisement(item), item.checksum as 'plain', toEndpoints(item), (message) =>
@@ -55,7 +55,7 @@ describe('signed advertisements that another program made', () => {
     expect(Buffer.from(bytes).toString('hex')).toBe(item.hex);
   });
 
-  it.each(golden.vectors)('$name is read and believed', (item) => {
+  it.each(golden.vectors)('$name is parsed and authenticated', (item) => {
     const { message, trailer } = split(fromHex(item.hex), item.source as Address);
     expect(parseAdvertisement(message, toEndpoints(item), trailer)).toEqual({
       ok: true,
@@ -66,12 +66,12 @@ describe('signed advertisements that another program made', () => {
     expect(signedBy(item.key, item.hex, item.source)).toBe(true);
   });
 
-  it.each(golden.vectors)('$name is of nobody who has another key, speaks from elsewhere or turned a bit', (item) => {
+  it.each(golden.vectors)('$name fails authentication with another key, another source or a flipped bit', (item) => {
     expect(signedBy(`${item.key.slice(0, -2)}00`, item.hex, item.source)).toBe(false);
     expect(signedBy(item.key, item.hex, item.source.replace(/10$/, '20'))).toBe(false);
     const good = fromHex(item.hex);
     for (let bit = 0; bit < good.length * 8; bit++) {
-      // the count says where the trailer begins, and the checksum is not signed
+      // Skip the address count, which locates the trailer, and the checksum, which is not signed.
       if (bit >> 3 === 3 || bit >> 3 === 6 || bit >> 3 === 7) continue;
       const bytes = good.slice();
       bytes[bit >> 3] = (bytes[bit >> 3] ?? 0) ^ (1 << (bit & 7));
@@ -94,19 +94,19 @@ describe('a trailer', () => {
     ['of type 0', `00${good.slice(2)}`],
     ['with something in its reserved field', `01010001${good.slice(8)}`],
     ['with something in the first byte of that', `01018000${good.slice(8)}`],
-  ])('%s is none', (_name, hex) => {
+  ])('is rejected if it is %s', (_name, hex) => {
     expect(parseTrailer(fromHex(good))).toBeDefined();
     expect(parseTrailer(fromHex(hex))).toBeUndefined();
   });
 
-  it('is found by the length that the message tells, and by nothing else', () => {
+  it('is located only by the length declared in the message', () => {
     const payload = fromHex(golden.vectors[0]?.hex ?? '');
     expect(splitTrailer(payload, 4).trailer).toEqual(fromHex(good));
     for (let length = 0; length < payload.length; length++)
       expect(splitTrailer(payload.subarray(0, length), 4).trailer).toBeNull();
     expect(splitTrailer(Uint8Array.from([...payload, 0]), 4).trailer).toBeNull();
     expect(splitTrailer(payload, 6).trailer).toBeNull();
-    // seven more IPv4 addresses are as long as a trailer
+    // Seven extra IPv4 addresses are as long as a trailer.
     const eight = encodeAdvertisement(
       { ...toAdvertisement(golden.vectors[0]!), addresses: Array.from({ length: 8 }, () => '192.0.2.1' as Address) },
       'plain',
@@ -126,7 +126,7 @@ describe('a trailer', () => {
     );
   });
 
-  it('round trip: whatever the message, key and sequence, its owner believes it, and no other key does', () => {
+  it('verifies with the signing key and no other, for any message, key and sequence', () => {
     const key = fc.uint8Array({ minLength: 32, maxLength: 64 });
     const address = fc.constantFrom('10.9.0.1' as Address, 'fe80::1' as Address);
     fc.assert(

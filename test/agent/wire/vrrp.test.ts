@@ -7,7 +7,7 @@ import golden from '../../golden/vrrp.json' with { type: 'json' };
 const ENDPOINTS = { source: '10.9.0.1' as Address, destination: '224.0.0.18' as Address };
 const fromHex = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
 
-/** What the daemon was told to send, as our value. */
+/** Converts the daemon's configuration to the advertisement that it should send. */
 function configuredValue({ configured }: (typeof golden.packets)[number]): Advertisement {
   const { version, vrid, priority, addresses, advertIntervalMs, password } = configured;
   const simple = password === null ? { type: 0, data: '' } : { type: 1, data: password };
@@ -22,7 +22,7 @@ function configuredValue({ configured }: (typeof golden.packets)[number]): Adver
 }
 
 describe('packets of real daemons', () => {
-  it('are all here', () => {
+  it('include all expected recordings', () => {
     const names = golden.packets.map(({ name }) => name);
     expect(names).toEqual(
       expect.arrayContaining([
@@ -37,7 +37,7 @@ describe('packets of real daemons', () => {
     );
   });
 
-  it.each(golden.packets)('$name is read', (packet) => {
+  it.each(golden.packets)('$name is parsed', (packet) => {
     const endpoints = { source: packet.source as Address, destination: packet.destination as Address };
     expect(parseAdvertisement(fromHex(packet.hex), endpoints)).toEqual({
       ok: true,
@@ -46,7 +46,7 @@ describe('packets of real daemons', () => {
     });
   });
 
-  it.each(golden.packets)('$name is what we would send', (packet) => {
+  it.each(golden.packets)('$name matches the encoder output', (packet) => {
     const endpoints = { source: packet.source as Address, destination: packet.destination as Address };
     const bytes = encodeAdvertisement(
       configuredValue(packet),
@@ -58,7 +58,7 @@ describe('packets of real daemons', () => {
 });
 
 describe('version 3 without the pseudo-header', () => {
-  /** By hand: 3133 + c801 + 0064 + 0a09 + 0064 = 1 0405, with the carry 0406, inverted fbf9. */
+  /** Checksum: 3133 + c801 + 0064 + 0a09 + 0064 = 1 0405; with the carry 0406; inverted fbf9. */
   const hex = '3133c8010064fbf90a090064';
   const value: Advertisement = {
     version: 3,
@@ -69,19 +69,19 @@ describe('version 3 without the pseudo-header', () => {
     authentication: null,
   };
 
-  it('is read, and told apart', () => {
+  it('is parsed and reported as the plain form', () => {
     expect(parseAdvertisement(fromHex(hex), ENDPOINTS)).toEqual({ ok: true, advertisement: value, checksum: 'plain' });
   });
 
-  it('is sent when it is asked for', () => {
+  it('is encoded when the plain form is selected', () => {
     expect(Buffer.from(encodeAdvertisement(value, 'plain', ENDPOINTS)).toString('hex')).toBe(hex);
   });
 });
 
 describe('malformed packets', () => {
-  /** VRID 255, priority 1, 1 s. By hand: 31ff + 0101 + 0064 + 0a09 + 0064 = 3dd1, inverted c22e. */
+  /** VRID 255, priority 1, interval 1 s. Checksum: 31ff + 0101 + 0064 + 0a09 + 0064 = 3dd1; inverted c22e. */
   const good = '31ff01010064c22e0a090064';
-  it('are made from a good one', () => {
+  it('are derived from a valid packet', () => {
     expect(parseAdvertisement(fromHex(good), ENDPOINTS).ok).toBe(true);
   });
 
@@ -112,7 +112,7 @@ describe('malformed packets', () => {
     expect(parseAdvertisement(fromHex(hex), ENDPOINTS)).toEqual({ ok: false, ...refused });
   });
 
-  it('may also be the good one with any single byte changed: never believed as it was, never a throw', () => {
+  it('include every single-byte change to the valid packet, and never cause a throw', () => {
     for (let index = 0; index < good.length / 2; index++) {
       for (let value = 0; value < 256; value++) {
         const bytes = fromHex(good);
@@ -188,7 +188,7 @@ describe('round trip', () => {
   });
 });
 
-describe('a value that does not fit the wire', () => {
+describe('encoding rejects an out-of-range value', () => {
   const value: Advertisement = {
     version: 3,
     vrid: 1,

@@ -1,64 +1,63 @@
 /**
- * The verdict on one probe: is what it asks alive? Pure: results and time come in, the new standing and the time of the
- * next probe come out. All times are milliseconds of one monotonic clock.
+ * The state machine of one health check. Pure: it takes a result and the time, and returns the new state with the time
+ * of the next probe. All times are milliseconds on one monotonic clock.
  *
- *            first result                    1 + retries failures in a row
- *   unknown ─────────────▶ up or down    up ──────────────────────────────▶ down
- *                                          ◀──────────────────────────────
- *                                              rise successes in a row (more for one that flaps: damping.ts)
+ * - unknown → up or down: the first result decides
+ * - up → down: 1 + `retries` consecutive failures
+ * - down → up: `rise` consecutive successes, or more when flapping (flap-damping.ts)
  */
 import type { CheckTiming } from '../../../model/config/virtual-service.ts';
 import { computeDampedRise, nextFlapCount } from './flap-damping.ts';
 
 export type HealthStatus = 'up' | 'down' | 'unknown';
 
-/** What one probe found. `error` is a sentence for people, and says whom it speaks of. */
+/** The result of one probe. `error` is a message for operators that names the target. */
 export type ProbeResult =
   | {
       readonly ok: true;
       readonly latencyMs: number;
-      /** That the realserver shall have. */
+      /** The weight to give the realserver (`sets_weight`). */
       readonly weight?: number;
-      /** When the certificate ends that it showed, epoch ms. */
+      /** When the server's certificate expires, in epoch ms. */
       readonly certificateUntil?: number;
     }
   | {
       readonly ok: false;
       readonly latencyMs: number;
       readonly error: string;
-      /** It failed on this director, before anything was sent. */
+      /** The probe failed locally, before anything was sent. */
       readonly isUnsent?: true;
     };
 
-/** What could not be asked for a reason of the director's own, one clause: that says nothing of the realserver. */
+/** A probe that the director could not run, with the reason. It does not affect the realserver's status. */
 export interface SkippedProbe {
   readonly unasked: string;
 }
 
 export interface CheckState {
   readonly verdict: HealthStatus;
-  /** When it came to this verdict. */
+  /** When the status last changed. */
   readonly sinceMs: number;
-  /** Results in a row that speak against the verdict. */
+  /** The number of consecutive results that contradict the status. */
   readonly contraryResults: number;
   /** When the next probe starts. */
   readonly nextMs: number;
-  /** Why the last failed probe failed; null once it is up again. */
+  /** The error of the last failed probe, or null once the check is up again. */
   readonly lastError: string | null;
-  /** Of the last successful probe. */
+  /** The latency of the last successful probe. */
   readonly latencyMs: number | null;
-  /** How often it went down, with less than five minutes of being up between (damping.ts). */
+  /** The flap count: failures with less than five minutes of uptime between them (flap-damping.ts). */
   readonly falls: number;
-  /** What the last successful probe wants for the realserver (`sets_weight`); null: what is configured. */
+  /** The weight set by the last successful probe (`sets_weight`), or null to use the configured weight. */
   readonly weight: number | null;
-  /** Of the last successful probe, epoch ms; absent: it saw none. */
+  /** The certificate expiry seen by the last successful probe, in epoch ms. Absent if there was no certificate. */
   readonly certificateUntil?: number;
 }
 
 /**
- * The standing before the first probe, which comes after a random part of the warmup, so that a thousand checks configured at
- * once do not run at once.
- * @param verdict - `unknown` for what is new; what the kernel's table says for what is adopted
+ * Returns the state before the first probe. That probe runs after a random part of the warmup, so that checks
+ * configured together do not all run at once.
+ * @param verdict - `unknown` for a new check, or the status inferred from the kernel's table after a restart
  * @param random - 0 ≤ random < 1
  */
 export function createCheckState(
@@ -81,8 +80,8 @@ export function createCheckState(
 }
 
 /**
- * The standing after a probe that ran from `startedMs` to `endedMs`.
- * @param damps - whether one that flaps has to prove more than its `rise`; it need not where nothing better is left
+ * Returns the state after a probe that ran from `startedMs` to `endedMs`.
+ * @param useDamping - whether flap damping raises `rise`; false when the service has no healthier realserver
  */
 export function updateCheckState(
   state: CheckState,
@@ -98,7 +97,7 @@ export function updateCheckState(
   if (confirmsStatus) return { ...updated, contraryResults: 0, lastError: result.ok ? null : result.error };
   const contraryResults = state.contraryResults + 1;
   if (contraryResults < countResultsNeeded(state, timing, useDamping)) {
-    // Only a failure is tried again early: a recovery is believed at the pace of the interval.
+    // Only failures are retried early. A recovery is confirmed at the normal interval.
     return { ...updated, contraryResults, nextMs: result.ok ? regularMs : endedMs + timing.retryDelayMs };
   }
   const lastError = result.ok ? null : result.error;
@@ -106,20 +105,23 @@ export function updateCheckState(
   return { ...updated, verdict: result.ok ? 'up' : 'down', sinceMs: endedMs, contraryResults: 0, lastError, falls };
 }
 
-/** What a result changes whatever the verdict is. */
+/** Returns the fields that a result updates regardless of the status. */
 function getResultFields(result: ProbeResult): Partial<CheckState> {
   if (!result.ok) return { lastError: result.error };
   const { latencyMs, weight = null, certificateUntil } = result;
   return { latencyMs, weight, ...(certificateUntil === undefined ? {} : { certificateUntil }) };
 }
 
-/** Results in a row that turn a verdict; nothing is known before the first, so the first decides. */
+/** Returns how many consecutive results change the status. From `unknown`, one result is enough. */
 function countResultsNeeded({ verdict, falls }: CheckState, timing: CheckTiming, useDamping: boolean): number {
   if (verdict === 'unknown') return 1;
   return verdict === 'up' ? 1 + timing.retries : computeDampedRise(timing, useDamping ? falls : 0);
 }
 
-/** All checks of a destination must pass: one down is down, else one unknown is unknown. Without checks it is up. */
+/**
+ * All checks of a destination must pass: any down gives down, otherwise any unknown gives unknown. Without checks the
+ * status is up.
+ */
 export function combineStatuses(statuses: readonly HealthStatus[]): HealthStatus {
   if (statuses.includes('down')) return 'down';
   return statuses.includes('unknown') ? 'unknown' : 'up';

@@ -1,53 +1,54 @@
 /**
- * When nearly all realservers of a service fail at once, the check or the network is broken, not they: the last set that lived
- * goes on serving. Pure: each look at the verdicts gives the next state.
+ * Fail-open. When nearly all realservers of a service fail at once, the check or the network is probably broken, so the
+ * last healthy set keeps serving. Pure: each update returns the next state.
  *
- * It begins when two at least, and at least `share` of those that lived, have gone from up to down within one window. It ends
- * when none of them fails any more; or when fewer than `share` have failed for as long as a recovery takes: then failing is no
- * longer common, what works is proved by those that are back, and whoever still fails is taken out.
+ * Fail-open starts when at least two realservers, and at least `share` of the healthy ones, go down within one window.
+ * It ends when none of them is failing, or when fewer than `share` have been failing for the length of a recovery. In
+ * that case the recovered realservers prove that the check works, and those that still fail are taken out of service.
  */
 import type { CheckTiming, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { HealthStatus } from './check-state.ts';
 
 export interface FailOpenRules {
-  /** 0–1; 1 or more: never. */
+  /** The fraction of realservers that must fail, from 0 to 1. A value of 1 or more disables fail-open. */
   readonly share: number;
-  /** What fails within this has failed at once. */
+  /** Failures within this window count as simultaneous. */
   readonly windowMs: number;
-  /** What recovers together has recovered within this. */
+  /** Realservers that recover together are all detected as up within this time. */
   readonly settleMs: number;
 }
 
 export interface FailOpenState {
-  /** Those that were up at the last look. */
+  /** The realservers that were up at the last update. */
   readonly up: ReadonlySet<string>;
-  /** When those that are down went from up to down; what was never up does not stand here. */
+  /** When each down realserver went from up to down. Realservers that were never up are not listed. */
   readonly failedAtMs: ReadonlyMap<string, number>;
-  /** null: verdicts count as they are. */
+  /** null while fail-open is inactive. */
   readonly open: ActiveFailOpen | null;
 }
 
 interface ActiveFailOpen {
   readonly sinceMs: number;
-  /** Failed, and to be served all the same. */
+  /** Failed realservers that stay in service. */
   readonly held: ReadonlySet<string>;
-  /** Since when fewer than the share fail, or null: they still do. */
+  /** When the failing fraction dropped below `share`, or null if it has not. */
   readonly belowShareSinceMs: number | null;
 }
 
-/** A realserver that operators want to serve: whoever is drained neither fails nor lives. */
+/** The status of a realserver that is not drained. Drained realservers count as neither healthy nor failed. */
 export interface RealserverSample {
   readonly name: string;
   readonly verdict: HealthStatus;
-  /** When it came to be so, on the clock of the looks. */
+  /** When the status last changed, on the same clock as `nowMs`. */
   readonly sinceMs: number;
 }
 
 export const INITIAL_FAIL_OPEN_STATE: FailOpenState = { up: new Set(), failedAtMs: new Map(), open: null };
 
 /**
- * Probes of one interval are spread over it, so what breaks at one moment is found within an interval; then it is asked again
- * `retries` times, and one that is refused at once is down earlier than one whose every answer is waited for.
+ * Derives the fail-open times from the check timings. Probes are spread over their interval, so a common failure is
+ * first seen within one interval and is then retried `retries` times. A realserver that refuses connections goes down
+ * earlier than one that times out.
  */
 export function computeFailOpenRules({ failOpenShare, realservers }: ServiceConfig): FailOpenRules {
   const timings = realservers.flatMap(({ checks }) => checks.map(({ timing }) => timing));
@@ -62,7 +63,7 @@ export function computeFailOpenRules({ failOpenShare, realservers }: ServiceConf
   };
 }
 
-/** From the moment at which it breaks to its verdict, at the most and at the least. */
+/** The longest time from a failure until the check reports down. */
 function maxDetectionMs({ intervalMs, timeoutMs, retries, retryDelayMs }: CheckTiming): number {
   return intervalMs + (1 + retries) * timeoutMs + retries * retryDelayMs;
 }
@@ -88,7 +89,7 @@ export function updateFailOpen(
     before.open === null
       ? tryStartFailOpen(rules, up, failedAtMs, nowMs)
       : continueFailOpen(before.open, rules, up, failedAtMs, nowMs);
-  // Whoever still fails when it ends has failed for itself: that does not begin it again.
+  // Realservers that still fail when fail-open ends have failed individually, and must not start it again.
   const hasEnded = before.open !== null && open === null;
   return { up, failedAtMs: hasEnded ? new Map() : failedAtMs, open };
 }
@@ -104,7 +105,7 @@ function tryStartFailOpen(
   return { sinceMs: nowMs, held: new Set(recent), belowShareSinceMs: null };
 }
 
-/** Whoever fails while it lasts is held, too. */
+/** Realservers that fail while fail-open is active also stay in service. */
 function continueFailOpen(
   { sinceMs, held, belowShareSinceMs }: ActiveFailOpen,
   { share, settleMs }: FailOpenRules,

@@ -1,21 +1,21 @@
 /**
- * Damping of a realserver that flaps: each time that it fails again soon after it came up, twice as many successes in a row are
- * asked for before it is up again. Once it has been up for five minutes all is forgiven; and never is more asked for than five
- * minutes of probes can give. Nor is anybody damped whose service has nothing better left (src/agent/checks/prober.ts). Pure.
+ * Flap damping. Each time a realserver fails soon after it came up, it needs twice as many consecutive successes to
+ * come up again. The count resets after five minutes of being up, and the wait never exceeds five minutes. The prober
+ * skips damping when the service has no healthier realserver left. Pure.
  */
 import type { CheckTiming } from '../../../model/config/virtual-service.ts';
 
-/** Up for so long, it does not flap any more. */
+/** A realserver that has been up for this long is no longer flapping. */
 const STABLE_AFTER_MS = 300_000;
-/** No wait for successes is longer, unless `rise` itself asks for it. */
+/** The longest wait for consecutive successes, unless `rise` itself needs longer. */
 const MAX_DAMPING_MS = 300_000;
 
-/** Falls in a row, this one too, with less than five minutes of being up between them. */
+/** Returns the flap count after a failure. It restarts at 1 if the realserver was up for five minutes or more. */
 export function nextFlapCount(falls: number, upForMs: number): number {
   return upForMs < STABLE_AFTER_MS ? falls + 1 : 1;
 }
 
-/** Successes in a row that turn down into up. */
+/** Returns the number of consecutive successes needed to go from down to up. */
 export function computeDampedRise(
   { rise, intervalMs }: Pick<CheckTiming, 'rise' | 'intervalMs'>,
   falls: number,
@@ -31,7 +31,7 @@ interface FlapState {
   readonly sinceMs: number;
 }
 
-/** Whether it flaps, as far as is known. */
+/** Whether the realserver currently counts as flapping. */
 export function isDamped({ falls, verdict, sinceMs }: FlapState, nowMs: number): boolean {
   return falls > 1 && (verdict === 'down' || nowMs - sinceMs < STABLE_AFTER_MS);
 }

@@ -1,17 +1,20 @@
 /**
- * Waking costs more than a probe does, so one that is nearly due goes along with those that are. From then on they are due
- * together, each at its pace. Pure.
+ * Probe coalescing. A wake-up costs more than a probe, so a probe that is almost due runs together with those that are
+ * due. After that they stay aligned, each at its own interval. Pure.
  */
 
 import type { CheckState } from './check-state.ts';
 import type { ProbeSpec } from './probe-plan.ts';
 
-/** How far ahead it is looked, and up to how many: more would be a burst for whoever is asked. */
+/** How far to look ahead, and the maximum batch size. Larger batches would hit the realservers in bursts. */
 export const COALESCING = { aheadMs: 50, size: 32 } as const;
-/** Of its interval, what a probe may be early. */
+/** The fraction of its interval by which a probe may run early. */
 const MAX_EARLY_SHARE = 1 / 20;
 
-/** Not one whose verdict is in question: its pauses are promised. Nor a program or a handshake, which would hold up the others. */
+/**
+ * Excludes checks that are about to change status, because their retry delays are guaranteed. Excludes scripts and TLS
+ * handshakes, which would delay the batch.
+ */
 export function canCoalesce(
   { check, timing }: ProbeSpec,
   { contraryResults, nextMs }: CheckState,

@@ -1,6 +1,6 @@
 /**
- * Which probes a configuration needs. Checks that ask the same thing of the same target at the same pace are one probe, however
- * many services and listeners use its answer: a realserver behind forty services is asked once.
+ * Lists the probes that a configuration needs. Checks with the same request, target and timing share one probe, so a
+ * realserver behind forty services is probed once.
  */
 import type { Config } from '../../../model/config/config.ts';
 import { buildProbePath, listProbeEndpoints, type ProbePath } from '../../../model/config/in-path-probes.ts';
@@ -12,25 +12,25 @@ import type {
   ServiceConfig,
 } from '../../../model/config/virtual-service.ts';
 
-/** One thing to ask, with its target filled in. */
+/** A check with its target resolved. */
 export interface ProbeSpec {
   readonly key: string;
   readonly check: CheckConfig;
   readonly address: string;
-  /** 0 where the kind has none (ping, script, file). */
+  /** 0 for kinds that have no port (ping, script, file). */
   readonly port: number;
   readonly timing: CheckTiming;
-  /** Of an in-path probe, whose address and port are a listener's. */
+  /** Set for an in-path probe. `address` and `port` are then those of a listener. */
   readonly path?: ProbePath;
 }
 
-/** What the sorry server of a service is called among its realservers; no realserver can be called so. */
+/** The name under which a sorry server is listed among the realservers. It is not a valid realserver name. */
 export const SORRY_SERVER_NAME = 'sorry server';
 
-/** A destination of a service and the probes that judge it. */
+/** A destination of a service and the keys of its probes. */
 export interface CheckedDestination {
   readonly service: string;
-  /** Its name, or {@link SORRY}. */
+  /** The realserver's name, or {@link SORRY_SERVER_NAME}. */
   readonly realserver: string;
   readonly probes: readonly string[];
 }
@@ -38,13 +38,13 @@ export interface CheckedDestination {
 export interface ProbePlan {
   readonly probes: ReadonlyMap<string, ProbeSpec>;
   readonly destinations: readonly CheckedDestination[];
-  /** Whom each probe judges. */
+  /** The destinations that use each probe, by probe key. */
   readonly users: ReadonlyMap<string, readonly CheckedDestination[]>;
 }
 
 export const NO_PROBES: ProbePlan = { probes: new Map(), destinations: [], users: new Map() };
 
-/** @param self - the director that asks */
+/** @param self - the name of the director that runs the probes */
 export function buildProbePlan(config: Config, self: string): ProbePlan {
   const probes = new Map<string, ProbeSpec>();
   const destinations = config.services.flatMap((service) =>
@@ -85,15 +85,15 @@ function groupByProbe(destinations: readonly CheckedDestination[]): ReadonlyMap<
   return users;
 }
 
-/** Who asks says its own name, unless it is given another. */
+/** An SMTP check sends the director's name in HELO unless `helo` is configured. */
 function withDefaultHelo(check: CheckConfig, self: string): CheckConfig {
   return check.kind === 'smtp' && check.helo === null ? { ...check, helo: self } : check;
 }
 
-/** A check without a port of its own asks every port that the destination serves. */
+/** A check without its own port probes every port that the destination serves. */
 function buildSpecs(check: CheckConfig, destination: ProbeTarget, service: ServiceConfig): ProbeSpec[] {
   if (check.target.via === 'vip') return buildInPathSpecs(check, destination, service);
-  // What is on the director itself is the same for all.
+  // A file check runs on the director, so all realservers share one probe.
   const address = check.kind === 'file' ? '' : (check.target.address ?? destination.address);
   return listProbePorts(check, destination, service).map((port) => {
     const { timing, ...request } = check;
@@ -101,7 +101,7 @@ function buildSpecs(check: CheckConfig, destination: ProbeTarget, service: Servi
   });
 }
 
-/** By each listener that it asks: the VIP of one may be missing on the realserver where that of another is not. */
+/** Builds one probe per listener, because a realserver can have one VIP and lack another. */
 function buildInPathSpecs(
   check: CheckConfig,
   destination: ProbeTarget,
@@ -122,7 +122,9 @@ function listProbePorts(check: CheckConfig, destination: ProbeTarget, service: S
   return [...new Set(ports)];
 }
 
-/** As a person would say it: `http 10.77.1.21:80 /index.html`, `tcp 10.77.1.100:80 through IPVS to 10.77.1.21`. */
+/**
+ * Describes a probe for messages: `http 10.77.1.21:80 /index.html`, `tcp 10.77.1.100:80 through IPVS to 10.77.1.21`.
+ */
 export function describeProbe(spec: ProbeSpec): string {
   return spec.path === undefined
     ? describeRequest(spec)

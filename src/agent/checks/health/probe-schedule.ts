@@ -1,12 +1,12 @@
 /**
- * Which probe is due next: a binary heap of (time, key), so that ten thousand checks need one timer between them.
- * A key may be pushed again with another time; what was pushed before is then stale and is skipped.
+ * A priority queue of probes by due time, so that ten thousand checks share one timer. It is a binary heap of (time,
+ * key). Setting a key again leaves a stale heap entry, which is skipped later.
  */
 export class ProbeSchedule {
   readonly #heap: Entry[] = [];
   readonly #valid = new Map<string, number>();
 
-  /** Puts `key` at `atMs`, in place of where it was. */
+  /** Schedules `key` at `atMs`, replacing its previous time. */
   set(key: string, atMs: number): void {
     this.#valid.set(key, atMs);
     this.#heap.push({ atMs, key });
@@ -18,12 +18,12 @@ export class ProbeSchedule {
     this.#valid.delete(key);
   }
 
-  /** When the earliest is due, or undefined when nothing is. */
+  /** The earliest due time, or undefined if the schedule is empty. */
   get nextMs(): number | undefined {
     return this.#peek()?.atMs;
   }
 
-  /** Takes the earliest that is due at `nowMs`, or undefined. */
+  /** Removes and returns the earliest key that is due at `nowMs`, or undefined if none is due. */
   take(nowMs: number): string | undefined {
     const top = this.#peek();
     if (top === undefined || top.atMs > nowMs) return undefined;

@@ -1,14 +1,17 @@
 /**
- * Whether enough of a service lives, with hysteresis as keepalived has it (check/ipwrapper.c, update_quorum_state): lost when the
- * weights of living realservers sum up to nothing or to less than weight − hysteresis, regained from weight + hysteresis on; in
- * between it stays as it is. Other than there, a realserver that has not been judged yet loses no quorum. Pure.
+ * Quorum with hysteresis, as in keepalived (check/ipwrapper.c, update_quorum_state). Quorum is lost when the total
+ * weight of healthy realservers is 0 or below weight − hysteresis, and regained at weight + hysteresis. In between it
+ * does not change. Unlike in keepalived, realservers without a first check result never cause a loss of quorum. Pure.
  */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { HealthyWeight } from './service-tracker.ts';
 
 export type Quorum = 'up' | 'down' | 'unknown';
 
-/** @param before - `unknown`: nothing was decided yet; then the first verdicts decide, and in between it counts as up */
+/**
+ * @param before - `unknown` at start-up; the first results then decide, and a weight within the hysteresis band counts
+ * as up
+ */
 export function updateQuorum(
   before: Quorum,
   { alive, undecided }: HealthyWeight,

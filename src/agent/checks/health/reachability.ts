@@ -1,16 +1,19 @@
 /**
- * How well this director sees a service: where nearly all of it fails for one director only, that one is not to be believed, and
- * should not be the one that serves. Pure.
+ * Rates how well this director can reach the realservers of a service. If nearly all of them fail on only one director,
+ * the fault is at that director and it should not be MASTER. Pure.
  */
 import type { ServiceHealth, ServiceRules } from './service-health.ts';
 
-/** `failing`: it fails open for so long that every other director has had the time to find the same; `poor`: neither that nor well. */
+/**
+ * `failing`: fail-open has lasted long enough for every other director to detect the same failure. `poor`: between
+ * `well` and `failing`.
+ */
 export type Reachability = 'well' | 'poor' | 'failing';
 
-/** Of one look until its word has come to the others. */
+/** The time for a status change to reach the other directors. */
 const PEER_SYNC_DELAY_MS = 3_000;
 
-/** @param wanted - how many of its realservers are to serve */
+/** @param undrainedCount - the number of realservers that should be serving */
 export function evaluateReachability(
   { failOpen: { up, open }, quorum }: ServiceHealth,
   { failOpen: { windowMs } }: Pick<ServiceRules, 'failOpen'>,

@@ -1,15 +1,18 @@
 /**
- * The state of a tracked script: `fall` failures in a row make it down, `rise` successes up; while nothing is known the
- * first result decides alone, as keepalived's vrrp_script has it. Pure.
+ * The state of a tracked script. It goes down after `fall` consecutive failures and up after `rise` consecutive
+ * successes. While the state is unknown, the first result decides, as in keepalived's vrrp_script. Pure.
  */
 import type { TrackScriptConfig } from '../../../model/config/vrrp-instance.ts';
 import type { HealthStatus } from './check-state.ts';
 
 export interface ScriptTrackerState {
   readonly state: HealthStatus;
-  /** Results in a row that speak against the state. */
+  /** The number of consecutive results that contradict the state. */
   readonly contraryResults: number;
-  /** By results; before that it is only what the configuration starts from, and says nothing against what was known before. */
+  /**
+   * Whether results have confirmed the state. Until then it is only the configured start value and must not replace an
+   * earlier known state.
+   */
   readonly isSettled: boolean;
 }
 

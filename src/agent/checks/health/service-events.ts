@@ -1,11 +1,11 @@
-/** What there is to tell of a service from one look to the next, in sentences. Pure. */
+/** Describes changes of a service's health (fail-open, quorum, sorry server) as event messages. Pure. */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { ServiceHealth, ServiceRules } from './service-health.ts';
 
 export interface ServiceChange {
   readonly service: ServiceConfig;
   readonly level: 'warning' | 'notice';
-  /** With the cause. */
+  /** The message includes the cause. */
   readonly message: string;
 }
 
@@ -28,7 +28,7 @@ export function listServiceChanges(
   if (wasOpen !== null && isOpen === null)
     report('notice', `${name} no longer fails open: ${describeFailOpenEnd(now)}`);
   if (before.quorum !== now.quorum && now.quorum !== 'unknown') {
-    // That enough lives from the beginning is what everybody expects.
+    // Having quorum at start-up is normal and is not reported.
     if (now.quorum === 'down') report('warning', `${name} has lost its quorum: ${describeQuorum(service, now)}`);
     else if (before.quorum === 'down')
       report('notice', `${name} has its quorum again: ${describeQuorum(service, now)}`);

@@ -1,7 +1,7 @@
 /**
- * What a service as a whole makes of the verdicts on its realservers: whether nearly all failed at once (fail-open), whether
- * enough of it lives (quorum), whether the sorry server has their place, and since when each realserver has been given
- * connections (slow start). Pure: each look gives the next standing. All times are milliseconds of one monotonic clock.
+ * Derives the health of a service from the status of its realservers: fail-open, quorum, whether the sorry server is
+ * active, and when each realserver started serving (for slow start). Pure: each update returns the next state. All
+ * times are milliseconds on one monotonic clock.
  */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { HealthStatus } from './check-state.ts';
@@ -11,41 +11,41 @@ import type { HealthyWeight } from './service-tracker.ts';
 
 export interface ServiceHealth {
   readonly quorum: Quorum;
-  /** When the quorum came to be so. */
+  /** When `quorum` last changed. */
   readonly quorumSinceMs: number;
-  /** Sums of the weights that realservers have while they live. */
+  /** The total weights of the healthy and the undecided realservers. */
   readonly living: HealthyWeight;
   readonly failOpen: FailOpenState;
-  /** The sorry server has the place of the realservers. */
+  /** Whether the sorry server is replacing the realservers. */
   readonly isSorryActive: boolean;
-  /** Who is given connections, and since when. */
+  /** The realservers that receive connections, and when each one started. */
   readonly servingSince: ReadonlyMap<string, number>;
 }
 
-/** A realserver at one look. */
+/** The state of one realserver at an update. */
 export interface ServiceMember {
   readonly name: string;
   readonly verdict: HealthStatus;
-  /** Down by weight 0 in the kernel alone, as an agent that starts finds it: no check has said so yet. */
+  /** Assumed down because it had weight 0 in the kernel when the agent started. No check has confirmed it yet. */
   readonly isPresumed: boolean;
-  /** Down because somebody wants it so (a `file` check): that all of them are says nothing of a broken check. */
+  /** Down because a `file` check fails. That is deliberate, so it does not count towards fail-open. */
   readonly isDeliberate: boolean;
   readonly sinceMs: number;
-  /** That it has while it lives; 0: drained. */
+  /** The weight while the realserver is healthy; 0 if it is drained. */
   readonly weight: number;
-  /** Why it is down, one sentence; null: it is not. */
+  /** Why the realserver is down, or null if it is not. */
   readonly error: string | null;
 }
 
 export interface ServiceRules {
   readonly quorum: Pick<ServiceConfig['quorum'], 'weight' | 'hysteresis'>;
   readonly failOpen: FailOpenRules;
-  /** Whether a realserver serves before its first verdict. */
+  /** Whether a realserver serves before its first check result. */
   readonly startsUp: boolean;
   readonly hasSorry: boolean;
 }
 
-/** Before the first look. */
+/** Returns the state before the first update. */
 export function createServiceHealth(nowMs: number, adopted: Partial<ServiceHealth> = {}): ServiceHealth {
   return {
     quorum: 'unknown',
@@ -58,7 +58,7 @@ export function createServiceHealth(nowMs: number, adopted: Partial<ServiceHealt
   };
 }
 
-/** @param sorry - the verdict on the sorry server: one that is dead is no better than the realservers that are left */
+/** @param sorry - the status of the sorry server; a failed one does not replace the remaining realservers */
 export function updateServiceHealth(
   before: ServiceHealth,
   rules: ServiceRules,
@@ -79,11 +79,11 @@ export function updateServiceHealth(
     ),
   };
   const quorum = updateQuorum(before.quorum, living, rules.quorum);
-  // One that was never asked is not begun with; one that serves goes on until its check says otherwise.
+  // An unchecked sorry server is not activated, but one that is already active stays so until its check fails.
   const canServe = sorry === 'up' || (sorry === 'unknown' && before.isSorryActive);
   const isSorryActive = rules.hasSorry && quorum === 'down' && canServe;
   const serving = isSorryActive ? [] : undrained.filter(isHealthy);
-  // What nearly all are held for was no failure of theirs: they go on where they were.
+  // Realservers kept by fail-open did not really fail, so they skip slow start.
   const getServingSince = ({ name }: ServiceMember): number =>
     before.servingSince.get(name) ?? (isKeptByFailOpen({ failOpen }, name) ? Number.NEGATIVE_INFINITY : nowMs);
   return {
@@ -96,7 +96,7 @@ export function updateServiceHealth(
   };
 }
 
-/** It fails, and serves all the same. */
+/** Whether fail-open keeps this failing realserver in service. */
 export function isKeptByFailOpen({ failOpen }: Pick<ServiceHealth, 'failOpen'>, realserver: string): boolean {
   return failOpen.open?.held.has(realserver) ?? false;
 }

@@ -1,28 +1,28 @@
 /**
- * What VRRP instances may track of a service: whether enough of it lives. Enough is the weight of `quorum`, which is 1 unless
- * configured: with the usual weights, one realserver. A drain counts for nothing here: whoever drains does not want the address
- * to move. Pure.
+ * Evaluates a service that a VRRP instance tracks. The service is up if its healthy weight reaches the `quorum` weight.
+ * That is 1 by default, which normally means one realserver. Drains are ignored, because draining should not move the
+ * VIP. Pure.
  */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { HealthStatus } from './check-state.ts';
 import type { CheckedDestination } from './probe-plan.ts';
 
-/** Sums of weights as configured. */
+/** Sums of the configured realserver weights. */
 export interface HealthyWeight {
   readonly alive: number;
-  /** Of realservers whose first verdict is not in. */
+  /** The weight of realservers that have no check result yet. */
   readonly undecided: number;
 }
 
-/** Unknown while the first verdicts can still make it enough. */
+/** Returns `unknown` while the pending first results could still reach the needed weight. */
 export function evaluateHealthyWeight({ alive, undecided }: HealthyWeight, needed: number): HealthStatus {
   if (alive >= needed) return 'up';
   return alive + undecided >= needed ? 'unknown' : 'down';
 }
 
 /**
- * @param judged - of this service; a realserver that is not among them yet is undecided
- * @param judge - the verdict over all checks of a realserver
+ * @param destinations - the checked destinations of this service; a realserver that is not listed yet is undecided
+ * @param getHealth - returns the combined status of a realserver's probes
  */
 export function evaluateTrackedService(
   { realservers, quorum }: Pick<ServiceConfig, 'realservers' | 'quorum'>,

@@ -1,4 +1,4 @@
-/** One try of one probe: a deadline for the whole of it, and one end. */
+/** Runs one probe attempt, with an overall timeout and exactly one result. */
 
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
@@ -7,15 +7,19 @@ import { createCachedClock } from './cached-clock.ts';
 const now = createCachedClock(() => performance.now());
 
 export interface Attempt {
-  /** How far it has come, for the sentence of a timeout: `while connecting`. */
+  /** The current stage, shown in timeout messages: `while connecting`. */
   stage: string;
-  /** Ends the probe; only the first call counts. undefined: it passed. @param isUnsent - nothing was sent */
+  /**
+   * Ends the probe; only the first call counts.
+   * @param error - undefined if the probe passed
+   * @param isUnsent - whether it failed before anything was sent
+   */
   settle(error?: string, isUnsent?: boolean): void;
 }
 
 /**
- * @param begin - starts it, and gives back what closes everything that it has opened; that is called once
- * @param silence - what it means that nothing has settled it until the deadline
+ * @param start - starts the probe and returns a cleanup function, which is called once
+ * @param onTimeout - whether a timeout counts as a failure or a success
  */
 export function runAttempt(
   spec: ProbeSpec,
@@ -27,7 +31,8 @@ export function runAttempt(
     const started = now();
     const current: Attempt = { stage: '', settle };
     const expire = (): void => settle(onTimeout === 'passes' ? undefined : formatTimeout(spec, current.stage));
-    // Timers come before what has arrived: after a stall of this process an answer in time must not be blamed for it.
+    // Node runs timers before I/O. Defer the timeout, so that a response that arrived while this process was stalled
+    // still counts.
     const timer = setTimeout(() => setImmediate(expire), spec.timing.timeoutMs);
     const abort = (): void => settle('the probe was stopped');
     let close: (() => void) | undefined;
@@ -56,14 +61,14 @@ function formatTimeout(spec: ProbeSpec, stage: string): string {
   return `${describeTarget(spec)} did not answer within ${spec.timing.timeoutMs} ms${stage === '' ? '' : ` (${stage})`}`;
 }
 
-/** Whom a sentence speaks of: `10.77.1.21:80`, and of an in-path probe the realserver, too. */
+/** Names the target in messages: `10.77.1.21:80`, plus the realserver for an in-path probe. */
 export function describeTarget(spec: ProbeSpec): string {
   return spec.path === undefined
     ? formatProbeEndpoint(spec)
     : `${formatProbeEndpoint(spec)} (through IPVS to ${spec.path.address})`;
 }
 
-/** `10.77.1.21:80`; without a port `10.77.1.21`. */
+/** Returns `10.77.1.21:80`, or `10.77.1.21` if the probe has no port. */
 export function formatProbeEndpoint({ address, port }: ProbeSpec): string {
   if (port === 0) return address;
   return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;

@@ -1,9 +1,9 @@
 /**
- * One reading of a clock for all probes that begin, or end, in one go. Where the kernel has no quick way to its clock, as in some
- * virtual machines, readings would be more than half of a probe's system calls.
+ * Shares one clock reading between all probes that start or finish together. Where reading the clock needs a system
+ * call, as on some virtual machines, the readings would be more than half of a probe's system calls.
  */
 
-/** @returns tells the same time until the code that runs now, and what is queued behind it, is through */
+/** @returns a clock that gives the same time until the current code and the already queued microtasks have run */
 export function createCachedClock(now: () => number): () => number {
   let cached: number | undefined;
   const clear = (): void => {

@@ -1,4 +1,7 @@
-/** One probe over a socket that speaks with one peer (UDP, ICMP echo): what is sent, and what is made of what comes back. */
+/**
+ * Runs a probe over a connected datagram socket (UDP or ICMP echo): sends the request and passes each response to a
+ * handler.
+ */
 
 import type { Address } from '../../../model/address.ts';
 import type { ProbePeer, ProbeSockets } from '../../kernel/probe-sockets.ts';
@@ -10,9 +13,9 @@ import { withEndpointLock } from './endpoint-mutex.ts';
 export interface DatagramExchange {
   readonly kind: ProbePeer['kind'];
   readonly request: Uint8Array;
-  /** Called for all that comes, until it settles the attempt. */
+  /** Called for each datagram received, until it settles the attempt. */
   readonly onData: (bytes: Uint8Array, current: Attempt) => void;
-  /** Silence until the deadline is a success: nothing has come back that says otherwise. */
+  /** Treat a timeout as a success, because no error came back. */
   readonly passesOnTimeout?: boolean;
 }
 

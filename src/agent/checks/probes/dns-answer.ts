@@ -1,4 +1,4 @@
-/** What is to be thought of a name server's answer. Pure. */
+/** Evaluates a DNS response against a check. Pure. */
 
 import { parseAddress } from '../../../model/address.ts';
 import type { CheckKind } from '../../../model/config/virtual-service.ts';
@@ -6,21 +6,21 @@ import { type DnsAnswer, RECORD_TYPES, type RecordType } from '../../wire/dns.ts
 
 export type DnsCheck = Extract<CheckKind, { kind: 'dns' }>;
 
-/** RFC 1035 section 4.1.1; what is not here is told by its number. */
+/** RFC 1035 section 4.1.1. Other codes are reported by number. */
 const RCODES: readonly string[] = ['NOERROR', 'FORMERR', 'SERVFAIL', 'NXDOMAIN', 'NOTIMP', 'REFUSED'];
-/** Records that stand in an error. */
+/** How many records an error message lists. */
 const MAX_SHOWN_RECORDS = 3;
 
-/** Whether it is the answer to this question: id, name and type come back as they went out. */
+/** Whether the message is the response to this query: the ID, name and type must match. */
 export function isAnswerTo({ id, isResponse, question }: DnsAnswer, sentId: number, { name, type }: DnsCheck): boolean {
   if (!isResponse || id !== sentId) return false;
-  // Servers that did not understand the question do not always repeat it.
+  // A server that did not understand the query may omit the question section.
   return (
     question === null || (question.name === normalizeName(name) && question.type === RECORD_TYPES[type as RecordType])
   );
 }
 
-/** @returns what is wrong with it, as what a server did, or undefined */
+/** @returns the problem, phrased to follow the server's address, or undefined if the response passes */
 export function findAnswerProblem({ rcode, records }: DnsAnswer, { type, expect }: DnsCheck): string | undefined {
   if (rcode !== 0) return `answered ${RCODES[rcode] ?? `with the error ${rcode}`}`;
   if (expect === null) return undefined;
@@ -33,12 +33,12 @@ export function findAnswerProblem({ rcode, records }: DnsAnswer, { type, expect 
   return `answered ${recordType} ${shown.join(', ')}${found.length > MAX_SHOWN_RECORDS ? ', …' : ''}, expected ${expect}`;
 }
 
-/** The strings of a TXT record are one text that was too long (RFC 7208 section 3.3 and others). */
+/** The strings of a TXT record are parts of one long text (for example RFC 7208 section 3.3). */
 function formatRecord(fields: readonly string[], type: RecordType): string {
   return fields.join(type === 'TXT' ? '' : ' ');
 }
 
-/** As records are told. */
+/** Converts the expected value to the notation of decoded records. */
 function normalizeExpected(expect: string, type: RecordType): string {
   if (type === 'TXT') return expect;
   if (type === 'A' || type === 'AAAA') return parseAddress(expect) ?? expect;

@@ -1,6 +1,6 @@
 /**
- * One question to a name server. An answer that was cut short for UDP (TC, RFC 1035 section 4.2.1) passes where any would; where
- * something must stand in it and does not, the question is asked again over TCP, as resolvers do, in what is left of the timeout.
+ * The DNS probe sends one query over UDP. A truncated response (TC, RFC 1035 section 4.2.1) passes if it already
+ * satisfies the check. Otherwise the probe retries over TCP within the remaining timeout, as resolvers do.
  */
 import { randomInt } from 'node:crypto';
 import type { ProbeSockets } from '../../kernel/probe-sockets.ts';
@@ -51,7 +51,7 @@ function buildQuery(check: DnsCheck): Query {
   return { check, id, bytes: encodeQuery(id, { name: check.name, type: check.type as RecordType }) };
 }
 
-/** What answers another question, a late one to an earlier probe, does not count. */
+/** Ignores responses to other queries, such as a late response to an earlier probe. */
 function evaluateResponse(
   spec: ProbeSpec,
   { check, id }: Query,
@@ -78,7 +78,7 @@ function evaluateResponse(
   }
 }
 
-/** Each message over TCP has its length before it, two bytes (section 4.2.2). */
+/** Over TCP, each message has a two-byte length prefix (RFC 1035 section 4.2.2). */
 function queryOverTcp(spec: ProbeSpec, query: Query, attempt: RawAttempt): void {
   const { socket } = attempt;
   const [header, parts] = [Buffer.alloc(2), [] as Buffer[]];
@@ -89,7 +89,7 @@ function queryOverTcp(spec: ProbeSpec, query: Query, attempt: RawAttempt): void 
     const all = Buffer.concat(parts);
     if (all.length < 2 || all.length < 2 + all.readUInt16BE()) return;
     evaluateResponse(spec, query, all.subarray(2, 2 + all.readUInt16BE()), attempt);
-    attempt.settle(`${describeTarget(spec)} answered another question (${attempt.stage})`); // unless it was the answer
+    attempt.settle(`${describeTarget(spec)} answered another question (${attempt.stage})`); // No effect if the response has settled it.
   });
   socket.on('end', () => attempt.settle(`${describeTarget(spec)} closed the connection (${attempt.stage})`));
   socket.write(Buffer.concat([header, query.bytes]));

@@ -1,12 +1,12 @@
 /**
- * One conversation at a time between the same two ends: from a port of the check's own, two sockets would be told apart by nothing,
- * and the answer to one would come to the other.
+ * Serializes UDP probes between the same two endpoints. With a fixed source port, two sockets would be
+ * indistinguishable and one could receive the other's response.
  */
 
-/** By the two ends: until the last that was begun is over. */
+/** The last queued task for each pair of endpoints. */
 const queues = new Map<string, Promise<unknown>>();
 
-/** Never rejects unless `talk` does. */
+/** Rejects only if `run` does. */
 export async function withEndpointLock<Result>(endpoints: string, run: () => Promise<Result>): Promise<Result> {
   const previous = queues.get(endpoints);
   const result = previous === undefined ? run() : previous.then(run);

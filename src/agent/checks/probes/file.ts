@@ -1,10 +1,10 @@
-/** Is the file there? What cannot be looked at is not. */
+/** The file probe passes if the file exists. It fails if the path cannot be accessed. */
 import { stat } from 'node:fs/promises';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
 import { runAttempt } from './attempt.ts';
 
-/** One look at a path at a time: a file system that does not answer gathers no queue of threads that wait for it. */
+/** One stat per path at a time, so that a hung file system does not tie up more and more threads. */
 const pendingStats = new Map<string, Promise<string | undefined>>();
 
 export function runFileProbe(spec: ProbeSpec, path: string, signal: AbortSignal): Promise<ProbeResult> {

@@ -1,4 +1,4 @@
-/** One HTTP/1.1 request over a connected stream, and what its answer must be; the same over TCP and TLS. */
+/** Sends one HTTP/1.1 request on a connected stream and checks the response. Used for both TCP and TLS. */
 import { createHash, type Hash } from 'node:crypto';
 import type { HttpExpectation } from '../../../model/config/virtual-service.ts';
 import type { ProbeConnection } from '../../kernel/raw-connection.ts';
@@ -7,9 +7,9 @@ import { type Attempt, describeTarget, formatProbeEndpoint } from './attempt.ts'
 import { type ResponseHead, ResponseReader } from './http-response.ts';
 import { formatSocketError } from './tcp-connection.ts';
 
-/** A body that nobody asks about is read this far, to see that it comes; more would only be load. */
+/** If the check does not inspect the body, read only this much to confirm that it arrives. */
 const MAX_UNCHECKED_BODY_BYTES = 262_144;
-/** A body that must match is held or hashed up to here. */
+/** The largest body that is buffered or hashed for matching. */
 const MAX_BODY_BYTES = 16_777_216;
 
 export function exchangeHttp(
@@ -18,7 +18,7 @@ export function exchangeHttp(
   stream: ProbeConnection,
   attempt: Attempt,
 ): void {
-  // Over TLS, what comes behind the answer and the end of the stream are still told when all is said.
+  // With TLS, data and end events can still arrive after the probe has settled.
   let isSettled = false;
   const settle = (error?: string): void => {
     isSettled = true;
@@ -62,7 +62,7 @@ function findStatusProblem({ status: ranges }: HttpExpectation, { status, reason
   return `answered ${status}${reason === '' ? '' : ` ${reason.slice(0, 60)}`}, expected ${wanted}`;
 }
 
-/** `Host` is the check's, else the target as a URL would write it (RFC 9110 section 7.2). */
+/** The `Host` header is the check's `host`, or else the target in URL notation (RFC 9110 section 7.2). */
 export function formatRequest(spec: ProbeSpec, expected: HttpExpectation): string {
   const defaultPort = spec.check.kind === 'https' ? 443 : 80;
   const target =
@@ -80,7 +80,7 @@ export function formatRequest(spec: ProbeSpec, expected: HttpExpectation): strin
   return `${stripLineBreaks(expected.method)} ${stripLineBreaks(expected.path)} HTTP/1.1\r\n${lines.join('')}\r\n`;
 }
 
-/** A line break in a configured value would be a second request. */
+/** A line break in a configured value could inject a second request. */
 function stripLineBreaks(text: string): string {
   return text.replace(/[\r\n]+/g, ' ');
 }
@@ -125,12 +125,14 @@ class BodyMatcher {
       return `sent a body with SHA-256 ${actualSha256}, expected ${sha256}`;
     }
     if (body === null) return undefined;
-    // Unparsable patterns are refused with the configuration; the flag makes "." and classes see whole characters.
+    // Invalid patterns are rejected when the configuration is loaded. The `u` flag makes "." and classes match whole
+    // code points.
     try {
       const matches = new RegExp(body, 'u').test(Buffer.concat(this.#parts).toString('utf8'));
       return matches ? undefined : `sent a body that does not match /${body}/`;
     } catch (error) {
-      // V8 gives up where a pattern repeats itself over megabytes; what a realserver sends must not end this process.
+      // V8 can throw when a pattern repeats over megabytes of input. A realserver's response must not crash this
+      // process.
       return `sent a body of ${this.#length} bytes on which /${body}/ cannot be tried: ${(error as Error).message}`;
     }
   }

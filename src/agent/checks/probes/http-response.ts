@@ -1,18 +1,18 @@
 /**
- * A reader of one HTTP/1.x response (RFC 9112), fed with bytes as they come. Written for probes: it keeps no more than it is
- * told to, believes nothing, and says in a sentence what is wrong.
+ * An incremental parser for one HTTP/1.x response (RFC 9112), written for probes. It does not buffer the body, treats
+ * all input as untrusted, and returns errors as messages.
  */
 
 export interface ResponseHead {
   readonly status: number;
   readonly reason: string;
-  /** Names in lower case; repeated ones joined by a comma. */
+  /** Names are in lower case. The values of a repeated header are joined by commas. */
   readonly headers: ReadonlyMap<string, string>;
 }
 
-/** Bytes of status line and headers; the same limit as nginx's and Node's. */
+/** The size limit for the status line and headers, the same as in nginx and Node. */
 const MAX_HEAD_BYTES = 16_384;
-/** A chunk size line is some hex digits and perhaps an extension. */
+/** The size limit for a chunk header, which is a hex size and an optional extension. */
 const MAX_LINE_BYTES = 1_024;
 
 type Framing = { readonly kind: 'length'; left: number } | { readonly kind: 'chunked' } | { readonly kind: 'close' };
@@ -29,7 +29,7 @@ export class ResponseReader {
   readonly #onHead: (head: ResponseHead) => void;
   readonly #onBody: (part: Buffer) => void;
 
-  /** @param onBody - gets each part of the body, once, without its chunk framing */
+  /** @param onBody - called once for each part of the body, without chunk framing */
   constructor(method: string, onHead: (head: ResponseHead) => void, onBody: (part: Buffer) => void) {
     this.#isHeadRequest = method === 'HEAD';
     this.#onHead = onHead;
@@ -40,7 +40,10 @@ export class ResponseReader {
     return this.#stage === 'done';
   }
 
-  /** Takes what has come. @returns what is wrong with it, or undefined */
+  /**
+   * Parses more input.
+   * @returns an error message, or undefined
+   */
   push(data: Buffer): string | undefined {
     this.#buffer = this.#buffer.length === 0 ? data : Buffer.concat([this.#buffer, data]);
     for (;;) {
@@ -49,7 +52,10 @@ export class ResponseReader {
     }
   }
 
-  /** The other side has closed. @returns what is missing, or undefined when the answer is whole */
+  /**
+   * Call this when the server has closed the connection.
+   * @returns an error message, or undefined if the response is complete
+   */
   end(): string | undefined {
     if (this.#stage === 'body' && this.#framing.kind === 'close') this.#stage = 'done';
     if (this.#stage === 'done') return undefined;
@@ -62,7 +68,7 @@ export class ResponseReader {
       : 'closed the connection in the middle of the headers';
   }
 
-  /** One step: true = there may be another, false = more bytes are needed or it is done, text = an error. */
+  /** Returns true to continue, false if more input is needed or the response is complete, or an error message. */
   #step(): boolean | string {
     switch (this.#stage) {
       case 'head':
@@ -92,7 +98,7 @@ export class ResponseReader {
     const head = parseHead(this.#buffer.toString('latin1', 0, end));
     if (typeof head === 'string') return head;
     this.#buffer = this.#buffer.subarray(end + 4);
-    // Interim responses (RFC 9110 section 15.2) come before the real one.
+    // Skip interim responses (RFC 9110 section 15.2).
     if (head.status < 200 && head.status !== 101) return true;
     const framing = this.#isHeadRequest || head.status === 204 || head.status === 304 ? EMPTY : getFraming(head);
     if (typeof framing === 'string') return framing;
@@ -162,7 +168,7 @@ export class ResponseReader {
 
 const EMPTY: Framing = { kind: 'length', left: 0 };
 
-/** Whether the first bytes can still become a status line; decides early for a server of another protocol. */
+/** Whether the first bytes can be the start of a status line. This detects other protocols early. */
 function looksLikeHttp(bytes: Buffer): boolean {
   return 'HTTP/1.'.startsWith(bytes.toString('latin1', 0, Math.min(7, bytes.length)));
 }
@@ -182,7 +188,10 @@ function parseHead(text: string): ResponseHead | string {
   return { status: Number(match[1]), reason: match[2] ?? '', headers };
 }
 
-/** RFC 9112 section 6.3: chunked goes before a length; without either the body ends with the connection. */
+/**
+ * RFC 9112 section 6.3: Transfer-Encoding takes precedence over Content-Length. Without either, the body ends when the
+ * connection closes.
+ */
 function getFraming({ headers }: ResponseHead): Framing | string {
   const encoding = headers.get('transfer-encoding');
   if (encoding !== undefined) {
@@ -190,7 +199,7 @@ function getFraming({ headers }: ResponseHead): Framing | string {
   }
   const length = headers.get('content-length');
   if (length === undefined) return { kind: 'close' };
-  // Equal repeated lengths are one (RFC 9112 section 6.3 rule 5).
+  // Repeated lengths are allowed if they are equal (RFC 9112 section 6.3 rule 5).
   const values = new Set(length.split(',').map((value) => value.trim()));
   const [value = ''] = values;
   if (values.size !== 1 || !/^\d{1,15}$/.test(value)) return 'sent a malformed Content-Length';

@@ -1,4 +1,4 @@
-/** GET (or another method) over plain TCP: status, digest and body as the check expects them. */
+/** The HTTP probe: sends a request over plain TCP and checks the status, digest and body. */
 import type { HttpExpectation } from '../../../model/config/virtual-service.ts';
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';

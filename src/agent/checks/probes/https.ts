@@ -1,4 +1,7 @@
-/** The same over TLS: the certificate is verified against the system's roots unless the check says otherwise. */
+/**
+ * The HTTPS probe: the HTTP probe over TLS. The certificate is verified against the system's CAs unless `verify` is
+ * off.
+ */
 import { isIP } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import type { CheckKind } from '../../../model/config/virtual-service.ts';
@@ -33,7 +36,7 @@ export async function runHttpsProbe(
 }
 
 function startHandshake(spec: ProbeSpec, check: HttpsCheck, attempt: SocketAttempt): TLSSocket {
-  // A certificate names hosts: the SNI name, else the Host header's, else the address itself.
+  // The name to verify is the SNI name, or else the Host header, or else the address.
   const name = check.sni ?? stripPort(check.host);
   const tls = connect({
     socket: attempt.socket,
@@ -51,7 +54,7 @@ function startHandshake(spec: ProbeSpec, check: HttpsCheck, attempt: SocketAttem
   return tls;
 }
 
-/** Of a Host header, which may carry a port. */
+/** Extracts the host name from a Host header, which may include a port. */
 function stripPort(host: string | null): string | null {
   return host === null ? null : host.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
 }

@@ -1,6 +1,7 @@
 /**
- * A probe that takes the way of clients (`via: vip`): through IPVS on this director to one realserver. What came back counts only
- * where that way was whole the whole time; else it would say something of another realserver, or of nobody.
+ * In-path probes (`via: vip`) take the same path as clients: through IPVS on this director to one realserver. A result
+ * counts only if that path was intact for the whole probe. Otherwise the response may have come from another
+ * realserver, or from none.
  */
 
 import type { Address } from '../../../model/address.ts';
@@ -8,14 +9,14 @@ import type { ProbeResult, SkippedProbe } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
 import type { Probe } from './probe-factory.ts';
 
-/** What one probe has for itself while it runs. */
+/** The mark and source port reserved for one running probe. */
 export interface PathReservation {
   readonly mark: number;
   readonly from: { readonly address: Address; readonly port: number };
   /**
-   * Gives it back.
-   * @param unsent - why nothing was sent; null: something was
-   * @returns why a result says nothing of the realserver, one clause; null: it does
+   * Releases the reservation.
+   * @param unsent - why nothing was sent, or null if the probe was sent
+   * @returns why the result must be ignored, or null if it is valid
    */
   release(unsent: string | null): Promise<string | null>;
 }
@@ -25,10 +26,10 @@ export interface PathReservations {
   reserve(spec: ProbeSpec): Promise<PathReservation | SkippedProbe>;
 }
 
-/** Asks once, or tells why it could not. Never rejects. */
+/** Runs the probe once, or reports why it was skipped. Never rejects. */
 export type InPathProbe = (signal: AbortSignal) => Promise<ProbeResult | SkippedProbe>;
 
-/** @param probeOf - a probe over sockets with mark and source as its target says */
+/** @param createProbe - creates a probe that uses the mark and source address in its target */
 export function createInPathProbe(
   spec: ProbeSpec,
   reservations: PathReservations,

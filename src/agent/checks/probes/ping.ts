@@ -1,4 +1,4 @@
-/** An echo request (RFC 792, RFC 4443 section 4.1), and its reply. */
+/** The ping probe: sends an ICMP echo request (RFC 792, RFC 4443 section 4.1) and waits for the reply. */
 import { randomBytes, randomInt } from 'node:crypto';
 import { type Address, getFamily } from '../../../model/address.ts';
 import type { ProbeSockets } from '../../kernel/probe-sockets.ts';
@@ -7,7 +7,7 @@ import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
 import { exchangeDatagrams } from './datagram-exchange.ts';
 
-/** As ping(8) sends; what goes out tells a reply to us from those to all others that ask at the same time. */
+/** The same size as in ping(8). The payload is random, to tell this probe's reply from those of concurrent pings. */
 const PAYLOAD_BYTES = 56;
 
 export function runPingProbe(spec: ProbeSpec, sockets: ProbeSockets, signal: AbortSignal): Promise<ProbeResult> {

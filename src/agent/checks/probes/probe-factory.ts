@@ -1,4 +1,4 @@
-/** One question to one target: which kinds there are, and what they need of the system. */
+/** Creates the probe function for each kind of check. */
 
 import type { ProbeSockets } from '../../kernel/probe-sockets.ts';
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
@@ -14,7 +14,7 @@ import { runSmtpProbe } from './smtp.ts';
 import { runTcpProbe } from './tcp.ts';
 import { runUdpProbe } from './udp.ts';
 
-/** Asks once. Never rejects: whatever goes wrong is a failed result. An aborted probe's result means nothing. */
+/** Runs the probe once. Never rejects: every error becomes a failed result. Ignore the result of an aborted probe. */
 export type Probe = (signal: AbortSignal) => Promise<ProbeResult>;
 
 export interface ProbeDependencies {

@@ -1,6 +1,6 @@
 /**
- * A command of the topology, judged by its exit code as keepalived's MISC_CHECK does: 0 is up, all else is down. With
- * `sets_weight` 1 is down, and 2 to 255 are up with the weight code − 2.
+ * The script probe runs a command and evaluates its exit code like keepalived's MISC_CHECK: 0 is up and anything else
+ * is down. With `sets_weight`, 1 is down, and 2 to 255 are up with a weight of the exit code − 2.
  */
 import type { CheckKind } from '../../../model/config/virtual-service.ts';
 import type { ProbeResult } from '../health/check-state.ts';
@@ -8,15 +8,15 @@ import type { ProbeSpec } from '../health/probe-plan.ts';
 
 type ScriptCheck = Extract<CheckKind, { kind: 'script' }>;
 
-/** How a command has ended. */
+/** The outcome of running a command. */
 export interface ScriptOutcome {
-  /** null: it was not started, or did not end by itself or in time. */
+  /** null if the command could not start, was killed or timed out. */
   readonly exitCode: number | null;
-  /** Why that is a failure, a sentence; undefined with 0. */
+  /** The error message, or undefined for exit code 0. */
   readonly problem: string | undefined;
 }
 
-/** Runs a command as its user, ends it with its time, and never rejects. */
+/** Runs a command as the given user and kills it on timeout. Never rejects. */
 export type RunScript = (
   script: {
     readonly run: readonly string[];
@@ -27,7 +27,7 @@ export type RunScript = (
   signal: AbortSignal,
 ) => Promise<ScriptOutcome>;
 
-/** Codes of `sets_weight` from here on are weights. */
+/** With `sets_weight`, this exit code means weight 0, and higher codes mean higher weights. */
 const FIRST_WEIGHT_EXIT_CODE = 2;
 
 export async function runScriptProbe(

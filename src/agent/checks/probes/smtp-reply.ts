@@ -1,12 +1,12 @@
-/** A reader of SMTP replies (RFC 5321 section 4.2), fed with bytes as they come. */
+/** An incremental parser for SMTP replies (RFC 5321 section 4.2). */
 
 export interface SmtpReply {
   readonly code: number;
-  /** Of its last line. */
+  /** The text of the reply's last line. */
   readonly text: string;
 }
 
-/** Section 4.5.3.1.5 has 512 for a line; a greeting of many lines is still a greeting. */
+/** RFC 5321 section 4.5.3.1.5 allows 512 bytes per line, and a greeting can have many lines. */
 const MAX_REPLY_BYTES = 8_192;
 const LINE = /^([2-5]\d\d)(?:([ -])(.*))?$/;
 
@@ -14,7 +14,7 @@ export class ReplyReader {
   #buffer = '';
   #length = 0;
 
-  /** @returns a whole reply; undefined while more must come; a text that says what is wrong */
+  /** @returns a complete reply, undefined if more input is needed, or an error message */
   push(data: Buffer): SmtpReply | string | undefined {
     this.#buffer += data.toString('latin1');
     this.#length += data.length;

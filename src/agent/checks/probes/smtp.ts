@@ -1,4 +1,7 @@
-/** Greeting, HELO, QUIT (RFC 5321 section 3). Whoever closes instead of answering to QUIT has said enough before. */
+/**
+ * The SMTP probe: greeting, HELO, QUIT (RFC 5321 section 3). A server that closes the connection instead of replying to
+ * QUIT passes.
+ */
 
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
@@ -9,17 +12,17 @@ import { type RawAttempt, withRawConnection } from './tcp-connection.ts';
 
 interface Step {
   readonly stage: string;
-  /** What is said before the reply is waited for. */
+  /** The command to send before waiting for the reply. */
   readonly command: string;
   readonly expected: number;
-  /** As the end of `answered 554 …`. */
+  /** Ends the error message, as in `answered 554 … to HELO`. */
   readonly context: string;
 }
 
-/** Characters of a reply that stand in an error. */
+/** How much of a reply an error message quotes. */
 const MAX_SHOWN_CHARACTERS = 80;
 
-/** @param helo - the name to give */
+/** @param helo - the host name to send in HELO */
 export function runSmtpProbe(
   spec: ProbeSpec,
   helo: string,
@@ -39,7 +42,7 @@ function runDialogue(spec: ProbeSpec, helo: string, attempt: RawAttempt): void {
       expected: 220,
       context: 'as its greeting',
     },
-    // A line break in a configured value would be a second command.
+    // A line break in a configured value could inject a second command.
     { stage: 'after HELO', command: `HELO ${helo.replace(/\s+/g, ' ')}\r\n`, expected: 250, context: 'to HELO' },
     { stage: 'after QUIT', command: 'QUIT\r\n', expected: 221, context: 'to QUIT' },
   ];

@@ -1,6 +1,6 @@
 /**
- * A TCP connection for one probe. Whatever happens, the socket is gone when the promise settles: with a reset, so that a thousand
- * probes a second leave no TIME_WAIT behind.
+ * Opens the TCP connection for one probe. The socket is always closed when the promise settles. It is closed with a
+ * reset, so that a thousand probes per second leave no TIME_WAIT entries.
  */
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 import type { Address } from '../../../model/address.ts';
@@ -10,17 +10,17 @@ import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
 import { type Attempt, describeTarget, runAttempt } from './attempt.ts';
 
-/** An attempt over a connection. */
+/** An attempt with a Node socket. */
 export interface SocketAttempt extends Attempt {
   readonly socket: Socket;
 }
 
-/** An attempt over plain TCP. */
+/** An attempt with a lightweight raw connection. */
 export interface RawAttempt extends Attempt {
   readonly socket: ProbeConnection;
 }
 
-/** As {@link dial}, without what only TLS needs: for a question and its answer. */
+/** Like {@link withSocket}, but cheaper. Use it for request-response protocols without TLS. */
 export function withRawConnection(
   spec: ProbeSpec,
   connector: TcpConnector,
@@ -45,7 +45,7 @@ export function withRawConnection(
   });
 }
 
-/** Connects and hands over to `converse`, which ends by calling {@link Attempt.settle}. */
+/** Connects and calls `onConnected`, which must eventually call {@link Attempt.settle}. */
 export function withSocket(
   spec: ProbeSpec,
   connector: TcpConnector,
@@ -99,7 +99,7 @@ function attachSocket(spec: ProbeSpec, current: Attempt, socket: Socket): Socket
 }
 
 function resetSocket(socket: Socket): void {
-  // The listener for late errors stays: an unheard 'error' would end the process.
+  // Keep the error listener: an unhandled late 'error' event would crash the process.
   socket.removeAllListeners('data');
   if (socket.connecting) socket.destroy();
   else socket.resetAndDestroy();
@@ -130,7 +130,7 @@ const ERROR_MESSAGES: Readonly<Record<string, string>> = {
   EMFILE: 'could not be asked: this process has no file descriptor left (EMFILE)',
 };
 
-/** A failed system call in words that name the target and the moment. */
+/** Formats a socket error with the target and the stage of the probe. */
 export function formatSocketError(
   spec: ProbeSpec,
   error: Pick<NodeJS.ErrnoException, 'code'> & { message?: string },

@@ -1,4 +1,4 @@
-/** Does somebody accept connections there? Nothing is sent. */
+/** The TCP probe passes if the target accepts a connection. It sends no data. */
 
 import type { Address } from '../../../model/address.ts';
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';

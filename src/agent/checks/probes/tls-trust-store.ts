@@ -1,6 +1,6 @@
 /**
- * Whose certificates are believed: the authorities of the system, where the director's owner adds his own, or those that Node
- * brings where the system has none. Read once, with the first need: some hundred certificates take a tenth of a second.
+ * The CAs that HTTPS probes trust: the system's store, where administrators can add their own, or Node's bundled CAs if
+ * that store is empty. Loaded once on first use, because a few hundred certificates take a tenth of a second.
  */
 import { createSecureContext, getCACertificates, rootCertificates, type SecureContext } from 'node:tls';
 

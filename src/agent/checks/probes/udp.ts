@@ -1,7 +1,8 @@
 /**
- * A datagram, and what comes back. Without `expect` any answer passes, and so does silence: much that speaks UDP answers to
- * nothing that it does not know, and only an ICMP error says that nobody is there. Silence has to last until the kernel has given
- * up a host that is gone (three questions by ARP or neighbour discovery, a second each), or none would ever be found gone.
+ * The UDP probe sends one datagram and checks the response. Without `expect`, any response passes, and so does no
+ * response: many UDP servers ignore unknown requests, and only an ICMP error shows that nothing is listening. The probe
+ * then waits until the kernel would have given up on a dead host (three ARP or neighbour discovery requests, one second
+ * apart). Otherwise a dead host would never be detected.
  */
 import type { CheckKind } from '../../../model/config/virtual-service.ts';
 import type { ProbeSockets } from '../../kernel/probe-sockets.ts';
@@ -13,7 +14,7 @@ import { exchangeDatagrams } from './datagram-exchange.ts';
 type UdpCheck = Extract<CheckKind, { kind: 'udp' }>;
 
 const MIN_SILENCE_MS = 4_000;
-/** Bytes of an answer that stand in an error. */
+/** How many bytes of a response an error message shows. */
 const MAX_SHOWN_BYTES = 16;
 
 export function runUdpProbe(

@@ -1,6 +1,6 @@
 /**
- * What the kernel's table shall hold, again and again: of a thousand services nearly all are as they were half a second ago, so
- * only those are worked out anew of which something has changed. What has not stays the same object, and so does the whole.
+ * Caches the desired IPVS table. The table is needed twice a second and few services change in that time, so only
+ * changed services are recomputed. Unchanged services keep their object identity, and so does an unchanged table.
  */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { buildDesiredTable, type DesiredService, isTimeDependent, type TableInputs } from './desired-table.ts';
@@ -16,8 +16,9 @@ export class DesiredTableCache {
   #table: readonly DesiredService[] = [];
 
   /**
-   * @param basisOf - of a service, by name, another object whenever a verdict, a policy or an override of it has changed
-   * @param others - beside those of the configuration
+   * @param getRevision - returns a different object for a service name whenever its health, policy or overrides have
+   * changed
+   * @param extraServices - services to add to the configured ones
    */
   getTable(
     services: readonly ServiceConfig[],

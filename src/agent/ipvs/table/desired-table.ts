@@ -1,6 +1,6 @@
 /**
- * What the kernel's IPVS table shall hold: configuration × verdicts × overrides. Pure; the diff with what it does hold is in
- * diff.ts.
+ * Computes the desired IPVS table from the configuration, the health of the realservers and the operators' overrides.
+ * Pure. table-diff.ts compares the result with the kernel's table.
  */
 
 import { getFamily } from '../../../model/address.ts';
@@ -13,43 +13,46 @@ import { computeRampedWeight } from './slow-start.ts';
 import { buildSorryDestinations, quiescesRealservers } from './sorry-server.ts';
 
 export interface DesiredService {
-  /** The topology's name for it. */
+  /** The name of the service in the topology. */
   readonly name: string;
   readonly service: IpvsService;
   readonly destinations: readonly IpvsDestination[];
-  /** Configured, but failed for so long that they shall be out of the table, connections or not (`on_fail: remove`). */
+  /**
+   * Configured destinations that have failed for long enough to be deleted, even with open connections (`on_fail:
+   * remove`).
+   */
   readonly removed: readonly IpvsDestination[];
-  /** Of a service on a mark, which says nothing of protocols: UDP gets that mark. */
+  /** Set on a fwmark service that has a UDP listener. The service ID does not show the protocol. */
   readonly marksUdp?: true;
-  /** How a destination that leaves the configuration is let go. */
+  /** How to drain a destination that is removed from the configuration. */
   readonly drain: { readonly timeoutMs: number; readonly waitForPersistent: boolean };
 }
 
-/** What the checks say of a realserver in a service. */
+/** The combined check result of one realserver in one service. */
 export interface RealserverHealth {
   readonly verdict: 'up' | 'down' | 'unknown';
-  /** How long the verdict has been so. */
+  /** Time since the status last changed. */
   readonly forMs: number;
-  /** What a check wants (`sets_weight`); null: what is configured. */
+  /** The weight set by a check (`sets_weight`), or null to use the configured weight. */
   readonly weight?: number | null;
 }
 
-/** What a service as a whole makes of the verdicts. */
+/** Service-wide decisions that affect the weights of the realservers. */
 export interface ServicePolicy {
-  /** It serves though its checks fail (`fail_open`). */
+  /** Whether fail-open keeps this realserver in service although its checks fail (`fail_open`). */
   readonly isFailOpen: (realserver: string) => boolean;
-  /** How long it has been given connections (`slow_start`). */
+  /** How long the realserver has been receiving connections (for `slow_start`). */
   readonly servedMs: (realserver: string) => number;
-  /** The sorry server has the place of the realservers. */
+  /** Whether the sorry server is replacing the realservers. */
   readonly isSorryActive: boolean;
 }
 
 export interface TableInputs {
   readonly getHealth: (service: string, realserver: string) => RealserverHealth;
-  /** Without one, each verdict counts as it is, at once. */
+  /** Without a policy, each health status takes effect immediately. */
   readonly policy?: (service: string) => ServicePolicy;
   readonly overrides: readonly Override[];
-  /** Epoch ms, for what expires. */
+  /** The current time in epoch ms, used to expire overrides. */
   readonly wallMs: number;
 }
 
@@ -59,7 +62,7 @@ export function buildDesiredTable(config: Pick<Config, 'services'>, inputs: Tabl
   );
 }
 
-/** Whether what a service shall have changes by the mere passing of time: in a slow start, or before a removal that waits. */
+/** Whether the desired state changes with time alone: during slow start, or while a delayed removal is pending. */
 export function isTimeDependent(service: ServiceConfig, { getHealth, policy }: TableInputs): boolean {
   const { slowStartMs, onFail, realservers } = service;
   const waitMs = onFail.action === 'remove' ? onFail.afterMs : 0;
@@ -72,11 +75,14 @@ export function isTimeDependent(service: ServiceConfig, { getHealth, policy }: T
 
 interface KernelService {
   readonly id: ServiceId;
-  /** What DR and TUN must use as the realserver's port. */
+  /** The realserver port to use in DR and TUN mode. */
   readonly port: number;
 }
 
-/** One a listener; with a mark one for them all, whose port is 0: the packet keeps its own. */
+/**
+ * Returns one kernel service per listener. A fwmark service is a single kernel service with port 0, so packets keep
+ * their port.
+ */
 function listKernelServices(service: ServiceConfig): KernelService[] {
   const [first] = service.listen;
   if (service.mark !== null && first !== undefined) {
@@ -97,7 +103,7 @@ const DEFAULT_POLICY: ServicePolicy = {
 
 function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number, inputs: TableInputs): DesiredService {
   const policy = inputs.policy?.(service.name) ?? DEFAULT_POLICY;
-  // First, so that it is there before the realservers go.
+  // The sorry server comes first, so that it is added before the realservers are removed.
   const destinations: IpvsDestination[] = policy.isSorryActive
     ? buildSorryDestinations(service, port, toIpvsTunnel(service))
     : [];
@@ -121,7 +127,7 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
 
 function toIpvsService(service: ServiceConfig, id: ServiceId): IpvsService {
   const { scheduler, persistence } = service;
-  // Flags 1 and 2 have a meaning only there; elsewhere they would be a difference that is none.
+  // Scheduler flags 1 and 2 only apply to sh and mh. On other schedulers they would cause a false difference.
   const isHashScheduler = scheduler === 'sh' || scheduler === 'mh';
   return {
     id,
@@ -137,8 +143,9 @@ function toIpvsService(service: ServiceConfig, id: ServiceId): IpvsService {
 }
 
 /**
- * Whether clients stay with a realserver at weight 0, so that a dead one has to go from the table: persistent ones that are waited
- * for, and whoever goes on sending UDP from one port. That has no beginning at which the kernel would choose anew.
+ * Whether clients stay on a realserver that has weight 0. If so, a failed realserver must be deleted from the table.
+ * This applies to persistent clients that a drain waits for, and to UDP clients that keep their source port: UDP has no
+ * handshake at which the kernel would schedule again.
  */
 function hasStickyClients(service: ServiceConfig, id: ServiceId): boolean {
   const protocols = id.kind === 'address' ? [id.protocol] : service.listen.map(({ protocol }) => protocol);
@@ -148,8 +155,9 @@ function hasStickyClients(service: ServiceConfig, id: ServiceId): boolean {
 }
 
 /**
- * @param isSticky - see {@link holdsOn}
- * @returns `removed`: out at once; `leaving`: weight 0, and out when its connections are
+ * Returns the weight of a destination, or how it leaves the table.
+ * @param isSticky - see {@link hasStickyClients}
+ * @returns `removed` to delete it immediately; `leaving` to set weight 0 and delete it when its connections have ended
  */
 function computeWeight(
   service: ServiceConfig,
@@ -164,14 +172,17 @@ function computeWeight(
   const isAlive = verdict === 'up' || (verdict === 'unknown' && service.start === 'up') || isFailOpen(name);
   const { action, afterMs } = service.onFail;
   const shouldRemove = verdict === 'down' && (action === 'remove' ? forMs >= afterMs : isSticky);
-  // Whoever is drained stays in the table while that does no harm: its connections go on, and their countdown is read there.
+  // Keep a drained realserver in the table unless its clients are sticky: its connections continue, and drain progress
+  // is read from the table.
   if (!isAlive && shouldRemove && (overrideWeight !== 0 || isSticky)) return 'removed';
   if (isSorryActive) return quiescesRealservers(service) || overrideWeight === 0 ? 0 : 'leaving';
   if (!isAlive) return 0;
   return overrideWeight ?? computeRampedWeight(weight ?? configured, servedMs(name), service.slowStartMs);
 }
 
-/** The kernel takes any port for DR and TUN and never uses it; the listener's is what ipvsadm and keepalived write there. */
+/**
+ * The kernel ignores the destination port in DR and TUN mode. Use the listener's port, as ipvsadm and keepalived do.
+ */
 function toIpvsDestination(
   service: ServiceConfig,
   destination: DestinationConfig,
@@ -189,7 +200,7 @@ function toIpvsDestination(
   };
 }
 
-/** As the kernel has it. */
+/** Converts the configured tunnel to the form that the kernel reports. */
 export function toIpvsTunnel({ tunnel }: Pick<ServiceConfig, 'tunnel'>): Tunnel {
   return {
     type: tunnel.type,

@@ -1,17 +1,20 @@
-/** How a destination leaves the table: weight 0 first, so that nothing new comes; deleted when it is idle or its time is over. */
+/**
+ * Plans the removal of destinations: set weight 0 to stop new connections, then delete when idle or when the drain
+ * times out.
+ */
 import { type DestinationEntry, destinationKey, type IpvsChange, type ServiceEntry } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';
 
 export interface RemovalPlan {
   readonly edits: readonly IpvsChange[];
   readonly deletions: readonly IpvsChange[];
-  /** By key, since when (epoch ms), what stays for now. */
+  /** Destinations that are still draining, by key, with the start time of the drain (epoch ms). */
   readonly leaving: Readonly<Record<string, number>>;
 }
 
 type RemovalInput = Pick<DesiredService, 'service' | 'destinations' | 'removed' | 'drain'>;
 
-/** @param known - since when each was already leaving before */
+/** @param leavingSince - start times of the drains that are already in progress, by destination key */
 export function planDestinationRemoval(
   { service: { id }, destinations, removed, drain }: RemovalInput,
   entry: ServiceEntry | undefined,
@@ -42,7 +45,10 @@ export function planDestinationRemoval(
   return { edits, deletions, leaving };
 }
 
-/** UDP and half-closed connections count as inactive, and a client may reuse a port while they last: both must be gone. */
+/**
+ * UDP and half-closed connections count as inactive. A client can reuse its port while such an entry exists, so wait
+ * for those too.
+ */
 function isIdle({ active, inactive, persistent }: DestinationEntry, waitForPersistent: boolean): boolean {
   return active === 0 && inactive === 0 && (!waitForPersistent || persistent === 0);
 }

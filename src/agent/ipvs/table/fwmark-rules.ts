@@ -1,4 +1,4 @@
-/** The rules that give packets to a fwmark service's listeners its mark. Those of relays are in relay.ts. */
+/** Lists the firewall rules that mark packets for fwmark services. The rules for relays are in relay.ts. */
 
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
@@ -7,10 +7,10 @@ import type { Protocol } from '../../../model/config/virtual-service.ts';
 export interface FwmarkRule {
   readonly address: Address;
   readonly protocol: Protocol;
-  /** 0: every port. */
+  /** 0 matches every port. */
   readonly port: number;
   readonly mark: number;
-  /** Only TCP packets that open no connection. */
+  /** Match only TCP packets that do not open a connection. */
   readonly midstream?: boolean;
 }
 

@@ -1,7 +1,8 @@
 /**
- * The kernel's services behind in-path probes: one on each mark, with one realserver, forwarded as its service does. A mark is
- * looked up before addresses (net/netfilter/ipvs/ip_vs_ctl.c, ip_vs_service_find), so a marked probe to a VIP comes to the service
- * of its mark, whatever the scheduler of the VIP's own service would choose, and whatever weight it has there. Pure.
+ * Builds the IPVS services that carry in-path probes: one fwmark service per path, with a single realserver and the
+ * forwarding method of the real service. The kernel looks up marks before addresses (net/netfilter/ipvs/ip_vs_ctl.c,
+ * ip_vs_service_find). A marked probe to a VIP therefore reaches that realserver, regardless of the scheduler and
+ * weights of the VIP's own service. Pure.
  */
 
 import type { Config } from '../../../model/config/config.ts';
@@ -27,7 +28,7 @@ export function buildInPathService(path: ProbePath, mark: number): DesiredServic
     },
     destinations: [buildInPathDestination(path)],
     removed: [],
-    // What is left of probes is no connection of anybody's.
+    // No drain is needed: the remaining entries belong to probes, not to clients.
     drain: { timeoutMs: 0, waitForPersistent: false },
   };
 }
@@ -44,7 +45,7 @@ function buildInPathDestination({ address, port, mode, tunnel }: ProbePath): Ipv
   };
 }
 
-/** Whether the kernel sends probes of this path where they belong, and nowhere else. */
+/** Whether the kernel forwards the probes of this path to the right realserver and to no other. */
 export function isPathIntact(path: ProbePath, found: readonly DestinationEntry[]): boolean {
   const wanted = buildInPathDestination(path);
   const serving = found.map(({ destination }) => destination).filter(({ weight }) => weight > 0);
@@ -53,7 +54,7 @@ export function isPathIntact(path: ProbePath, found: readonly DestinationEntry[]
   return destinationKey(only) === destinationKey(wanted) && isSameDestination(only, wanted);
 }
 
-/** The mark with this number among those of probes, or undefined: so many there are not. */
+/** Returns the probe mark with this index, or undefined if the index is out of range. */
 export function getProbeMark(config: Pick<Config, 'ipvs' | 'instances'>, number: number): number | undefined {
   return number < countProbeMarks(config) ? getReservedMarks(config.ipvs).first + number : undefined;
 }

@@ -1,8 +1,8 @@
-/** Connections of a VRRP instance's addresses, in whichever service. Pure. */
+/** Counts the connections to the VIPs of a VRRP instance, across all services. Pure. */
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceEntry } from '../../wire/ipvs.ts';
 
-/** Active, half-closed and UDP ones: what a director must still know of. */
+/** Counts active, half-closed and UDP entries, because the director still needs all of them. */
 export function countInstanceConnections(config: Config, instance: string, entries: readonly ServiceEntry[]): number {
   const found = config.instances.find(({ name }) => name === instance);
   const vips = new Set([...(found?.vips ?? []), ...(found?.extraVips ?? [])].map(({ address }) => address));

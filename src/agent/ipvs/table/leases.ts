@@ -1,21 +1,23 @@
 /**
- * Numbers lent to names. What the kernel remembers of a number (entries of the connection table, for minutes) must stay true of
- * whoever has it, so a name keeps its number, and one that nobody wants any more is given to another only when none else is
- * left, the longest unwanted first. Where a name's number is free it is the same on every director. Pure.
+ * Assigns a stable number to each name. Pure.
+ *
+ * The kernel's connection table remembers a number for minutes, and those entries must keep referring to the same name.
+ * So a name keeps its number, and an unused number is reassigned only when no free one is left, starting with the one
+ * unused for longest. Unless there is a collision, a name gets the same number on every director.
  */
 import { hashName } from '../../../model/config/name-hash.ts';
 
 export interface Lease {
   /** 0 ≤ n < count. */
   readonly number: number;
-  /** Epoch ms since when nobody wants it; null: somebody does. */
+  /** When the name was last in use (epoch ms), or null while it is in use. */
   readonly unwantedSince: number | null;
 }
 
-/** By name. */
+/** Leases by name. */
 export type Leases = Readonly<Record<string, Lease>>;
 
-/** @returns all leases; a wanted name without one found no number among `count` */
+/** Returns the updated leases. A wanted name has no lease if all `count` numbers are taken. */
 export function assignLeases(before: Leases, wanted: readonly string[], count: number, wallMs: number): Leases {
   const names = new Set(wanted);
   const leases = new Map<string, Lease>();

@@ -1,15 +1,15 @@
 /**
- * What operators have said of realservers, as several directors know it: an override, or that it was taken back. Directors that
- * were told different things, or were away, come to the same by telling each other all they know: of each realserver and
- * service the newest word counts, in whatever order and however often the words come. Pure.
+ * The set of overrides and tombstones that directors replicate to each other. For each realserver and service, the
+ * newest entry wins. Directors that received different commands, or were offline, converge by exchanging their full
+ * sets, in any order and any number of times. Pure.
  */
 import { toCanonicalJson } from '../../../model/config/canonical-json.ts';
 import { hasExpired, type Override } from './override.ts';
 
-/** Kept after an override was taken back, so that a director that was away does not bring it up again. */
+/** Records that an override was removed, so that a director that was offline does not restore it. */
 export interface Tombstone {
   readonly realserver: string;
-  /** null: what was said of every service. */
+  /** null refers to the override for all services. */
   readonly service: string | null;
   /** Epoch ms. */
   readonly since: number;
@@ -20,12 +20,15 @@ export interface OverrideSet {
   readonly removals: readonly Tombstone[];
 }
 
-/** 30 days: a director that was away for longer is likelier to be new than to know better. There is one a realserver and service. */
+/**
+ * 30 days. A director that was offline for longer has probably been reinstalled. There is at most one tombstone per
+ * realserver and service.
+ */
 export const TOMBSTONE_TTL_MS = 2_592_000_000;
 
 type Entry = Override | Tombstone;
 
-/** Of each realserver and service the newest word; on a tie the same one everywhere. */
+/** Keeps the newest entry for each realserver and service. Ties are broken the same way on every director. */
 export function mergeOverrides(local: OverrideSet, remote: OverrideSet, wallMs: number): OverrideSet {
   const newest = new Map<string, Entry>();
   for (const entry of [...local.overrides, ...local.removals, ...remote.overrides, ...remote.removals]) {
@@ -35,18 +38,21 @@ export function mergeOverrides(local: OverrideSet, remote: OverrideSet, wallMs: 
   return dropExpired([...newest.values()], wallMs);
 }
 
-/** What still counts, as one text: equal where two directors know the same. */
+/** Serializes the unexpired entries in canonical form. Directors that are in sync produce the same text. */
 export function serializeOverrideSet(set: OverrideSet, wallMs: number): string {
   const { overrides, removals } = dropExpired([...set.overrides, ...set.removals], wallMs);
   return [...overrides, ...removals].map(toCanonicalJson).sort().join('\n');
 }
 
-/** The overrides, each newer than whatever was known of the same: the clock of whoever said that may have been ahead. */
+/**
+ * Gives each override a timestamp later than any known entry for its target, because an earlier writer's clock may have
+ * been ahead.
+ */
 export function stampOverrides(overrides: readonly Override[], known: OverrideSet): Override[] {
   return overrides.map((override) => ({ ...override, since: findNextTimestamp(override, override.since, known) }));
 }
 
-/** That these are taken back, newer than the overrides themselves. */
+/** Creates tombstones that are newer than the overrides they remove. */
 export function createTombstones(removed: readonly Tombstone[], wallMs: number): Tombstone[] {
   return removed.map(({ realserver, service, since }) => ({ realserver, service, since: Math.max(wallMs, since + 1) }));
 }
@@ -56,7 +62,10 @@ function findNextTimestamp(target: Entry, since: number, { overrides, removals }
   return Math.max(since, ...known.map((removal) => removal.since + 1));
 }
 
-/** What has run out is as good as taken back when it was said: an older word must not come up again in its place. */
+/**
+ * Turns expired overrides into tombstones, so that an older entry cannot reappear, and drops tombstones that are too
+ * old.
+ */
 function dropExpired(entries: readonly Entry[], wallMs: number): OverrideSet {
   const overrides = entries.filter(isOverride).filter((word) => !hasExpired(word, wallMs));
   const ended = entries.filter((word) => !isOverride(word) || hasExpired(word, wallMs));

@@ -1,9 +1,9 @@
-/** What an operator has said about a realserver beside its checks: a weight in place of the configured one, 0 for a drain. */
+/** Weight overrides. An operator sets one to replace the configured weight of a realserver; weight 0 is a drain. */
 
-/** Of whom something is said. */
+/** The realserver and service that an override applies to. */
 export interface OverrideTarget {
   readonly realserver: string;
-  /** null: in every service. */
+  /** null means every service. */
   readonly service: string | null;
 }
 
@@ -13,11 +13,14 @@ export interface Override extends OverrideTarget {
   readonly reason: string | null;
   /** Epoch ms. */
   readonly since: number;
-  /** Epoch ms from which it no longer holds; null: until it is taken back. */
+  /** Expiry time (epoch ms), or null if the override lasts until it is removed. */
   readonly until: number | null;
 }
 
-/** The override that holds for a realserver in a service, or undefined: a drain, else one for this service, else one for all. */
+/**
+ * Finds the active override for a realserver in a service. Precedence: a drain in all services, an override for this
+ * service, an override for all services.
+ */
 export function findOverride(
   overrides: readonly Override[],
   realserver: string,
@@ -33,13 +36,16 @@ export function hasExpired({ until }: Override, wallMs: number): boolean {
   return until !== null && until <= wallMs;
 }
 
-/** With `added` in it: each takes the place of what was said of the same realserver and service. */
+/** Adds overrides. Each one replaces any existing override for the same realserver and service. */
 export function withOverrides(overrides: readonly Override[], added: readonly Override[]): Override[] {
   const kept = overrides.filter((old) => !added.some((override) => isSameOverrideTarget(old, override)));
   return [...kept, ...added];
 }
 
-/** Without what was said of these realservers; of these services only, where some are named (null: what was said of all at once). */
+/**
+ * Removes the overrides of these realservers. If `services` is a list, removes only those; a null item selects the
+ * all-services override.
+ */
 export function withoutOverrides(
   overrides: readonly Override[],
   realservers: readonly string[],
@@ -50,7 +56,7 @@ export function withoutOverrides(
   return overrides.filter((override) => !isSelected(override));
 }
 
-/** Whether both are said of the same realserver and service. */
+/** Whether both refer to the same realserver and service. */
 export function isSameOverrideTarget(left: OverrideTarget, right: OverrideTarget): boolean {
   return left.realserver === right.realserver && left.service === right.service;
 }

@@ -1,29 +1,32 @@
-/** How long a relay is needed (relay.ts). Pure; times are epoch ms. */
+/** Decides when a relay (see relay.ts) is no longer needed. Pure; times are epoch ms. */
 import type { RelayRequest } from './relay.ts';
 
 export interface RelayProgress {
   readonly order: RelayRequest;
-  /** It has taken over. */
+  /** Whether this director has been MASTER since the relay started. */
   readonly wasMaster: boolean;
-  /** Since when nothing is relayed; null: something is. */
+  /** When the last relayed connection ended, or null while there are some. */
   readonly quietSince: number | null;
 }
 
 export interface RelayObservation {
   readonly wall: number;
-  /** undefined: the VRRP process does not say. */
+  /** undefined if the VRRP process has not reported the role. */
   readonly isMaster: boolean | undefined;
   readonly connections: number;
-  /** Connection sync tells the new MASTER of what passes the old one, entry by entry. */
+  /** Whether connection sync is on. The new MASTER then learns each connection that passes through the old one. */
   readonly syncs: boolean;
   readonly advertIntervalMs: number;
 }
 
-/** Connections that nothing was heard of for so long are not missed: longer than web servers keep idle ones (75 s in nginx). */
+/**
+ * End the relay after this long without connections. It is longer than the keep-alive timeout of web servers (75 s in
+ * nginx).
+ */
 const IDLE_TIMEOUT_MS = 80_000;
-/** As long as the old MASTER is there for them, unless told otherwise. */
+/** Matches the default time for which the old MASTER keeps serving relayed connections. */
 const MAX_RELAY_MS = 600_000;
-/** A clock that was set back by more makes the times worthless. */
+/** If the clock is set back by more than this, the recorded times are meaningless. */
 const MAX_CLOCK_STEP_MS = 60_000;
 
 export function createRelayProgress(order: RelayRequest): RelayProgress {
@@ -41,7 +44,7 @@ export function updateRelayProgress(
   };
 }
 
-/** Why it has to end, or null. */
+/** Returns the reason to end the relay, or null to keep it. */
 export function findRelayEndReason(
   { order, wasMaster, quietSince }: RelayProgress,
   now: RelayObservation,
@@ -49,7 +52,7 @@ export function findRelayEndReason(
   const ageMs = now.wall - order.since;
   if (ageMs >= MAX_RELAY_MS || ageMs < -MAX_CLOCK_STEP_MS) return 'its time is over';
   if (wasMaster && now.isMaster === false) return `${order.instance} is MASTER elsewhere`;
-  // a pre-emption waits for master_down, which is less than five intervals
+  // Preemption waits for Master_Down_Interval, which is less than five advertisement intervals.
   const takeoverTimeoutMs = 10_000 + 5 * now.advertIntervalMs;
   if (!wasMaster && now.isMaster === false && ageMs >= takeoverTimeoutMs) return `${order.instance} was not taken over`;
   if (now.syncs && quietSince !== null && now.wall - quietSince >= IDLE_TIMEOUT_MS)

@@ -1,15 +1,17 @@
 /**
- * The relay of a planned hand-over: for a while the new MASTER sends packets of TCP connections that it does not know to the
- * director that had the addresses before, which knows them and has the addresses on its loopback. A firewall mark tells such
- * packets (those that open no connection) and a kernel service on that mark has the other director as its only destination;
- * connections that are in the table never look at the mark. DR and TUN only: in NAT the answers pass the moved gateway.
+ * Builds the relay for a planned failover. For a limited time, the new MASTER forwards packets of unknown TCP
+ * connections to the previous MASTER, which still knows them and keeps the VIPs on its loopback interface. A firewall
+ * rule marks packets that do not open a connection, and a fwmark service has the previous MASTER as its only
+ * destination. Connections that are already in the table ignore the mark. This works for DR and TUN only: in NAT mode
+ * the replies pass through the gateway address, which has moved.
  *
- * The marks are an instance's, not the other director's, so that whoever may take over has them beforehand: on a busy host the
- * firewall's programs take seconds, a service takes a millisecond. A mark without its service means nothing.
+ * Marks belong to a VRRP instance and not to a director, so every possible successor can install the rules in advance.
+ * On a busy host, running the firewall tools takes seconds, while adding a service takes a millisecond. A mark has no
+ * effect without its service.
  *
- * The service is persistent so that with `net.ipv4.vs.sync_persist_mode` 1 connection sync tells nobody of the relayed
- * connections (net/netfilter/ipvs/ip_vs_sync.c, in_persistence): told to the director that they are relayed to, they would
- * overwrite its own entries, which name the realservers.
+ * The service is persistent so that, with `net.ipv4.vs.sync_persist_mode` 1, relayed connections are not synced
+ * (net/netfilter/ipvs/ip_vs_sync.c, in_persistence). Otherwise they would overwrite the previous MASTER's own entries,
+ * which point to the realservers.
  */
 
 import { type Address, commonPrefixLength, getFamily, getHostPrefix } from '../../../model/address.ts';
@@ -21,12 +23,12 @@ import { type ServiceEntry, type ServiceId, serviceKey } from '../../wire/ipvs.t
 import type { DesiredService } from './desired-table.ts';
 import type { FwmarkRule } from './fwmark-rules.ts';
 
-/** One instance that was taken over from a director that still serves. */
+/** A VRRP instance that was taken over from a director that is still running. */
 export interface RelayRequest {
   readonly instance: string;
-  /** The other one. */
+  /** The previous MASTER. */
   readonly director: string;
-  /** Its source of advertisements. */
+  /** The source address of the previous MASTER's advertisements. */
   readonly to: Address;
   /** Epoch ms. */
   readonly since: number;
@@ -37,7 +39,10 @@ interface RelayedListener {
   readonly vip: VipConfig;
 }
 
-/** Whose advertisements come from there; of link-local addresses it is only known that they are no foreign speaker's. */
+/**
+ * Finds the director that advertises from `source`. Link-local sources are not configured, so one matches only if it is
+ * not a foreign peer and there is a single candidate.
+ */
 export function findDirectorBySource(config: Config, self: string, name: string, source: Address): string | undefined {
   const { speakers = [], foreignPeers = [] } = config.instances.find((instance) => instance.name === name) ?? {};
   const others = speakers.filter(({ director }) => director !== self);
@@ -46,7 +51,10 @@ export function findDirectorBySource(config: Config, self: string, name: string,
   return more.length > 0 && found?.source !== source ? undefined : found?.director;
 }
 
-/** Marks of packets that a relay would take, for instances by name. To be matched after all others, so that they win. */
+/**
+ * Returns the rules that mark relay packets for the named instances. Install them after all other rules, so that their
+ * marks take precedence.
+ */
 export function listRelayMarkRules(config: Config, instances: ReadonlySet<string>): readonly FwmarkRule[] {
   return config.instances
     .filter(({ name, speakers }) => instances.has(name) && speakers.length > 1)
@@ -61,17 +69,20 @@ export function listRelayMarkRules(config: Config, instances: ReadonlySet<string
     );
 }
 
-/** One service an instance and family: where its VIPs are on several networks, all packets go by the first. */
+/**
+ * Builds one service per instance and address family. If the VIPs are on several networks, all packets use the first
+ * network.
+ */
 export function buildRelayServices(config: Config, orders: readonly RelayRequest[]): readonly DesiredService[] {
   return orders.flatMap((order) => buildServicesForRelay(config, order));
 }
 
-/** Whether there is anything to relay for this order. */
+/** Whether the instance has any listener that can be relayed. */
 export function isRelayed(config: Config, order: RelayRequest): boolean {
   return buildServicesForRelay(config, order).length > 0;
 }
 
-/** Connections that are relayed now. */
+/** Counts the connections that are being relayed. */
 export function countRelayedConnections(config: Config, order: RelayRequest, entries: readonly ServiceEntry[]): number {
   const keys = new Set(buildServicesForRelay(config, order).map(({ service }) => serviceKey(service.id)));
   return entries
@@ -80,13 +91,13 @@ export function countRelayedConnections(config: Config, order: RelayRequest, ent
     .reduce((sum, { active }) => sum + active, 0);
 }
 
-/** Marks that are nobody's but the agent's. */
+/** Whether the mark is in the range reserved for the agent. */
 export function isReservedMark({ ipvs }: Config, mark: number): boolean {
   const { first, last } = getReservedMarks(ipvs);
   return mark >= first && mark <= last;
 }
 
-/** From the end of the reserved range: in-path probes have the others. */
+/** Relay marks are allocated from the end of the reserved range. In-path probes use the rest. */
 function getRelayMark({ ipvs, instances }: Config, instance: InstanceConfig): number {
   const { first, last } = getReservedMarks(ipvs);
   return Math.max(first, last - instances.indexOf(instance));
@@ -113,7 +124,10 @@ function listRelayedListeners(config: Config, { vips, extraVips }: InstanceConfi
     });
 }
 
-/** The director's address on the VIP's network, as far as addresses tell; there its strict reverse-path filter expects clients. */
+/**
+ * Picks the director's address that best matches the VIP's network. A strict reverse-path filter expects client packets
+ * on that network.
+ */
 function findDipForVip({ dips }: DirectorConfig, vip: VipConfig): Address | undefined {
   const sameFamily = dips.filter(({ address }) => getFamily(address) === getFamily(vip.address));
   const named = sameFamily.filter((dip) => dip.interface === vip.interface);
@@ -122,11 +136,12 @@ function findDipForVip({ dips }: DirectorConfig, vip: VipConfig): Address | unde
     ?.address;
 }
 
-/** Longer than any pause within a request; a template that has gone costs nothing. */
+/** Longer than any pause within a request. An expired persistence template does no harm. */
 const PERSISTENCE_MS = 60_000;
 /**
- * What is left when the relay ends goes with it. These are ends of connections whose last packets alone came by here: the entries
- * would take new connections from the same ports, for minutes, to a director that no longer waits for them.
+ * Delete the relay service immediately when the relay ends. The remaining entries belong to connections whose last
+ * packets were relayed. For minutes they would send new connections from the same ports to a director that no longer
+ * accepts them.
  */
 const DRAIN_MS = 0;
 

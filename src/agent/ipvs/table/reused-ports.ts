@@ -1,16 +1,19 @@
 /**
- * A new connection from a source port that the table still remembers is scheduled anew by conn_reuse_mode only if the director saw
- * the old one end, and never in a persistent service (net/netfilter/ipvs/ip_vs_core.c, is_new_conn_expected). In DR and TUN it does
- * not see a realserver's reset, so what was refused stays in SYN_RECV and what was broken off ESTABLISHED. Each new connection
- * renews the entry: a proxy could stay on a drained or dead realserver for good. Pure.
+ * Detects when clients that reuse source ports could stay on a realserver that has weight 0. Pure.
+ *
+ * conn_reuse_mode reschedules a connection from a known source port only if the director saw the old connection end,
+ * and never in a persistent service (net/netfilter/ipvs/ip_vs_core.c, is_new_conn_expected). In DR and TUN mode the
+ * director does not see a realserver's reset, so refused connections stay in SYN_RECV and aborted ones in ESTABLISHED.
+ * Every new connection refreshes the entry, so a proxy could stay on a drained or dead realserver forever.
  */
 import { destinationKey, type ServiceEntry, serviceKey } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';
 
 /**
- * Whether entries of the connection table still lead to a destination at weight 0. One that `on_fail: remove` is about to delete
- * does not count: its connections are to wait for its return. Nor does UDP, which has no beginning at which to choose anew.
- * @param isOurs - by {@link serviceKey}
+ * Whether any connection entry still points to a destination with weight 0. Ignores destinations that `on_fail: remove`
+ * is about to delete, because their connections should wait for the realserver to return. Also ignores UDP, which has
+ * no handshake at which to reschedule.
+ * @param isOwned - whether the agent owns the service with this {@link serviceKey}
  */
 export function hasEntriesAtZeroWeight(
   kernel: readonly ServiceEntry[],

@@ -1,14 +1,14 @@
-/** The destination that has the place of the realservers when not enough of them lives. Pure. */
+/** Builds the destination for the sorry server, which replaces the realservers when the service loses quorum. Pure. */
 
 import { type Address, type Family, getFamily, parseAddress } from '../../../model/address.ts';
 import type { Mode, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { IpvsDestination, Tunnel } from '../../wire/ipvs.ts';
 
 /**
- * The director's own server is a destination on the loopback, by direct routing whatever the service's mode: the packet stays as
- * it is, for VIP and port, and goes to the director itself. Measured: NAT to the loopback is never answered.
- * @param listenerPort - what DR and TUN must use
- * @returns none without a sorry server
+ * A sorry server on the director itself is a loopback destination that always uses direct routing, so the packet keeps
+ * its VIP and port. In testing, NAT to the loopback address never got a reply.
+ * @param listenerPort - the port to use in DR and TUN mode
+ * @returns an empty list if the service has no sorry server
  */
 export function buildSorryDestinations(
   service: ServiceConfig,
@@ -46,7 +46,7 @@ function findSorryHost({ sorry, listen }: ServiceConfig): SorryHost | undefined 
 
 const LOOPBACK: Readonly<Record<Family, string>> = { 4: '127.0.0.1', 6: '::1' };
 
-/** Whether realservers stay beside it at weight 0, rather than leave. */
+/** Whether the realservers stay in the table with weight 0 while the sorry server is active. */
 export function quiescesRealservers({ sorry }: ServiceConfig): boolean {
   return sorry?.kind === 'host' && sorry.quiesce;
 }

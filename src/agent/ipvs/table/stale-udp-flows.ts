@@ -1,8 +1,14 @@
-/** UDP that goes on to a destination that was deleted is dropped for minutes, until the kernel forgets to whom it went. Pure. */
+/**
+ * Detects stale UDP flows. The kernel drops datagrams of a flow whose destination was deleted until the entry expires,
+ * which takes minutes. Pure.
+ */
 import { destinationKey, type IpvsChange, type ServiceEntry, serviceKey } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';
 
-/** Whether the changes delete a destination that has flows of UDP, or has a weight and so may get one meanwhile. */
+/**
+ * Whether the changes delete a destination that has UDP flows, or that has a non-zero weight and could get one before
+ * the deletion.
+ */
 export function leavesStaleUdpFlows(
   changes: readonly IpvsChange[],
   desired: readonly DesiredService[],

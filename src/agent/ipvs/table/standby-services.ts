@@ -1,6 +1,6 @@
 /**
- * Which services this director leaves alone because it is not MASTER of their addresses (`only_when_master`): neither checked nor
- * in the table. Pure.
+ * Finds the `only_when_master` services whose VIPs this director does not hold. They are not checked and not in the
+ * IPVS table. Pure.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
@@ -8,7 +8,7 @@ import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { type ServiceEntry, serviceKey } from '../../wire/ipvs.ts';
 import { buildDesiredTable } from './desired-table.ts';
 
-/** An instance as far as it matters here. */
+/** The part of a VRRP instance's state that this module needs. */
 export interface InstanceRole {
   readonly name: string;
   readonly state: string;
@@ -16,8 +16,9 @@ export interface InstanceRole {
 }
 
 /**
- * @param roles - of this director's instances, or null while they are not known: then whatever the kernel has goes on
- * @returns names of services
+ * @param roles - the states of this director's instances, or null if unknown; services that are in the kernel then stay
+ * active
+ * @returns service names
  */
 export function listStandbyServices(
   config: Config,
@@ -31,7 +32,7 @@ export function listStandbyServices(
   return new Set(masterOnly.filter((service) => !isServed(service)).map(({ name }) => name));
 }
 
-/** As the kernel knows them. */
+/** Returns the keys of the kernel services that belong to these configured services. */
 export function listServiceKeys(services: readonly ServiceConfig[]): string[] {
   const judge = () => ({ verdict: 'unknown', forMs: 0 }) as const;
   return buildDesiredTable({ services }, { getHealth: judge, overrides: [], wallMs: 0 }).map(({ service }) =>
@@ -44,7 +45,7 @@ function createInKernelFilter(kernel: readonly ServiceEntry[]): (service: Servic
   return (service) => listServiceKeys([service]).some((key) => present.has(key));
 }
 
-/** A MASTER that has handed over serves until the last connection that is relayed to it has ended. */
+/** After a planned failover, the previous MASTER keeps serving until the last relayed connection has ended. */
 function createHasVipFilter(
   config: Config,
   self: string,

@@ -1,8 +1,10 @@
 /**
- * The way from the table that the kernel has to the one that it shall have, as one batch. Additions and edits go before
- * deletions, so that a service is never empty on the way. A scheduler, a flag, a weight or a forwarding method is an edit:
- * connections stay. What left the configuration is first given weight 0 and goes when its connections have, or when its
- * drain time is over. What another program made is left alone.
+ * Computes the batch of changes that turns the kernel's IPVS table into the desired table.
+ *
+ * Additions and edits come before deletions, so a service is never empty in between. Changing a scheduler, flag, weight
+ * or forwarding method is an edit, which keeps connections. A destination that was removed from the configuration first
+ * gets weight 0, and is deleted when its connections have ended or its drain timeout expires. Services created by other
+ * programs are never touched.
  */
 import {
   destinationKey,
@@ -18,13 +20,19 @@ import type { OwnedService, TableOwnership } from './ownership.ts';
 
 export interface TablePlan {
   readonly changes: readonly IpvsChange[];
-  /** What is ours once the changes are made. */
+  /** The services that the agent owns after the changes. */
   readonly owned: TableOwnership;
-  /** `10.77.1.23:80 of tcp 10.77.1.100:80`: out of the configuration, still with connections. */
+  /**
+   * Destinations that are no longer configured but still have connections, such as `10.77.1.23:80 of tcp
+   * 10.77.1.100:80`.
+   */
   readonly leaving: readonly string[];
 }
 
-/** @param withdrawn - keys of services that go at once, connections or not: whoever is not MASTER is sent no packets of theirs */
+/**
+ * @param withdrawn - keys of services to delete immediately, even with connections: this director is not MASTER and
+ * gets none of their packets
+ */
 export function planTableChanges(
   desired: readonly DesiredService[],
   kernel: readonly ServiceEntry[],
@@ -83,8 +91,9 @@ function diffService(service: IpvsService, entry: ServiceEntry | undefined): Ipv
 }
 
 /**
- * Whether there is nothing to do, seen without keys: of a big table nearly all of it, twice a second. The kernel tells the newest
- * first; in any other order it is for {@link destinationChanges} to find out.
+ * Fast check for an unchanged destination list, without building keys. It runs twice a second on nearly every service.
+ * The kernel lists the newest destination first, so both orders are tried. Any other order falls back to {@link
+ * diffDestinations}.
  */
 function hasSameDestinations({ destinations: found }: ServiceEntry, wanted: readonly IpvsDestination[]): boolean {
   const last = found.length - 1;
@@ -108,7 +117,7 @@ function diffDestinations({ service: { id }, destinations }: DesiredService, ent
   });
 }
 
-/** Of two services with one id. */
+/** Compares the settings of two services that have the same ID. */
 export function isSameService(left: IpvsService, right: IpvsService): boolean {
   return (
     left.scheduler === right.scheduler &&
@@ -120,7 +129,7 @@ export function isSameService(left: IpvsService, right: IpvsService): boolean {
   );
 }
 
-/** Of two destinations with one address and port. */
+/** Compares the settings of two destinations that have the same address and port. */
 export function isSameDestination(left: IpvsDestination, right: IpvsDestination): boolean {
   return (
     left.forward === right.forward &&

@@ -19,7 +19,7 @@ const TIMING: CheckTiming = {
   warmupMs: 5_000,
 };
 
-/** Runs results one after another, each taking `tookMs`, when the standing says that they are due. `+` passes, `-` fails. */
+/** Applies results in order, each at its due time and taking `tookMs`. `+` is a success and `-` is a failure. */
 function play(start: HealthStatus, results: string, timing: CheckTiming = TIMING, tookMs = 10): CheckState[] {
   let state = createCheckState(start, timing, 0, 0);
   return [...results].map((sign) => {
@@ -33,7 +33,7 @@ function play(start: HealthStatus, results: string, timing: CheckTiming = TIMING
 
 const letters = (states: CheckState[]): string => states.map(({ verdict }) => verdict[0]).join('');
 
-describe('a verdict', () => {
+describe('the status of a check', () => {
   it.each<[string, HealthStatus, string, string, Partial<CheckTiming>?]>([
     ['the first success decides', 'unknown', '+', 'u'],
     ['the first failure decides', 'unknown', '-', 'd'],
@@ -61,17 +61,17 @@ describe('a verdict', () => {
     expect(state.sinceMs - diedMs).toBeLessThanOrEqual(5_000 + 3 * 2_000 + 2 * 1_000);
   });
 
-  it('retries a failure early, and believes a recovery at the pace of the interval', () => {
+  it('retries a failure early, and confirms a recovery at the normal interval', () => {
     expect(play('up', '---').map(({ nextMs }) => nextMs)).toEqual([1_010, 2_020, 7_020]);
     expect(play('down', '++').map(({ nextMs }) => nextMs)).toEqual([5_000, 10_000]);
   });
 
-  it('keeps its pace whatever a probe takes, and never starts one before the last has ended', () => {
+  it('keeps its interval regardless of probe duration, and never overlaps probes', () => {
     expect(play('up', '++', TIMING, 1_500).map(({ nextMs }) => nextMs)).toEqual([5_000, 10_000]);
     expect(play('up', '+', { ...TIMING, intervalMs: 100 }, 1_500).map(({ nextMs }) => nextMs)).toEqual([1_500]);
   });
 
-  it('remembers why it failed until it is up again, and the latency of the last success', () => {
+  it('keeps the last error until it is up again, and the latency of the last success', () => {
     expect(play('down', '-+').map(({ lastError, latencyMs }) => [lastError, latencyMs])).toEqual([
       ['no', null],
       ['no', 1],
@@ -79,7 +79,7 @@ describe('a verdict', () => {
     expect(play('down', '-++').at(-1)).toMatchObject({ verdict: 'up', lastError: null });
   });
 
-  it('keeps the weight that the last success wanted, whatever fails meanwhile', () => {
+  it('keeps the weight set by the last success through later failures', () => {
     const next = (state: CheckState, result: ProbeResult) => updateCheckState(state, TIMING, result, 0, 0);
     const failed = { ok: false, latencyMs: 1, error: 'no' } as const;
     const first = createCheckState('up', TIMING, 0, 0);
@@ -102,7 +102,7 @@ describe('a verdict', () => {
     );
   });
 
-  it('only ever turns after enough results in a row, whatever comes', () => {
+  it('changes only after enough consecutive results, for any sequence', () => {
     const timing = fc.record({
       intervalMs: fc.integer({ min: 100, max: 10_000 }),
       timeoutMs: fc.constant(100),
@@ -129,4 +129,4 @@ it.each<[HealthStatus[], HealthStatus]>([
   [['up', 'up'], 'up'],
   [['up', 'unknown'], 'unknown'],
   [['unknown', 'down', 'up'], 'down'],
-])('all of %j are %s', (verdicts, verdict) => expect(combineStatuses(verdicts)).toBe(verdict));
+])('the statuses %j combine to %s', (verdicts, verdict) => expect(combineStatuses(verdicts)).toBe(verdict));

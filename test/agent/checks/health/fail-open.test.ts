@@ -12,7 +12,10 @@ import { storedConfig, webTopology } from '../../stored-config-fixture.ts';
 const RULES = { share: 0.8, windowMs: 7_000, settleMs: 12_000 };
 const NAMES = ['a', 'b', 'c', 'd', 'e'];
 
-/** Verdicts as letters: those in `down` have been so since the look at which they first were. */
+/**
+ * Feeds fail-open with realservers named by letters. Each letter in `down` is down since the first update that listed
+ * it.
+ */
 class FailOpenHarness {
   state: FailOpenState = INITIAL_FAIL_OPEN_STATE;
   readonly #downMs = new Map<string, number>();
@@ -25,7 +28,7 @@ class FailOpenHarness {
     this.at(0, '');
   }
 
-  /** @returns who is held, or null */
+  /** @returns the names of the realservers that fail-open keeps in service, or null if it is inactive */
   at(nowMs: number, down: string): string | null {
     const samples = this.#names.map((name): RealserverSample => {
       if (!down.includes(name)) this.#downMs.delete(name);
@@ -38,7 +41,7 @@ class FailOpenHarness {
 }
 
 describe('fail-open', () => {
-  it('begins when the share has failed within the window, and holds all of them', () => {
+  it('starts when the share fails within the window, and keeps all failed realservers in service', () => {
     const harness = new FailOpenHarness();
     expect([
       harness.at(100, 'a'),
@@ -49,38 +52,38 @@ describe('fail-open', () => {
     expect(harness.at(6_000, 'abcde')).toBe('abcde');
   });
 
-  it('does not begin when they fail one after the other', () => {
+  it('does not start when realservers fail one by one over a longer time', () => {
     const harness = new FailOpenHarness();
     for (const [index] of NAMES.entries())
       expect(harness.at(8_000 * (index + 1), 'abcde'.slice(0, index + 1))).toBeNull();
   });
 
-  it('counts those that lived: long dead ones neither hinder it nor come back', () => {
+  it('ignores realservers that failed long ago', () => {
     const harness = new FailOpenHarness();
     harness.at(100, 'abc');
     harness.at(60_000, 'abc');
     expect(harness.at(61_000, 'abcde')).toBe('de');
   });
 
-  it('is not for one realserver alone', () => {
+  it('does not start for a single failure', () => {
     expect(new FailOpenHarness(['a']).at(100, 'a')).toBeNull();
     const harness = new FailOpenHarness(['a', 'b']);
     harness.at(100, 'a');
     expect(harness.at(60_000, 'ab')).toBeNull();
   });
 
-  it('holds nobody who never was up', () => {
+  it('does not keep realservers that were never up', () => {
     const down = (name: string): RealserverSample => ({ name, verdict: 'down', sinceMs: 0 });
     expect(updateFailOpen(INITIAL_FAIL_OPEN_STATE, RULES, NAMES.map(down), 1).open).toBeNull();
   });
 
-  it('ends when all are back', () => {
+  it('ends when all realservers have recovered', () => {
     const harness = new FailOpenHarness();
     harness.at(100, 'abcde');
     expect(harness.at(1_000, '')).toBeNull();
   });
 
-  it('ends with those that still fail out, when the others have been back for as long as a recovery takes', () => {
+  it('ends and drops the still failing realservers once the others have been up for the settle time', () => {
     const harness = new FailOpenHarness();
     harness.at(100, 'abcde');
     expect(harness.at(30_000, 'abcd')).toBe('abcd');
@@ -90,7 +93,7 @@ describe('fail-open', () => {
     expect(harness.at(53_000, 'ab')).toBeNull();
   });
 
-  it('goes on when they fail again before that', () => {
+  it('continues if realservers fail again within the settle time', () => {
     const harness = new FailOpenHarness();
     harness.at(100, 'abcde');
     harness.at(40_000, 'ab');
@@ -100,7 +103,7 @@ describe('fail-open', () => {
     expect(harness.at(67_000, 'ab')).toBeNull();
   });
 
-  it('may begin again afterwards', () => {
+  it('can start again after it has ended', () => {
     const harness = new FailOpenHarness();
     harness.at(100, 'abcde');
     harness.at(1_000, '');
@@ -116,7 +119,7 @@ describe('fail-open', () => {
     expect(computeFailOpenRules(config.services[0]!)).toEqual({ share: 0.8, windowMs: 400, settleMs: 350 });
   });
 
-  it('holds only who fails and lived before, and nobody while few fail', () => {
+  it('keeps only failing realservers that were up before, and none when all are up', () => {
     const anyStep = fc.record({ byMs: fc.integer({ min: 0, max: 9_000 }), down: fc.subarray(NAMES) });
     fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 40 }), (steps) => {

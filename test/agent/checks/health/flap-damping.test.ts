@@ -14,7 +14,10 @@ function applyResult(state: CheckState, ok: boolean, atMs = state.nextMs): Check
   return updateCheckState(state, TIMING, result, atMs, atMs);
 }
 
-/** Fails once, then passes until it is up. @returns how many successes that took */
+/**
+ * Applies one failure and then successes until the check is up.
+ * @returns the new state and the number of successes needed
+ */
 function failAndRecover(state: CheckState): [CheckState, number] {
   let now = applyResult(state, false);
   let successes = 0;
@@ -23,7 +26,7 @@ function failAndRecover(state: CheckState): [CheckState, number] {
 }
 
 describe('a realserver that flaps', () => {
-  it('has to pass twice as often each time', () => {
+  it('needs twice as many successes after each failure', () => {
     let state = createCheckState('up', TIMING, 0, 0);
     const needed = [1, 2, 3, 4, 5, 6, 7].map(() => {
       const [next, successes] = failAndRecover(state);
@@ -33,7 +36,7 @@ describe('a realserver that flaps', () => {
     expect(needed).toEqual([2, 4, 8, 16, 32, 60, 60]);
   });
 
-  it('is forgiven once it has been up for five minutes', () => {
+  it('is no longer damped after being up for five minutes', () => {
     const [once] = failAndRecover(createCheckState('up', TIMING, 0, 0));
     const [twice] = failAndRecover(once);
     expect(isDamped(twice, twice.sinceMs + 299_999)).toBe(true);
@@ -44,7 +47,7 @@ describe('a realserver that flaps', () => {
     expect([isDamped(early, early.sinceMs + 9e9), isDamped(late, late.sinceMs)]).toEqual([true, false]);
   });
 
-  it('need not where nothing better is left: what it has proved so far counts', () => {
+  it('comes up on its successes so far when damping is turned off', () => {
     let state = createCheckState('up', TIMING, 0, 0);
     for (const _time of [1, 2, 3]) [state] = failAndRecover(state);
     let now = applyResult(state, false);
@@ -57,7 +60,7 @@ describe('a realserver that flaps', () => {
     });
   });
 
-  it('never waits for less than its rise, nor for more than five minutes of probes beyond it', () => {
+  it('needs at least `rise` successes, and beyond that at most five minutes of probes', () => {
     expect(computeDampedRise({ rise: 200, intervalMs: 5_000 }, 4)).toBe(200);
     expect(computeDampedRise({ rise: 0, intervalMs: 60_000 }, 50)).toBe(5);
     expect(computeDampedRise({ rise: 2, intervalMs: 600_000 }, 50)).toBe(2);

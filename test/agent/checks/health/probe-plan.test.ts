@@ -17,8 +17,8 @@ services:
 const buildPlan = (services: string) => buildProbePlan(storedConfig(HEAD + services).config, 'lb1');
 const describeProbes = (services: string): string[] => [...buildPlan(services).probes.values()].map(describeProbe);
 
-describe('the plan of probes', () => {
-  it('asks once what several services and listeners want to know', () => {
+describe('the probe plan', () => {
+  it('shares one probe between services and listeners with the same check', () => {
     const one = (name: string, port: number) =>
       `  ${name}: { listen: ['10.77.1.100:${port}', '10.77.1.101:${port}'], mode: dr, scheduler: rr, checks: [{ tcp: 80 }] }\n`;
     const plan = buildPlan(one('a', 80) + one('b', 81));
@@ -27,7 +27,7 @@ describe('the plan of probes', () => {
     expect(new Set(plan.destinations.flatMap(({ probes }) => probes)).size).toBe(2);
   });
 
-  it('asks twice where the pace differs', () => {
+  it('uses separate probes if the timing differs', () => {
     expect(
       describeProbes(
         "  a: { listen: '10.77.1.100:80', mode: dr, scheduler: rr, checks: [{ tcp: 80 }] }\n" +
@@ -36,7 +36,7 @@ describe('the plan of probes', () => {
     ).toHaveLength(4);
   });
 
-  it('asks with every check, at the port of the check, else of the realserver, else of the listener', () => {
+  it('probes the port of the check, or else of the realserver, or else of the listener', () => {
     const service = "  a: { listen: '10.77.1.100:80', mode: nat, scheduler: rr, CHECKED }\n";
     const checked = (text: string) => describeProbes(service.replace('CHECKED', text));
     expect(checked('realservers: [web1], checks: [{ http: / }, { tcp: 22 }]')).toEqual([
@@ -48,7 +48,7 @@ describe('the plan of probes', () => {
     ]);
   });
 
-  it('runs a script for each realserver, and looks at a file once', () => {
+  it('runs a script once per realserver and checks a file only once', () => {
     const checks = 'checks: [{ script: [/bin/check] }, { file: /run/up }, ping]';
     const service = `  a: { listen: '10.77.1.100:80', mode: dr, scheduler: rr, ${checks} }\n`;
     expect(describeProbes(service).sort()).toEqual([
@@ -64,13 +64,13 @@ describe('the plan of probes', () => {
     ['{ udp: { hex: "30fF" }, expect: "0A" }', '30ff', '0a'],
     ['{ udp: ping, expect: "0A" }', '70696e67', '3041'],
     ['{ udp: "ü" }', 'c3bc', null],
-  ])('sends and expects by UDP what %s says, as bytes', (check, sendHex, expectHex) => {
+  ])('converts the UDP payloads of %s to bytes', (check, sendHex, expectHex) => {
     const service = `  a: { listen: '10.77.1.100:7/udp', mode: dr, scheduler: rr, realservers: [web1], checks: [${check}] }\n`;
     const [spec] = buildPlan(service).probes.values();
     expect(spec?.check).toMatchObject({ kind: 'udp', sendHex, expectHex });
   });
 
-  it("gives a mail server the director's name unless the check has one", () => {
+  it("sends the director's name in HELO unless the check sets one", () => {
     const service = (check: string) =>
       `  a: { listen: '10.77.1.100:25', mode: dr, scheduler: rr, realservers: [web1], checks: [${check}] }\n`;
     const namesIn = (check: string) => [...buildPlan(service(check)).probes.values()].map((spec) => spec.check);

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ProbeSchedule } from '../../../../src/agent/checks/health/probe-schedule.ts';
 
-/** The same by a list that is sorted anew each time. */
+/** A reference implementation that sorts a list on every query. */
 class SlowSchedule {
   readonly times = new Map<string, number>();
 
@@ -11,7 +11,7 @@ class SlowSchedule {
   }
 }
 
-it('gives what is due in order of time, as a sorted list would', () => {
+it('returns due keys in time order, like a sorted list', () => {
   const key = fc.integer({ min: 0, max: 30 }).map(String);
   const atMs = fc.integer({ min: 0, max: 1_000 });
   const op = fc.constantFrom('set', 'delete', 'take');
@@ -40,12 +40,12 @@ function takeBoth(schedule: ProbeSchedule, slow: SlowSchedule, nowMs: number): v
     expect(taken).toBeUndefined();
     return;
   }
-  // Of several at one time either may come first.
+  // Keys with the same time can come in any order.
   expect(slow.times.get(taken ?? '')).toBe(due);
   slow.times.delete(taken ?? '');
 }
 
-it('does not grow with a key that is moved again and again', () => {
+it('stays small when one key is rescheduled many times', () => {
   const schedule = new ProbeSchedule();
   for (let index = 0; index < 200_000; index++) schedule.set('one', 1_000_000 - (index % 1_000));
   schedule.set('two', 5);

@@ -15,7 +15,7 @@ describe('quorum', () => {
     [4, 0, 'unknown', 'up'],
     [3, 0, 'unknown', 'up'],
     [1, 0, 'unknown', 'down'],
-    // whoever has not been judged yet loses no quorum, and gains none
+    // Realservers without a check result cause neither a loss nor a gain of quorum.
     [0, 4, 'unknown', 'unknown'],
     [0, 4, 'up', 'up'],
     [0, 4, 'down', 'down'],
@@ -26,7 +26,7 @@ describe('quorum', () => {
     expect(updateQuorum(before, { alive, undecided }, RULES)).toBe(after);
   });
 
-  it('is lost with the last realserver, whatever the hysteresis', () => {
+  it('is lost when the last realserver fails, regardless of the hysteresis', () => {
     expect(updateQuorum('up', { alive: 0, undecided: 0 }, { weight: 1, hysteresis: 5 })).toBe('down');
   });
 });

@@ -35,20 +35,20 @@ function applyUpdates(...updates: readonly (readonly ServiceMember[])[]) {
   return health;
 }
 
-describe('a service of which all realservers fail at once', () => {
+describe('a service whose realservers all fail at once', () => {
   const up = NAMES.map((name) => member(name, 'up'));
 
-  it('goes on serving them', () => {
+  it('keeps them in service', () => {
     const health = applyUpdates(up, NAMES.map((name) => member(name, 'down'))); // biome-ignore format: one look beside the other
     expect([NAMES.filter((name) => isKeptByFailOpen(health, name)), health.quorum]).toEqual([NAMES, 'up']);
   });
 
-  it('gives them up when that is meant, as by the file of a check', () => {
+  it('takes them out of service if the failures are deliberate (file checks)', () => {
     const health = applyUpdates(up, NAMES.map((name) => member(name, 'down', true))); // biome-ignore format: one look beside the other
     expect([NAMES.filter((name) => isKeptByFailOpen(health, name)), health.quorum]).toEqual([[], 'down']);
   });
 
-  it('gives up those for which it is meant while it goes on for others', () => {
+  it('takes out only the deliberately failed realservers during fail-open', () => {
     const down = NAMES.map((name) => member(name, 'down'));
     const health = applyUpdates(up, down, [member('a', 'down', true), ...down.slice(1)]);
     expect(NAMES.filter((name) => isKeptByFailOpen(health, name))).toEqual(['b', 'c']);

@@ -4,18 +4,18 @@ import type { HealthStatus } from '../../../../src/agent/checks/health/check-sta
 import { evaluateHealthyWeight, evaluateTrackedService } from '../../../../src/agent/checks/health/service-tracker.ts';
 import type { ServiceConfig } from '../../../../src/model/config/virtual-service.ts';
 
-describe('a service', () => {
+describe('a tracked service', () => {
   it.each<[string, number, number, number, HealthStatus]>([
     ['as much as is needed', 3, 0, 3, 'up'],
     ['less, and nothing can come', 2, 0, 3, 'down'],
     ['less, and enough may come', 2, 1, 3, 'unknown'],
     ['less, and not enough may come', 1, 1, 3, 'down'],
     ['nothing', 0, 0, 1, 'down'],
-  ])('of which lives %s', (_name, alive, undecided, needed, verdict) => {
+  ])('with healthy weight: %s', (_name, alive, undecided, needed, verdict) => {
     expect(evaluateHealthyWeight({ alive, undecided }, needed)).toBe(verdict);
   });
 
-  it('has no other verdict once all verdicts are in, and more life never makes it worse', () => {
+  it('is never unknown once all results are in, and never gets worse with more healthy weight', () => {
     const weight = fc.integer({ min: 0, max: 100 });
     fc.assert(
       fc.property(weight, weight, fc.integer({ min: 1, max: 100 }), (alive, more, needed) => {

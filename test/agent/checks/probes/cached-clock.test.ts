@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { createCachedClock } from '../../../../src/agent/checks/probes/cached-clock.ts';
 
-it('the clock is read once for what happens in one go, and anew after it', async () => {
+it('reads the clock once per synchronous run, and again afterwards', async () => {
   let readings = 0;
   const now = createCachedClock(() => readings++);
   expect([now(), now()]).toEqual([0, 0]);

@@ -28,7 +28,7 @@ const failing = (error: RegExp) => ({ ok: false, error: expect.stringMatching(er
 describe('udp', () => {
   const check = (expectHex: string | null) => buildCheck({ kind: 'udp', sendHex: '3031', expectHex }, FAST);
 
-  it('sends its bytes, and passes what begins as expected', async () => {
+  it('sends its payload and passes a response that starts with the expected bytes', async () => {
     const seen: Uint8Array[] = [];
     const answer = (request: Uint8Array) => {
       seen.push(request);
@@ -54,11 +54,11 @@ describe('udp', () => {
     ['a closed port', null, 'ECONNREFUSED', /nobody listens on this port \(ICMP port unreachable, ECONNREFUSED\)$/],
     ['a host that is gone', null, 'EHOSTUNREACH', /^127\.0\.0\.1:5353 is unreachable: no route, nobody answers ARP/],
     ['an error without a sentence', null, 'EIO', /^127\.0\.0\.1:5353 failed: EIO$/],
-  ])('fails %s', async (_title, expectHex, answer, error) => {
+  ])('fails on %s', async (_title, expectHex, answer, error) => {
     expect(await runProbe(check(expectHex), () => answer)).toMatchObject(failing(error));
   });
 
-  it('passes silence where none is expected, once a host that is gone would be known to be', async () => {
+  it('passes without a response if none is expected, after waiting long enough to detect a dead host', async () => {
     vi.useFakeTimers();
     try {
       let result: ProbeResult | undefined;
@@ -74,7 +74,7 @@ describe('udp', () => {
     }
   });
 
-  it('asks from where the check says', async () => {
+  it('sends from the configured source address and port', async () => {
     const sockets = new FakeProbeSockets(() => [hex('32')]);
     const from = { address: '127.0.0.7', port: 99 };
     const whole = check('32');
@@ -83,7 +83,7 @@ describe('udp', () => {
   });
 });
 
-/** What a server makes of a question: the same id, and these flags, counts and records behind the question. */
+/** Builds a response to a query, with the same ID and question and the given flags and records. */
 function dnsAnswer(request: Uint8Array, flags: string, ...records: string[]): Uint8Array {
   const id = Buffer.from(request.subarray(0, 2)).toString('hex');
   const question = Buffer.from(request.subarray(12)).toString('hex');
@@ -187,7 +187,7 @@ describe('dns', () => {
     ['another id', 'A', null, otherId, /within 100 ms \(what came answers another question\)$/],
     ['another name', 'A', null, otherName, /within 100 ms \(what came answers another question\)$/],
     ['a closed port', 'A', null, () => 'ECONNREFUSED', /nobody listens on this port/],
-  ])('fails %s', async (_title, type, wanted, answer, error) => {
+  ])('fails on %s', async (_title, type, wanted, answer, error) => {
     expect(await runProbe(check(type, wanted), answer)).toMatchObject(failing(error));
   });
 
@@ -207,7 +207,7 @@ describe('dns', () => {
     return [other];
   }
 
-  it('asks with another id each time', async () => {
+  it('uses a random ID for each query', async () => {
     const ids = new Set<number>();
     const answer = (uint8Array: Uint8Array) => {
       ids.add(uint8Array[0]! * 256 + uint8Array[1]!);
@@ -217,7 +217,7 @@ describe('dns', () => {
     expect(ids.size).toBeGreaterThan(15);
   });
 
-  describe('asks again over TCP when the answer was cut short', () => {
+  describe('retries over TCP after a truncated response', () => {
     const servers = new LoopbackServers();
     afterEach(() => servers.close());
     const truncated = (uint8Array: Uint8Array) => [dnsAnswer(uint8Array, '8380')];
@@ -234,7 +234,7 @@ describe('dns', () => {
       return Buffer.concat([length, message]);
     };
 
-    it('and finds what is expected there, in whatever parts it comes', async () => {
+    it('and passes if the expected record arrives, even in fragments', async () => {
       const result = await overTcp((socket, question) => {
         const whole = framed(dnsAnswer(question, '8180', A('c0000201')));
         socket.setNoDelay(true).write(whole.subarray(0, 1));
@@ -268,7 +268,7 @@ describe('dns', () => {
       expect(await overTcp(behave)).toMatchObject(failing(error));
     });
 
-    it('and fails when nobody listens there', async () => {
+    it('and fails when the TCP port is closed', async () => {
       const port = await servers.serve(() => {});
       await servers.close();
       expect(await runProbe(check('A', '192.0.2.1'), truncated, { port })).toMatchObject(
@@ -281,7 +281,7 @@ describe('dns', () => {
 describe('ping', () => {
   const check = buildCheck({ kind: 'ping' }, FAST);
 
-  /** As a host answers over IPv4. */
+  /** Builds the IPv4 echo reply that a host would send. */
   function reply(request: Uint8Array): Uint8Array {
     const bytes = Uint8Array.from(request);
     bytes.set([0, 0, 0, 0]);
@@ -290,7 +290,7 @@ describe('ping', () => {
     return bytes;
   }
 
-  it('passes the reply to what was sent, and sends from no port', async () => {
+  it('passes on a matching reply, and uses no port', async () => {
     const sockets = new FakeProbeSockets((request) => [reply(request)]);
     expect(await runProbe(check, () => [], { sockets, port: 0 })).toMatchObject({ ok: true });
     expect(sockets.peers).toEqual([{ kind: 'echo', address: '127.0.0.1', port: 0, from: null, mark: null }]);
@@ -314,7 +314,7 @@ describe('ping', () => {
       /did not answer within 100 ms$/,
     ],
     ['a host that is gone', () => 'EHOSTUNREACH', /^127\.0\.0\.1 is unreachable: /],
-  ])('fails %s', async (_title, answer, error) => {
+  ])('fails on %s', async (_title, answer, error) => {
     expect(await runProbe(check, answer, { port: 0 })).toMatchObject(failing(error));
   });
 });

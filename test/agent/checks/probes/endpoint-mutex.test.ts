@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { withEndpointLock } from '../../../../src/agent/checks/probes/endpoint-mutex.ts';
 
-it('begins the next between the same ends when the one before is over, however that ended', async () => {
+it('starts the next task for the same endpoints when the previous one has finished or failed', async () => {
   const started: string[] = [];
   const ends = new Map<string, (error?: Error) => void>();
   const task = (name: string) => () =>

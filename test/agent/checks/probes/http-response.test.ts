@@ -9,7 +9,7 @@ interface Read {
   readonly problem: string | undefined;
 }
 
-/** Feeds these parts, and the end of the connection when `ends`. */
+/** Feeds these parts to a reader, and then closes the connection if `ends` is set. */
 function read(parts: readonly Buffer[], { method = 'GET', ends = false } = {}): Read {
   let head: ResponseHead | undefined;
   let body = '';
@@ -30,7 +30,7 @@ function read(parts: readonly Buffer[], { method = 'GET', ends = false } = {}): 
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 
-/** As nginx 1.22 sent them, taken from the wire; the last is RFC 9112 section 7.1.3's form with a trailer. */
+/** Captured from nginx 1.22. The last one has a trailer, as in RFC 9112 section 7.1.3. */
 const RECORDED = {
   length:
     'HTTP/1.1 200 OK\r\nServer: nginx/1.22.1\r\nDate: Sat, 21 Nov 2026 09:00:00 GMT\r\nContent-Type: text/html\r\nContent-Length: 5\r\nConnection: close\r\nETag: "656f-5"\r\nAccept-Ranges: bytes\r\n\r\nweb1\n',
@@ -51,14 +51,14 @@ describe('a response', () => {
     expect(seen.head?.headers.get('server')).toBe('nginx/1.22.1');
   });
 
-  it.each(Object.values(RECORDED))('is the same however it is cut: %#', (text) => {
+  it.each(Object.values(RECORDED))('is parsed the same wherever it is split: %#', (text) => {
     const whole = read([bytes(text)]);
     for (let at = 1; at < text.length; at++)
       expect(read([bytes(text.slice(0, at)), bytes(text.slice(at))])).toEqual(whole);
     expect(read([...text].map(bytes))).toEqual(whole);
   });
 
-  it('is complete before what follows it', () => {
+  it('ignores data after its end', () => {
     expect(read([bytes(`${RECORDED.length}HTTP/1.1 500 No\r\n\r\n`)])).toMatchObject({
       body: 'web1\n',
       complete: true,
@@ -91,11 +91,11 @@ describe('a response', () => {
     ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nfffffffffffff\r\n', 'sent a malformed chunk'],
     [`HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n${'1'.repeat(2_000)}`, 'sent a malformed chunk'],
     [`HTTP/1.1 200 OK\r\nA: ${'b'.repeat(20_000)}`, 'sent more than 16384 bytes of headers'],
-  ])('is refused when it is %j', (text, problem) => {
+  ])('is rejected when it is %j', (text, problem) => {
     expect(read([bytes(text)], { ends: true }).problem).toBe(problem);
   });
 
-  it('takes equal repeated lengths for one, and a body until the end without any', () => {
+  it('accepts equal repeated lengths, and reads until close if there is no length', () => {
     const twice = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nContent-Length: 2\r\n\r\nab';
     expect(read([bytes(twice)])).toMatchObject({ body: 'ab', complete: true });
     const none = read([bytes('HTTP/1.0 200 OK\r\n\r\nab'), bytes('cd')], { ends: true });
@@ -106,7 +106,7 @@ describe('a response', () => {
     expect(read([bytes(`HTTP/1.1 ${status} X\r\nContent-Length: 7\r\n\r\n`)])).toMatchObject({ complete: true });
   });
 
-  it('comes back whole, whatever its status, headers, body and cuts', () => {
+  it('round-trips for any status, headers, body and split points', () => {
     const token = fc
       .stringMatching(/^[A-Za-z-]{1,12}$/)
       .filter((name) => !/^(content-length|transfer-encoding)$/i.test(name));
@@ -145,7 +145,7 @@ describe('a response', () => {
     );
   });
 
-  it('never throws, whatever bytes come', () => {
+  it('never throws on arbitrary bytes', () => {
     fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 60 })),

@@ -1,11 +1,11 @@
-/** TCP servers of tests on loopback, and all of their connections, closed together. */
+/** Manages the loopback TCP servers of a test and closes them together with their connections. */
 import { createServer, type Server, type Socket } from 'node:net';
 
 export class LoopbackServers {
   readonly sockets = new Set<Socket>();
   readonly #servers: Server[] = [];
 
-  /** @returns its port */
+  /** @returns the server's port */
   async serve(onConnection: (socket: Socket) => void): Promise<number> {
     const server = createServer({ allowHalfOpen: true }, (socket) => {
       this.track(socket);
@@ -14,7 +14,7 @@ export class LoopbackServers {
     return this.listen(server);
   }
 
-  /** A connection that goes with the others. */
+  /** Registers a connection to be closed with the servers. */
   track(socket: Socket): void {
     this.sockets.add(socket);
     socket.on('error', () => {});

@@ -1,4 +1,4 @@
-/** Checks and probes for tests: what a case does not name is the default. */
+/** Builds checks and probes for tests, with defaults for everything that a test does not set. */
 
 import type { ProbeSpec } from '../../../../src/agent/checks/health/probe-plan.ts';
 import { createProbeFactory, type Probe } from '../../../../src/agent/checks/probes/probe-factory.ts';
@@ -41,7 +41,7 @@ export function buildSpec(check: CheckConfig, port: number, address = '127.0.0.1
   return { key: 'k', check, address, port, timing: check.timing };
 }
 
-/** Where neither datagrams nor scripts matter. */
+/** Creates probes for tests that need neither datagrams nor scripts. */
 export const createTestProbe: (spec: ProbeSpec) => Probe = createProbeFactory({
   streams: new FakeTcpConnector(),
   sockets: new FakeProbeSockets(),

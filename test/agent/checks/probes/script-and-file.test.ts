@@ -1,4 +1,4 @@
-/** Checks that look at the director itself. */
+/** Tests the checks that run on the director itself: script and file. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,15 +35,15 @@ describe('script', () => {
     [3, true, { ok: true, weight: 1 }],
     [255, true, { ok: true, weight: 253 }],
     [null, true, { ok: false }],
-  ])('that ends with %j, its weight counting: %j, is %j', async (exitCode, setsWeight, result) => {
+  ])('with exit code %j and sets_weight %j gives %j', async (exitCode, setsWeight, result) => {
     expect(await runProbe(check(setsWeight), ended(exitCode))).toMatchObject(result);
   });
 
-  it('wants no weight with 0', async () => {
+  it('sets no weight for exit code 0', async () => {
     expect(await runProbe(check(true), ended(0))).not.toHaveProperty('weight');
   });
 
-  it('is run as its user, with its timeout, and told whom it is about', async () => {
+  it('runs with the configured user and timeout, and gets the realserver address', async () => {
     const seen: unknown[] = [];
     await runProbe(check(false), (script) => {
       seen.push(script);
@@ -62,7 +62,7 @@ describe('file', () => {
   const probeFile = (item: string) =>
     runProbe(buildCheck({ kind: 'file', path: item }), () => Promise.reject(new Error('not asked')));
 
-  it('is up while it is there', async () => {
+  it('is up while the file exists', async () => {
     expect(await probeFile(path)).toMatchObject({ ok: false, error: `${path} is not there` });
     writeFileSync(path, '');
     expect(await probeFile(path)).toMatchObject({ ok: true });
@@ -70,7 +70,7 @@ describe('file', () => {
     expect(await probeFile(path)).toMatchObject({ ok: false });
   });
 
-  it('is down where it cannot be looked at', async () => {
+  it('is down if the path cannot be accessed', async () => {
     expect(await probeFile(`${folder}/none/up`)).toMatchObject({ ok: false, error: `${folder}/none/up is not there` });
     const long = `${folder}/${'x'.repeat(300)}`;
     expect(await probeFile(long)).toMatchObject({
@@ -79,7 +79,7 @@ describe('file', () => {
     });
   });
 
-  it('is looked at by many at once', async () => {
+  it('handles many concurrent probes of one path', async () => {
     writeFileSync(path, '');
     const results = await Promise.all(Array.from({ length: 50 }, () => probeFile(path)));
     expect(results.every(({ ok }) => ok)).toBe(true);

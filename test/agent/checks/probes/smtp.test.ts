@@ -12,7 +12,7 @@ const runProbe = (port: number) =>
     new AbortController().signal,
   );
 
-/** Says these lines, each after the next line of the client; what comes after them is the end of the connection. */
+/** Sends the greeting, then one reply per client command, and closes the connection when no replies are left. */
 function replying(greeting: string, ...replies: string[]) {
   return (socket: Socket): void => {
     socket.write(greeting);
@@ -36,7 +36,7 @@ describe('smtp', () => {
     expect(await runProbe(await servers.serve(behave))).toMatchObject({ ok: true });
   });
 
-  it('says HELO with the name of the check, and QUIT, each when it may', async () => {
+  it('sends HELO with the configured name and then QUIT, each after the previous reply', async () => {
     const received: string[] = [];
     const port = await servers.serve((socket) => {
       socket.on('data', (data) => received.push(data.toString()));
@@ -82,7 +82,7 @@ describe('smtp', () => {
   });
 });
 
-it('a reply is the same in whatever parts it comes', () => {
+it('parses a reply the same wherever it is split', () => {
   const text = '220-a\r\n220-b\r\n220 c d\r\n';
   for (let at = 1; at < text.length; at++) {
     const reader = new ReplyReader();

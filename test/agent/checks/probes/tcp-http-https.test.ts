@@ -15,12 +15,12 @@ import { FakeTcpConnector } from '../../kernel/fakes/fake-tcp-connector.ts';
 import { LoopbackServers } from './loopback-servers.ts';
 import { buildCheck, buildSpec, createTestProbe } from './probe-builders.ts';
 
-/** Servers that fail in the ways that real ones do. */
+/** Loopback servers that simulate the failures of real servers. */
 const servers = new LoopbackServers();
 const { sockets } = servers;
 afterEach(() => servers.close());
 
-/** Answers every request with these bytes, then does what `after` says. */
+/** Responds to a request with these bytes and then calls `after`. */
 function answering(bytes: string | Buffer, after: (socket: Socket) => void = (socket) => socket.end()) {
   return (socket: Socket): void => {
     socket.once('data', () => socket.write(bytes, () => after(socket)));
@@ -32,7 +32,7 @@ const runProbe = (check: CheckConfig, port: number) =>
 const OK = 'HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nweb1\n';
 
 describe('tcp', () => {
-  it('passes where somebody accepts, and leaves no connection there', async () => {
+  it('passes if the connection is accepted, and closes it', async () => {
     const closed = Promise.withResolvers<void>();
     const port = await servers.serve((socket) => socket.on('close', () => closed.resolve()));
     expect(await runProbe(buildCheck({ kind: 'tcp' }), port)).toMatchObject({ ok: true });
@@ -40,7 +40,7 @@ describe('tcp', () => {
     expect(sockets.size).toBe(0);
   });
 
-  it('says that the connection was refused', async () => {
+  it('reports a refused connection', async () => {
     const port = await servers.serve(() => {});
     await servers.close();
     expect(await runProbe(buildCheck({ kind: 'tcp' }), port)).toMatchObject({
@@ -49,8 +49,8 @@ describe('tcp', () => {
     });
   });
 
-  it('says that nobody answered while connecting, at its timeout', async () => {
-    // A listener that accepts nothing: once its queue is full the kernel drops further SYNs.
+  it('reports a timeout while connecting', async () => {
+    // This listener never accepts. Once its queue is full, the kernel drops further SYNs.
     const script = `const s = require('node:net').createServer().listen({ port: 0, host: '127.0.0.1', backlog: 1 }, () => {
       require('node:fs').writeSync(1, s.address().port + '\\n');
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20000);
@@ -68,7 +68,7 @@ describe('tcp', () => {
     }
   });
 
-  it('ends at once when it is aborted', async () => {
+  it('ends immediately when aborted', async () => {
     const aborter = new AbortController();
     const pending = createTestProbe(buildSpec(buildCheck({ kind: 'http' }), await servers.serve(() => {})))(
       aborter.signal,
@@ -161,7 +161,7 @@ describe('http', () => {
     expect(await pending).toMatchObject({ ok: true });
   });
 
-  it('does not wait for the end of a body that nobody asks about', async () => {
+  it('does not wait for the end of a body that the check does not inspect', async () => {
     const port = await servers.serve(
       answering(`HTTP/1.1 200 OK\r\nContent-Length: 99999999\r\n\r\n${'x'.repeat(400_000)}`, () => {}),
     );
@@ -182,7 +182,7 @@ describe('http', () => {
     );
   });
 
-  it('asks from the address that the check names', async () => {
+  it('connects from the configured source address', async () => {
     const seen = Promise.withResolvers<string | undefined>();
     const port = await servers.serve((socket) => {
       seen.resolve(socket.remoteAddress);
@@ -218,7 +218,7 @@ describe('https', () => {
   }
   const unverified = { kind: 'https', verify: false } as const;
 
-  it('passes with verification off, and sends the name asked for', async () => {
+  it('passes with verification off, and sends the configured SNI name', async () => {
     const seen = Promise.withResolvers<string | false>();
     const port = await serveTls(seen.resolve);
     expect(await runProbe(buildCheck({ ...unverified, sni: 'shop.example', body: 'web1' }), port)).toMatchObject({
@@ -238,7 +238,7 @@ describe('https', () => {
     expect(!result.ok && result.error).toMatch(/has a certificate that expires on \d{4}-\d\d-\d\d$/);
   });
 
-  it('says that a server which accepts and says nothing hangs in the handshake', async () => {
+  it('reports a handshake timeout if the server accepts but sends nothing', async () => {
     const result = await runProbe(buildCheck(unverified, { timeoutMs: 1_000 }), await servers.serve(() => {}));
     expect(!result.ok && result.error).toMatch(/did not answer within 1000 ms \(during the TLS handshake\)$/);
   });
@@ -254,7 +254,7 @@ describe('https', () => {
   });
 });
 
-it('with a mark asks by sockets that can have one, and says the same', async () => {
+it('uses marked sockets for a check with a mark, and reports the same results', async () => {
   const streams = new FakeTcpConnector();
   const dependencies = {
     streams,

@@ -7,7 +7,7 @@ import {
 import { DesiredTableCache } from '../../../../src/agent/ipvs/table/desired-table-cache.ts';
 import { storedConfig, webTopology } from '../../stored-config-fixture.ts';
 
-/** What is asked of it again and again, as time passes since all were given connections, or failed. */
+/** Returns a harness that queries the cache at increasing times after the realservers came up or failed. */
 function createCacheHarness(service: string, verdict: RealserverHealth['verdict'] = 'up') {
   const { services } = storedConfig(webTopology({ ports: [80, 80], service })).config;
   const cache = new DesiredTableCache();
@@ -21,7 +21,10 @@ function createCacheHarness(service: string, verdict: RealserverHealth['verdict'
     change: () => {
       revision = {};
     },
-    /** @returns whether it is the same object as before; it always says what is worked out anew */
+    /**
+     * Checks that the cached table equals a freshly built one.
+     * @returns whether the table is the same object as before
+     */
     after(ms: number): boolean {
       const policy: ServicePolicy = { isFailOpen: () => false, servedMs: () => ms, isSorryActive: false };
       const inputs = { getHealth: () => ({ verdict, forMs: ms }), policy: () => policy, overrides: [], wallMs: 0 };
@@ -33,7 +36,7 @@ function createCacheHarness(service: string, verdict: RealserverHealth['verdict'
   };
 }
 
-it('is worked out anew when something has changed, and not before', () => {
+it('rebuilds the table only when the revision has changed', () => {
   const { after, change } = createCacheHarness('');
   expect([after(0), after(500), after(1_000)]).toEqual([false, true, true]);
   change();
@@ -43,13 +46,13 @@ it('is worked out anew when something has changed, and not before', () => {
 it.each([
   ['a slow start', '    slow_start: 2s\n', 'up'],
   ['a removal that waits', '    on_fail: { action: remove, after: 2s }\n', 'down'],
-] as const)('follows %s to its end', (_title, service, verdict) => {
+] as const)('keeps rebuilding until the end of %s', (_title, service, verdict) => {
   const { after } = createCacheHarness(service, verdict);
-  // once more when it is over: that was not known before
+  // The cache rebuilds once more at the end, because only that rebuild shows that the change is over.
   expect([0, 500, 1_999, 2_000, 2_500, 3_000].map(after)).toEqual([false, false, false, false, true, true]);
 });
 
-it('with services beside those of the configuration', () => {
+it('appends extra services to the configured ones', () => {
   const { services } = storedConfig(webTopology({ ports: [80] })).config;
   const inputs = { getHealth: () => ({ verdict: 'up', forMs: 0 }) as const, overrides: [], wallMs: 0 };
   const cache = new DesiredTableCache();

@@ -39,13 +39,13 @@ const DOWN: RealserverHealth = { verdict: 'down', forMs: 0 };
 const WAITING = ', persistence: 5m, drain: { persistent: wait }';
 
 describe('the desired table', () => {
-  it('has a kernel service a listener, with its port on the realserver', () => {
+  it('has one kernel service per listener, with the listener port on the realserver', () => {
     const table = buildTable(topology('scheduler: rr', 'dr', "['10.77.1.100:80', '10.77.1.100:443/udp']"));
     expect(table.map(({ service }) => serviceKey(service.id))).toEqual(['tcp 10.77.1.100:80', 'udp 10.77.1.100:443']);
     expect(table.map(({ destinations }) => destinations[0]?.port)).toEqual([80, 443]);
   });
 
-  it('has one for a mark, with port 0, and rules that mark', () => {
+  it('has one kernel service with port 0 for a fwmark service, and rules that set the mark', () => {
     const text = topology(
       'scheduler: rr, fwmark: 6, checks: [{ tcp: 80 }]',
       'dr',
@@ -79,7 +79,7 @@ describe('the desired table', () => {
     expect(flags('wlc')).toEqual([false, false]);
   });
 
-  it('gives persistence with the prefix length of its mask', () => {
+  it('converts the persistence netmask to a prefix length', () => {
     const persistent = topology('scheduler: rr, persistence: { timeout: 2s, netmask: 255.255.255.0 }');
     expect(firstService(persistent).service.persistence).toEqual({ timeoutMs: 2_000, prefixLength: 24 });
   });
@@ -148,7 +148,7 @@ describe('the desired table', () => {
     ['UDP behind a mark', '/udp', ', fwmark: 5, checks: [{ tcp: 80 }]', { judgement: DOWN }, 'removed'],
     ['UDP, to be removed later', '/udp', ', on_fail: { action: remove, after: 30s }', { judgement: DOWN }, '0'],
     ['TCP that fails', '', '', { judgement: DOWN }, '0'],
-  ])('%s: senders must not go on to the dead', (_title, protocol, options, given, found) => {
+  ])('%s: is removed only if clients would stay on a failed realserver', (_title, protocol, options, given, found) => {
     const text = topology(`scheduler: rr${options}`, 'dr', `'10.77.1.100:53${protocol}'`);
     const { destinations, removed } = firstService(text, given);
     expect([...destinations.map(({ weight }) => `${weight}`), ...removed.map(() => 'removed')]).toEqual([found]);

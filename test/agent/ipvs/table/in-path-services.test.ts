@@ -14,14 +14,14 @@ function entry(change: Partial<IpvsDestination> = {}): DestinationEntry {
 }
 
 describe('the service of an in-path probe', () => {
-  it('is on its mark and has one destination, of weight 1, that is let go at once', () => {
+  it('is a fwmark service with one destination of weight 1 and no drain time', () => {
     const service = buildInPathService(PATH, 7);
     expect(serviceKey(service.service.id)).toBe('fwm 7');
     expect(service).toMatchObject({ destinations: [{ port: 0, forward: 'dr', weight: 1 }], drain: { timeoutMs: 0 } });
     expect(service.service.persistence).toBeNull();
   });
 
-  it('forwards as the service does', () => {
+  it('uses the forwarding method of the real service', () => {
     const tunnel = { type: 'gue', port: 6080, checksum: false } as const;
     expect(buildInPathService({ ...PATH, mode: 'tun', tunnel }, 7).destinations[0]).toMatchObject({
       forward: 'tun',
@@ -40,11 +40,11 @@ describe('the service of an in-path probe', () => {
     ['of another realserver', false, [entry({ address: '10.77.1.22' as Address })]],
     ['forwarded otherwise', false, [entry({ forward: 'nat' })]],
     ['at another port', false, [entry({ port: 81 })]],
-  ])('is whole %s: %s', (_title, whole, found) => {
+  ])('path check %s: intact is %s', (_title, whole, found) => {
     expect(isPathIntact(PATH, found)).toBe(whole);
   });
 
-  it('has a mark below those of relays', () => {
+  it('uses a mark below the relay marks', () => {
     const config = { ipvs: { probeMarks: { base: 0x100, prefixLength: 30 } }, instances: [1, 2] } as never;
     expect([0, 1, 2].map((number) => getProbeMark(config, number))).toEqual([0x100, 0x101, undefined]);
   });

@@ -18,7 +18,7 @@ function entry(id: ServiceId, active: number, inactive: number): ServiceEntry {
   };
 }
 
-it("counts what is open or closing on the instance's addresses and their marks, and nothing else", () => {
+it("counts only open and closing connections to the instance's VIPs and their marks", () => {
   const { config } = storedConfig(webTopology({ ports: [80], listen: '[10.77.1.100:80]', service: '    fwmark: 6\n' }));
   const at = (address: string, protocol: 'tcp' | 'udp' = 'tcp'): ServiceId => ({
     kind: 'address',

@@ -1,4 +1,4 @@
-/** What directors know of drains, told to each other in any order: they come to the same, and the newest word counts. */
+/** Directors that exchange their overrides in any order converge, and the newest entry wins. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Override } from '../../../../src/agent/ipvs/table/override.ts';
@@ -31,8 +31,8 @@ const tombstoneAt = (since: number): OverrideSet => ({
 const weights = ({ overrides }: OverrideSet): string =>
   overrides.map(({ realserver, service, weight }) => `${realserver}/${service}=${weight}`).join(' ');
 
-describe('of what was said of a realserver and service', () => {
-  it('the newest counts, each for itself', () => {
+describe('merging overrides', () => {
+  it('keeps the newest entry for each realserver and service', () => {
     const left = setWith(drain(1), drain(5, { realserver: 'web2' }));
     const right = setWith(
       drain(2, { weight: 7 }),
@@ -42,25 +42,25 @@ describe('of what was said of a realserver and service', () => {
     expect(weights(mergeOverrides(left, right, NOW))).toBe('web1/null=7 web2/null=0 web1/http=0');
   });
 
-  it('a removal counts like a word of its time, and before one of the same moment', () => {
+  it('orders tombstones by time, and prefers the tombstone in a tie', () => {
     expect(weights(mergeOverrides(setWith(drain(1)), tombstoneAt(2), NOW))).toBe('');
     expect(weights(mergeOverrides(tombstoneAt(2), setWith(drain(3)), NOW))).toBe('web1/null=0');
     expect(weights(mergeOverrides(setWith(drain(2)), tombstoneAt(2), NOW))).toBe('');
   });
 
-  it('what has run out is as good as taken back, and does not let an older word come up again', () => {
+  it('turns an expired override into a tombstone, so that an older override cannot return', () => {
     const both = mergeOverrides(setWith(drain(1)), setWith(drain(5, { until: NOW })), NOW);
     expect(both).toEqual({ overrides: [], removals: [{ realserver: 'web1', service: null, since: 5 }] });
     expect(weights(mergeOverrides(both, setWith(drain(1)), NOW))).toBe('');
   });
 
-  it('a removal is remembered for 30 days', () => {
+  it('keeps a tombstone for 30 days', () => {
     const old = tombstoneAt(NOW - TOMBSTONE_TTL_MS + 1);
     expect(mergeOverrides(old, EMPTY, NOW)).toEqual(old);
     expect(mergeOverrides(old, EMPTY, NOW + 1)).toEqual(EMPTY);
   });
 
-  it('what is said now is newer than what was known, whatever the clocks say', () => {
+  it('stamps a new entry later than the known ones, even if the local clock is behind', () => {
     const ahead = setWith(drain(500));
     expect(createTombstones(ahead.overrides, 100)).toEqual([{ realserver: 'web1', service: null, since: 501 }]);
     expect(stampOverrides([drain(100)], tombstoneAt(501))).toEqual([drain(502)]);
@@ -90,8 +90,8 @@ const anyOverrideSet = fc.array(anyEntry, { maxLength: 8 }).map((entries) =>
 );
 const text = (said: OverrideSet): string => serializeOverrideSet(said, NOW);
 
-describe('directors that tell each other all they know', () => {
-  it('know the same afterwards, in whatever order and however often they are told', () => {
+describe('directors that exchange their override sets', () => {
+  it('converge regardless of order and repetition', () => {
     fc.assert(
       fc.property(anyOverrideSet, anyOverrideSet, anyOverrideSet, (a, b, c) => {
         const one = mergeOverrides(mergeOverrides(a, b, NOW), c, NOW);
@@ -103,7 +103,7 @@ describe('directors that tell each other all they know', () => {
     );
   });
 
-  it('lose nothing by telling it in pieces', () => {
+  it('get the same result when a set is sent in pieces', () => {
     fc.assert(
       fc.property(anyOverrideSet, anyOverrideSet, (a, b) => {
         const pieces = [

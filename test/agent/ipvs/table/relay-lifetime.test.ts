@@ -17,7 +17,10 @@ const now = (afterMs: number, more: Partial<RelayObservation> = {}): RelayObserv
   ...more,
 });
 
-/** Looks once a second, as the agent does. @returns when and why it ends. */
+/**
+ * Updates the relay once a second, as the agent does.
+ * @returns when and why it ends
+ */
 function runUntilEnd(observe: (afterMs: number) => Partial<RelayObservation>): [number, string] {
   let progress = createRelayProgress(ORDER);
   for (let afterMs = 0; afterMs <= 700_000; afterMs += 1000) {
@@ -43,7 +46,7 @@ describe('a relay', () => {
     expect(runUntilEnd(observe)).toEqual(ended);
   }); // biome-ignore format: a table
 
-  it('does not outlive a clock that was set back', () => {
+  it('ends if the clock is set back by more than a minute', () => {
     expect(findRelayEndReason(createRelayProgress(ORDER), now(-61_000))).toBe('its time is over');
     expect(findRelayEndReason(createRelayProgress(ORDER), now(-1000))).toBeNull();
   });

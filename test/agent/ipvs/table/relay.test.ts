@@ -52,7 +52,7 @@ const FROM_LB1 = relayRequest('public', '10.77.2.11');
 const LAST = 0x4c56_ffff;
 
 describe('the relay', () => {
-  it('takes what opens no connection, of TCP listeners on the VIPs of the instance, and nothing else', () => {
+  it('marks only mid-stream packets to TCP listeners on the VIPs of the instance', () => {
     const markings = listRelayMarkRules(buildConfig(), new Set(['public']));
     expect(markings.map(({ address, port }) => `${address}:${port}`)).toEqual([
       '10.77.1.100:80',
@@ -63,7 +63,7 @@ describe('the relay', () => {
     for (const marking of markings) expect(marking).toMatchObject({ protocol: 'tcp', midstream: true, mark: LAST });
   });
 
-  it('goes to the other director on the network of the VIP, persistently, and nothing is left when it ends', () => {
+  it('is a persistent service to the other director on the network of the VIP, with no drain time', () => {
     const services = buildRelayServices(buildConfig(), [FROM_LB1]);
     expect(services).toMatchObject([
       {
@@ -78,14 +78,14 @@ describe('the relay', () => {
     ]);
   });
 
-  it('has a mark an instance, whoever it is taken from and whichever others there are', () => {
+  it('has a fixed mark per instance, regardless of the previous MASTER and of other relays', () => {
     const both = buildRelayServices(buildConfig(), [FROM_LB1, relayRequest('second', '10.77.2.11')]);
     expect(both.map(({ service }) => serviceKey(service.id))).toEqual([`fwm ${LAST}`, `fwm ${LAST - 1}`]);
     expect(buildRelayServices(buildConfig(), [relayRequest('second', '10.77.2.11')])).toEqual(both.slice(1));
     expect(listRelayMarkRules(buildConfig(), new Set(['second'])).map(({ mark }) => mark)).toEqual([LAST - 1]);
   });
 
-  it('has no marks where nobody else could have the role', () => {
+  it('has no mark rules if the instance has only one director', () => {
     const config = buildConfig();
     const alone = config.instances.map((instance) => ({ ...instance, speakers: instance.speakers.slice(0, 1) }));
     expect(listRelayMarkRules({ ...config, instances: alone }, new Set(['public']))).toEqual([]);
@@ -96,12 +96,12 @@ describe('the relay', () => {
     ['a speaker that is no director', relayRequest('public', '10.77.2.99'), buildConfig()],
     ['services in NAT', FROM_LB1, withMode('nat')],
     ['UDP', FROM_LB1, buildConfig(UDP)],
-  ])('is none for %s', (_what, relayOrder, config) => {
+  ])('is not created for %s', (_what, relayOrder, config) => {
     expect(buildRelayServices(config, [relayOrder])).toEqual([]);
     expect(isRelayed(config, relayOrder)).toBe(false);
   });
 
-  it('counts the connections that go there', () => {
+  it('counts the relayed connections', () => {
     const [service] = buildRelayServices(buildConfig(), [FROM_LB1]);
     if (service === undefined) throw new Error('no service');
     const stats = { connections: 0, inPackets: 0, outPackets: 0, inBytes: 0, outBytes: 0 };
@@ -118,13 +118,13 @@ describe('the relay', () => {
   });
 });
 
-it('reserved marks are those of the range, its ends included', () => {
+it('the reserved mark range includes both ends', () => {
   const config = buildConfig();
   const marks = [0x4c55_ffff, 0x4c56_0000, LAST, 0x4c57_0000];
   expect(marks.map((mark) => isReservedMark(config, mark))).toEqual([false, true, true, false]);
 });
 
-describe('the director at an address', () => {
+describe('finding a director by source address', () => {
   const config = buildConfig();
   const multicast: Config = {
     ...config,
@@ -141,14 +141,11 @@ describe('the director at an address', () => {
     [config, '10.77.2.9', undefined],
     [multicast, 'fe80::1', 'lb1'],
     [multicast, 'fe80::9', undefined],
-  ] as const)(
-    'is the one that advertises from there, or the only one that does so from a link-local one: %#',
-    (item, at, name) => {
-      expect(findDirectorBySource(item, 'lb2', 'public', at as Address)).toBe(name);
-    },
-  );
+  ] as const)('matches the configured source, or the only director with a link-local source: %#', (item, at, name) => {
+    expect(findDirectorBySource(item, 'lb2', 'public', at as Address)).toBe(name);
+  });
 
-  it('is not guessed where two might be meant', () => {
+  it('finds nothing if two directors could match', () => {
     expect(findDirectorBySource(multicast, 'lb3', 'public', 'fe80::1' as Address)).toBeUndefined();
   });
 });

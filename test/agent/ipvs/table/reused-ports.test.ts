@@ -17,7 +17,7 @@ it.each([
   ['of UDP', { protocol: '/udp' }, false],
   ['of a foreign service', { isOurs: false }, false],
   ['that is about to be removed', { isRemoved: true }, false],
-])('whether reused ports must be turned away from a destination %s', async (_title, difference, must) => {
+])('detects entries that could capture reused ports for a destination %s', async (_title, difference, must) => {
   const { protocol, weight, active, inactive, isOurs, isRemoved } = { ...DRAINED, ...difference };
   const { config } = storedConfig(webTopology({ ports: [1], listen: `10.77.1.100:53${protocol}` }));
   const one = buildDesiredTable(config, {

@@ -15,11 +15,11 @@ describe('slow start', () => {
     [29_999, 9],
     [30_000, 10],
     [Number.POSITIVE_INFINITY, 10],
-  ])('after %i ms of 30 s the weight 10 is %i', (servedMs, weight) => {
+  ])('after %i ms of 30 s, a weight of 10 is ramped to %i', (servedMs, weight) => {
     expect(computeRampedWeight(10, servedMs, 30_000)).toBe(weight);
   });
 
-  it('leaves weights 0 and 1, and services without it, as they are', () => {
+  it('does not change weights 0 and 1, or services without slow start', () => {
     expect([
       computeRampedWeight(0, 0, 30_000),
       computeRampedWeight(1, 0, 30_000),
@@ -27,7 +27,7 @@ describe('slow start', () => {
     ]).toEqual([0, 1, 10]);
   });
 
-  it('only rises, from 1 to the weight', () => {
+  it('rises monotonically from 1 to the configured weight', () => {
     fc.assert(
       fc.property(weights, times, fc.array(fc.nat(100_000_000), { maxLength: 20 }), (weight, slowStartMs, moments) => {
         const found = moments
@@ -43,7 +43,7 @@ describe('slow start', () => {
     );
   });
 
-  it('goes on after a restart where the kernel shows it, not ahead of it by more than a rounding', () => {
+  it('resumes from the weight in the kernel after a restart, ahead by at most a rounding error', () => {
     fc.assert(
       fc.property(weights, times, fc.nat(100_000_000), (weight, slowStartMs, servedMs) => {
         const found = computeRampedWeight(weight, servedMs, slowStartMs);

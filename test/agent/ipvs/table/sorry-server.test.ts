@@ -15,7 +15,7 @@ const DRAINED: Override = {
   until: null,
 };
 
-/** `address:port forward weight` of each destination. */
+/** Returns `address:port forward weight` for each destination. */
 function table(
   service: string,
   { overrides = [] as Override[], down = [] as string[], policy = SERVES } = {},
@@ -32,25 +32,25 @@ function table(
 describe('a sorry server', () => {
   const host = (more = '') => `    sorry: { address: 10.77.1.200, port: 8080, mode: nat${more} }`;
 
-  it('has the place of the realservers, which leave as what is deleted leaves', () => {
+  it('replaces the realservers, which are drained and removed', () => {
     expect(table(host())).toEqual(['10.77.1.200:8080 nat 1']);
   });
 
-  it('with quiesce has them at weight 0 beside it, and comes first', () => {
+  it('comes first and keeps the realservers at weight 0 with quiesce', () => {
     const expected = ['10.77.1.200:8080 nat 1', '127.0.0.21:80 dr 0', '127.0.0.22:80 dr 0'];
     expect(table(host(', quiesce: true'))).toEqual(expected);
     expect(table(host(', quiesce: true'), { down: ['web1'] })).toEqual(expected);
   });
 
-  it('leaves a drained realserver where its connections are counted', () => {
+  it('keeps a drained realserver in the table, so that its connections can be counted', () => {
     expect(table(host(), { overrides: [DRAINED] })).toEqual(['10.77.1.200:8080 nat 1', '127.0.0.21:80 dr 0']);
   });
 
-  it('of the director itself is on the loopback, with the port of the listener', () => {
+  it('on the director itself uses the loopback address and the listener port', () => {
     expect(table('    sorry: local')).toEqual(['127.0.0.1:80 dr 1']);
   });
 
-  it('by direct routing has the port of the listener', () => {
+  it('uses the listener port in DR mode', () => {
     expect(table('    sorry: { address: 10.77.1.200 }')).toEqual(['10.77.1.200:80 dr 1']);
   });
 

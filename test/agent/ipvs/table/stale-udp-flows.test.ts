@@ -13,7 +13,7 @@ it.each([
   ['TCP', '', '', 1, false],
   ['TCP behind a mark', '', '    fwmark: 5', 1, false],
 ])(
-  'whether deleting a destination at weight 0 strands anybody: %s',
+  'detects stale flows when a destination with weight 0 is deleted: %s',
   async (_title, protocol, service, inactive, strands) => {
     const { config } = storedConfig(webTopology({ ports: [1], listen: `10.77.1.100:53${protocol}`, service }));
     const desired = buildDesiredTable(config, {

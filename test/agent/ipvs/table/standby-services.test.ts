@@ -26,7 +26,7 @@ const listStandby = (roles: readonly InstanceRole[] | null, self = 'lb1') => [
   ...listStandbyServices(config, self, roles, []),
 ];
 
-describe('services for the MASTER only', () => {
+describe('only_when_master services', () => {
   it.each<[string, InstanceRole[], string[]]>([
     [
       'BACKUP of all',
@@ -50,11 +50,11 @@ describe('services for the MASTER only', () => {
     expect(listStandby(roles)).toEqual(expected);
   });
 
-  it('wait on a director that has not their address either', () => {
+  it('are on standby if their static VIP belongs to another director', () => {
     expect(listStandby([], 'lb2')).toEqual(['web', 'extra', 'other', 'own']);
   });
 
-  it('go on as the kernel has them while roles are not known', async () => {
+  it('stay active while the roles are unknown if they are in the kernel', async () => {
     const ipvs = new FakeIpvs();
     const flags = { onePacket: false, schedulerFallback: false, schedulerPort: false, persistence: null };
     const id = { kind: 'address', protocol: 'tcp', address: config.services[0]!.listen[0]!.address, port: 80 } as const;

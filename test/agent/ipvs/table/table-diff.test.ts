@@ -53,7 +53,7 @@ const desired = (
   ...more,
 });
 
-/** A kernel with this in it. */
+/** Returns a fake kernel whose table contains these services. */
 async function kernelWith(...services: DesiredService[]): Promise<FakeIpvs> {
   const ipvs = new FakeIpvs();
   await ipvs.apply(planTableChanges(services, [], {}, 0).changes);
@@ -75,13 +75,13 @@ async function step(
 const ownedBy = (...services: DesiredService[]): TableOwnership =>
   Object.fromEntries(services.map(({ service: { id }, drain }) => [serviceKey(id), { drain, leaving: {} }]));
 
-describe('the plan', () => {
-  it('makes what is missing, the service before its destinations', () => {
+describe('the table diff', () => {
+  it('creates missing entries, each service before its destinations', () => {
     const { changes } = planTableChanges([desired(80, [destination(1, 1), destination(2, 0)])], [], {}, 0);
     expect(changes.map(({ op }) => op)).toEqual(['new-service', 'new-destination', 'new-destination']);
   });
 
-  it('does nothing where everything is equal, though no object is the same', async () => {
+  it('changes nothing if the tables are equal by value', async () => {
     const tunnel = { type: 'gue', port: 6080, checksum: 'full' } as const;
     const one = desired(80, [destination(1, 1, { forward: 'tun', tunnel })], {
       service: service(80, { persistence: { timeoutMs: 60_000, prefixLength: 24 } }),
@@ -96,7 +96,7 @@ describe('the plan', () => {
     ['fallback', { schedulerFallback: true }],
     ['port flag', { schedulerPort: true }],
     ['persistence', { persistence: { timeoutMs: 1_000, prefixLength: 32 } }],
-  ])('edits another %s', async (_what, other) => {
+  ])('edits a service whose %s differs', async (_what, other) => {
     const ipvs = await kernelWith(desired(80, [destination(1, 1)]));
     const { changes } = planTableChanges(
       [desired(80, [destination(1, 1)], { service: service(80, other) })],
@@ -113,13 +113,13 @@ describe('the plan', () => {
     ['upper threshold', { upperThreshold: 5 }],
     ['lower threshold', { lowerThreshold: 5 }],
     ['tunnel', { forward: 'tun', tunnel: { type: 'ipip', port: 0, checksum: 'none' } }],
-  ])('edits another %s', async (_what, other) => {
+  ])('edits a destination whose %s differs', async (_what, other) => {
     const ipvs = await kernelWith(desired(80, [destination(1, 1)]));
     const { changes } = planTableChanges([desired(80, [destination(1, 1, other)])], await ipvs.read(), {}, 0);
     expect(changes.map(({ op }) => op)).toEqual(['set-destination']);
   });
 
-  it('never touches what it does not own', async () => {
+  it('never touches services that it does not own', async () => {
     const ipvs = await kernelWith(desired(80, [destination(1, 1)]), desired(81, [destination(2, 1)]));
     const { changes, owned } = await step(ipvs, [desired(80, [destination(1, 1)])], {});
     expect(changes).toEqual([]);
@@ -127,12 +127,12 @@ describe('the plan', () => {
   });
 });
 
-describe('a destination that leaves', () => {
+describe('a destination removed from the configuration', () => {
   const before = desired(80, [destination(1, 1), destination(2, 1)]);
   const after = desired(80, [destination(1, 1)]);
   const key = '10.1.0.2:80';
 
-  it('gets weight 0, waits for its connections, and goes', async () => {
+  it('gets weight 0 and is deleted when its connections have ended', async () => {
     const ipvs = await kernelWith(before);
     ipvs.setCounters('tcp 10.0.0.1:80', key, { active: 1, inactive: 1 });
     const first = await step(ipvs, [after], ownedBy(before), 100);
@@ -146,7 +146,7 @@ describe('a destination that leaves', () => {
     expect(last.leaving).toEqual([]);
   });
 
-  it('goes when its time is over, counted from when it began to leave', async () => {
+  it('is deleted when the drain timeout expires, counted from the start of the drain', async () => {
     const ipvs = await kernelWith(before);
     ipvs.setCounters('tcp 10.0.0.1:80', key, { active: 1 });
     let { owned } = await step(ipvs, [after], ownedBy(before), 100);
@@ -156,7 +156,7 @@ describe('a destination that leaves', () => {
     expect((await ipvs.read())[0]?.destinations).toHaveLength(1);
   });
 
-  it('waits for persistent clients only where it is told to', async () => {
+  it('waits for persistent clients only if configured to', async () => {
     for (const waitForPersistent of [true, false]) {
       const ipvs = await kernelWith(desired(80, [destination(1, 1), destination(2, 0)]));
       ipvs.setCounters('tcp 10.0.0.1:80', key, { persistent: 1 });
@@ -165,14 +165,14 @@ describe('a destination that leaves', () => {
     }
   });
 
-  it('goes at once when it has failed and shall be removed', async () => {
+  it('is deleted immediately if it has failed and on_fail is remove', async () => {
     const ipvs = await kernelWith(before);
     ipvs.setCounters('tcp 10.0.0.1:80', key, { active: 9 });
     const wanted = { ...after, removed: [destination(2, 0)] };
     expect((await step(ipvs, [wanted], ownedBy(before))).changes).toMatchObject([{ op: 'delete-destination' }]);
   });
 
-  it('that comes back stays, with its weight', async () => {
+  it('gets its weight back if it is configured again', async () => {
     const ipvs = await kernelWith(before);
     ipvs.setCounters('tcp 10.0.0.1:80', key, { active: 1 });
     const { owned } = await step(ipvs, [after], ownedBy(before));
@@ -181,7 +181,7 @@ describe('a destination that leaves', () => {
     expect(back.owned['tcp 10.0.0.1:80']?.leaving).toEqual({});
   });
 
-  it('takes its service along when that has left, too', async () => {
+  it('is deleted together with its service if that was removed too', async () => {
     const ipvs = await kernelWith(before);
     ipvs.setCounters('tcp 10.0.0.1:80', key, { active: 1 });
     let { owned } = await step(ipvs, [], ownedBy(before));
@@ -194,7 +194,7 @@ describe('a destination that leaves', () => {
   });
 });
 
-describe('whatever the two tables', () => {
+describe('for any two tables', () => {
   const destinations = fc.uniqueArray(
     fc.record({
       host: fc.integer({ min: 1, max: 6 }),
@@ -240,7 +240,7 @@ describe('whatever the two tables', () => {
       );
     });
 
-  it('two steps lead from the one to the other, and then there is nothing to do', async () => {
+  it('the diff converges in two steps and then plans no changes', async () => {
     await fc.assert(
       fc.asyncProperty(services, services, async (before, after) => {
         const ipvs = await kernelWith(...before);
@@ -254,7 +254,7 @@ describe('whatever the two tables', () => {
     );
   });
 
-  it('no service that stays is ever without a destination that it had and keeps', async () => {
+  it('a destination that is in both tables is never missing between changes', async () => {
     await fc.assert(
       fc.asyncProperty(services, services, async (before, after) => {
         const ipvs = await kernelWith(...before);

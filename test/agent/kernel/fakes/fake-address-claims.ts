@@ -1,4 +1,4 @@
-/** Neighbours that a test speaks for. */
+/** A fake {@link ClaimListener}. Tests inject address claims with `emit`. */
 
 import type { AddressClaim, ClaimListener } from '../../../../src/agent/kernel/address-claims.ts';
 import type { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
@@ -6,7 +6,7 @@ import type { Family } from '../../../../src/model/address.ts';
 
 export class FakeClaims implements ClaimListener {
   readonly #open = new Map<string, (claim: AddressClaim) => void>();
-  /** Why nobody can be heard. */
+  /** If set, `listen` fails with this error. */
   problem: KernelError | undefined;
 
   listen(interfaceName: string, family: Family, onClaim: (claim: AddressClaim) => void): (() => void) | KernelError {
@@ -16,7 +16,7 @@ export class FakeClaims implements ClaimListener {
     return () => this.#open.delete(key);
   }
 
-  /** `interface family` of those that are listened to. */
+  /** The active listeners, each as `interface family`. */
   get listening(): readonly string[] {
     return [...this.#open.keys()].sort();
   }

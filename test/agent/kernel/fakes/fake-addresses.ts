@@ -1,4 +1,4 @@
-/** Interfaces and addresses in memory; lifetimes pass with the clock, as in the kernel. */
+/** In-memory interfaces and addresses. Address lifetimes expire with the clock, as in the kernel. */
 
 import type {
   AddressEvents,
@@ -31,7 +31,7 @@ export class FakeAddresses implements Addresses {
     this.#clock = clock;
   }
 
-  /** Creates or changes an interface and tells the watchers; up and running with a carrier unless said. */
+  /** Creates or changes an interface and notifies the watchers. By default it is up, running and has a carrier. */
   setLink(link: Pick<Link, 'index' | 'name'> & Partial<Link>): void {
     const complete: Link = { ...ETHERNET, ...link };
     this.#links = [...this.#links.filter(({ index }) => index !== complete.index), complete];
@@ -98,7 +98,7 @@ export class FakeAddresses implements Addresses {
     return undefined;
   }
 
-  /** What is added here is usable at once. */
+  /** Fake addresses are usable immediately. */
   awaitUsable(): boolean {
     return true;
   }

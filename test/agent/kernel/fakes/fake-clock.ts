@@ -1,4 +1,4 @@
-/** A clock that a test moves. */
+/** A clock that tests advance manually. */
 import type { Clock } from '../../../../src/agent/kernel/clock.ts';
 
 interface Timer {
@@ -32,12 +32,12 @@ export class FakeClock implements Clock {
     };
   }
 
-  /** When the next timer is due, or undefined when none is set. */
+  /** Returns when the next timer is due, or undefined if none is set. */
   nextAtMs(): number | undefined {
     return this.#earliest()?.atMs;
   }
 
-  /** Moves to `atMs`, firing what falls due on the way, in order of time and then of setting. */
+  /** Advances to `atMs` and fires the due timers, ordered by time and then by creation. */
   advanceTo(atMs: number): void {
     for (let due = this.#earliest(); due !== undefined && due.atMs <= atMs; due = this.#earliest()) {
       this.#timers.splice(this.#timers.indexOf(due), 1);
@@ -51,7 +51,7 @@ export class FakeClock implements Clock {
     this.advanceTo(this.#nowMs + byMs);
   }
 
-  /** As a process sees it that was stopped: time has passed, and nothing has fired yet. What fell due does at the next advance. */
+  /** Simulates a stalled process: time passes but no timer fires. Overdue timers fire on the next advance. */
   stall(byMs: number): void {
     this.#nowMs += byMs;
   }

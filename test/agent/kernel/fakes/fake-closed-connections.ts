@@ -1,4 +1,4 @@
-/** Remembers what was to be forgotten. */
+/** A fake {@link ClosedConnections} that records the expiry requests. */
 
 import type { ClosedConnections, SyncEndpoint } from '../../../../src/agent/kernel/closed-connections.ts';
 import type { Address } from '../../../../src/model/address.ts';

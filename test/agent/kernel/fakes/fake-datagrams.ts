@@ -1,4 +1,4 @@
-/** UDP without a network: what one sends, whoever listens at that address receives. */
+/** In-memory UDP. A datagram is delivered to the socket that is open at its destination address. */
 
 import type { DatagramHandlers, Datagrams } from '../../../../src/agent/kernel/datagrams.ts';
 import type { Address } from '../../../../src/model/address.ts';
@@ -9,11 +9,11 @@ export interface SentDatagram {
   readonly bytes: Uint8Array;
 }
 
-/** Delivery is at once and in order; what {@link cut} names neither sends nor receives. */
+/** Delivery is immediate and in order. Addresses in {@link cut} can neither send nor receive. */
 export class FakeDatagrams implements Datagrams {
   readonly sent: SentDatagram[] = [];
   readonly cut = new Set<string>();
-  /** Addresses that no host has: opening there fails. */
+  /** Addresses that no host has. Opening a socket on one of them fails. */
   readonly missing = new Set<string>();
   readonly #open = new Map<Address, DatagramHandlers>();
 
@@ -35,7 +35,7 @@ export class FakeDatagrams implements Datagrams {
     };
   }
 
-  /** As if `source` had sent it. */
+  /** Delivers a datagram as if `source` had sent it. */
   deliver(bytes: Uint8Array, source: Address, to: Address): void {
     if (!this.cut.has(to)) this.#open.get(to)?.onDatagram(bytes, source);
   }

@@ -1,10 +1,10 @@
-/** Keeps the rules. */
+/** A fake {@link Firewall} that keeps the rules in memory. */
 import { areSameRules, type Firewall, type MarkRule } from '../../../../src/agent/kernel/firewall.ts';
 import type { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
 
 export class FakeFirewall implements Firewall {
   rules: readonly MarkRule[] = [];
-  /** What the next apply answers. */
+  /** If set, `apply` fails with this error. */
   failure: KernelError | undefined;
 
   async apply(rules: readonly MarkRule[]): Promise<KernelError | undefined> {

@@ -1,10 +1,10 @@
-/** Remembers the frames. */
+/** A fake {@link FrameSender} that records the frames. */
 import type { FrameSender } from '../../../../src/agent/kernel/frame-sender.ts';
 import type { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
 
 export class FakeFrameSender implements FrameSender {
   readonly frames: { readonly interface: string; readonly frame: Uint8Array }[] = [];
-  /** By interface; one that is not here has no MAC. */
+  /** MAC addresses by interface name. An interface that is not listed has none. */
   readonly macs = new Map<string, Uint8Array>();
 
   sendFrame(interfaceName: string, frame: Uint8Array): KernelError | undefined {

@@ -1,4 +1,4 @@
-/** An IPVS table in memory that refuses what the kernel refuses. */
+/** An in-memory IPVS table that rejects the same changes as the kernel. */
 
 import type { Ipvs, IpvsInfo } from '../../../../src/agent/kernel/ipvs.ts';
 import { toChangeError } from '../../../../src/agent/kernel/ipvs-error.ts';
@@ -24,14 +24,14 @@ interface FakeService {
 }
 
 export class FakeIpvs implements Ipvs {
-  /** Whether the module is there. */
+  /** Whether the ip_vs module is loaded. */
   loaded = true;
   /** Schedulers whose modules are missing. */
   readonly missingSchedulers = new Set<string>();
-  /** Every change asked for, in order. */
+  /** All requested changes, in order. */
   readonly changes: IpvsChange[] = [];
   readonly #services = new Map<string, FakeService>();
-  /** As it was read last; null: it has changed since then. */
+  /** The cached result of `read`, or null if the table has changed since. */
   #entries: readonly ServiceEntry[] | null = null;
   #timeouts: IpvsTimeouts = { tcpMs: 900_000, tcpFinMs: 120_000, udpMs: 300_000 };
   #daemons: SyncDaemon[] = [];

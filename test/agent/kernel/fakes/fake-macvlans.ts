@@ -1,4 +1,6 @@
-/** Macvlans on the interfaces of a {@link FakeAddresses}, which go when what they lie on goes. */
+/**
+ * Fake macvlans on the interfaces of a {@link FakeAddresses}. They are deleted together with their parent interface.
+ */
 import type { Link } from '../../../../src/agent/kernel/addresses.ts';
 import { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
 import { EEXIST, ENODEV, EOPNOTSUPP } from '../../../../src/agent/kernel/linux-abi.ts';
@@ -6,7 +8,7 @@ import type { Macvlan, Macvlans } from '../../../../src/agent/kernel/macvlans.ts
 import type { FakeAddresses } from './fake-addresses.ts';
 
 export class FakeMacvlans implements Macvlans {
-  /** Whether the kernel knows them at all. */
+  /** Whether the simulated kernel supports macvlan. */
   isSupported = true;
   readonly #kernel: FakeAddresses;
   #lastIndex = 100;

@@ -1,4 +1,4 @@
-/** {@link PeerSockets} for tests: what a peer answers is a function of what it is sent. */
+/** Fake {@link ProbeSockets}. A callback computes the peer's response to each request. */
 import type {
   ProbePeer,
   ProbeSocket,
@@ -6,7 +6,7 @@ import type {
   ProbeSockets,
 } from '../../../../src/agent/kernel/probe-sockets.ts';
 
-/** Datagrams that come back, in order; the name of an error; nothing. */
+/** The response datagrams in order (empty for no response), or an error code. */
 export type FakeAnswer = readonly Uint8Array[] | string;
 
 export class FakeProbeSockets implements ProbeSockets {

@@ -1,4 +1,4 @@
-/** Remembers what systemd would have been told. */
+/** A fake {@link ServiceManager} that records the systemd notifications. */
 import type { ServiceManager } from '../../../../src/agent/kernel/systemd-notify.ts';
 
 export class FakeServiceManager implements ServiceManager {

@@ -1,10 +1,10 @@
-/** Settings in memory. */
+/** In-memory sysctls. */
 import { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
 import type { Sysctls } from '../../../../src/agent/kernel/sysctls.ts';
 
 export class FakeSysctls implements Sysctls {
   readonly values = new Map<string, string>();
-  /** Whether it is mounted read-only. */
+  /** Simulates a read-only /proc/sys. */
   isReadOnly = false;
 
   read(name: string): string | undefined {

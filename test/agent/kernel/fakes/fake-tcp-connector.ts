@@ -1,4 +1,4 @@
-/** {@link Streams} for tests: by Node's own sockets, to wherever a function says that what is marked goes. */
+/** A fake {@link TcpConnector} built on Node's sockets. A callback decides where marked connections go. */
 import { connect } from 'node:net';
 import type {
   ConnectOnlyHandlers,
@@ -18,7 +18,9 @@ export class FakeTcpConnector implements TcpConnector {
   readonly targets: TcpTarget[] = [];
   readonly #route: (target: TcpTarget) => FakeEndpoint | string;
 
-  /** @param route - where it ends; the name of an error: nothing is sent. As the target says unless given */
+  /**
+   * @param route - returns the real endpoint, or an error code to fail before sending; defaults to the target itself
+   */
   constructor(route: (target: TcpTarget) => FakeEndpoint | string = ({ address, port }) => ({ host: address, port })) {
     this.#route = route;
   }

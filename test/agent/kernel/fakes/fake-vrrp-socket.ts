@@ -1,4 +1,4 @@
-/** VRRP sockets without a kernel: what one sends on an interface, the others on the same {@link FakeLan} receive. */
+/** In-memory VRRP sockets. Packets are delivered to the other hosts on the same {@link FakeLan}. */
 
 import type { Clock } from '../../../../src/agent/kernel/clock.ts';
 import { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
@@ -23,11 +23,17 @@ export interface SentPacket {
   readonly atMs: number;
 }
 
-/** One network segment. Delivery is at once and in order unless {@link delaysMs} says otherwise; {@link cut} hosts neither send nor receive. */
+/**
+ * One network segment. Delivery is immediate and in order unless {@link delaysMs} is set. Hosts in {@link cut} can
+ * neither send nor receive.
+ */
 export class FakeLan {
   readonly sent: SentPacket[] = [];
   readonly cut = new Set<string>();
-  /** After how long each copy of a packet comes to a host: none is a loss, two a duplicate, 0 is at once. */
+  /**
+   * Returns one delay for each copy of a packet. An empty list drops it, two items duplicate it, and 0 delivers it
+   * immediately.
+   */
   delaysMs: (from: string, to: string) => readonly number[] = () => [0];
   readonly #clock: Clock;
   #members: Member[] = [];
@@ -36,7 +42,7 @@ export class FakeLan {
     this.#clock = clock;
   }
 
-  /** The sockets of one host on this segment. */
+  /** Returns the VRRP network of one host on this segment. */
   host(host: string): VrrpNetwork {
     return {
       open: (options, handlers): VrrpSocket => {
