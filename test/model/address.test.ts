@@ -44,7 +44,7 @@ describe('address', () => {
     '2001:db8:::1',
     'web1',
     ' 1.2.3.4',
-  ])('refuses %j', (text) => {
+  ])('rejects %j', (text) => {
     expect(parseAddress(text)).toBeUndefined();
   });
 
@@ -66,7 +66,7 @@ describe('address', () => {
     expect(commonPrefixLength(address(left), address(right))).toBe(bits);
   });
 
-  it('refuses bytes of another length', () => {
+  it('rejects bytes of the wrong length', () => {
     expect(() => addressFromBytes(new Uint8Array(5))).toThrow('an address has 4 or 16 bytes, not 5');
   });
 

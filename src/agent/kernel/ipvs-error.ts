@@ -36,10 +36,10 @@ function describeTarget(change: IpvsChange): string {
 function explainErrno(change: IpvsChange, errno: number): string | undefined {
   if ('service' in change && errno === ENOENT) {
     const module = `ip_vs_${change.service.scheduler}`;
-    return `the kernel has no scheduler ${change.service.scheduler}; load it: modprobe ${module}`;
+    return `scheduler ${change.service.scheduler} is not available in the kernel; run: modprobe ${module}`;
   }
-  if (errno === EEXIST) return 'it is there already';
-  if (errno === ESRCH) return 'the service is not there';
-  if (errno === ENOENT) return 'the destination is not there';
+  if (errno === EEXIST) return 'it already exists';
+  if (errno === ESRCH) return 'the service does not exist';
+  if (errno === ENOENT) return 'the destination does not exist';
   return undefined;
 }

@@ -115,7 +115,12 @@ export class NetlinkSocket {
     for (let tries = 1; ; tries++) {
       const dumped = this.#dumpOnce(request, context, before);
       if (dumped !== null) return dumped;
-      if (tries === MAX_DUMP_ATTEMPTS) throw new KernelError({ ...context, errno: EINTR, detail: 'it kept changing' });
+      if (tries === MAX_DUMP_ATTEMPTS)
+        throw new KernelError({
+          ...context,
+          errno: EINTR,
+          detail: 'the kernel table changed during every read attempt',
+        });
     }
   }
 

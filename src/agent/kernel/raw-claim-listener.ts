@@ -110,5 +110,9 @@ function restrictSocket(rawio: Rawio, fd: number, interfaceName: string): number
 }
 
 function toListenError(interfaceName: string, result: number): KernelError {
-  return new KernelError({ operation: 'listen to neighbours', target: `dev ${interfaceName}`, errno: -result });
+  return new KernelError({
+    operation: 'listen for ARP and neighbour advertisements',
+    target: `dev ${interfaceName}`,
+    errno: -result,
+  });
 }

@@ -92,7 +92,11 @@ class RawVrrpSocket implements VrrpSocket {
       const result = rawio.setsockopt(fd, level, name, value);
       if (result < 0) {
         rawio.close(fd);
-        return new KernelError({ ...context, errno: -result, detail: `socket option ${level}/${name}` });
+        return new KernelError({
+          ...context,
+          errno: -result,
+          detail: `setting socket option ${name} at level ${level} failed`,
+        });
       }
     }
     const poll = rawio.poll(fd, READABLE, () => this.#read());

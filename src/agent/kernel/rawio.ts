@@ -36,7 +36,7 @@ export interface Rawio {
   /** Call this only once. The handle is invalid afterwards. */
   pollStop(handle: PollHandle): number;
   /** Sets whether the watch keeps the process alive. By default it does. */
-  pollRef(handle: PollHandle, isKept: 0 | 1): number;
+  pollRef(handle: PollHandle, keepsAlive: 0 | 1): number;
   /** Creates an epoll(7) descriptor. */
   epoll(): number;
   /**
@@ -86,7 +86,9 @@ function load(): Rawio {
   ];
   const found = candidates.find((path) => existsSync(path));
   if (found === undefined) {
-    throw new Error(`the native addon is missing (looked for ${candidates.join(', ')}); in a clone run: npm run build`);
+    throw new Error(
+      `cannot find the native addon (tried ${candidates.join(', ')}); in a git clone, run: npm run build`,
+    );
   }
   return createRequire(import.meta.url)(found) as Rawio;
 }

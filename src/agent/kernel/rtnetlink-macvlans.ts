@@ -22,7 +22,7 @@ export function openMacvlans(rawio: Rawio): Macvlans {
   return {
     add: (macvlan) => add(rawio, socket, macvlan),
     setUp: (name, up) => {
-      const context = { operation: up ? 'set up interface' : 'set down interface', target: name };
+      const context = { operation: up ? 'bring up interface' : 'bring down interface', target: name };
       return tryRequest(socket, { type: RTM_NEWLINK, flags: 0, payload: encodeUp(name, up) }, context);
     },
     remove: (index) => remove(socket, index),
@@ -37,7 +37,7 @@ export function openMacvlans(rawio: Rawio): Macvlans {
  */
 function add(rawio: Rawio, socket: NetlinkSocket, macvlan: Macvlan): KernelError | undefined {
   const { name, base, mac } = macvlan;
-  const context: RequestContext = { operation: 'make interface', target: `${name} on ${base}` };
+  const context: RequestContext = { operation: 'create interface', target: `${name} on ${base}` };
   const baseIndex = rawio.ifIndex(base);
   if (baseIndex < 0) return new KernelError({ ...context, errno: -baseIndex, detail: 'no such interface' });
   const payload = encodeMacvlan({ name, baseIndex, mac });
@@ -64,14 +64,14 @@ function configure(
 }
 
 function remove(socket: NetlinkSocket, index: number): KernelError | undefined {
-  const context = { operation: 'remove interface', target: `number ${index}` };
+  const context = { operation: 'remove interface', target: `with index ${index}` };
   const error = tryRequest(socket, { type: RTM_DELLINK, flags: 0, payload: encodeLinkRemoval(index) }, context);
   return error?.errno === ENODEV ? undefined : error;
 }
 
 function explainCreateError(error: KernelError, context: RequestContext): KernelError {
   if (error.errno !== EOPNOTSUPP) return error;
-  return new KernelError({ ...context, errno: EOPNOTSUPP, detail: 'this kernel has no macvlan' });
+  return new KernelError({ ...context, errno: EOPNOTSUPP, detail: 'the kernel does not support macvlan' });
 }
 
 function tryRequest(socket: NetlinkSocket, request: NetlinkRequest, context: RequestContext): KernelError | undefined {

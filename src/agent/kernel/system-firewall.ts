@@ -114,6 +114,6 @@ async function readMangleTable(program: string): Promise<string | KernelError> {
 
 function toError(program: string, { status, stderr }: ProgramResult): KernelError | undefined {
   if (status === 0) return undefined;
-  const detail = status === null ? `${program} did not end in time` : stderr.trim().split('\n')[0] || `exit ${status}`;
-  return new KernelError({ operation: 'mark packets with', target: program, errno: 0, detail });
+  const detail = status === null ? `${program} timed out` : stderr.trim().split('\n')[0] || `exit code ${status}`;
+  return new KernelError({ operation: 'manage fwmark rules with', target: program, errno: 0, detail });
 }

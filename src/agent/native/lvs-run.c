@@ -26,12 +26,12 @@ static void fail(int status, const char *what, const char *target) {
 }
 
 /* Must run while still privileged. See capabilities(7), "Transformation of capabilities during execve". */
-static void empty_bounding_set(void) {
-  for (unsigned long one = 0; prctl(PR_CAPBSET_READ, one, 0, 0, 0) >= 0; one++)
-    if (prctl(PR_CAPBSET_DROP, one, 0, 0, 0) < 0 && errno != EPERM) fail(125, "cannot drop", "the bounding set");
+static void drop_bounding_set(void) {
+  for (unsigned long capability = 0; prctl(PR_CAPBSET_READ, capability, 0, 0, 0) >= 0; capability++)
+    if (prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) < 0 && errno != EPERM) fail(125, "cannot drop", "the bounding set");
 }
 
-static void empty_own_sets(void) {
+static void clear_capabilities(void) {
   struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
   struct __user_cap_data_struct none[_LINUX_CAPABILITY_U32S_3];
   memset(none, 0, sizeof none);
@@ -40,7 +40,7 @@ static void empty_own_sets(void) {
   if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0) fail(125, "cannot set", "no_new_privs");
 }
 
-static void become(const char *user) {
+static void switch_user(const char *user) {
   errno = 0;
   struct passwd *entry = getpwnam(user);
   if (entry == NULL) {
@@ -51,11 +51,11 @@ static void become(const char *user) {
     errno = EPERM;
     fail(125, "refuses to run a script as", user);
   }
-  empty_bounding_set();
-  if (initgroups(user, entry->pw_gid) < 0) fail(125, "cannot take the groups of", user);
-  if (setresgid(entry->pw_gid, entry->pw_gid, entry->pw_gid) < 0) fail(125, "cannot take the group of", user);
-  if (setresuid(entry->pw_uid, entry->pw_uid, entry->pw_uid) < 0) fail(125, "cannot become", user);
-  empty_own_sets();
+  drop_bounding_set();
+  if (initgroups(user, entry->pw_gid) < 0) fail(125, "cannot set the supplementary groups of user", user);
+  if (setresgid(entry->pw_gid, entry->pw_gid, entry->pw_gid) < 0) fail(125, "cannot set the primary group of user", user);
+  if (setresuid(entry->pw_uid, entry->pw_uid, entry->pw_uid) < 0) fail(125, "cannot switch to user", user);
+  clear_capabilities();
   setenv("HOME", entry->pw_dir, 1);
   setenv("USER", user, 1);
   setenv("LOGNAME", user, 1);
@@ -67,7 +67,7 @@ int main(int argc, char **argv, char **environment) {
     dprintf(2, "usage: lvs-run USER -- PROGRAM [ARGUMENTS]\n");
     return 125;
   }
-  become(argv[1]);
+  switch_user(argv[1]);
   execvp(argv[3], argv + 3);
   fail(errno == ENOENT ? 127 : 126, "cannot run", argv[3]);
   return 126;

@@ -30,24 +30,24 @@ typedef struct {
   size_t length;
 } bytes;
 
-static napi_value number(napi_env env, int64_t value) {
+static napi_value to_number(napi_env env, int64_t value) {
   napi_value result;
   napi_create_int64(env, value, &result);
   return result;
 }
 
 /* Converts a system call's result to a JavaScript number: the result, or -errno. */
-static napi_value answer(napi_env env, ssize_t result) {
-  return number(env, result < 0 ? -errno : result);
+static napi_value syscall_result(napi_env env, ssize_t result) {
+  return to_number(env, result < 0 ? -errno : result);
 }
 
-static int integer(napi_env env, napi_value value) {
+static int get_int(napi_env env, napi_value value) {
   int32_t result = 0;
   return napi_get_value_int32(env, value, &result) == napi_ok ? result : -1;
 }
 
 /* Returns the memory of a Uint8Array, Buffer or Int32Array, or an empty range for null and undefined. */
-static bytes memory(napi_env env, napi_value value) {
+static bytes get_bytes(napi_env env, napi_value value) {
   bytes result = {NULL, 0};
   napi_typedarray_type type;
   bool is_array = false;
@@ -63,24 +63,24 @@ static bytes memory(napi_env env, napi_value value) {
     size_t count = MAX_ARGS;                                      \
     napi_get_cb_info(env, info, &count, args, NULL, NULL);
 #define END }
-#define INT(n) integer(env, args[n])
-#define MEM(n) memory(env, args[n])
+#define INT(n) get_int(env, args[n])
+#define MEM(n) get_bytes(env, args[n])
 
 /* socket(domain, type, protocol) */
 CALL(rawio_socket)
-  return answer(env, socket(INT(0), INT(1) | SOCK_CLOEXEC | SOCK_NONBLOCK, INT(2)));
+  return syscall_result(env, socket(INT(0), INT(1) | SOCK_CLOEXEC | SOCK_NONBLOCK, INT(2)));
 END
 
 /* bind(fd, sockaddr) */
 CALL(rawio_bind)
   bytes address = MEM(1);
-  return answer(env, bind(INT(0), address.data, address.length));
+  return syscall_result(env, bind(INT(0), address.data, address.length));
 END
 
 /* connect(fd, sockaddr): usually returns -EINPROGRESS */
 CALL(rawio_connect)
   bytes address = MEM(1);
-  return answer(env, connect(INT(0), address.data, address.length));
+  return syscall_result(env, connect(INT(0), address.data, address.length));
 END
 
 /* getsockname(fd, into): returns the address length */
@@ -88,13 +88,13 @@ CALL(rawio_getsockname)
   bytes into = MEM(1);
   socklen_t length = into.length;
   int result = getsockname(INT(0), into.data, &length);
-  return answer(env, result < 0 ? result : (ssize_t)length);
+  return syscall_result(env, result < 0 ? result : (ssize_t)length);
 END
 
 /* setsockopt(fd, level, name, value) */
 CALL(rawio_setsockopt)
   bytes value = MEM(3);
-  return answer(env, setsockopt(INT(0), INT(1), INT(2), value.data, value.length));
+  return syscall_result(env, setsockopt(INT(0), INT(1), INT(2), value.data, value.length));
 END
 
 /* getsockopt(fd, level, name, into): returns the value length */
@@ -102,7 +102,7 @@ CALL(rawio_getsockopt)
   bytes into = MEM(3);
   socklen_t length = into.length;
   int result = getsockopt(INT(0), INT(1), INT(2), into.data, &length);
-  return answer(env, result < 0 ? result : (ssize_t)length);
+  return syscall_result(env, result < 0 ? result : (ssize_t)length);
 END
 
 /* sendmsg(fd, data, sockaddr | null, control | null, flags): returns the bytes sent */
@@ -110,26 +110,26 @@ CALL(rawio_sendmsg)
   bytes data = MEM(1), address = MEM(2), control = MEM(3);
   struct iovec part = {data.data, data.length};
   struct msghdr message = {address.data, address.length, &part, 1, control.data, control.length, 0};
-  return answer(env, sendmsg(INT(0), &message, INT(4) | MSG_NOSIGNAL | MSG_DONTWAIT));
+  return syscall_result(env, sendmsg(INT(0), &message, INT(4) | MSG_NOSIGNAL | MSG_DONTWAIT));
 END
 
 /* Indices into the metadata array of recvmsg. Keep them in sync with META in rawio.ts. */
 enum { META_ADDRESS_LENGTH, META_FLAGS, META_TTL, META_IFINDEX, META_TOS, META_DESTINATION_LENGTH, META_DESTINATION, META_SIZE = META_DESTINATION + 4 };
 
 static void read_control(struct msghdr *message, int32_t *meta) {
-  for (struct cmsghdr *one = CMSG_FIRSTHDR(message); one != NULL; one = CMSG_NXTHDR(message, one)) {
-    void *data = CMSG_DATA(one);
-    if (one->cmsg_level == IPPROTO_IP && one->cmsg_type == IP_TTL) memcpy(&meta[META_TTL], data, 4);
-    if (one->cmsg_level == IPPROTO_IP && one->cmsg_type == IP_TOS) meta[META_TOS] = *(uint8_t *)data;
-    if (one->cmsg_level == IPPROTO_IP && one->cmsg_type == IP_PKTINFO) {
+  for (struct cmsghdr *header = CMSG_FIRSTHDR(message); header != NULL; header = CMSG_NXTHDR(message, header)) {
+    void *data = CMSG_DATA(header);
+    if (header->cmsg_level == IPPROTO_IP && header->cmsg_type == IP_TTL) memcpy(&meta[META_TTL], data, 4);
+    if (header->cmsg_level == IPPROTO_IP && header->cmsg_type == IP_TOS) meta[META_TOS] = *(uint8_t *)data;
+    if (header->cmsg_level == IPPROTO_IP && header->cmsg_type == IP_PKTINFO) {
       struct in_pktinfo *packet = data;
       meta[META_IFINDEX] = packet->ipi_ifindex;
       meta[META_DESTINATION_LENGTH] = 4;
       memcpy(&meta[META_DESTINATION], &packet->ipi_addr, 4);
     }
-    if (one->cmsg_level == IPPROTO_IPV6 && one->cmsg_type == IPV6_HOPLIMIT) memcpy(&meta[META_TTL], data, 4);
-    if (one->cmsg_level == IPPROTO_IPV6 && one->cmsg_type == IPV6_TCLASS) memcpy(&meta[META_TOS], data, 4);
-    if (one->cmsg_level == IPPROTO_IPV6 && one->cmsg_type == IPV6_PKTINFO) {
+    if (header->cmsg_level == IPPROTO_IPV6 && header->cmsg_type == IPV6_HOPLIMIT) memcpy(&meta[META_TTL], data, 4);
+    if (header->cmsg_level == IPPROTO_IPV6 && header->cmsg_type == IPV6_TCLASS) memcpy(&meta[META_TOS], data, 4);
+    if (header->cmsg_level == IPPROTO_IPV6 && header->cmsg_type == IPV6_PKTINFO) {
       struct in6_pktinfo *packet = data;
       meta[META_IFINDEX] = packet->ipi6_ifindex;
       meta[META_DESTINATION_LENGTH] = 16;
@@ -156,11 +156,11 @@ CALL(rawio_recvmsg)
     fields[META_DESTINATION_LENGTH] = 0;
     read_control(&message, fields);
   }
-  return answer(env, result);
+  return syscall_result(env, result);
 END
 
 CALL(rawio_close)
-  return answer(env, close(INT(0)));
+  return syscall_result(env, close(INT(0)));
 END
 
 /* ifIndex(name) */
@@ -168,9 +168,9 @@ CALL(rawio_if_index)
   char name[IF_NAMESIZE + 1];
   size_t length = 0;
   if (napi_get_value_string_utf8(env, args[0], name, sizeof name, &length) != napi_ok || length >= IF_NAMESIZE)
-    return number(env, -ENODEV);
+    return to_number(env, -ENODEV);
   unsigned int index = if_nametoindex(name);
-  return number(env, index == 0 ? -errno : (int64_t)index);
+  return to_number(env, index == 0 ? -errno : (int64_t)index);
 END
 
 /* ifMac(fd, name, into) */
@@ -180,12 +180,12 @@ CALL(rawio_if_mac)
   bytes into = MEM(2);
   struct ifreq request = {0};
   if (napi_get_value_string_utf8(env, args[1], name, sizeof name, &length) != napi_ok || length >= IF_NAMESIZE)
-    return number(env, -ENODEV);
+    return to_number(env, -ENODEV);
   memcpy(request.ifr_name, name, length);
-  if (ioctl(INT(0), SIOCGIFHWADDR, &request) < 0) return number(env, -errno);
-  if (request.ifr_hwaddr.sa_family != ARPHRD_ETHER || into.length < IFHWADDRLEN) return number(env, -EINVAL);
+  if (ioctl(INT(0), SIOCGIFHWADDR, &request) < 0) return to_number(env, -errno);
+  if (request.ifr_hwaddr.sa_family != ARPHRD_ETHER || into.length < IFHWADDRLEN) return to_number(env, -EINVAL);
   memcpy(into.data, request.ifr_hwaddr.sa_data, IFHWADDRLEN);
-  return number(env, 0);
+  return to_number(env, 0);
 END
 
 /* A watched descriptor. It is freed in libuv's close callback, when libuv no longer uses it. */
@@ -251,12 +251,12 @@ CALL(rawio_poll)
   uv_loop_t *loop;
   napi_value result;
   watch *self = calloc(1, sizeof *self);
-  if (self == NULL) return number(env, -ENOMEM);
+  if (self == NULL) return to_number(env, -ENOMEM);
   napi_get_uv_event_loop(env, &loop);
   int failed = uv_poll_init(loop, &self->handle, INT(0));
   if (failed != 0) {
     free(self);
-    return number(env, failed);
+    return to_number(env, failed);
   }
   self->env = env;
   self->events = INT(1);
@@ -271,49 +271,49 @@ END
 /* pollUpdate(watch, events) */
 CALL(rawio_poll_update)
   watch *self;
-  if (napi_get_value_external(env, args[0], (void **)&self) != napi_ok) return number(env, -EINVAL);
+  if (napi_get_value_external(env, args[0], (void **)&self) != napi_ok) return to_number(env, -EINVAL);
   self->events = INT(1);
-  return number(env, uv_poll_start(&self->handle, self->events, on_ready));
+  return to_number(env, uv_poll_start(&self->handle, self->events, on_ready));
 END
 
 /* pollStop(watch): call only once; the watch is invalid afterwards */
 CALL(rawio_poll_stop)
   watch *self;
-  if (napi_get_value_external(env, args[0], (void **)&self) != napi_ok) return number(env, -EINVAL);
+  if (napi_get_value_external(env, args[0], (void **)&self) != napi_ok) return to_number(env, -EINVAL);
   stop(self);
-  return number(env, 0);
+  return to_number(env, 0);
 END
 
 /* pollRef(watch, 0 | 1): sets whether the watch keeps the process alive */
 CALL(rawio_poll_ref)
   watch *self;
-  if (napi_get_value_external(env, args[0], (void **)&self) != napi_ok) return number(env, -EINVAL);
+  if (napi_get_value_external(env, args[0], (void **)&self) != napi_ok) return to_number(env, -EINVAL);
   if (INT(1)) uv_ref((uv_handle_t *)&self->handle);
   else uv_unref((uv_handle_t *)&self->handle);
-  return number(env, 0);
+  return to_number(env, 0);
 END
 
 CALL(rawio_epoll)
-  return answer(env, epoll_create1(EPOLL_CLOEXEC));
+  return syscall_result(env, epoll_create1(EPOLL_CLOEXEC));
 END
 
 /* epollAdd(epoll, fd, events, token): watches fd until it is closed */
 CALL(rawio_epoll_add)
   struct epoll_event event = {.events = INT(2), .data.u32 = INT(3)};
-  return answer(env, epoll_ctl(INT(0), EPOLL_CTL_ADD, INT(1), &event));
+  return syscall_result(env, epoll_ctl(INT(0), EPOLL_CTL_ADD, INT(1), &event));
 END
 
 /* epollWait(epoll, into Int32Array): writes a token and events for each ready descriptor, and returns their number */
 CALL(rawio_epoll_wait)
   struct epoll_event ready[MAX_READY];
   bytes into = MEM(1);
-  int room = into.length / 8, found = 0, *fields = into.data;
-  if (room > 0) found = epoll_wait(INT(0), ready, room < MAX_READY ? room : MAX_READY, 0);
+  int capacity = into.length / 8, found = 0, *fields = into.data;
+  if (capacity > 0) found = epoll_wait(INT(0), ready, capacity < MAX_READY ? capacity : MAX_READY, 0);
   for (int index = 0; index < found; index++) {
     fields[2 * index] = ready[index].data.u32;
     fields[2 * index + 1] = ready[index].events;
   }
-  return answer(env, found);
+  return syscall_result(env, found);
 END
 
 NAPI_MODULE_INIT() {

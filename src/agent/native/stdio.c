@@ -22,7 +22,7 @@ typedef struct {
   char data[65536];
 } pump;
 
-static pump up, down;
+static pump to_agent, from_agent;
 
 static int fail(const char *what, const char *path) {
   dprintf(2, "lvs-agent stdio: %s %s: %s\n", what, path, strerror(errno));
@@ -33,51 +33,51 @@ static int fail(const char *what, const char *path) {
  * Writes without blocking, because a blocked write would also stop the other direction. A socket (sshd uses socket
  * pairs) takes MSG_DONTWAIT. For a pipe, poll guarantees room for 4096 bytes.
  */
-static ssize_t put(int to, const char *data, size_t length) {
+static ssize_t write_nonblocking(int to, const char *data, size_t length) {
   ssize_t sent = send(to, data, length, MSG_DONTWAIT | MSG_NOSIGNAL);
   if (sent < 0 && errno == ENOTSOCK) sent = write(to, data, length < 4096 ? length : 4096);
   return sent;
 }
 
-static short wanted(const pump *self, int side) {
+static short poll_events(const pump *self, int side) {
   if (side == self->to) return self->end > self->start ? POLLOUT : 0;
   return self->end == self->start && !self->ended ? POLLIN : 0;
 }
 
 /* Returns -1 on a fatal error. */
 static int fill(pump *self) {
-  ssize_t got = read(self->from, self->data, sizeof self->data);
-  if (got < 0) return errno == EINTR || errno == EAGAIN ? 0 : -1;
+  ssize_t count = read(self->from, self->data, sizeof self->data);
+  if (count < 0) return errno == EINTR || errno == EAGAIN ? 0 : -1;
   self->start = 0;
-  self->end = (size_t)got;
-  self->ended = got == 0;
+  self->end = (size_t)count;
+  self->ended = count == 0;
   return 0;
 }
 
 static int drain(pump *self) {
-  ssize_t sent = put(self->to, self->data + self->start, self->end - self->start);
+  ssize_t sent = write_nonblocking(self->to, self->data + self->start, self->end - self->start);
   if (sent < 0) return errno == EINTR || errno == EAGAIN ? 0 : -1;
   self->start += (size_t)sent;
   return 0;
 }
 
 static int copy(int agent) {
-  up.from = 0, up.to = agent;
-  down.from = agent, down.to = 1;
+  to_agent.from = 0, to_agent.to = agent;
+  from_agent.from = agent, from_agent.to = 1;
   for (;;) {
     /* Exclude idle descriptors (-1). Otherwise poll would report a hung-up descriptor forever. */
     struct pollfd ready[] = {
-        {wanted(&up, 0) ? 0 : -1, POLLIN, 0},
-        {wanted(&up, agent) || wanted(&down, agent) ? agent : -1, wanted(&up, agent) | wanted(&down, agent), 0},
-        {wanted(&down, 1) ? 1 : -1, POLLOUT, 0},
+        {poll_events(&to_agent, 0) ? 0 : -1, POLLIN, 0},
+        {poll_events(&to_agent, agent) || poll_events(&from_agent, agent) ? agent : -1, poll_events(&to_agent, agent) | poll_events(&from_agent, agent), 0},
+        {poll_events(&from_agent, 1) ? 1 : -1, POLLOUT, 0},
     };
     if (poll(ready, 3, -1) < 0 && errno != EINTR) return 1;
-    if (ready[2].revents && drain(&down) < 0) return 1;
-    if (ready[1].revents & (POLLIN | POLLHUP | POLLERR) && wanted(&down, agent) && fill(&down) < 0) return 1;
-    if (ready[1].revents & (POLLOUT | POLLERR) && wanted(&up, agent) && drain(&up) < 0) return 1;
-    if (ready[0].revents && fill(&up) < 0) return 1;
-    if (ready[0].revents && up.ended) shutdown(agent, SHUT_WR);
-    if (down.ended) return 0;
+    if (ready[2].revents && drain(&from_agent) < 0) return 1;
+    if (ready[1].revents & (POLLIN | POLLHUP | POLLERR) && poll_events(&from_agent, agent) && fill(&from_agent) < 0) return 1;
+    if (ready[1].revents & (POLLOUT | POLLERR) && poll_events(&to_agent, agent) && drain(&to_agent) < 0) return 1;
+    if (ready[0].revents && fill(&to_agent) < 0) return 1;
+    if (ready[0].revents && to_agent.ended) shutdown(agent, SHUT_WR);
+    if (from_agent.ended) return 0;
   }
 }
 
@@ -90,7 +90,7 @@ int main(int argc, char **argv, char **environment) {
   }
   strcpy(address.sun_path, argv[1]);
   int agent = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (agent < 0) return fail("cannot make a socket for", argv[1]);
+  if (agent < 0) return fail("cannot create a socket for", argv[1]);
   if (connect(agent, (struct sockaddr *)&address, sizeof address) < 0) return fail("cannot connect to", argv[1]);
   return copy(agent);
 }

@@ -32,10 +32,10 @@
 #include "start.h"
 
 /* The delay between the exit of a process and the next start. It doubles each time a process dies while loading. */
-enum { PAUSE_MS = 100, LONGEST_PAUSE_MS = 5000 };
+enum { RESTART_DELAY_MS = 100, MAX_RESTART_DELAY_MS = 5000 };
 
 /* KILLED: killed by twin, but not reaped yet. */
-typedef enum { NONE, LOADING, WAITING, WORKING, ENDING } stage;
+typedef enum { NONE, LOADING, STANDBY, ACTIVE, KILLED } stage;
 
 typedef struct {
   pid_t pid;
@@ -44,15 +44,15 @@ typedef struct {
   stage stage;
 } process;
 
-static process twins[2];
+static process processes[2];
 static char **command;
 /* The scheduling policy and priority that twin was started with. The active process gets them. */
 static int policy;
 static struct sched_param priority;
 static int failures;
 static long long start_at;
-static bool is_stopping, is_renewing;
-static int result;
+static bool is_stopping, is_upgrading;
+static int exit_code;
 
 static long long now_ms(void) {
   struct timespec at;
@@ -60,77 +60,77 @@ static long long now_ms(void) {
   return at.tv_sec * 1000LL + at.tv_nsec / 1000000;
 }
 
-static process *at_stage(stage wanted) {
+static process *find_process(stage wanted) {
   for (int index = 0; index < 2; index++)
-    if (twins[index].stage == wanted) return &twins[index];
+    if (processes[index].stage == wanted) return &processes[index];
   return NULL;
 }
 
-static void become(int link, bool is_spare, const sigset_t *before) {
-  struct sched_param ordinary = {0};
-  if (is_spare) sched_setscheduler(0, SCHED_OTHER, &ordinary);
+static void exec_child(int link, bool is_standby, const sigset_t *old_mask) {
+  struct sched_param normal = {0};
+  if (is_standby) sched_setscheduler(0, SCHED_OTHER, &normal);
   /* Die with the parent, because without twin nothing ensures that only one process is active. */
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  sigprocmask(SIG_SETMASK, before, NULL);
+  sigprocmask(SIG_SETMASK, old_mask, NULL);
   dup2(link, 0);
   execvp(command[0], command);
   dprintf(2, "<3>cannot start %s: %s\n", command[0], strerror(errno));
   _exit(127);
 }
 
-static void start(process *self, const sigset_t *before) {
+static void start_process(process *self, const sigset_t *old_mask) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0) return;
   pid_t pid = fork();
-  if (pid == 0) become(ends[1], at_stage(WORKING) != NULL, before);
+  if (pid == 0) exec_child(ends[1], find_process(ACTIVE) != NULL, old_mask);
   close(ends[1]);
   if (pid < 0) {
     close(ends[0]);
-    start_at = now_ms() + LONGEST_PAUSE_MS;
+    start_at = now_ms() + MAX_RESTART_DELAY_MS;
     return;
   }
   *self = (process){pid, ends[0], LOADING};
 }
 
 /* Sets every thread, because threads that V8 has already created do not inherit the change. */
-static void give_priority(pid_t pid) {
+static void set_priority(pid_t pid) {
   char path[32];
   snprintf(path, sizeof path, "/proc/%d/task", pid);
   DIR *tasks = policy == SCHED_OTHER ? NULL : opendir(path);
   if (tasks == NULL) return;
-  for (struct dirent *one; (one = readdir(tasks)) != NULL;)
-    if (one->d_name[0] != '.' && sched_setscheduler(atoi(one->d_name), policy, &priority) < 0)
-      dprintf(2, "<4>no real-time priority for %s: %s\n", one->d_name, strerror(errno));
+  for (struct dirent *item; (item = readdir(tasks)) != NULL;)
+    if (item->d_name[0] != '.' && sched_setscheduler(atoi(item->d_name), policy, &priority) < 0)
+      dprintf(2, "<4>cannot set real-time priority for thread %s: %s\n", item->d_name, strerror(errno));
   closedir(tasks);
 }
 
-static void end(process *self) {
-  self->stage = ENDING;
+static void kill_process(process *self) {
+  self->stage = KILLED;
   kill(self->pid, SIGKILL);
 }
 
-static void give_turn(process *self) {
-  give_priority(self->pid);
-  if (send(self->link, "g", 1, MSG_NOSIGNAL) == 1) self->stage = WORKING;
-  else end(self);
+static void activate(process *self) {
+  set_priority(self->pid);
+  if (send(self->link, "g", 1, MSG_NOSIGNAL) == 1) self->stage = ACTIVE;
+  else kill_process(self);
 }
 
-static void listen_to(process *self) {
-  char word;
-  ssize_t got = recv(self->link, &word, 1, MSG_DONTWAIT);
-  if (got < 0) return;
-  if (got == 1 && word == 'r' && self->stage == LOADING) {
-    self->stage = WAITING;
+static void read_link(process *self) {
+  char byte;
+  ssize_t length = recv(self->link, &byte, 1, MSG_DONTWAIT);
+  if (length < 0) return;
+  if (length == 1 && byte == 'r' && self->stage == LOADING) {
+    self->stage = STANDBY;
     failures = 0;
   }
-  if (got > 0) return;
+  if (length > 0) return;
   /*
    * The socket was closed. A standby can no longer be activated, so kill it. The active process does not need the
    * socket.
    */
   close(self->link);
   self->link = -1;
-  if (self->stage == WAITING) end(self);
+  if (self->stage == STANDBY) kill_process(self);
   if (self->stage == LOADING) kill(self->pid, SIGKILL);
 }
 
@@ -138,70 +138,70 @@ static void reap(void) {
   int status;
   for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
     for (int index = 0; index < 2; index++) {
-      process *self = &twins[index];
+      process *self = &processes[index];
       if (self->stage == NONE || self->pid != pid) continue;
-      if (self->stage == WORKING) {
-        is_renewing = false;
-        result = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-      } else if (is_renewing && self->stage == LOADING) {
-        is_renewing = false;
-        dprintf(2, "<3>the new process ended before it was ready (status %d); the old one goes on\n", status);
+      if (self->stage == ACTIVE) {
+        is_upgrading = false;
+        exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+      } else if (is_upgrading && self->stage == LOADING) {
+        is_upgrading = false;
+        dprintf(2, "<3>the new process exited before it was ready (status %d); the old process keeps running\n", status);
       }
       if (self->stage == LOADING) failures += failures < 6;
-      long long pause = PAUSE_MS << failures;
-      start_at = now_ms() + (pause < LONGEST_PAUSE_MS ? pause : LONGEST_PAUSE_MS);
+      long long delay = RESTART_DELAY_MS << failures;
+      start_at = now_ms() + (delay < MAX_RESTART_DELAY_MS ? delay : MAX_RESTART_DELAY_MS);
       if (self->link >= 0) close(self->link);
       *self = (process){0, -1, NONE};
     }
   }
 }
 
-static void end_spare(void) {
-  process *spare = at_stage(WAITING) ? at_stage(WAITING) : at_stage(LOADING);
-  if (spare != NULL) end(spare);
+static void kill_standby(void) {
+  process *standby = find_process(STANDBY) ? find_process(STANDBY) : find_process(LOADING);
+  if (standby != NULL) kill_process(standby);
 }
 
 static void on_signal(int number) {
-  process *working = at_stage(WORKING);
+  process *active = find_process(ACTIVE);
   switch (number) {
     case SIGHUP:
       /* Without an active process there is nothing to replace: the next one to load is already the new version. */
-      is_renewing = working != NULL && !is_stopping;
-      end_spare();
+      is_upgrading = active != NULL && !is_stopping;
+      kill_standby();
       start_at = 0;
       break;
     case SIGTERM:
     case SIGINT:
       is_stopping = true;
-      end_spare();
-      if (working != NULL) kill(working->pid, SIGTERM);
+      kill_standby();
+      if (active != NULL) kill(active->pid, SIGTERM);
       break;
   }
 }
 
 /* Takes the next step for the current state. Returns the poll timeout in ms, or -1 for no timeout. */
-static int settle(const sigset_t *before) {
-  process *working = at_stage(WORKING), *waiting = at_stage(WAITING), *loading = at_stage(LOADING);
+static int reconcile(const sigset_t *old_mask) {
+  process *active = find_process(ACTIVE), *standby = find_process(STANDBY), *loading = find_process(LOADING);
   if (is_stopping) return -1;
-  if (working == NULL && waiting != NULL) {
-    give_turn(waiting);
+  if (active == NULL && standby != NULL) {
+    activate(standby);
     return 0;
   }
-  if (is_renewing && waiting != NULL) {
+  if (is_upgrading && standby != NULL) {
     /* The standby is activated when this process has exited. */
-    kill(working->pid, SIGTERM);
-    is_renewing = false;
+    kill(active->pid, SIGTERM);
+    is_upgrading = false;
     return -1;
   }
-  if (waiting != NULL || loading != NULL || at_stage(ENDING) != NULL) return -1;
-  long long left = start_at - now_ms();
-  if (left > 0) return (int)left;
-  start(at_stage(NONE), before);
+  if (standby != NULL || loading != NULL || find_process(KILLED) != NULL) return -1;
+  long long remaining = start_at - now_ms();
+  if (remaining > 0) return (int)remaining;
+  start_process(find_process(NONE), old_mask);
   return 0;
 }
 
-static bool is_over(void) {
-  return is_stopping && twins[0].stage == NONE && twins[1].stage == NONE;
+static bool is_finished(void) {
+  return is_stopping && processes[0].stage == NONE && processes[1].stage == NONE;
 }
 
 int main(int argc, char **argv, char **environment) {
@@ -211,28 +211,28 @@ int main(int argc, char **argv, char **environment) {
     return 5;
   }
   command = argv + 1;
-  twins[0].link = twins[1].link = -1;
+  processes[0].link = processes[1].link = -1;
   policy = sched_getscheduler(0);
   sched_getparam(0, &priority);
-  sigset_t heard, before;
-  sigemptyset(&heard);
-  for (const int *one = (const int[]){SIGCHLD, SIGHUP, SIGTERM, SIGINT, 0}; *one; one++) sigaddset(&heard, *one);
-  sigprocmask(SIG_BLOCK, &heard, &before);
-  int signals = signalfd(-1, &heard, SFD_CLOEXEC | SFD_NONBLOCK);
+  sigset_t handled, old_mask;
+  sigemptyset(&handled);
+  for (const int *item = (const int[]){SIGCHLD, SIGHUP, SIGTERM, SIGINT, 0}; *item; item++) sigaddset(&handled, *item);
+  sigprocmask(SIG_BLOCK, &handled, &old_mask);
+  int signals = signalfd(-1, &handled, SFD_CLOEXEC | SFD_NONBLOCK);
   if (signals < 0) return 1;
-  while (!is_over()) {
-    int timeout = settle(&before);
-    struct pollfd ready[] = {{signals, POLLIN, 0}, {twins[0].link, POLLIN, 0}, {twins[1].link, POLLIN, 0}};
+  while (!is_finished()) {
+    int timeout = reconcile(&old_mask);
+    struct pollfd ready[] = {{signals, POLLIN, 0}, {processes[0].link, POLLIN, 0}, {processes[1].link, POLLIN, 0}};
     if (poll(ready, 3, timeout) < 0 && errno != EINTR) return 1;
     for (int index = 0; index < 2; index++)
-      if (ready[index + 1].revents) listen_to(&twins[index]);
-    struct signalfd_siginfo told;
+      if (ready[index + 1].revents) read_link(&processes[index]);
+    struct signalfd_siginfo info;
     bool is_child = false;
-    while (read(signals, &told, sizeof told) == sizeof told) {
-      if (told.ssi_signo == SIGCHLD) is_child = true;
-      else on_signal((int)told.ssi_signo);
+    while (read(signals, &info, sizeof info) == sizeof info) {
+      if (info.ssi_signo == SIGCHLD) is_child = true;
+      else on_signal((int)info.ssi_signo);
     }
     if (is_child) reap();
   }
-  return result;
+  return exit_code;
 }

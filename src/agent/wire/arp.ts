@@ -1,6 +1,6 @@
 /**
- * ARP for IPv4 over Ethernet (RFC 826): who has an address is told to every neighbour (gratuitous ARP), asked of them (the probe of
- * RFC 5227), and read from what they say.
+ * ARP for IPv4 over Ethernet (RFC 826): encodes gratuitous ARP and ARP probes (RFC 5227), and parses the sender of
+ * received frames.
  *
  * ```
  * | destination MAC (6) ff:ff:ff:ff:ff:ff | source MAC (6) | type 0x0806 |

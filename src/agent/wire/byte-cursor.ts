@@ -80,7 +80,9 @@ export class Reader {
 
   #advance(length: number): number {
     if (length < 0 || length > this.remaining) {
-      throw new MalformedError(`${length} bytes wanted at offset ${this.#offset}, ${this.remaining} left`);
+      throw new MalformedError(
+        `truncated data: need ${length} bytes at offset ${this.#offset}, but only ${this.remaining} remain`,
+      );
     }
     const start = this.#offset;
     this.#offset += length;

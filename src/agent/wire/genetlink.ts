@@ -22,7 +22,8 @@ export function encodeGeneric(command: number, version: number, build: (out: Att
 /** @throws MalformedError */
 export function decodeGeneric(payload: Uint8Array): { readonly command: number; readonly attributes: Attributes } {
   const [command] = payload;
-  if (command === undefined || payload.length < 4) throw new MalformedError('generic netlink message without header');
+  if (command === undefined || payload.length < 4)
+    throw new MalformedError('generic netlink message is too short for its header');
   return { command, attributes: decodeAttributes(payload.subarray(4)) };
 }
 

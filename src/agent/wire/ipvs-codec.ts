@@ -227,17 +227,17 @@ function decodeStats(attributes: Attributes, types: Readonly<Record<keyof IpvsSt
 
 function decodeInetAddress(bytes: Uint8Array, family: Family): Address {
   const length = family === 4 ? 4 : 16;
-  if (bytes.length < length) throw new MalformedError(`IPv${family} address of ${bytes.length} bytes`);
+  if (bytes.length < length) throw new MalformedError(`invalid IPv${family} address length: ${bytes.length} bytes`);
   return addressFromBytes(bytes.subarray(0, length));
 }
 
 function decodeFamily(number: number): Family {
   if (number === FAMILIES[4]) return 4;
   if (number === FAMILIES[6]) return 6;
-  throw new MalformedError(`IPVS entry of family ${number}`);
+  throw new MalformedError(`IPVS entry has unknown address family ${number}`);
 }
 
 function decodeProtocol(number: number): 'tcp' | 'udp' | 'sctp' {
   for (const protocol of ['tcp', 'udp', 'sctp'] as const) if (PROTOCOLS[protocol] === number) return protocol;
-  throw new MalformedError(`IPVS service of protocol ${number}`);
+  throw new MalformedError(`IPVS service has unknown protocol ${number}`);
 }

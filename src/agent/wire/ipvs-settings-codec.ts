@@ -85,12 +85,13 @@ export function decodeDaemon(payload: Uint8Array): SyncDaemon {
 
 function getGroupBytes(attributes: Attributes): Uint8Array {
   const bytes = attributes.get(DAEMON_ATTR.group) ?? attributes.getRequired(DAEMON_ATTR.group6);
-  if (bytes.length !== 4 && bytes.length !== 16) throw new MalformedError(`group address of ${bytes.length} bytes`);
+  if (bytes.length !== 4 && bytes.length !== 16)
+    throw new MalformedError(`invalid multicast group address length: ${bytes.length} bytes`);
   return bytes;
 }
 
 function decodeRole(state: number): SyncDaemon['role'] {
   if (state === DAEMON_STATES.master) return 'master';
   if (state === DAEMON_STATES.backup) return 'backup';
-  throw new MalformedError(`sync daemon in state ${state}`);
+  throw new MalformedError(`sync daemon has unknown state ${state}`);
 }

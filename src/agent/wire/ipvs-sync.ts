@@ -1,6 +1,6 @@
 /**
- * Messages of IPVS's connection sync, version 1 (struct ip_vs_sync_mesg and ip_vs_sync_v4/v6 in net/netfilter/ipvs/ip_vs_sync.c),
- * as far as they say of connections that they have ended.
+ * Encodes IPVS connection sync messages that report connections as closed. The format is version 1 (struct
+ * ip_vs_sync_mesg and ip_vs_sync_v4/v6 in net/netfilter/ipvs/ip_vs_sync.c).
  *
  * ```
  *  0 | id | size (16) | connections | 1 | 0 (16)

@@ -1,12 +1,12 @@
 /**
- * Neighbour discovery for IPv6 (RFC 4861): who has an address is told to every neighbour (unsolicited neighbour advertisements,
- * section 7.2.6, RFC 9568 section 6.4.2), asked of them (the solicitation of duplicate address detection, RFC 4862 section 5.4.2),
- * and read from what they answer. What we send is whole Ethernet frames.
+ * IPv6 neighbour discovery (RFC 4861). Encodes unsolicited neighbour advertisements (section 7.2.6, RFC 9568 section
+ * 6.4.2) and duplicate address detection probes (RFC 4862 section 5.4.2) as complete Ethernet frames, and parses
+ * received advertisements.
  *
  * ```
  * | destination MAC (6) | source MAC (6) | type 0x86dd |
  * | 6, class, flow (4) | payload length (2) | next header 58 | hop limit 255 | source (16) | destination (16) |
- * | type 135 or 136 | code 0 | checksum (2) | R S O flags (4) | target: the address asked or told of (16) | options |
+ * | type 135 or 136 | code 0 | checksum (2) | R S O flags (4) | target address (16) | options |
  * option: | 2: the target's MAC | length 1 | MAC (6) |
  * ```
  */

@@ -125,7 +125,9 @@ export class Attributes {
     for (let at = 0; at < bytes.length; ) {
       const length = at + 4 <= bytes.length ? getU16(bytes, at) : 0;
       if (length < 4 || at + length > bytes.length) {
-        throw new MalformedError(`netlink attribute of ${length} bytes at offset ${at}, ${bytes.length - at} left`);
+        throw new MalformedError(
+          `invalid netlink attribute length ${length} at offset ${at} (${bytes.length - at} bytes remain)`,
+        );
       }
       const type = getU16(bytes, at + 2) & NLA_TYPE_MASK;
       this.#starts[type] = at + 4;

@@ -58,7 +58,7 @@ export function decodeMessages(datagram: Uint8Array): NetlinkMessage[] {
   const input = new Reader(datagram);
   while (input.remaining > 0) {
     const length = input.u32Host();
-    if (length < NLMSG_HEADER) throw new MalformedError(`netlink message of ${length} bytes`);
+    if (length < NLMSG_HEADER) throw new MalformedError(`invalid netlink message length: ${length} bytes`);
     const [type, flags, sequence] = [input.u16Host(), input.u16Host(), input.u32Host()];
     input.skip(4);
     messages.push({ type, flags, sequence, payload: input.bytes(length - NLMSG_HEADER) });

@@ -1,19 +1,20 @@
 /**
- * What directors of one cluster tell each other, in network order: which configuration each has, and what operators said of
- * realservers. A protocol of ours. Every datagram stands alone: what is said of one realserver needs no other part, so a long
- * list goes in as many datagrams as it takes, in any order.
+ * The datagram format that the directors of a cluster use to sync their configuration generation and overrides. It is
+ * specific to lvsctl and uses network byte order. Every datagram is self-contained, so a long list of overrides is
+ * split over several datagrams, which can arrive in any order.
  *
  * ```
  * | "LVSX" (4) | version 1 (1) | masters (1) | entries (2) |
  * | start of the sender, epoch ms (8) | counter (8) | sent at, epoch ms (8) | generation (8) |
- * | cluster | director | configuration hash | digest of what operators said | master: an address | … |
+ * | cluster | director | configuration hash | digest of the override set | master: an address | … |
  * | entry: flags (1) | since (8) | until (8) | weight (4) | realserver | service | owner | reason | …
- * | more: kind (1) | length (2) | bytes | …
+ * | optional part: type (1) | length (2) | bytes | …
  * | HMAC-SHA256 over all before it (32) |
  * ```
- * Texts are a length (2) and UTF-8. Of what comes after the entries an earlier release knows nothing, and passes it over: kind 1 is
- * which virtual routers the sender does not see well, an address each.
- * * The HMAC is made and checked elsewhere (src/agent/peer-sync/datagram-signature.ts): here it ends before it.
+ * A string is a length (2) followed by UTF-8. Older releases skip optional parts that they do not know. Type 1 lists
+ * the virtual routers with degraded reachability, one address each.
+ *
+ * The HMAC is added and verified in src/agent/peer-sync. This module handles only the bytes before it.
  */
 import { MalformedError, Reader, Writer } from './byte-cursor.ts';
 
@@ -104,10 +105,10 @@ export function encodeEntry(entry: PeerOverrideEntry): Uint8Array {
  */
 export function decodePeerMessage(bytes: Uint8Array): PeerSyncMessage {
   const reader = new Reader(bytes);
-  if (reader.remaining < FIXED_BYTES) throw new MalformedError(`${bytes.length} bytes are too few`);
-  if (reader.u32() !== MAGIC) throw new MalformedError('not an exchange between directors');
+  if (reader.remaining < FIXED_BYTES) throw new MalformedError(`message is too short: ${bytes.length} bytes`);
+  if (reader.u32() !== MAGIC) throw new MalformedError('not an lvs-agent peer message');
   const version = reader.u8();
-  if (version !== VERSION) throw new MalformedError(`version ${version} of the exchange is not understood`);
+  if (version !== VERSION) throw new MalformedError(`unsupported peer message version ${version}`);
   const [masters, entries] = [reader.u8(), reader.u16()];
   const numbers = {
     startedAt: readSafeInteger(reader),
@@ -160,13 +161,13 @@ function readEntry(reader: Reader): PeerOverrideEntry {
 
 function readSafeInteger(reader: Reader): number {
   const value = reader.u64();
-  if (value > Number.MAX_SAFE_INTEGER) throw new MalformedError(`${value} is no number of ours`);
+  if (value > Number.MAX_SAFE_INTEGER) throw new MalformedError(`number ${value} is out of range`);
   return value;
 }
 
 function writeText(writer: Writer, text: string): void {
   const bytes = new TextEncoder().encode(text);
-  if (bytes.length > 0xffff) throw new RangeError(`a text of ${bytes.length} bytes does not fit`);
+  if (bytes.length > 0xffff) throw new RangeError(`string is too long: ${bytes.length} bytes (maximum 65535)`);
   writer.u16(bytes.length).bytes(bytes);
 }
 
@@ -175,6 +176,6 @@ function readText(reader: Reader): string {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
-    throw new MalformedError('a text is not UTF-8');
+    throw new MalformedError('string is not valid UTF-8');
   }
 }

@@ -1,5 +1,6 @@
 /**
- * The trailer of a signed advertisement (draft-cassen-vrrp-auth-hmac-01, which keepalived sends since 2.4.2), as values.
+ * Builds, parses and verifies the HMAC trailer of a signed advertisement (draft-cassen-vrrp-auth-hmac-01, supported by
+ * keepalived since 2.4.2).
  *
  * ```
  *  0                   1                   2                   3
@@ -10,13 +11,14 @@
  * |   Fraction of a second / 2^16 |          Counter              |
  * |           HMAC-SHA256, the first 16 of 32 bytes               |
  * ```
- * It follows the message; nothing in the message says that it is there, so the length does: no padding gets to 28 bytes. The
- * three fields of time and counter are one number of 64 bits, the sequence, which grows with every advertisement of a sender.
+ * The trailer follows the message. No field announces it, so it is detected by the packet length; padding never
+ * reaches 28 bytes. The seconds, fraction and counter form one 64-bit sequence number, which increases with every
+ * advertisement from a sender.
  *
- * The HMAC covers a pseudo-header, the message with its checksum read as zero, and the trailer with its HMAC read as zero. So it
- * is the same for every destination, and the kernel may write the IPv6 checksum afterwards. The pseudo-header: family (4 or 6),
- * version, VRID, 0, and the source address, zeros behind it up to 16 bytes. The IPv4 checksum leaves the trailer out, the IPv6
- * one covers it (src/agent/wire/vrrp.ts).
+ * The HMAC covers a pseudo-header, the message with a zero checksum, and the trailer with a zero HMAC. It is therefore
+ * the same for every destination, and the kernel can fill in the IPv6 checksum afterwards. The pseudo-header contains
+ * the family (4 or 6), version, VRID, a zero byte, and the source address padded with zeros to 16 bytes. The VRRP
+ * checksum includes the trailer over IPv6, but not over IPv4 (vrrp.ts).
  */
 import { type Address, addressToBytes, type Family, getFamily } from '../../model/address.ts';
 

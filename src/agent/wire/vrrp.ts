@@ -1,5 +1,5 @@
 /**
- * VRRP advertisements, versions 2 (RFC 3768 section 5) and 3 (RFC 5798 section 5, RFC 9568 section 5), as values.
+ * Encodes and parses VRRP advertisements, version 2 (RFC 3768 section 5) and 3 (RFC 5798 and RFC 9568, section 5).
  *
  * ```
  *  0                   1                   2                   3        version 2 (RFC 3768 section 5.1)
@@ -16,8 +16,9 @@
  * | Rsvd  | Max Advertise Int (cs)|           Checksum            |
  * |              IPvX Address(es), 4 or 16 bytes each             |
  * ```
- * The version 3 checksum over IPv4: RFC 5798 section 5.2.8 puts the pseudo-header in, RFC 9568 section 5.2.8 leaves it out
- * for IPv4. keepalived 2.2.7 and FRR 8.4 send it with, discard it without, and have no switch; newer ones do. The form sent is an option, both are read.
+ * The version 3 checksum over IPv4 has two forms: RFC 5798 section 5.2.8 includes the pseudo-header and RFC 9568
+ * section 5.2.8 does not. keepalived 2.2.7 and FRR 8.4 always include it and discard packets without it; newer versions
+ * have an option. Here the form to send is configurable, and both forms are accepted.
  */
 import { type Address, addressFromBytes, addressToBytes, type Family, getFamily } from '../../model/address.ts';
 import { internetChecksum } from './checksum.ts';
@@ -201,8 +202,9 @@ function checkRanges(value: Advertisement): void {
   const maxMs = value.version === 2 ? 255 * MS_PER_SECOND : 4095 * MS_PER_CENTISECOND;
   const { advertIntervalMs: interval, vrid, priority, addresses, authentication } = value;
   if (interval % unitMs !== 0 || interval < unitMs || interval > maxMs)
-    throw new RangeError(`advertisement interval ${interval} ms does not fit version ${value.version}`);
-  if (!isByte(vrid) || !isByte(priority)) throw new RangeError(`VRID ${vrid} or priority ${priority} is not a byte`);
+    throw new RangeError(`advertisement interval ${interval} ms is not valid in VRRP version ${value.version}`);
+  if (!isByte(vrid) || !isByte(priority))
+    throw new RangeError(`VRID ${vrid} or priority ${priority} is outside the range 0 to 255`);
   if (addresses.length === 0 || addresses.length > 255)
     throw new RangeError(`an advertisement carries 1 to 255 addresses, not ${addresses.length}`);
   if (value.version === 3 && authentication !== null)

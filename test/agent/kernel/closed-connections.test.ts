@@ -20,11 +20,11 @@ it('parses closed connections to the given VIPs from /proc/net/ip_vs_conn', () =
 });
 
 it.each([
-  ['one that goes on', line('ESTABLISHED')],
+  ['an established connection', line('ESTABLISHED')],
   ['another listener', line('FIN_WAIT', '0A4D0165')],
   ['UDP', line('UDP', '0A4D0164', 'UDP')],
-  ['the head of the table', 'Pro FromIP   FPrt ToIP     TPrt DestIP   DPrt State       Expires PEName PEData'],
-  ['nothing', ''],
+  ['the header line', 'Pro FromIP   FPrt ToIP     TPrt DestIP   DPrt State       Expires PEName PEData'],
+  ['empty input', ''],
 ])('skips %s', (_what, text) => {
   expect(parseClosedConnection(text, LISTENERS)).toBeUndefined();
 });

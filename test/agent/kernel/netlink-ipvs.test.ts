@@ -117,7 +117,7 @@ describe('the IPVS client', () => {
       [999, 'ENOENT'],
     ]);
     expect(errors[500]?.message).toBe(
-      'cannot add destination tcp 10.0.0.1:80 → 10.1.1.244:80: the service is not there (ESRCH)',
+      'cannot add destination tcp 10.0.0.1:80 → 10.1.1.244:80: the service does not exist (ESRCH)',
     );
   });
 
@@ -162,7 +162,7 @@ describe('the IPVS client', () => {
       },
     ]);
     expect(error?.message).toBe(
-      'cannot add service fwm6 5: the kernel has no scheduler mh; load it: modprobe ip_vs_mh (ENOENT)',
+      'cannot add service fwm6 5: scheduler mh is not available in the kernel; run: modprobe ip_vs_mh (ENOENT)',
     );
   });
 

@@ -36,8 +36,8 @@ describe('net.core.rmem_max', () => {
 
   it.each([
     ['is large enough', { [vs]: '4194304', [LIMIT]: '16777216' }, false, '16777216'],
-    ['is not wanted larger', { [vs]: '0', [LIMIT]: '212992' }, false, '212992'],
-    ['is not this network namespace’s', { [vs]: '4194304' }, false, undefined],
+    ['is not needed because sync_sock_size is 0', { [vs]: '0', [LIMIT]: '212992' }, false, '212992'],
+    ['does not exist in this network namespace', { [vs]: '4194304' }, false, undefined],
     ['cannot be written', { [vs]: '4194304', [LIMIT]: '212992' }, true, '212992'],
   ])('is unchanged if it %s', (_what, values, isReadOnly, limit) => {
     const one = createHarness(values, isReadOnly);

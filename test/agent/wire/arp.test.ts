@@ -43,15 +43,15 @@ describe('the sender of an ARP frame', () => {
     ['a reply to a probe', `020000000001 ${ENDS}`, SENDER],
     ['a reply that was padded', `020000000001 ${ENDS} 000000000000000000000000000000000000`, SENDER],
     ['a gratuitous request', golden.announcements['10.9.0.100'], { mac: '02:00:00:00:00:01', address: '10.9.0.100' }],
-    ['another one\'s probe', Buffer.from(encodeArpProbe(MAC, '10.9.0.100' as Address)).toString('hex'), { mac: '02:00:00:00:00:01', address: '0.0.0.0' }], // biome-ignore format: a table
+    ['a probe from another host', Buffer.from(encodeArpProbe(MAC, '10.9.0.100' as Address)).toString('hex'), { mac: '02:00:00:00:00:01', address: '0.0.0.0' }], // biome-ignore format: a table
   ])('%s', (_what, frame, sender) => {
     expect(parseArpSender(hex(frame))).toEqual(sender);
   });
 
   const frame = `020000000001 ${ENDS}`.replaceAll(' ', '');
   it.each([
-    ['nothing', ''],
-    ['a frame cut short', frame.slice(0, -2)],
+    ['empty input', ''],
+    ['a truncated frame', frame.slice(0, -2)],
     ['another type', frame.replace('0806', '0800')],
     ['another hardware', frame.replace('00010800', '00060800')],
     ['another protocol', frame.replace('00010800', '000186dd')],

@@ -80,19 +80,22 @@ describe('a DNS response', () => {
   });
 
   it.each<[string, Uint8Array]>([
-    ['nothing', hex('')],
+    ['empty input', hex('')],
     ['half a header', hex('0001 8180 0001')],
     ['two questions', hex('0001 8180 0002 0000 0000 0000')],
-    ['no record where one is announced', hex('0001 8180 0000 0001 0000 0000')],
+    ['fewer records than the header declares', hex('0001 8180 0000 0001 0000 0000')],
     ['an address of five bytes', answer('0001', '0001 0001 00000e10 0005 c000020100')],
     ['an address of three bytes', answer('0001', '0001 0001 00000e10 0003 c00002')],
     ['a record that is longer than the message', answer('0001', '0001 0001 00000e10 0004 c00002')],
-    ['a text beyond its record', answer('0010', '0010 0001 00000e10 0002 05 61', '0001 0001 00000e10 0004 c0000201')],
-    ['a name that goes on at itself', answer('0005', '0005 0001 00000e10 0002 c029')],
-    ['a name that goes on behind itself', answer('0005', '0005 0001 00000e10 0002 c0ff')],
-    ['a label of a kind that does not exist', answer('0005', '0005 0001 00000e10 0002 8061')],
     [
-      'a name longer than names are',
+      'a TXT string that overruns its record',
+      answer('0010', '0010 0001 00000e10 0002 05 61', '0001 0001 00000e10 0004 c0000201'),
+    ],
+    ['a compression pointer to itself', answer('0005', '0005 0001 00000e10 0002 c029')],
+    ['a forward compression pointer', answer('0005', '0005 0001 00000e10 0002 c0ff')],
+    ['a reserved label type', answer('0005', '0005 0001 00000e10 0002 8061')],
+    [
+      'a name of more than 255 bytes',
       hex(`0001 8180 0001 0000 0000 0000 ${`3f${'61'.repeat(63)}`.repeat(4)} 00 0001 0001`),
     ],
   ])('is malformed: %s', (_what, bytes) => {

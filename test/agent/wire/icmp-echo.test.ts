@@ -33,8 +33,8 @@ describe('an echo reply', () => {
   });
 
   it.each<[string, 4 | 6, string]>([
-    ['nothing', 4, ''],
-    ['a header cut short', 4, '0000 8c67 1234 00'],
+    ['empty input', 4, ''],
+    ['a truncated header', 4, '0000 8c67 1234 00'],
     ['a request', 4, '0800 8467 1234 0002 6162'],
     ['another code', 4, '0001 8c66 1234 0002 6162'],
     ['a wrong checksum', 4, '0000 8c68 1234 0002 6162'],

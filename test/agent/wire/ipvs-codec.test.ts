@@ -169,7 +169,7 @@ describe('a table recorded from a real kernel', () => {
   });
 
   it.each([
-    ['a family that is none', new AttributeWriter().nested(1, (inner) => inner.u16(1, 3)).done(), 'family 3'],
+    ['an unknown address family', new AttributeWriter().nested(1, (inner) => inner.u16(1, 3)).done(), 'family 3'],
     ['no service', new AttributeWriter().u32(4, 1).done(), 'attribute 1 is missing'],
     ['a short family', new AttributeWriter().nested(1, (inner) => inner.u8(1, 2)).done(), 'too short'],
   ])('is rejected: %s', (_name, attributes, message) => {

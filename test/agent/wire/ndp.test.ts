@@ -85,23 +85,27 @@ describe('a solicitation of duplicate address detection', () => {
 describe('parsing a neighbour advertisement', () => {
   const TARGET = 'fd090000000000000000000000000100';
   it.each([
-    ['its MAC', `8800d88aa0000000 ${TARGET} 0201020000000001`, '02:00:00:00:00:01'],
-    ['its MAC after an option that we do not know', `8800000020000000 ${TARGET} 0e01000000000000 0201020000000001`, '02:00:00:00:00:01'], // biome-ignore format: a table
-    ['no MAC', `8800000060000000 ${TARGET}`, null],
-    ['a link-layer address of another length', `8800000060000000 ${TARGET} 0202 0200000000010000000000000000`, null],
+    ['reads the MAC', `8800d88aa0000000 ${TARGET} 0201020000000001`, '02:00:00:00:00:01'],
+    ['reads the MAC after an unknown option', `8800000020000000 ${TARGET} 0e01000000000000 0201020000000001`, '02:00:00:00:00:01'], // biome-ignore format: a table
+    ['accepts a missing MAC', `8800000060000000 ${TARGET}`, null],
+    [
+      'ignores a link-layer address of another length',
+      `8800000060000000 ${TARGET} 0202 0200000000010000000000000000`,
+      null,
+    ],
   ])('%s', (_what, message, mac) => {
     expect(parseNeighbourAdvertisement(hex(message))).toEqual({ address: 'fd09::100', mac });
   });
 
   it.each([
-    ['nothing', ''],
+    ['empty input', ''],
     ['a solicitation', `8700000000000000 ${TARGET}`],
     ['another code', `8801000000000000 ${TARGET}`],
-    ['a target cut short', `8800000000000000 ${TARGET.slice(2)}`],
+    ['a truncated target', `8800000000000000 ${TARGET.slice(2)}`],
     ['a multicast target', '8800000000000000 ff020000000000000000000000000001'],
     ['an option of length 0', `8800000000000000 ${TARGET} 0200020000000001`],
     ['an option beyond the end', `8800000000000000 ${TARGET} 0202020000000001`],
-    ['an option cut short', `8800000000000000 ${TARGET} 020102000000`],
+    ['a truncated option', `8800000000000000 ${TARGET} 020102000000`],
   ])('rejects %s (RFC 4861 section 7.1.2)', (_what, message) => {
     expect(parseNeighbourAdvertisement(hex(message))).toBeUndefined();
   });

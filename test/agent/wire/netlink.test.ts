@@ -52,8 +52,8 @@ describe('netlink messages', () => {
   });
 
   it.each([
-    ['a header that is cut', '1000000003'],
-    ['a length below the header', '0f000000030000000000000000000000'],
+    ['a truncated header', '1000000003'],
+    ['a length smaller than the header', '0f000000030000000000000000000000'],
     ['a length beyond the datagram', '11000000030000000000000000000000'],
   ])('are rejected: %s', (_name, hex) => {
     expect(() => decodeMessages(fromHex(hex))).toThrow(MalformedError);
@@ -138,8 +138,8 @@ describe('attributes', () => {
   });
 
   it.each([
-    ['a header that is cut', '040001'],
-    ['a length below the header', '0300010000000000'],
+    ['a truncated header', '040001'],
+    ['a length smaller than the header', '0300010000000000'],
     ['a length beyond the end', '0900010000000000'],
   ])('are rejected: %s', (_name, hex) => {
     expect(() => decodeAttributes(fromHex(hex))).toThrow(MalformedError);
@@ -165,7 +165,7 @@ describe('generic netlink', () => {
     expect(family).toBe(decodeMessages(getRecordedExchange(FIRST).request)[0]?.type);
   });
 
-  it('refuses a message without a header', () => {
+  it('rejects a message without a header', () => {
     expect(() => decodeGeneric(Uint8Array.of(1, 1, 0))).toThrow(MalformedError);
     expect(() => decodeFamilyId(Uint8Array.of(1, 1, 0, 0))).toThrow(MalformedError);
   });

@@ -64,13 +64,13 @@ describe('a peer sync message', () => {
   });
 
   it.each([
-    ['nothing', ''],
+    ['empty input', ''],
     ['another protocol', WRITTEN.replace('4c565358', '4c565359')],
     ['a later version', WRITTEN.replace(' 01 01 ', ' 02 01 ')],
-    ['more entries than there are', WRITTEN.replace('0002\n', '0003\n')],
-    ['a text longer than the rest', WRITTEN.replace('0003 616e6e 0000', '0003 616e6e 0001')],
+    ['an entry count that is too high', WRITTEN.replace('0002\n', '0003\n')],
+    ['a string that overruns the message', WRITTEN.replace('0003 616e6e 0000', '0003 616e6e 0001')],
     ['a number beyond 2^53', WRITTEN.replace('0000000000000007', '8000000000000007')],
-    ['a text that is not UTF-8', WRITTEN.replace('c3a9', 'c3c3')],
+    ['a string that is not UTF-8', WRITTEN.replace('c3a9', 'c3c3')],
   ])('rejects %s', (_what, text) => {
     expect(() => decodePeerMessage(fromHex(text))).toThrow(MalformedError);
   });

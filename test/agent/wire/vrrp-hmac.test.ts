@@ -92,8 +92,8 @@ describe('a trailer', () => {
     ['a byte long', `${good}00`],
     ['of another type', `02${good.slice(2)}`],
     ['of type 0', `00${good.slice(2)}`],
-    ['with something in its reserved field', `01010001${good.slice(8)}`],
-    ['with something in the first byte of that', `01018000${good.slice(8)}`],
+    ['non-zero in its reserved field', `01010001${good.slice(8)}`],
+    ['non-zero in the first reserved byte', `01018000${good.slice(8)}`],
   ])('is rejected if it is %s', (_name, hex) => {
     expect(parseTrailer(fromHex(good))).toBeDefined();
     expect(parseTrailer(fromHex(hex))).toBeUndefined();

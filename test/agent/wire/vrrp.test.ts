@@ -93,7 +93,7 @@ describe('malformed packets', () => {
     ['version 4', `41${good.slice(2)}`, { problem: 'version', vrid: 255, version: 4 }],
     ['another type', `32${good.slice(2)}`, { problem: 'type', vrid: 255, version: 3 }],
     ['no addresses', '31ff01000064c22f0a090064', { problem: 'no-addresses', vrid: 255, version: 3 }],
-    ['fewer addresses than it says', good.slice(0, -2), { problem: 'length', vrid: 255, version: 3 }],
+    ['fewer addresses than declared', good.slice(0, -2), { problem: 'length', vrid: 255, version: 3 }],
     ['bytes after the last address', `${good}00`, { problem: 'length', vrid: 255, version: 3 }],
     ['255 addresses in 12 bytes', `31ff01ff${good.slice(8)}`, { problem: 'length', vrid: 255, version: 3 }],
     [

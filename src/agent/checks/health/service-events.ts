@@ -23,23 +23,25 @@ export function listServiceChanges(
   if (wasOpen === null && isOpen !== null) {
     const seconds = Math.ceil(rules.failOpen.windowMs / 1_000);
     const names = [...isOpen.held].join(', ');
-    report('warning', `${name} fails open: ${names} failed within ${seconds} s; the last set goes on serving`);
+    report(
+      'warning',
+      `${name} entered fail-open: ${names} failed their checks within ${seconds} s and still receive traffic (fail_open)`,
+    );
   }
-  if (wasOpen !== null && isOpen === null)
-    report('notice', `${name} no longer fails open: ${describeFailOpenEnd(now)}`);
+  if (wasOpen !== null && isOpen === null) report('notice', `${name} left fail-open: ${describeFailOpenEnd(now)}`);
   if (before.quorum !== now.quorum && now.quorum !== 'unknown') {
     // Having quorum at start-up is normal and is not reported.
-    if (now.quorum === 'down') report('warning', `${name} has lost its quorum: ${describeQuorum(service, now)}`);
-    else if (before.quorum === 'down')
-      report('notice', `${name} has its quorum again: ${describeQuorum(service, now)}`);
+    if (now.quorum === 'down') report('warning', `${name} lost quorum: ${describeQuorum(service, now)}`);
+    else if (before.quorum === 'down') report('notice', `${name} regained quorum: ${describeQuorum(service, now)}`);
   }
-  if (!before.isSorryActive && now.isSorryActive) report('warning', `the sorry server of ${name} serves`);
-  if (before.isSorryActive && !now.isSorryActive) report('notice', `the sorry server of ${name} no longer serves`);
+  if (!before.isSorryActive && now.isSorryActive) report('warning', `${name}: traffic now goes to the sorry server`);
+  if (before.isSorryActive && !now.isSorryActive)
+    report('notice', `${name}: traffic no longer goes to the sorry server`);
   return changes;
 }
 
 export function describeQuorum({ quorum }: ServiceConfig, { living }: Pick<ServiceHealth, 'living'>): string {
-  return `living realservers weigh ${living.alive}, and it needs ${quorum.weight}`;
+  return `the total weight of healthy realservers is ${living.alive}, quorum is ${quorum.weight}`;
 }
 
 function describeFailOpenEnd({ failOpen: { up } }: ServiceHealth): string {

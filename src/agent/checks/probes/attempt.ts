@@ -34,7 +34,7 @@ export function runAttempt(
     // Node runs timers before I/O. Defer the timeout, so that a response that arrived while this process was stalled
     // still counts.
     const timer = setTimeout(() => setImmediate(expire), spec.timing.timeoutMs);
-    const abort = (): void => settle('the probe was stopped');
+    const abort = (): void => settle('the probe was cancelled');
     let close: (() => void) | undefined;
     let isSettled = false;
     function settle(error?: string, isUnsent = false): void {

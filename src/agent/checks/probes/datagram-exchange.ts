@@ -47,14 +47,14 @@ export function exchangeDatagrams(
 }
 
 const ERROR_MESSAGES: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'answered that nobody listens on this port (ICMP port unreachable, ECONNREFUSED)',
-  EHOSTUNREACH: 'is unreachable: no route, nobody answers ARP for it, or a firewall says so (EHOSTUNREACH)',
+  ECONNREFUSED: 'is not listening on this port (ICMP port unreachable, ECONNREFUSED)',
+  EHOSTUNREACH: 'is unreachable: no route, no ARP reply, or rejected by a firewall (EHOSTUNREACH)',
   ENETUNREACH: 'is unreachable: no route to its network (ENETUNREACH)',
-  ENOPROTOOPT: 'answered that it does not speak this protocol (ICMP protocol unreachable, ENOPROTOOPT)',
-  EACCES: 'may not be asked: a route or the firewall of this director forbids it (EACCES)',
-  EPERM: 'may not be asked: the firewall of this director forbids it (EPERM)',
-  EMSGSIZE: 'could not be asked: the datagram is too long for the way (EMSGSIZE)',
-  EADDRNOTAVAIL: 'cannot be asked from the address or port that the check names (EADDRNOTAVAIL)',
-  EADDRINUSE: 'cannot be asked from the port that the check names: it is in use (EADDRINUSE)',
-  EMFILE: 'could not be asked: this process has no file descriptor left (EMFILE)',
+  ENOPROTOOPT: 'does not support this protocol (ICMP protocol unreachable, ENOPROTOOPT)',
+  EACCES: 'cannot be checked: blocked by a route or the firewall on this director (EACCES)',
+  EPERM: 'cannot be checked: blocked by the firewall on this director (EPERM)',
+  EMSGSIZE: 'cannot be checked: the datagram is larger than the path MTU (EMSGSIZE)',
+  EADDRNOTAVAIL: 'cannot be checked: the source address or port is not available on this director (EADDRNOTAVAIL)',
+  EADDRINUSE: 'cannot be checked: the source port is already in use on this director (EADDRINUSE)',
+  EMFILE: 'cannot be checked: the agent has too many open files (EMFILE)',
 };

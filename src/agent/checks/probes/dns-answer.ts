@@ -22,7 +22,7 @@ export function isAnswerTo({ id, isResponse, question }: DnsAnswer, sentId: numb
 
 /** @returns the problem, phrased to follow the server's address, or undefined if the response passes */
 export function findAnswerProblem({ rcode, records }: DnsAnswer, { type, expect }: DnsCheck): string | undefined {
-  if (rcode !== 0) return `answered ${RCODES[rcode] ?? `with the error ${rcode}`}`;
+  if (rcode !== 0) return `answered ${RCODES[rcode] ?? `with response code ${rcode}`}`;
   if (expect === null) return undefined;
   const recordType = type as RecordType;
   const found = records.filter((record) => record.type === RECORD_TYPES[recordType]).map(({ fields }) => fields);

@@ -60,13 +60,13 @@ function evaluateResponse(
   onMismatch: (answer: DnsAnswer) => void = () => {},
 ): void {
   if (bytes.length < 2 || Buffer.from(bytes).readUInt16BE() !== id) {
-    current.stage = 'what came answers another question';
+    current.stage = 'received only responses to other queries';
     return;
   }
   try {
     const answer = decodeAnswer(bytes);
     if (!isAnswerTo(answer, id, check)) {
-      current.stage = 'what came answers another question';
+      current.stage = 'received only responses to other queries';
       return;
     }
     const problem = findAnswerProblem(answer, check);
@@ -74,7 +74,7 @@ function evaluateResponse(
     current.settle(problem === undefined ? undefined : `${describeTarget(spec)} ${problem}`);
   } catch (error) {
     if (!(error instanceof MalformedError)) throw error;
-    current.settle(`${describeTarget(spec)} sent a malformed answer: ${error.message}`);
+    current.settle(`${describeTarget(spec)} sent a malformed response: ${error.message}`);
   }
 }
 
@@ -83,13 +83,13 @@ function queryOverTcp(spec: ProbeSpec, query: Query, attempt: RawAttempt): void 
   const { socket } = attempt;
   const [header, parts] = [Buffer.alloc(2), [] as Buffer[]];
   header.writeUInt16BE(query.bytes.length);
-  attempt.stage = 'over TCP, as the answer by UDP was cut short';
+  attempt.stage = 'retrying over TCP after a truncated UDP response';
   socket.on('data', (data: Buffer) => {
     parts.push(data);
     const all = Buffer.concat(parts);
     if (all.length < 2 || all.length < 2 + all.readUInt16BE()) return;
     evaluateResponse(spec, query, all.subarray(2, 2 + all.readUInt16BE()), attempt);
-    attempt.settle(`${describeTarget(spec)} answered another question (${attempt.stage})`); // No effect if the response has settled it.
+    attempt.settle(`${describeTarget(spec)} answered a different query (${attempt.stage})`); // No effect if the response has settled it.
   });
   socket.on('end', () => attempt.settle(`${describeTarget(spec)} closed the connection (${attempt.stage})`));
   socket.write(Buffer.concat([header, query.bytes]));

@@ -26,6 +26,6 @@ async function findFileProblem(path: string): Promise<string | undefined> {
     return undefined;
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    return code === 'ENOENT' || code === 'ENOTDIR' ? `${path} is not there` : `${path} cannot be looked at: ${message}`;
+    return code === 'ENOENT' || code === 'ENOTDIR' ? `${path} does not exist` : `cannot access ${path}: ${message}`;
   }
 }

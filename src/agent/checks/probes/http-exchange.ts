@@ -45,7 +45,7 @@ export function exchangeHttp(
       else fail(mismatch);
     } else if (body.isEnough) settle();
   };
-  attempt.stage = 'the connection was accepted, but nothing came';
+  attempt.stage = 'connected, waiting for the response';
   stream.on('data', (data: Buffer) => {
     if (!isSettled) conclude(reader.push(data));
   });
@@ -133,7 +133,7 @@ class BodyMatcher {
     } catch (error) {
       // V8 can throw when a pattern repeats over megabytes of input. A realserver's response must not crash this
       // process.
-      return `sent a body of ${this.#length} bytes on which /${body}/ cannot be tried: ${(error as Error).message}`;
+      return `sent a body of ${this.#length} bytes that could not be matched against /${body}/: ${(error as Error).message}`;
     }
   }
 }

@@ -61,10 +61,10 @@ export class ResponseReader {
     if (this.#stage === 'done') return undefined;
     if (this.#stage !== 'head') {
       const of = this.#expected === null ? '' : ` of ${this.#expected}`;
-      return `closed the connection in the middle of the answer (after ${this.#received}${of} bytes of the body)`;
+      return `closed the connection in the middle of the response (after ${this.#received}${of} bytes of the body)`;
     }
     return this.#buffer.length === 0
-      ? 'closed the connection without an answer'
+      ? 'closed the connection without a response'
       : 'closed the connection in the middle of the headers';
   }
 
@@ -91,7 +91,7 @@ export class ResponseReader {
   #readHead(): boolean | string {
     const end = this.#buffer.indexOf('\r\n\r\n');
     if (end < 0) {
-      if (!looksLikeHttp(this.#buffer)) return 'does not speak HTTP';
+      if (!looksLikeHttp(this.#buffer)) return 'sent a response that is not HTTP/1.x';
       return this.#buffer.length > MAX_HEAD_BYTES ? `sent more than ${MAX_HEAD_BYTES} bytes of headers` : false;
     }
     if (end > MAX_HEAD_BYTES) return `sent more than ${MAX_HEAD_BYTES} bytes of headers`;
@@ -176,7 +176,7 @@ function looksLikeHttp(bytes: Buffer): boolean {
 function parseHead(text: string): ResponseHead | string {
   const [statusLine = '', ...lines] = text.split('\r\n');
   const match = /^HTTP\/1\.[01] ([1-9]\d\d)(?: (.*))?$/.exec(statusLine);
-  if (match === null) return 'does not speak HTTP';
+  if (match === null) return 'sent a response that is not HTTP/1.x';
   const headers = new Map<string, string>();
   for (const line of lines) {
     const field = /^([!#$%&'*+\-.^_`|~\w]+):[ \t]*(.*?)[ \t]*$/.exec(line);

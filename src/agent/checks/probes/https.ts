@@ -71,12 +71,12 @@ const CERTIFICATE_PROBLEMS: Readonly<Record<string, string>> = {
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: 'has a certificate whose issuer is unknown',
   CERT_HAS_EXPIRED: 'has a certificate that has expired',
   CERT_NOT_YET_VALID: 'has a certificate that is not valid yet',
-  ERR_TLS_CERT_ALTNAME_INVALID: 'has a certificate for another name',
+  ERR_TLS_CERT_ALTNAME_INVALID: 'has a certificate for a different host name',
   ECONNRESET: 'reset the connection',
 };
 
 function formatTlsError(spec: ProbeSpec, error: NodeJS.ErrnoException, stage: string): string {
   const known = CERTIFICATE_PROBLEMS[error.code ?? ''];
-  if (known === undefined) return `${describeTarget(spec)} failed TLS: ${error.message.trim()} (${stage})`;
+  if (known === undefined) return `${describeTarget(spec)} failed with a TLS error: ${error.message.trim()} (${stage})`;
   return `${describeTarget(spec)} ${known} (${error.code})`;
 }

@@ -25,7 +25,7 @@ export class ReplyReader {
       const line = this.#buffer.slice(0, end).replace(/\r$/, '');
       this.#buffer = this.#buffer.slice(end + 1);
       const [, code, separator, text = ''] = LINE.exec(line) ?? [];
-      if (code === undefined) return 'does not speak SMTP';
+      if (code === undefined) return 'sent a reply that is not SMTP';
       if (separator === '-') continue;
       this.#length = this.#buffer.length;
       return { code: Number(code), text };

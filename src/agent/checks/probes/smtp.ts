@@ -37,7 +37,7 @@ function runDialogue(spec: ProbeSpec, helo: string, attempt: RawAttempt): void {
   const fail = (what: string): void => attempt.settle(`${describeTarget(spec)} ${what}`);
   const steps: Step[] = [
     {
-      stage: 'the connection was accepted, but no greeting came',
+      stage: 'connected, waiting for the greeting',
       command: '',
       expected: 220,
       context: 'as its greeting',

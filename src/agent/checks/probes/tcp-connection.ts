@@ -120,14 +120,14 @@ const ERROR_MESSAGES: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'refused the connection',
   ECONNRESET: 'reset the connection',
   EPIPE: 'closed the connection',
-  EHOSTUNREACH: 'is unreachable: no route, or nobody answers ARP for it (EHOSTUNREACH)',
+  EHOSTUNREACH: 'is unreachable: no route or no ARP reply (EHOSTUNREACH)',
   ENETUNREACH: 'is unreachable: no route to its network (ENETUNREACH)',
   ETIMEDOUT: 'did not answer (ETIMEDOUT)',
-  EADDRNOTAVAIL: 'cannot be asked from the address or port that the check names (EADDRNOTAVAIL)',
-  EADDRINUSE: 'cannot be asked from the port that the check names: it is in use (EADDRINUSE)',
-  EACCES: 'may not be asked: the kernel forbids it (EACCES)',
-  EPERM: 'may not be asked: marking packets needs CAP_NET_ADMIN (EPERM)',
-  EMFILE: 'could not be asked: this process has no file descriptor left (EMFILE)',
+  EADDRNOTAVAIL: 'cannot be checked: the source address or port is not available on this director (EADDRNOTAVAIL)',
+  EADDRINUSE: 'cannot be checked: the source port is already in use on this director (EADDRINUSE)',
+  EACCES: 'cannot be checked: permission denied on this director (EACCES)',
+  EPERM: 'cannot be checked: marking packets requires CAP_NET_ADMIN (EPERM)',
+  EMFILE: 'cannot be checked: the agent has too many open files (EMFILE)',
 };
 
 /** Formats a socket error with the target and the stage of the probe. */

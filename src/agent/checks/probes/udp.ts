@@ -33,7 +33,7 @@ export function runUdpProbe(
       if (expected === null || expected.equals(bytes.subarray(0, expected.length))) settle();
       else
         settle(
-          `${describeTarget(spec)} answered ${formatBytes(bytes)}, expected ${formatBytes(expected)} at the beginning`,
+          `${describeTarget(spec)} answered ${formatBytes(bytes)}, expected a response starting with ${formatBytes(expected)}`,
         );
     },
   });

@@ -50,12 +50,13 @@ export function findRelayEndReason(
   now: RelayObservation,
 ): string | null {
   const ageMs = now.wall - order.since;
-  if (ageMs >= MAX_RELAY_MS || ageMs < -MAX_CLOCK_STEP_MS) return 'its time is over';
-  if (wasMaster && now.isMaster === false) return `${order.instance} is MASTER elsewhere`;
+  if (ageMs >= MAX_RELAY_MS || ageMs < -MAX_CLOCK_STEP_MS) return 'the time limit was reached';
+  if (wasMaster && now.isMaster === false) return `this director is no longer MASTER of ${order.instance}`;
   // Preemption waits for Master_Down_Interval, which is less than five advertisement intervals.
   const takeoverTimeoutMs = 10_000 + 5 * now.advertIntervalMs;
-  if (!wasMaster && now.isMaster === false && ageMs >= takeoverTimeoutMs) return `${order.instance} was not taken over`;
+  if (!wasMaster && now.isMaster === false && ageMs >= takeoverTimeoutMs)
+    return `this director did not become MASTER of ${order.instance}`;
   if (now.syncs && quietSince !== null && now.wall - quietSince >= IDLE_TIMEOUT_MS)
-    return 'nothing is relayed any more';
+    return 'no relayed connections remain';
   return null;
 }

@@ -37,14 +37,14 @@ describe('the status of a check', () => {
   it.each<[string, HealthStatus, string, string, Partial<CheckTiming>?]>([
     ['the first success decides', 'unknown', '+', 'u'],
     ['the first failure decides', 'unknown', '-', 'd'],
-    ['up needs 1 + retries failures in a row', 'up', '---', 'uud'],
-    ['a success between forgives', 'up', '--+--+---', 'uuuuuuuud'],
-    ['down needs rise successes in a row', 'down', '++', 'du'],
-    ['a failure between starts over', 'down', '+-+-++', 'dddddu'],
+    ['goes down after 1 + retries consecutive failures', 'up', '---', 'uud'],
+    ['a success resets the failure count', 'up', '--+--+---', 'uuuuuuuud'],
+    ['goes up after `rise` consecutive successes', 'down', '++', 'du'],
+    ['a failure resets the success count', 'down', '+-+-++', 'dddddu'],
     ['no retries: one failure is enough', 'up', '-', 'd', { retries: 0 }],
     ['rise 1: one success is enough', 'down', '+', 'u', { rise: 1 }],
     ['rise 0 means 1', 'down', '+', 'u', { rise: 0 }],
-    ['after a first failure rise counts', 'unknown', '-++', 'ddu'],
+    ['`rise` applies after an initial failure', 'unknown', '-++', 'ddu'],
   ])('%s', (_title, start, results, verdicts, timing = {}) => {
     expect(letters(play(start, results, { ...TIMING, ...timing }))).toBe(verdicts);
   });

@@ -7,12 +7,12 @@ const rules = { failOpen: { share: 0.8, windowMs: 7_000, settleMs: 10_000 } };
 const open = { sinceMs: 1_000, held: new Set(['a']), belowShareSinceMs: null };
 
 it.each<[string, Reachability, 'up' | 'down' | 'unknown', string, typeof open | null, number]>([
-  ['half of it lives', 'well', 'up', 'ab', null, 0],
-  ['less than half of it lives', 'poor', 'up', 'a', null, 0],
-  ['it has no quorum', 'poor', 'down', 'abc', null, 0],
-  ['nothing is known yet', 'poor', 'unknown', '', null, 0],
-  ['it has just begun to fail', 'poor', 'up', '', open, 10_999],
-  ['it fails, and others would have found it, too', 'failing', 'up', '', open, 11_000],
+  ['half of the realservers are up', 'well', 'up', 'ab', null, 0],
+  ['fewer than half of the realservers are up', 'poor', 'up', 'a', null, 0],
+  ['the service has no quorum', 'poor', 'down', 'abc', null, 0],
+  ['there are no check results yet', 'poor', 'unknown', '', null, 0],
+  ['fail-open has just started', 'poor', 'up', '', open, 10_999],
+  ['fail-open has lasted long enough for other directors to notice', 'failing', 'up', '', open, 11_000],
 ])('%s: %s', (_what, expected, quorum, up, failing, nowMs) => {
   const failOpen = { ...INITIAL_FAIL_OPEN_STATE, up: new Set(up), open: failing };
   expect(evaluateReachability({ ...createServiceHealth(0), quorum, failOpen }, rules, 4, nowMs)).toBe(expected);

@@ -6,11 +6,11 @@ import type { ServiceConfig } from '../../../../src/model/config/virtual-service
 
 describe('a tracked service', () => {
   it.each<[string, number, number, number, HealthStatus]>([
-    ['as much as is needed', 3, 0, 3, 'up'],
-    ['less, and nothing can come', 2, 0, 3, 'down'],
-    ['less, and enough may come', 2, 1, 3, 'unknown'],
-    ['less, and not enough may come', 1, 1, 3, 'down'],
-    ['nothing', 0, 0, 1, 'down'],
+    ['enough', 3, 0, 3, 'up'],
+    ['too little, and no results are pending', 2, 0, 3, 'down'],
+    ['too little, but pending results could be enough', 2, 1, 3, 'unknown'],
+    ['too little, even with the pending results', 1, 1, 3, 'down'],
+    ['none', 0, 0, 1, 'down'],
   ])('with healthy weight: %s', (_name, alive, undecided, needed, verdict) => {
     expect(evaluateHealthyWeight({ alive, undecided }, needed)).toBe(verdict);
   });
@@ -40,14 +40,14 @@ describe('the realservers of a service', () => {
   };
 
   it.each<[string, Record<string, number>, Record<string, HealthStatus>, number, HealthStatus]>([
-    ['one is enough unless a quorum says more', { a: 1, b: 1 }, { a: 'up', b: 'down' }, 1, 'up'],
+    ['one healthy realserver is enough by default', { a: 1, b: 1 }, { a: 'up', b: 'down' }, 1, 'up'],
     ['all are down', { a: 1, b: 1 }, { a: 'down', b: 'down' }, 1, 'down'],
-    ['weights count, not heads', { a: 2, b: 4 }, { a: 'up', b: 'down' }, 3, 'down'],
-    ['weights count, not heads (2)', { a: 2, b: 4 }, { a: 'down', b: 'up' }, 3, 'up'],
-    ['one of weight 0 serves nobody', { a: 0, b: 1 }, { a: 'up', b: 'down' }, 1, 'down'],
-    ['a verdict is not in', { a: 1, b: 1 }, { a: 'unknown', b: 'down' }, 1, 'unknown'],
-    ['one is not among the probes yet', { a: 1, b: 1 }, { b: 'down' }, 1, 'unknown'],
-    ['it has none', {}, {}, 1, 'down'],
+    ['the light realserver alone is below the quorum', { a: 2, b: 4 }, { a: 'up', b: 'down' }, 3, 'down'],
+    ['the heavy realserver alone reaches the quorum', { a: 2, b: 4 }, { a: 'down', b: 'up' }, 3, 'up'],
+    ['a realserver with weight 0 does not count', { a: 0, b: 1 }, { a: 'up', b: 'down' }, 1, 'down'],
+    ['a check result is pending', { a: 1, b: 1 }, { a: 'unknown', b: 'down' }, 1, 'unknown'],
+    ['a realserver is not in the probe plan yet', { a: 1, b: 1 }, { b: 'down' }, 1, 'unknown'],
+    ['the service has no realservers', {}, {}, 1, 'down'],
   ])('%s', (_name, weights, verdicts, needed, verdict) => {
     expect(tracked(weights, verdicts, needed)).toBe(verdict);
   });

@@ -39,21 +39,31 @@ describe('udp', () => {
   });
 
   it.each<[string, string | null, FakeAnswer]>([
-    ['any answer where none is expected', null, [hex('00')]],
+    ['any response if `expect` is not set', null, [hex('00')]],
     ['an answer that is just long enough', '3233', [hex('3233')]],
   ])('passes %s', async (_title, expectHex, answer) => {
     expect(await runProbe(check(expectHex), () => answer)).toMatchObject({ ok: true });
   });
 
   it.each<[string, string | null, FakeAnswer, RegExp]>([
-    ['silence where an answer is expected', '32', [], /^127\.0\.0\.1:5353 did not answer within 100 ms$/],
-    ['another answer', '32', [hex('33')], /^127\.0\.0\.1:5353 answered 0x33, expected 0x32 at the beginning$/],
-    ['an answer that is too short', '3233', [hex('32')], /answered 0x32, expected 0x3233 at the beginning$/],
-    ['an empty answer', '32', [hex('')], /answered an empty datagram, expected 0x32/],
-    ['a long wrong answer, not all of which is shown', '32', [new Uint8Array(99)], /answered 0x(00){16}…, expected/],
-    ['a closed port', null, 'ECONNREFUSED', /nobody listens on this port \(ICMP port unreachable, ECONNREFUSED\)$/],
-    ['a host that is gone', null, 'EHOSTUNREACH', /^127\.0\.0\.1:5353 is unreachable: no route, nobody answers ARP/],
-    ['an error without a sentence', null, 'EIO', /^127\.0\.0\.1:5353 failed: EIO$/],
+    ['a timeout if `expect` is set', '32', [], /^127\.0\.0\.1:5353 did not answer within 100 ms$/],
+    [
+      'an unexpected response',
+      '32',
+      [hex('33')],
+      /^127\.0\.0\.1:5353 answered 0x33, expected a response starting with 0x32$/,
+    ],
+    ['an answer that is too short', '3233', [hex('32')], /answered 0x32, expected a response starting with 0x3233$/],
+    ['an empty answer', '32', [hex('')], /answered an empty datagram, expected a response starting with 0x32/],
+    [
+      'a long unexpected response, which is shortened in the message',
+      '32',
+      [new Uint8Array(99)],
+      /answered 0x(00){16}…, expected/,
+    ],
+    ['a closed port', null, 'ECONNREFUSED', /is not listening on this port \(ICMP port unreachable, ECONNREFUSED\)$/],
+    ['an unreachable host', null, 'EHOSTUNREACH', /^127\.0\.0\.1:5353 is unreachable: no route, no ARP reply/],
+    ['an error code without a specific message', null, 'EIO', /^127\.0\.0\.1:5353 failed: EIO$/],
   ])('fails on %s', async (_title, expectHex, answer, error) => {
     expect(await runProbe(check(expectHex), () => answer)).toMatchObject(failing(error));
   });
@@ -104,33 +114,33 @@ describe('dns', () => {
   it.each<[string, string, string | null, (request: Uint8Array) => Uint8Array[]]>([
     ['an answer', 'A', null, (uint8Array) => [dnsAnswer(uint8Array, '8180', A('c0000201'))]],
     ['an empty answer without an error', 'A', null, (uint8Array) => [dnsAnswer(uint8Array, '8180')]],
-    ['an answer that was cut short', 'A', null, (uint8Array) => [dnsAnswer(uint8Array, '8380')]],
+    ['a truncated answer', 'A', null, (uint8Array) => [dnsAnswer(uint8Array, '8380')]],
     ['the address', 'A', '192.0.2.1', (uint8Array) => [dnsAnswer(uint8Array, '8180', A('c0000207'), A('c0000201'))]],
     [
-      'the address behind a CNAME',
+      'the address after a CNAME',
       'A',
       '192.0.2.1',
       (uint8Array) => [dnsAnswer(uint8Array, '8180', CNAME, A('c0000201'))],
     ],
     [
-      'the address in what was cut short',
+      'the address in a truncated answer',
       'A',
       '192.0.2.1',
       (uint8Array) => [dnsAnswer(uint8Array, '8380', A('c0000201'))],
     ],
-    ['a name in other letters', 'CNAME', 'Example.', (uint8Array) => [dnsAnswer(uint8Array, '8180', CNAME)]],
+    ['a name in different letter case', 'CNAME', 'Example.', (uint8Array) => [dnsAnswer(uint8Array, '8180', CNAME)]],
     ['a field of an MX', 'MX', 'mail.example', (uint8Array) => [dnsAnswer(uint8Array, '8180', MX)]],
     ['all fields of an MX', 'MX', '10  MAIL.example.', (uint8Array) => [dnsAnswer(uint8Array, '8180', MX)]],
-    ['an answer behind what is none', 'A', null, (uint8Array) => [hex('00'), dnsAnswer(uint8Array, '8180')]],
+    ['an answer after a junk datagram', 'A', null, (uint8Array) => [hex('00'), dnsAnswer(uint8Array, '8180')]],
     [
-      'an answer behind another that is damaged',
+      'an answer after a corrupt datagram with another ID',
       'A',
       null,
       (uint8Array) => [Uint8Array.from([~uint8Array[0]! & 0xff, 1, 2]), dnsAnswer(uint8Array, '8180')],
     ],
-    ['a text in parts', 'TXT', 'ab', (uint8Array) => [dnsAnswer(uint8Array, '8180', TXT)]],
+    ['a TXT record with several strings', 'TXT', 'ab', (uint8Array) => [dnsAnswer(uint8Array, '8180', TXT)]],
     [
-      'the answer after one to another question',
+      'an answer after the response to another query',
       'A',
       null,
       (uint8Array) => [
@@ -148,11 +158,11 @@ describe('dns', () => {
     ['REFUSED', 'A', null, (uint8Array) => [dnsAnswer(uint8Array, '8185')], /answered REFUSED$/],
     ['FORMERR without the question', 'A', null, (uint8Array) => [formerr(uint8Array)], /answered FORMERR$/],
     [
-      'an error of another kind',
+      'an unknown response code',
       'A',
       null,
       (uint8Array) => [dnsAnswer(uint8Array, '8189')],
-      /answered with the error 9$/,
+      /answered with response code 9$/,
     ],
     [
       'another address',
@@ -175,18 +185,18 @@ describe('dns', () => {
       (uint8Array) => [dnsAnswer(uint8Array, '8180', CNAME)],
       /without a record of type A, expected/,
     ],
-    ['silence', 'A', null, () => [], /did not answer within 100 ms$/],
-    ['rubbish', 'A', null, (uint8Array) => [uint8Array.subarray(0, 5)], /sent a malformed answer: /],
+    ['a timeout', 'A', null, () => [], /did not answer within 100 ms$/],
+    ['a malformed response', 'A', null, (uint8Array) => [uint8Array.subarray(0, 5)], /sent a malformed response: /],
     [
-      'its own question',
+      'an echo of the query',
       'A',
       null,
       (uint8Array) => [uint8Array],
-      /within 100 ms \(what came answers another question\)$/,
+      /within 100 ms \(received only responses to other queries\)$/,
     ],
-    ['another id', 'A', null, otherId, /within 100 ms \(what came answers another question\)$/],
-    ['another name', 'A', null, otherName, /within 100 ms \(what came answers another question\)$/],
-    ['a closed port', 'A', null, () => 'ECONNREFUSED', /nobody listens on this port/],
+    ['another id', 'A', null, otherId, /within 100 ms \(received only responses to other queries\)$/],
+    ['another name', 'A', null, otherName, /within 100 ms \(received only responses to other queries\)$/],
+    ['a closed port', 'A', null, () => 'ECONNREFUSED', /is not listening on this port/],
   ])('fails on %s', async (_title, type, wanted, answer, error) => {
     expect(await runProbe(check(type, wanted), answer)).toMatchObject(failing(error));
   });
@@ -245,7 +255,7 @@ describe('dns', () => {
 
     it.each<[string, (socket: Socket, question: Uint8Array) => void, RegExp]>([
       [
-        'another question is answered',
+        'the response is for another query',
         (socket, uint8Array) =>
           socket.write(
             framed(
@@ -255,15 +265,19 @@ describe('dns', () => {
               ),
             ),
           ),
-        /answered another question/,
+        /answered a different query/,
       ],
       [
-        'it is not there',
+        'the expected record is missing',
         (socket, uint8Array) => socket.write(framed(dnsAnswer(uint8Array, '8180'))),
         /without a record of type A/,
       ],
-      ['the server is silent there', () => {}, /within \d+ ms \(over TCP, as the answer by UDP was cut short\)$/],
-      ['the server closes there', (socket) => socket.end(), /closed the connection \(over TCP/],
+      [
+        'the server does not respond over TCP',
+        () => {},
+        /within \d+ ms \(retrying over TCP after a truncated UDP response\)$/,
+      ],
+      ['the server closes the TCP connection', (socket) => socket.end(), /closed the connection \(retrying over TCP/],
     ])('and fails when %s', async (_title, behave, error) => {
       expect(await overTcp(behave)).toMatchObject(failing(error));
     });
@@ -302,9 +316,9 @@ describe('ping', () => {
   });
 
   it.each<[string, (request: Uint8Array) => FakeAnswer, RegExp]>([
-    ['silence', () => [], /^127\.0\.0\.1 did not answer within 100 ms$/],
+    ['a timeout', () => [], /^127\.0\.0\.1 did not answer within 100 ms$/],
     [
-      'replies to others',
+      'replies to other pings',
       (uint8Array) => [reply(Uint8Array.from(uint8Array).fill(1, 20, 40))],
       /did not answer within 100 ms$/,
     ],
@@ -313,7 +327,7 @@ describe('ping', () => {
       (uint8Array) => [Uint8Array.from(reply(uint8Array)).fill(7, 30, 31)],
       /did not answer within 100 ms$/,
     ],
-    ['a host that is gone', () => 'EHOSTUNREACH', /^127\.0\.0\.1 is unreachable: /],
+    ['an unreachable host', () => 'EHOSTUNREACH', /^127\.0\.0\.1 is unreachable: /],
   ])('fails on %s', async (_title, answer, error) => {
     expect(await runProbe(check, answer, { port: 0 })).toMatchObject(failing(error));
   });

@@ -66,21 +66,21 @@ describe('a response', () => {
   });
 
   it.each<[string, string]>([
-    ['', 'closed the connection without an answer'],
+    ['', 'closed the connection without a response'],
     ['HTTP/1.1 200', 'closed the connection in the middle of the headers'],
     ['HTTP/1.1 200 OK\r\nA: b\r\n', 'closed the connection in the middle of the headers'],
     [
       'HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nab',
-      'closed the connection in the middle of the answer (after 2 of 5 bytes of the body)',
+      'closed the connection in the middle of the response (after 2 of 5 bytes of the body)',
     ],
     [
       'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nab',
-      'closed the connection in the middle of the answer (after 2 bytes of the body)',
+      'closed the connection in the middle of the response (after 2 bytes of the body)',
     ],
-    ['<html>', 'does not speak HTTP'],
-    ['HTTP/2.0 200 OK\r\n\r\n', 'does not speak HTTP'],
-    ['HTTP/1.1 99 Low\r\n\r\n', 'does not speak HTTP'],
-    ['HTTP/1.1 2000 High\r\n\r\n', 'does not speak HTTP'],
+    ['<html>', 'sent a response that is not HTTP/1.x'],
+    ['HTTP/2.0 200 OK\r\n\r\n', 'sent a response that is not HTTP/1.x'],
+    ['HTTP/1.1 99 Low\r\n\r\n', 'sent a response that is not HTTP/1.x'],
+    ['HTTP/1.1 2000 High\r\n\r\n', 'sent a response that is not HTTP/1.x'],
     ['HTTP/1.1 200 OK\r\nno colon\r\n\r\n', 'sent a malformed header'],
     ['HTTP/1.1 200 OK\r\n folded: x\r\n\r\n', 'sent a malformed header'],
     ['HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n', 'sent a malformed Content-Length'],

@@ -63,7 +63,7 @@ describe('file', () => {
     runProbe(buildCheck({ kind: 'file', path: item }), () => Promise.reject(new Error('not asked')));
 
   it('is up while the file exists', async () => {
-    expect(await probeFile(path)).toMatchObject({ ok: false, error: `${path} is not there` });
+    expect(await probeFile(path)).toMatchObject({ ok: false, error: `${path} does not exist` });
     writeFileSync(path, '');
     expect(await probeFile(path)).toMatchObject({ ok: true });
     rmSync(path);
@@ -71,11 +71,14 @@ describe('file', () => {
   });
 
   it('is down if the path cannot be accessed', async () => {
-    expect(await probeFile(`${folder}/none/up`)).toMatchObject({ ok: false, error: `${folder}/none/up is not there` });
+    expect(await probeFile(`${folder}/none/up`)).toMatchObject({
+      ok: false,
+      error: `${folder}/none/up does not exist`,
+    });
     const long = `${folder}/${'x'.repeat(300)}`;
     expect(await probeFile(long)).toMatchObject({
       ok: false,
-      error: expect.stringMatching(/ cannot be looked at: ENAMETOO/),
+      error: expect.stringMatching(/^cannot access \S+: ENAMETOO/),
     });
   });
 

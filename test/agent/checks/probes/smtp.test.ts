@@ -31,7 +31,7 @@ describe('smtp', () => {
     ['in single lines', replying(READY, '250 hello\r\n', '221 bye\r\n')],
     ['in many lines', replying('220-mail\r\n220-no spam\r\n220 here\r\n', '250-mail\r\n250 SIZE\r\n', '221 bye\r\n')],
     ['without a text', replying('220\r\n', '250\r\n', '221\r\n')],
-    ['to all but QUIT, and closes then', replying(READY, '250 hello\r\n')],
+    ['everything except QUIT and then closes', replying(READY, '250 hello\r\n')],
   ])('passes a server that answers %s', async (_title, behave) => {
     expect(await runProbe(await servers.serve(behave))).toMatchObject({ ok: true });
   });
@@ -47,24 +47,28 @@ describe('smtp', () => {
   });
 
   it.each<[string, (socket: Socket) => void, RegExp]>([
-    ['accepts and says nothing', () => {}, /did not answer within 200 ms \(.* accepted, but no greeting came\)$/],
+    ['accepts but sends nothing', () => {}, /did not answer within 200 ms \(connected, waiting for the greeting\)$/],
     [
       'is busy',
       replying('421 4.3.2 too many connections\r\n'),
       /answered 421 4\.3\.2 too many connections as its greet/,
     ],
-    ['takes no mail', replying('554 go away\r\n'), /answered 554 go away as its greeting$/],
-    ['does not like the name', replying(READY, '550 who?\r\n'), /answered 550 who\? to HELO$/],
-    ['does not like QUIT', replying(READY, '250 hello\r\n', '500 what?\r\n'), /answered 500 what\? to QUIT$/],
-    ['says nothing to HELO', (socket) => socket.write(READY), /did not answer within 200 ms \(after HELO\)$/],
+    ['rejects all mail', replying('554 go away\r\n'), /answered 554 go away as its greeting$/],
+    ['rejects HELO', replying(READY, '550 who?\r\n'), /answered 550 who\? to HELO$/],
+    ['rejects QUIT', replying(READY, '250 hello\r\n', '500 what?\r\n'), /answered 500 what\? to QUIT$/],
+    ['does not reply to HELO', (socket) => socket.write(READY), /did not answer within 200 ms \(after HELO\)$/],
     ['stops in the greeting', (socket) => socket.write('220-mail\r\n22'), /did not answer within 200 ms/],
     ['answers after the timeout', late, /did not answer within 200 ms/],
-    ['closes without a word', (socket) => socket.end(), /closed the connection \(the connection was accepted/],
+    [
+      'closes without sending anything',
+      (socket) => socket.end(),
+      /closed the connection \(connected, waiting for the greeting/,
+    ],
     ['closes in the middle', replying(READY), /closed the connection \(after HELO\)$/],
-    ['closes in its greeting', (socket) => socket.end('220-mail\r\n22'), /closed the connection \(the connection/],
+    ['closes in its greeting', (socket) => socket.end('220-mail\r\n22'), /closed the connection \(connected, waiting/],
     ['resets', (socket) => socket.resetAndDestroy(), /reset the connection|closed the connection/],
-    ['speaks SSH', (socket) => socket.write('SSH-2.0-OpenSSH_9.2\r\n'), /does not speak SMTP \(/],
-    ['greets without an end', (socket) => socket.write('220-mail\r\n'.repeat(1_000)), /more than 8192 bytes \(/],
+    ['speaks SSH', (socket) => socket.write('SSH-2.0-OpenSSH_9.2\r\n'), /sent a reply that is not SMTP \(/],
+    ['sends an endless greeting', (socket) => socket.write('220-mail\r\n'.repeat(1_000)), /more than 8192 bytes \(/],
   ])('fails a server that %s', async (_title, behave, error) => {
     const port = await servers.serve(behave);
     const result = await runProbe(port);

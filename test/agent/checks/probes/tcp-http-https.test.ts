@@ -74,7 +74,7 @@ describe('tcp', () => {
       aborter.signal,
     );
     aborter.abort();
-    expect(await pending).toMatchObject({ ok: false, error: 'the probe was stopped' });
+    expect(await pending).toMatchObject({ ok: false, error: 'the probe was cancelled' });
   });
 });
 
@@ -85,7 +85,7 @@ describe('http', () => {
   it.each<[string, string, Partial<Extract<CheckConfig, { kind: 'http' }>>]>([
     ['a plain answer', OK, {}],
     [
-      'status outside 2xx when asked for',
+      'a status outside 2xx if the check expects it',
       'HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n',
       { status: [[404, 404]] },
     ],
@@ -106,11 +106,7 @@ describe('http', () => {
       answering('HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n'),
       /answered 502 Bad Gateway, expected 200–299$/,
     ],
-    [
-      'accepts and says nothing',
-      () => {},
-      /did not answer within 1000 ms \(the connection was accepted, but nothing came\)$/,
-    ],
+    ['accepts but sends nothing', () => {}, /did not answer within 1000 ms \(connected, waiting for the response\)$/],
     [
       'stops in the body',
       answering(OK.slice(0, -2), () => {}),
@@ -119,17 +115,17 @@ describe('http', () => {
     [
       'closes in the body',
       answering(OK.slice(0, -2)),
-      /in the middle of the answer \(after 3 of 5 bytes of the body\)$/,
+      /in the middle of the response \(after 3 of 5 bytes of the body\)$/,
     ],
     [
       'closes in the headers',
       answering('HTTP/1.1 200 OK\r\nServ'),
       /closed the connection in the middle of the headers$/,
     ],
-    ['closes in a chunk', answering(chunked.slice(0, -8)), /in the middle of the answer/],
-    ['closes without a word', (socket) => socket.end(), /closed the connection without an answer$/],
+    ['closes in a chunk', answering(chunked.slice(0, -8)), /in the middle of the response/],
+    ['closes without sending anything', (socket) => socket.end(), /closed the connection without a response$/],
     ['resets', (socket) => socket.once('data', () => socket.resetAndDestroy()), /reset the connection \(/],
-    ['speaks SSH', (socket) => socket.write('SSH-2.0-OpenSSH_9.2\r\n'), /does not speak HTTP$/],
+    ['speaks SSH', (socket) => socket.write('SSH-2.0-OpenSSH_9.2\r\n'), /sent a response that is not HTTP\/1\.x$/],
     [
       'sends endless headers',
       answering(`HTTP/1.1 200 OK\r\n${'A: b\r\n'.repeat(5000)}`, () => {}),
@@ -144,7 +140,7 @@ describe('http', () => {
       /SHA-256 [0-9a-f]{64}, expected 0{64}$/,
       { sha256: '0'.repeat(64) },
     ],
-    ['lacks the text', answering(OK), /does not match \/web2\/$/, { body: 'web2' }],
+    ['sends a body without the expected text', answering(OK), /does not match \/web2\/$/, { body: 'web2' }],
   ])('fails a server that %s', async (_title, behave, error, want = {}) => {
     const port = await servers.serve(behave);
     const result = await runProbe(buildCheck({ kind: 'http', ...want }, { timeoutMs: 1_000 }), port);
@@ -227,12 +223,12 @@ describe('https', () => {
     expect(await seen.promise).toBe('shop.example');
   });
 
-  it('refuses a self-signed certificate', async () => {
+  it('rejects a self-signed certificate', async () => {
     const result = await runProbe(buildCheck({ kind: 'https', sni: 'shop.example' }), await serveTls());
     expect(!result.ok && result.error).toMatch(/has a self-signed certificate \(DEPTH_ZERO_SELF_SIGNED_CERT\)$/);
   });
 
-  it('refuses a certificate that expires soon', async () => {
+  it('rejects a certificate that expires soon', async () => {
     const check = buildCheck({ ...unverified, expiresWithinMs: 30 * 86_400_000 });
     const result = await runProbe(check, await serveTls());
     expect(!result.ok && result.error).toMatch(/has a certificate that expires on \d{4}-\d\d-\d\d$/);

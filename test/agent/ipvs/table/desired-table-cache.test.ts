@@ -45,7 +45,7 @@ it('rebuilds the table only when the revision has changed', () => {
 
 it.each([
   ['a slow start', '    slow_start: 2s\n', 'up'],
-  ['a removal that waits', '    on_fail: { action: remove, after: 2s }\n', 'down'],
+  ['a delayed removal', '    on_fail: { action: remove, after: 2s }\n', 'down'],
 ] as const)('keeps rebuilding until the end of %s', (_title, service, verdict) => {
   const { after } = createCacheHarness(service, verdict);
   // The cache rebuilds once more at the end, because only that rebuild shows that the change is over.

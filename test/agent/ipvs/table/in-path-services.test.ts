@@ -33,13 +33,13 @@ describe('the service of an in-path probe', () => {
 
   it.each<[string, boolean, readonly DestinationEntry[]]>([
     ['with its destination', true, [entry()]],
-    ['beside one that gets nothing', true, [entry({ address: '10.77.1.22' as Address, weight: 0 }), entry()]],
-    ['without any', false, []],
+    ['next to a destination with weight 0', true, [entry({ address: '10.77.1.22' as Address, weight: 0 }), entry()]],
+    ['without a destination', false, []],
     ['at weight 0', false, [entry({ weight: 0 })]],
-    ['beside one that gets something', false, [entry(), entry({ address: '10.77.1.22' as Address })]],
-    ['of another realserver', false, [entry({ address: '10.77.1.22' as Address })]],
-    ['forwarded otherwise', false, [entry({ forward: 'nat' })]],
-    ['at another port', false, [entry({ port: 81 })]],
+    ['next to another destination with a weight', false, [entry(), entry({ address: '10.77.1.22' as Address })]],
+    ['with another realserver', false, [entry({ address: '10.77.1.22' as Address })]],
+    ['with another forwarding method', false, [entry({ forward: 'nat' })]],
+    ['with another port', false, [entry({ port: 81 })]],
   ])('path check %s: intact is %s', (_title, whole, found) => {
     expect(isPathIntact(PATH, found)).toBe(whole);
   });

@@ -34,20 +34,20 @@ function runUntilEnd(observe: (afterMs: number) => Partial<RelayObservation>): [
 
 describe('a relay', () => {
   it.each<[string, (afterMs: number) => Partial<RelayObservation>, [number, string]]>([
-    ['ends when nothing has been relayed for longer than idle connections live', () => ({}), [80_000, 'nothing is relayed any more']],
-    ['counts that time anew from the last connection', (ms) => ({ connections: ms < 30_000 ? 3 : 0 }), [110_000, 'nothing is relayed any more']],
-    ['lasts ten minutes at most', () => ({ connections: 3 }), [600_000, 'its time is over']],
-    ['lasts ten minutes without sync: an idle connection may come any time', () => ({ syncs: false }), [600_000, 'its time is over']],
-    ['ends when the role has gone elsewhere', (ms) => ({ isMaster: ms < 20_000, connections: 3 }), [20_000, 'public is MASTER elsewhere']],
-    ['ends when the role was not taken after all', () => ({ isMaster: false }), [15_000, 'public was not taken over']],
-    ['has the patience of a slow virtual router', () => ({ isMaster: false, advertIntervalMs: 10_000 }), [60_000, 'public was not taken over']],
-    ['concludes nothing from a VRRP process that does not answer', (ms) => ({ isMaster: ms < 5000 ? true : undefined, connections: 1 }), [600_000, 'its time is over']],
+    ['ends after the idle timeout without connections', () => ({}), [80_000, 'no relayed connections remain']],
+    ['counts the idle timeout from the last connection', (ms) => ({ connections: ms < 30_000 ? 3 : 0 }), [110_000, 'no relayed connections remain']],
+    ['lasts ten minutes at most', () => ({ connections: 3 }), [600_000, 'the time limit was reached']],
+    ['lasts ten minutes without connection sync, because idle connections can resume', () => ({ syncs: false }), [600_000, 'the time limit was reached']],
+    ['ends when the director loses the MASTER role', (ms) => ({ isMaster: ms < 20_000, connections: 3 }), [20_000, 'this director is no longer MASTER of public']],
+    ['ends when the director never becomes MASTER', () => ({ isMaster: false }), [15_000, 'this director did not become MASTER of public']],
+    ['waits longer for the takeover if the advertisement interval is long', () => ({ isMaster: false, advertIntervalMs: 10_000 }), [60_000, 'this director did not become MASTER of public']],
+    ['continues while the VRRP process does not report the role', (ms) => ({ isMaster: ms < 5000 ? true : undefined, connections: 1 }), [600_000, 'the time limit was reached']],
   ])('%s', (_name, observe, ended) => {
     expect(runUntilEnd(observe)).toEqual(ended);
   }); // biome-ignore format: a table
 
   it('ends if the clock is set back by more than a minute', () => {
-    expect(findRelayEndReason(createRelayProgress(ORDER), now(-61_000))).toBe('its time is over');
+    expect(findRelayEndReason(createRelayProgress(ORDER), now(-61_000))).toBe('the time limit was reached');
     expect(findRelayEndReason(createRelayProgress(ORDER), now(-1000))).toBeNull();
   });
 });

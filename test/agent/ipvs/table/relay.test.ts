@@ -92,8 +92,8 @@ describe('the relay', () => {
   });
 
   it.each([
-    ['an instance that is not there', relayRequest('gone', '10.77.2.11'), buildConfig()],
-    ['a speaker that is no director', relayRequest('public', '10.77.2.99'), buildConfig()],
+    ['an unknown instance', relayRequest('gone', '10.77.2.11'), buildConfig()],
+    ['a VRRP router that is not a director', relayRequest('public', '10.77.2.99'), buildConfig()],
     ['services in NAT', FROM_LB1, withMode('nat')],
     ['UDP', FROM_LB1, buildConfig(UDP)],
   ])('is not created for %s', (_what, relayOrder, config) => {

@@ -10,9 +10,9 @@ const DRAINED = { protocol: '', weight: 0, active: 0, inactive: 1, isOurs: true,
 
 it.each([
   ['at weight 0 with a refused connection', {}, true],
-  ['at weight 0 with one that seems open', { active: 1, inactive: 0 }, true],
+  ['at weight 0 with an active connection', { active: 1, inactive: 0 }, true],
   ['of SCTP', { protocol: '/sctp' }, true],
-  ['that is empty', { inactive: 0 }, false],
+  ['without connections', { inactive: 0 }, false],
   ['with a weight', { weight: 1 }, false],
   ['of UDP', { protocol: '/udp' }, false],
   ['of a foreign service', { isOurs: false }, false],

@@ -8,7 +8,7 @@ import { storedConfig, webTopology } from '../../stored-config-fixture.ts';
 
 it.each([
   ['UDP with flows', '/udp', '', 1, true],
-  ['UDP without any', '/udp', '', 0, false],
+  ['UDP without flows', '/udp', '', 0, false],
   ['UDP behind a mark', '/udp', '    fwmark: 5', 1, true],
   ['TCP', '', '', 1, false],
   ['TCP behind a mark', '', '    fwmark: 5', 1, false],

@@ -19,8 +19,8 @@ export class FakeMacvlans implements Macvlans {
 
   add({ name, base, mac, alias }: Macvlan): KernelError | undefined {
     const fail = (errno: number, detail?: string): KernelError =>
-      new KernelError({ operation: 'make interface', target: `${name} on ${base}`, errno, detail });
-    if (!this.isSupported) return fail(EOPNOTSUPP, 'this kernel has no macvlan');
+      new KernelError({ operation: 'create interface', target: `${name} on ${base}`, errno, detail });
+    if (!this.isSupported) return fail(EOPNOTSUPP, 'the kernel does not support macvlan');
     const baseLink = this.#findLink(base);
     if (baseLink === undefined) return fail(ENODEV);
     if (this.#findLink(name) !== undefined) return fail(EEXIST);
@@ -32,7 +32,7 @@ export class FakeMacvlans implements Macvlans {
 
   setUp(name: string, up: boolean): KernelError | undefined {
     const link = this.#findLink(name);
-    if (link === undefined) return new KernelError({ operation: 'set up interface', target: name, errno: ENODEV });
+    if (link === undefined) return new KernelError({ operation: 'bring up interface', target: name, errno: ENODEV });
     this.#kernel.setLink({ ...link, up, running: up });
     return undefined;
   }
