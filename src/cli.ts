@@ -1,4 +1,4 @@
-/** lvsctl: reads the command line and hands over to one command, whose module is loaded only then. */
+/** Entry point of lvsctl: parses the command line and loads only the module of the requested command. */
 import { Command, CommanderError, Option } from 'commander';
 import { CATALOGUE } from './controller/commands/catalogue.ts';
 import { reportFailure } from './controller/output/report-error.ts';
@@ -15,14 +15,14 @@ Examples:
 Exit codes: 0 done, 1 unexpected, 2 differences (plan) or a host failed, 3 stopped by policy, 4 hosts unreachable,
 5 bad input or usage, 6 lock held, 7 host key or authentication refused, 130 interrupted.`;
 
-/** The first word that names no option and is no option's value. */
+/** Returns the first argument that is neither an option nor an option's value. */
 function findCommandName(argv: readonly string[]): string | undefined {
   return argv.find(
     (arg, index) => !arg.startsWith('-') && !/^(-t|-i|--topology|--inventory)$/.test(argv[index - 1] ?? ''),
   );
 }
 
-/** Makes a command and those below it end by an exception that carries the exit code instead of ending the process. */
+/** Copies the root settings to a command and its subcommands, so that they throw instead of exiting the process. */
 function inheritSettings(command: Command, program: Command): Command {
   command.copyInheritedSettings(program);
   for (const child of command.commands) inheritSettings(child, program);
@@ -53,7 +53,7 @@ async function buildProgram(argv: readonly string[]): Promise<Command> {
   return program;
 }
 
-// help is commander's to write: whoever has closed the pipe has read enough
+// Commander writes the help text itself. Ignore write errors such as EPIPE from `lvsctl --help | head`.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 
 const argv = process.argv.slice(2);

@@ -1,6 +1,6 @@
 /**
- * Every command by name, with its one-line summary; a command's module is loaded only when it runs, so that `--help`
- * costs no parser, no SSH and no terminal library.
+ * The list of all commands with their one-line summaries. A command's module is loaded only when it runs, so that
+ * `--help` does not load the YAML parser, SSH or the terminal UI.
  */
 import type { Command } from 'commander';
 

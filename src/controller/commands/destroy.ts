@@ -1,4 +1,4 @@
-/** `lvsctl destroy`: undoes all that apply did, and only that. */
+/** `lvsctl destroy`: removes everything that apply installed, and nothing else. */
 import { Command } from 'commander';
 import { destroyHosts, listRemainingModules, planDestroy as undoing } from '../cluster/destroy/destroy.ts';
 import { findInUseReasons, type InUseReason } from '../cluster/destroy/in-use.ts';
@@ -76,7 +76,9 @@ function isClean(plans: readonly HostPlan[]): boolean {
   return plans.every(({ changes }) => changes.length === 0);
 }
 
-/** Nothing is done: it was not asked for, there is nothing to do, or hosts could not be read. */
+/**
+ * Prints the plan without executing it: with --check, when there is nothing to remove, or when hosts could not be read.
+ */
 function printPlanOnly(
   snapshot: RefreshableSnapshot,
   { plans, failures, needs }: DestroyPlan,
@@ -94,18 +96,18 @@ function printPlanOnly(
 interface DestroyPlan {
   readonly plans: readonly HostPlan[];
   readonly failures: readonly HostFailure[];
-  /** Why others still need them. */
+  /** Reasons why the selected hosts are still in use. */
   readonly needs: readonly InUseReason[];
-  /** The hosts that are meant; null: all, and the service ends. */
+  /** The hosts selected by --limit. null means all hosts, which ends the service. */
   readonly only: readonly string[] | null;
 }
 
-/** @param isMeant - null: all */
+/** @param isSelected - null selects all hosts */
 function planDestroy(snapshot: RefreshableSnapshot, isSelected: ClusterContext['isSelected'] | null): DestroyPlan {
   const { config, readings } = snapshot;
   const selected = readings.filter(({ target }) => isSelected?.(target.wanted.host) ?? true);
   const plans = selected.map((reading) => planHostDestroy(reading, snapshot));
-  // Only the directors know whether the others are needed.
+  // All directors must be readable, because only they know whether the selected hosts are still in use.
   const required = readings.filter((reading) => selected.includes(reading) || reading.target.wanted.director !== null);
   const failures = required.flatMap((reading) => ('failure' in reading ? [reading.failure] : []));
   if (isSelected === null) return { plans, failures, needs: [], only: null };

@@ -1,4 +1,4 @@
-/** `lvsctl digest`: what a check compares a page with. */
+/** `lvsctl digest`: prints the hashes of a web page, for use in an HTTP health check. */
 import { createHash } from 'node:crypto';
 import { request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
@@ -17,7 +17,7 @@ interface Page {
 }
 
 const TIMEOUT_MS = 10_000;
-/** What a check would read. */
+/** The same limit that a health check applies. */
 const MAX_BODY_BYTES = 16_777_216;
 
 const EXAMPLES = `

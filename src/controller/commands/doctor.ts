@@ -1,4 +1,7 @@
-/** `lvsctl doctor`: follows a request from its name to its answer, and says at each station what is wrong and what mends it. */
+/**
+ * `lvsctl doctor`: checks each step of a request's path, from DNS to the response, and prints the problems with their
+ * fixes.
+ */
 import { readFile, writeFile } from 'node:fs/promises';
 import { Command } from 'commander';
 import { withConnectDeadline } from '../cluster/connect-deadline.ts';

@@ -1,4 +1,4 @@
-/** `lvsctl events`: what happened on all directors, by time; with --follow also what is going to. */
+/** `lvsctl events`: prints the events of all directors in time order. With --follow it keeps printing new events. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Command, Option } from 'commander';
 import { parseDuration } from '../../model/config/duration.ts';
@@ -87,7 +87,7 @@ function parseEventFilter({ since, instance, service, realserver, level }: Event
   };
 }
 
-/** A director that is down is told of, and the others' events are shown. */
+/** Prints the stored events. An unreachable director causes a warning; the events of the others are still shown. */
 async function printStoredEvents(
   directors: readonly Target[],
   connect: Connect,
@@ -106,7 +106,10 @@ async function printStoredEvents(
   return failures.length < directors.length ? 0 : toExitCode(failures.map(({ kind }) => kind));
 }
 
-/** Long enough for a director that is far away, short enough to be called live. */
+/**
+ * Events are buffered this long so that they can be sorted. Covers the latency of a distant director while still
+ * feeling live.
+ */
 const REORDER_WINDOW_MS = 300;
 
 interface FollowContext {

@@ -1,4 +1,4 @@
-/** `lvsctl explain KEY`: what a key means, what it is when left out, and why. */
+/** `lvsctl explain KEY`: prints a topology key's meaning, its default, and the reason for the default. */
 import { Command } from 'commander';
 import { explainKey, type KeyDoc } from '../../model/config/explain-keys.ts';
 import { Failure } from '../output/failure.ts';

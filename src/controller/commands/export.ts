@@ -1,4 +1,4 @@
-/** `lvsctl export`: the way out. A topology in the words of other programs; touches no host. */
+/** `lvsctl export`: converts a topology to the formats of other programs. Does not connect to any host. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command } from 'commander';
@@ -128,7 +128,7 @@ async function exportFiles(options: ExportOptions): Promise<number> {
   return toExitCode([untold.length > 0 ? 'differences' : 'done']);
 }
 
-/** With passwords in them they are nobody else's. */
+/** The files may contain passwords, so only the owner can read them. */
 async function writeFiles(folder: string, files: readonly { director: string; text: string }[]): Promise<void> {
   try {
     await mkdir(folder, { recursive: true });

@@ -1,4 +1,7 @@
-/** `lvsctl import`: keepalived.conf → a topology on stdout, and on stderr everything that it does not carry. */
+/**
+ * `lvsctl import`: converts keepalived.conf to a topology on stdout, and lists the settings that were not imported on
+ * stderr.
+ */
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
@@ -67,7 +70,10 @@ async function readText(path: string): Promise<string> {
   });
 }
 
-/** As keepalived does: relative to the including file, with wildcards; but a file that is named and not there is told. */
+/**
+ * Resolves `include` as keepalived does: relative to the including file, with wildcards. Unlike keepalived, reports a
+ * missing file.
+ */
 const include: IncludeResolver = (pattern, from) => {
   const folder = dirname(resolve(from));
   try {
@@ -85,7 +91,7 @@ const include: IncludeResolver = (pattern, from) => {
 function printImportResult({ topology, notes }: ImportResult, output: Output): number {
   if (topology === null) {
     output.document({ schema: 1, topology: null, notes, warnings: [] });
-    // What is lost is the reason where nothing is left.
+    // If nothing could be imported, the `lost` notes may be the reason, so print them with the errors.
     const blockingNotes = notes.filter(({ kind }) => kind === 'wrong' || kind === 'lost');
     for (const note of blockingNotes) output.messages.write(`${escapeControlChars(formatImportNote(note))}\n`);
     throw new Failure(5, 'nothing was imported', ['mend these lines, or write the topology by hand: lvsctl init']);

@@ -1,4 +1,4 @@
-/** `lvsctl lock`: who is changing the cluster, and how to go on when that run is stuck. */
+/** `lvsctl lock`: shows who holds the cluster lock, and releases the lock of a stuck run. */
 import { Command } from 'commander';
 import { type HostFailure, toHostFailure } from '../cluster/failure.ts';
 import { breakLock, inspectLock, type LockStatus } from '../cluster/lock.ts';
@@ -82,7 +82,7 @@ async function release(options: ReleaseOptions): Promise<number> {
   );
 }
 
-/** Looks at every director, works, and tells what was there. */
+/** Reads the lock on every director, runs `work`, and prints the result. */
 async function withLocks(
   options: ClusterOptions,
   work: (locks: readonly DirectorLock[]) => Promise<readonly DirectorLock[]>,

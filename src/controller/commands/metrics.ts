@@ -1,4 +1,4 @@
-/** `lvsctl metrics`: what the agents count, in the text format of Prometheus. */
+/** `lvsctl metrics`: prints the agents' metrics in the Prometheus text format. */
 import { Command } from 'commander';
 import { formatClusterMetrics } from '../../model/status/metrics.ts';
 import { withConnectDeadline } from '../cluster/connect-deadline.ts';

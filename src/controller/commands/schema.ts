@@ -1,4 +1,6 @@
-/** `lvsctl schema`: JSON Schemas: of topologies for editors, of everything that lvsctl and its agents print for programs. */
+/**
+ * `lvsctl schema`: prints the JSON Schema of the topology, for editors, or of a JSON output of lvsctl or its agents.
+ */
 import { Argument, Command } from 'commander';
 import { buildTopologyJsonSchema } from '../../model/config/json-schema.ts';
 import { buildDocumentSchema, SCHEMAS } from '../../model/status/json-schema.ts';
@@ -25,7 +27,7 @@ export function schemaCommand(): Command {
     .addArgument(new Argument('[what]', 'of what').choices(['topology', ...SCHEMAS]).default('topology'))
     .addHelpText('after', EXAMPLES)
     .action((what: string, _options: unknown, command: Command) => {
-      // The schema is JSON with and without --json.
+      // The output is JSON even without --json.
       const output = createOutput({ ...command.optsWithGlobals(), json: true });
       const found = SCHEMAS.find((schema) => schema === what);
       output.document(found === undefined ? buildTopologyJsonSchema() : buildDocumentSchema(found));

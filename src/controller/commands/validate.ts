@@ -1,4 +1,4 @@
-/** `lvsctl validate`: all that is wrong with a topology, without touching a host. */
+/** `lvsctl validate`: reports all errors in a topology. Does not connect to any host. */
 import { Command } from 'commander';
 import type { Config } from '../../model/config/config.ts';
 import { Failure } from '../output/failure.ts';

@@ -1,6 +1,9 @@
-/** What comes from hosts and files may carry escape sequences; on a terminal they are shown, not obeyed. */
+/**
+ * Escapes control characters in text from hosts and files, so that a terminal displays escape sequences instead of
+ * executing them.
+ */
 
-/** Control characters, newline and tab aside, and the marks that turn the direction of text. */
+/** Control characters other than newline and tab, and the Unicode marks that change the text direction. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what it is about
 const UNSAFE = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202a-\u202e\u2066-\u2069]/g;
 

@@ -1,4 +1,4 @@
-/** The exit codes of every command, and which one wins when hosts end differently. */
+/** The exit codes of all commands, and their precedence when hosts have different outcomes. */
 
 /**
  * 0 done · 1 unexpected · 2 differences found (plan) or a host failed (apply, play) · 3 stopped by policy · 4 hosts
@@ -6,7 +6,9 @@
  */
 export type ExitCode = 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 | 130;
 
-/** What a run found, before it is folded into one code; 2 has two meanings of different rank. */
+/**
+ * The result of a run or host, before it is mapped to an exit code. Code 2 has two outcomes with different precedence.
+ */
 export type Outcome =
   | 'done'
   | 'differences'
@@ -19,7 +21,7 @@ export type Outcome =
   | 'unexpected'
   | 'interrupted';
 
-/** Lowest rank first. */
+/** Ordered from lowest to highest precedence. */
 const RANKS: readonly (readonly [Outcome, ExitCode])[] = [
   ['done', 0],
   ['differences', 2],
@@ -37,8 +39,8 @@ const CODES: ReadonlyMap<Outcome, ExitCode> = new Map(RANKS);
 const RANK: ReadonlyMap<Outcome, number> = new Map(RANKS.map(([outcome], rank) => [outcome, rank]));
 
 /**
- * The code of a run with these outcomes: 130 and 1 first (the run itself did not end as it should), then
- * 7 > 6 > 5 > 3 > 2 (failed) > 4 > 2 (differences) > 0.
+ * Returns the exit code of the outcome with the highest precedence. 130 and 1 come first, because the run itself ended
+ * abnormally. Then: 7 > 6 > 5 > 3 > 2 (failed) > 4 > 2 (differences) > 0.
  */
 export function toExitCode(outcomes: Iterable<Outcome>): ExitCode {
   let worst: Outcome = 'done';
@@ -48,7 +50,7 @@ export function toExitCode(outcomes: Iterable<Outcome>): ExitCode {
   return CODES.get(worst) ?? 1;
 }
 
-/** The outcome that a failure's own exit code stands for. */
+/** Maps a failure's exit code back to its outcome. */
 export function exitCodeToOutcome(code: ExitCode): Outcome {
   if (code === 2) return 'failed';
   return RANKS.find(([, other]) => other === code)?.[0] ?? 'unexpected';

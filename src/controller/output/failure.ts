@@ -1,9 +1,11 @@
-/** Expected failures: what a person did, or the world is like; told in one sentence, without a stack. */
+/**
+ * An expected error, caused by user input or the environment. It is printed as a short message, without a stack trace.
+ */
 import type { ExitCode } from './exit-code.ts';
 
 export class Failure extends Error {
   readonly code: ExitCode;
-  /** Next steps, one sentence each. */
+  /** Suggested next steps, one sentence each. */
   readonly hints: readonly string[];
 
   constructor(code: ExitCode, message: string, hints: readonly string[] = [], options?: ErrorOptions) {

@@ -1,7 +1,10 @@
-/** Lines at the end of what a terminal shows, painted again in place; what is printed meanwhile goes above them. */
+/** Lines at the bottom of the terminal output that are redrawn in place. Other output is printed above them. */
 import type { Sink } from './output.ts';
 
-/** Erase to the end of the screen; no line wrap, so that a line is a row (DECAWM). */
+/**
+ * ANSI sequences: erase to the end of the screen, and switch line wrapping (DECAWM) off so that each line takes one
+ * row.
+ */
 const ERASE_BELOW = '\x1b[J';
 const NO_WRAP = '\x1b[?7l';
 const WRAP = '\x1b[?7h';
@@ -14,12 +17,12 @@ export class LiveLines {
     this.#sink = sink;
   }
 
-  /** Whether there are any now. */
+  /** Whether any live lines are on the screen. */
   get areShown(): boolean {
     return this.#lineCount > 0;
   }
 
-  /** How many there can be: what has left the screen at its top is not reached any more. */
+  /** The maximum number of live lines. The cursor cannot reach lines that have scrolled off the top. */
   get room(): number {
     return Math.max(1, (this.#sink.rows || 24) - 2);
   }
@@ -28,7 +31,7 @@ export class LiveLines {
     return this.#sink.columns || 80;
   }
 
-  /** @param above - goes before them and stays, with its newline */
+  /** @param above - permanent text to print above the live lines, including its newline */
   paint(lines: readonly string[], above = ''): void {
     const up = this.#lineCount > 0 ? `\x1b[${this.#lineCount}A\r` : '';
     this.#sink.write(`${up}${ERASE_BELOW}${above}${NO_WRAP}${lines.map((line) => `${line}\n`).join('')}${WRAP}`);
@@ -39,7 +42,7 @@ export class LiveLines {
     if (this.#lineCount > 0) this.paint([]);
   }
 
-  /** The last time: they stay, and what comes next goes below them. */
+  /** Draws the lines for the last time and leaves them on the screen. Later output goes below them. */
   leave(lines: readonly string[]): void {
     if (this.areShown || lines.length > 0) this.paint(lines);
     this.#lineCount = 0;

@@ -1,22 +1,22 @@
 /**
- * The only place that prints. stdout carries data (text, or with --json one document, or NDJSON for streams), stderr
- * everything else; so a pipe behind lvsctl never meets a message. A reader that goes away (`| head`) ends the printing,
- * not the work.
+ * All output goes through this module. stdout carries data: text, one JSON document with --json, or NDJSON for streams.
+ * Everything else goes to stderr, so a pipe never receives a message. If the reader closes the pipe (`| head`),
+ * printing stops but the work continues.
  */
 import { escapeControlChars } from './escape-control.ts';
 import { createStyle, isUtf8Locale, type Style, shouldUseColor } from './style.ts';
 
-/** The root command's options, as commander gives them. */
+/** The options of the root command, as parsed by commander. */
 export interface GlobalOptions {
   readonly json?: boolean | undefined;
   /** false with --no-color. */
   readonly color?: boolean | undefined;
-  /** How many -v. */
+  /** The number of -v flags. */
   readonly verbose?: number | undefined;
   readonly quiet?: boolean | undefined;
 }
 
-/** What of a stream is needed; process.stdout and process.stderr fit. */
+/** The part of process.stdout and process.stderr that is needed. */
 export interface Sink {
   readonly isTTY?: boolean;
   readonly columns?: number;
@@ -27,40 +27,40 @@ export interface Sink {
 
 export interface Output {
   readonly json: boolean;
-  /** -1 quiet, 0 normal, 1 verbose, 2 with stacks. */
+  /** -1 quiet, 0 normal, 1 verbose, 2 verbose with stack traces. */
   readonly verbosity: number;
-  /** Whether stderr is a terminal: live lines are possible. */
+  /** Whether stderr is a terminal that supports live lines. */
   readonly interactive: boolean;
-  /** What the terminal behind stderr can show. */
+  /** The capabilities of the terminal on stderr. */
   readonly screen: TerminalCapabilities;
-  /** For stdout. */
+  /** Colours for stdout. */
   readonly style: Style;
-  /** For stderr. */
+  /** Colours for stderr. */
   readonly messageStyle: Style;
-  /** Data for people, on stdout, a newline is added; nothing with --json. */
+  /** Prints a line of human-readable data on stdout. Does nothing with --json. */
   text(text: string): void;
-  /** The one document of --json, on stdout; nothing otherwise. */
+  /** Prints the command's JSON document on stdout. Does nothing without --json. */
   document(value: unknown): void;
-  /** One line of a stream (NDJSON), on stdout, with --json only. */
+  /** Prints one NDJSON line on stdout. Does nothing without --json. */
   event(value: unknown): void;
-  /** A message on stderr; not with -q. */
+  /** Prints a message on stderr, except with -q. */
   note(text: string): void;
-  /** The same for text that has its colours; what comes from hosts in it has been made printable. */
+  /** Like `note`, for text that is already coloured. The caller must escape any text that comes from hosts. */
   styledNote(text: string): void;
-  /** A message on stderr, only with -v. */
+  /** Prints a message on stderr, only with -v. */
   detail(text: string): void;
-  /** On stderr, always. */
+  /** Prints a warning on stderr, even with -q. */
   warn(text: string): void;
   error(text: string): void;
-  /** stderr itself, for progress. */
+  /** The raw stderr stream, for progress output. */
   readonly messages: Sink;
 }
 
 export interface TerminalCapabilities {
   readonly color: boolean;
-  /** Nothing beyond ASCII. */
+  /** Whether output must be limited to ASCII. */
   readonly ascii: boolean;
-  /** It is read aloud. */
+  /** Whether a screen reader is in use. */
   readonly spoken: boolean;
 }
 
@@ -118,7 +118,10 @@ function detectCapabilities(color: boolean, env: OutputStreams['env']): Terminal
 const failedSinks = new WeakSet<Sink>();
 const watchedSinks = new WeakSet<Sink>();
 
-/** Writing to a stream that has failed (EPIPE, a full disk) is given up silently; nobody is there to be told. */
+/**
+ * Returns a writer that silently drops output once the stream has failed (EPIPE, full disk), as the error cannot be
+ * reported.
+ */
 function createSafeWriter(sink: Sink): (text: string) => void {
   if (!watchedSinks.has(sink)) {
     watchedSinks.add(sink);

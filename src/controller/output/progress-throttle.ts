@@ -1,4 +1,7 @@
-/** For places where every word is a line of its own: what is new at once, what only counts on not more often than every ten seconds. */
+/**
+ * Throttles progress for plain output, where every update is a new line. A new message is printed at once; a message in
+ * which only numbers changed is printed at most every 10 seconds.
+ */
 
 const THROTTLE_MS = 10_000;
 

@@ -1,6 +1,6 @@
 /**
- * What the hosts are doing: on a terminal one live line for each that is busy, repainted in place, with what is finished
- * moved up above them; elsewhere a plain line with the time for each event.
+ * Per-host progress output. On a terminal, each busy host has a live line and finished steps are printed above.
+ * Otherwise each event is a plain line with a timestamp.
  */
 
 import { escapeControlChars } from './escape-control.ts';
@@ -11,19 +11,22 @@ import { logRun } from './run-log.ts';
 export type FinishStatus = 'good' | 'changed' | 'bad' | 'attention';
 
 export interface Progress {
-  /** A host begins something, or goes on to the next thing. */
+  /** Reports that a host has started a step. */
   doing(host: string, what: string): void;
-  /** A host has come to an end. */
+  /** Reports that a host has finished. */
   done(host: string, what: string, finish: FinishStatus): void;
-  /** A line of its own above the live ones. */
+  /** Prints a permanent line above the live lines. */
   line(text: string): void;
-  /** Wipes the live lines until there is news: call it before anything else prints. */
+  /** Erases the live lines until the next update. Call it before printing anything else. */
   pause(): void;
-  /** Nothing is live any more; call it also on failure. */
+  /** Ends the live display. Call it on failure too. */
   end(): void;
 }
 
-/** How a terminal shows it: src/controller/tui/hosts-progress.ts, or the lines here, which are gone at the end. */
+/**
+ * Creates the terminal renderer. The default one in this file erases its lines at the end; tui/hosts-progress.ts keeps
+ * them.
+ */
 export type LiveProgressFactory = (output: Output) => Progress;
 
 export interface ProgressOptions {
@@ -37,12 +40,12 @@ export function createProgress(output: Output, options: ProgressOptions = {}): P
   return withRunLog(isLive(output) ? live(output) : createPlainProgress(output, now));
 }
 
-/** Whether a line may be painted again and again: where it is read aloud it would be read again and again. */
+/** Whether lines may be redrawn in place. A screen reader would read every redraw aloud. */
 export function isLive({ interactive, screen }: Output): boolean {
   return interactive && !screen.spoken;
 }
 
-/** `lvsctl top` shows what is going on in its view of runs, also what another terminal is doing. */
+/** Also writes progress to the run log, which `lvsctl top` shows in its runs view, even in another terminal. */
 function withRunLog(progress: Progress): Progress {
   return {
     doing: (host, what) => {
@@ -62,7 +65,7 @@ function withRunLog(progress: Progress): Progress {
   };
 }
 
-/** Only what went wrong. */
+/** Prints only failures. */
 function createSilentProgress(output: Output): Progress {
   return {
     doing: () => {},

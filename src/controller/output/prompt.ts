@@ -1,13 +1,16 @@
-/** Questions to the person at the terminal; on stderr, so that stdout stays data. */
+/** Interactive prompts. They use stderr, so that stdout carries only data. */
 import { createInterface } from 'node:readline/promises';
 import type { Output } from './output.ts';
 
-/** Whether anybody can be asked. */
+/** Whether stdin and stderr are terminals, so that the operator can answer a prompt. */
 export function canPrompt(output: Output): boolean {
   return output.interactive && process.stdin.isTTY === true;
 }
 
-/** Yes only by `y` or `yes`; the end of the input is a no. @throws AbortError on ^C */
+/**
+ * Returns true only for `y` or `yes`. End of input means no.
+ * @throws AbortError on Ctrl-C
+ */
 export async function confirm(question: string, signal?: AbortSignal): Promise<boolean> {
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   const closed = new AbortController();
@@ -30,7 +33,7 @@ export async function confirm(question: string, signal?: AbortSignal): Promise<b
   }
 }
 
-/** What reading keys needs of a terminal; process.stdin fits. */
+/** The part of process.stdin that is needed to read keys. */
 export interface KeyInput {
   setRawMode(raw: boolean): unknown;
   on(event: 'data', listener: (chunk: Buffer) => void): unknown;
@@ -42,8 +45,8 @@ export interface KeyInput {
 let promptQueue: Promise<unknown> = Promise.resolve();
 
 /**
- * Asks for a passphrase without showing it; questions that come together wait for each other. An empty line or ^D is
- * null. @throws AbortError on ^C
+ * Prompts for a secret without echoing it. Concurrent prompts are queued. Returns null for an empty line or Ctrl-D.
+ * @throws AbortError on Ctrl-C
  */
 export function promptSecret(
   question: string,
@@ -81,7 +84,7 @@ interface InputLine {
   readonly end?: 'entered' | 'interrupted';
 }
 
-/** The line after one more key; keys after its end are nothing. */
+/** Returns the line after one more key press. Keys after the end of the line are ignored. */
 function applyKey(line: InputLine, key: string): InputLine {
   if (line.end !== undefined) return line;
   switch (key) {

@@ -1,10 +1,10 @@
-/** PLAY RECAP, with Ansible's columns: people and scripts grep it. */
+/** Formats PLAY RECAP with Ansible's columns, because operators and scripts grep for them. */
 import type { Outcome } from './exit-code.ts';
 import type { Style } from './style.ts';
 
 export interface HostRecap {
   readonly host: string;
-  /** Operations that ended well, changed ones included. */
+  /** Successful operations, including those that changed something. */
   readonly ok: number;
   readonly changed: number;
   readonly unreachable: number;
@@ -27,7 +27,7 @@ export function formatRecap(recaps: readonly HostRecap[], style: Style): string 
   return ['PLAY RECAP '.padEnd(WIDTH, '*'), ...lines].join('\n');
 }
 
-/** What a host's counts mean for the exit code. */
+/** Maps a host's counts to an outcome for the exit code. */
 export function getRecapOutcome({ unreachable, failed }: HostRecap): Outcome {
   if (failed > 0) return 'failed';
   return unreachable > 0 ? 'unreachable' : 'done';

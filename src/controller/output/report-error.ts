@@ -1,8 +1,11 @@
-/** The last word of a command that failed: what an error looks like to the person, and the exit code it stands for. */
+/** Prints the error that ended a command, and maps it to an exit code. */
 import type { ExitCode } from './exit-code.ts';
 import { createOutput, type Output } from './output.ts';
 
-/** An expected failure by its shape, whichever folder threw it: Failure here, ConnectionFailure of src/controller/transport/ssh. */
+/**
+ * Any error with an exit code and hints, such as Failure or an SSH connection failure. Matched by structure, not by
+ * class.
+ */
 export interface ExpectedError extends Error {
   readonly code: ExitCode;
   readonly hints: readonly string[];
@@ -20,7 +23,7 @@ export function isExpectedError(error: unknown): error is ExpectedError {
   );
 }
 
-/** Prints the error and its next steps, on stderr; a stack only with -vv. Returns the exit code. */
+/** Prints the error and its hints on stderr, with a stack trace only for -vv. Returns the exit code. */
 export function reportError(error: unknown, output: Output): ExitCode {
   if (isExpectedError(error)) {
     output.error([error.message, ...error.hints].join('\n  '));
@@ -39,7 +42,10 @@ export function reportError(error: unknown, output: Output): ExitCode {
   return 1;
 }
 
-/** For the top of the program, where the options may not have been read: what matters is taken from the words themselves. */
+/**
+ * The top-level error handler. The options may not have been parsed yet, so it reads -v and --no-color directly from
+ * argv.
+ */
 export function reportFailure(error: unknown, argv: readonly string[]): ExitCode {
   const end = argv.indexOf('--');
   const args = end === -1 ? argv : argv.slice(0, end);

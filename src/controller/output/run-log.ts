@@ -1,6 +1,7 @@
 /**
- * What commands are doing on this machine, told by their progress and read by `lvsctl top`: a file a run, a line an event, in
- * $XDG_STATE_HOME/lvsctl/runs. Of arguments only the command's name is kept: the others may hold secrets. Nothing here ever fails.
+ * The run log: commands write their progress to it, and `lvsctl top` reads it. Each run is one NDJSON file in
+ * $XDG_STATE_HOME/lvsctl/runs. Only the command name is stored, because arguments may contain secrets. I/O errors are
+ * ignored.
  */
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -9,22 +10,22 @@ import { join } from 'node:path';
 export interface RunEvent {
   /** Epoch ms. */
   readonly at: number;
-  /** null: of the run as a whole. */
+  /** null for an event about the whole run. */
   readonly host: string | null;
   readonly what: string;
-  /** null: it goes on. */
+  /** The host's final status, or null while it is in progress. */
   readonly finish: string | null;
 }
 
 export interface RunRecord {
-  /** `1766118000000-4711`: when it began, and its process. */
+  /** Start time and process ID, such as `1766118000000-4711`. */
   readonly id: string;
   readonly command: string;
   readonly events: readonly RunEvent[];
   readonly isRunning: boolean;
 }
 
-/** Runs that are kept. */
+/** Older run logs are deleted. */
 const MAX_RUNS = 30;
 
 export function getStateFolder(environment: NodeJS.ProcessEnv = process.env): string {
@@ -32,10 +33,12 @@ export function getStateFolder(environment: NodeJS.ProcessEnv = process.env): st
 }
 
 let logFile: string | null = null;
-/** The last word of each host in this run. */
 const lastEventByHost = new Map<string, Omit<RunEvent, 'at'>>();
 
-/** By the built program only: what runs from sources is a test, and no run of anybody's. */
+/**
+ * Only the built program writes the log. Code that runs from source is a test, and must not appear in the operator's
+ * runs.
+ */
 export function logRun(event: Omit<RunEvent, 'at'>): void {
   if (process.env['LVSCTL_VERSION'] === undefined) return;
   try {
@@ -43,7 +46,7 @@ export function logRun(event: Omit<RunEvent, 'at'>): void {
     if (event.host !== null) lastEventByHost.set(event.host, event);
     appendFileSync(logFile, `${JSON.stringify({ at: Date.now(), ...event })}\n`, { mode: 0o600 });
   } catch {
-    // a full disk is no reason to stop an apply
+    // A full disk must not stop an apply.
   }
 }
 
@@ -56,13 +59,13 @@ function createLogFile(): string {
   return join(folder, `${Date.now()}-${process.pid}-${command}.ndjson`);
 }
 
-/** Not every command tells the end of each host: when it ends well, none of them was broken off. */
+/** Not every command reports the end of each host. On a successful exit, mark the unfinished hosts as good. */
 function finishAll(exitCode: number): void {
   if (exitCode !== 0) return;
   for (const event of lastEventByHost.values()) if (event.finish === null) logRun({ ...event, finish: 'good' });
 }
 
-/** The newest first. */
+/** Returns the logged runs, newest first. */
 export function readRuns(): RunRecord[] {
   const folder = join(getStateFolder(), 'runs');
   try {
@@ -77,7 +80,7 @@ export function readRuns(): RunRecord[] {
   }
 }
 
-/** A line that is being written just now is read the next time. */
+/** Skips a partly written line; the next read picks it up. */
 function readEvents(file: string): RunEvent[] {
   return readFileSync(file, 'utf8')
     .split('\n')

@@ -1,6 +1,6 @@
-/** Colours by meaning. Sixteen-colour codes only: they follow the terminal's own theme, light or dark. */
+/** Semantic text colours. Uses only the 16 basic colours, which follow the terminal's light or dark theme. */
 
-/** Each returns the text as it is where colour is off. */
+/** Each function returns its text unchanged if colour is disabled. */
 export interface Style {
   added(text: string): string;
   changed(text: string): string;
@@ -41,7 +41,7 @@ export function createStyle(color: boolean): Style {
   };
 }
 
-/** Colour only on a terminal, and never against --no-color or a non-empty NO_COLOR (no-color.org). */
+/** Colour is used only on a terminal, and is disabled by --no-color or a non-empty NO_COLOR (no-color.org). */
 export function shouldUseColor(
   isTty: boolean,
   allowed: boolean,
@@ -50,7 +50,7 @@ export function shouldUseColor(
   return isTty && allowed && !env['NO_COLOR'] && env['TERM'] !== 'dumb';
 }
 
-/** The locale decides what a terminal is sent (locale(7)); without any it is C. */
+/** The locale determines the terminal's encoding (see locale(7)). If none is set, the C locale applies. */
 export function isUtf8Locale(env: Readonly<Record<string, string | undefined>>): boolean {
   return /utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
 }

@@ -1,13 +1,13 @@
-/** Plain columns: no borders, two blanks between, nothing at the end of a line, so that awk and people can read it. */
+/** Formats plain tables that awk can parse: no borders, two spaces between columns, no trailing spaces. */
 
 export interface TableOptions {
-  /** Columns (from 0) whose cells stand at the right, for numbers. */
+  /** Zero-based indexes of the right-aligned columns. */
   readonly right?: readonly number[];
-  /** @default two blanks */
+  /** The column separator. @default two spaces */
   readonly gap?: string;
 }
 
-/** Colour codes take no room on the screen. */
+/** Matches colour codes, which have no width on the screen. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: that is what an escape sequence begins with
 const ESCAPES = /\x1b\[[0-9;]*m/g;
 
@@ -30,7 +30,7 @@ export function formatTable(rows: readonly (readonly string[])[], options: Table
   return rows.map(line).join('\n');
 }
 
-/** Code points; lvsctl's own columns hold names and addresses, which are ASCII. */
+/** Counts code points, which is enough because these tables hold ASCII names and addresses. */
 function getVisibleWidth(cell: string): number {
   return [...cell.replace(ESCAPES, '')].length;
 }

@@ -1,6 +1,6 @@
 /**
- * What the hosts of a run are doing, as `lvsctl top` shows runs, at the end of what a terminal shows: a line a host, painted again in
- * place. Failures in full, and what is said of the run as a whole, go above them; at the end the lines stay as they are.
+ * Live progress table for a run, in the style of the runs view of `lvsctl top`: one line per host, redrawn in place.
+ * Full error messages and messages about the whole run are printed above it. The table stays on the screen at the end.
  */
 
 import { escapeControlChars } from '../output/escape-control.ts';
@@ -13,24 +13,24 @@ import { createListing, DEFAULT_LIST_SETTINGS, type TableDefinition } from './la
 import { createTheme, type Theme } from './layout/theme.ts';
 import { formatAge } from './layout/value-format.ts';
 
-/** Times grow also when nothing is heard. */
+/** Redraw interval, so that elapsed times advance without new events. */
 const TICK_MS = 1_000;
 
-/** `at` is when it was heard last. */
+/** `at` is the time of the host's latest event. */
 export interface HostProgressRow extends HostActivity {
   readonly beganAt: number;
-  /** What it has come to an end with so far. */
+  /** The combined status and the messages of the steps that the host has finished. */
   readonly ended: { readonly finish: string; readonly all: readonly string[] } | null;
 }
 
 export interface HostsProgressOptions {
   readonly now?: () => number;
-  /** Whether the lines stay at the end: not where something else says how each host has fared. @default true */
+  /** Whether the table stays at the end. Use false if other output reports each host's result. @default true */
   readonly stays?: boolean;
 }
 
 export interface HostsProgress extends Progress {
-  /** After a pause: the lines of those that are still at work come back, and the others are forgotten. */
+  /** Redraws the lines of busy hosts after `pause`, and removes the others. */
   resume(isBusy: (host: string) => boolean): void;
 }
 
@@ -81,7 +81,7 @@ function updateRow(before: HostProgressRow | undefined, { host, what, finish, at
   return { host, what: all.join('; '), finish: overall, at, beganAt, ended: { finish: overall, all } };
 }
 
-/** What stays of a host: nothing where it has only waited. */
+/** Returns the host's final row, or no row if the host finished no step. */
 function toFinalRows(hostAtWork: HostProgressRow): HostProgressRow[] {
   return hostAtWork.ended === null
     ? []
@@ -90,13 +90,13 @@ function toFinalRows(hostAtWork: HostProgressRow): HostProgressRow[] {
 
 export interface Frame {
   readonly width: number;
-  /** Lines that there can be; who is at work, and who has failed, goes first. */
+  /** The maximum number of lines. Busy and failed hosts have priority. */
   readonly room: number;
   readonly nowMs: number;
   readonly theme: Theme;
 }
 
-/** No line is longer than the width. */
+/** Lines are truncated to the width. */
 export function renderHostLines(hosts: readonly HostProgressRow[], { width, room, nowMs, theme }: Frame): string[] {
   if (hosts.length === 0) return [];
   const fitsAll = hosts.length <= room;

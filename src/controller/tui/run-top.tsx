@@ -1,4 +1,4 @@
-/** The terminal's side of `lvsctl top`: takes it over, gives it back whatever happens. */
+/** Runs the full-screen UI of `lvsctl top`, and restores the terminal however it ends. */
 import { render, type useApp } from 'ink';
 import { App } from './components/app.tsx';
 import type { Effect } from './state/key-bindings.ts';
@@ -10,13 +10,16 @@ export interface RunTopOptions {
   readonly isAscii: boolean;
   readonly isSpoken: boolean;
   readonly refresh: () => void;
-  /** What became of it, one sentence. */
+  /** Resolves to a one-line result message. */
   readonly executeOperation: (order: ClusterOperation) => Promise<string>;
 }
 
 const TICK_MS = 100;
 
-/** Until the person quits. @returns the exit code */
+/**
+ * Runs until the operator quits.
+ * @returns the exit code
+ */
 export async function runTop({ store, isAscii, isSpoken, refresh, executeOperation }: RunTopOptions): Promise<number> {
   let code = 0;
   const runEffect = (effect: Effect, app: ReturnType<typeof useApp>): void => {
@@ -39,10 +42,11 @@ export async function runTop({ store, isAscii, isSpoken, refresh, executeOperati
   };
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
   for (const signal of signals) process.on(signal, end);
-  // Whoever has closed the terminal sees nothing any more.
+  // A write error means that the terminal was closed.
   const onTerminalClosed = (): void => instance.unmount();
   process.stdout.once('error', onTerminalClosed);
-  // A fault of ours is told as everywhere, in one line, once the terminal is the person's again.
+  // Rethrow an uncaught exception after the terminal is restored, so that it is reported in one line like any other
+  // error.
   let uncaughtError: unknown;
   const onUncaughtException = (error: unknown): void => {
     uncaughtError ??= error;
@@ -58,13 +62,13 @@ export async function runTop({ store, isAscii, isSpoken, refresh, executeOperati
     clearInterval(ticking);
     store.end();
     process.stdout.off('error', onTerminalClosed);
-    // what is broken may fail again until the process has ended
+    // After an uncaught exception, keep the handler: the same code may throw again before the process exits.
     if (uncaughtError === undefined) process.off('uncaughtException', onUncaughtException);
     for (const signal of signals) process.off(signal, end);
   }
 }
 
-/** ^Z: the shell has the terminal until `fg`. */
+/** Handles Ctrl-Z: suspends the process until `fg`. */
 function stopUntilForeground(): void {
   process.kill(process.pid, 'SIGSTOP');
 }

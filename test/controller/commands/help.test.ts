@@ -1,4 +1,4 @@
-/** Every command says what it does, and shows it: a person who reads --help can copy a line that works. */
+/** Checks that the --help of every command has descriptions and examples. */
 import type { Command } from 'commander';
 import { describe, expect, it } from 'vitest';
 import { CATALOGUE } from '../../../src/controller/commands/catalogue.ts';
@@ -11,7 +11,7 @@ function renderHelp(command: Command): string {
 }
 
 describe.each(CATALOGUE.map((entry) => [entry.name, entry] as const))('%s', (name, { load, summary }) => {
-  it('has a description, and examples that begin with its own name', async () => {
+  it('has a description and examples that use the command', async () => {
     const command = await load();
     expect(summary).not.toBe('');
     expect(command.description()).toMatch(/^[A-Z].*\.$/s);
@@ -19,7 +19,7 @@ describe.each(CATALOGUE.map((entry) => [entry.name, entry] as const))('%s', (nam
     expect(examples).toMatch(new RegExp(`lvsctl ${name}\\b`));
   });
 
-  it('describes all that is below it, and every option', async () => {
+  it('describes every subcommand and option', async () => {
     const command = await load();
     for (const item of [command, ...command.commands]) {
       expect(item.description(), item.name()).not.toBe('');

@@ -22,12 +22,12 @@ describe('the exit code of a run', () => {
     [['locked', 'refused', 'done'], 7],
     [['refused', 'unexpected'], 1],
     [['interrupted', 'refused'], 130],
-  ])('of %j is %i', (outcomes, code) => {
+  ])('for %j is %i', (outcomes, code) => {
     expect(toExitCode(outcomes)).toBe(code);
     expect(toExitCode([...outcomes].reverse())).toBe(code);
   });
 
-  it('knows what each code stands for', () => {
+  it('maps back to an outcome', () => {
     expect([0, 1, 2, 3, 4, 5, 6, 7, 130].map((code) => exitCodeToOutcome(code as ExitCode))).toEqual([
       'done',
       'unexpected',
@@ -42,8 +42,8 @@ describe('the exit code of a run', () => {
   });
 });
 
-describe('table', () => {
-  it('has plain columns, numbers at the right, and nothing behind the last', () => {
+describe('formatTable', () => {
+  it('aligns columns, supports right alignment, and has no trailing spaces', () => {
     const rows = [
       ['NAME', 'CONNS', 'STATE'],
       ['web1', '7', 'up'],
@@ -54,7 +54,7 @@ describe('table', () => {
     );
   });
 
-  it('gives colour no room', () => {
+  it('ignores colour codes when measuring width', () => {
     const style = createStyle(true);
     expect(
       formatTable([
@@ -64,7 +64,7 @@ describe('table', () => {
     ).toBe(`\x1b[32mup\x1b[39m    x\ndown  y`);
   });
 
-  it('takes rows of different lengths', () => {
+  it('accepts rows of different lengths', () => {
     expect(formatTable([['a'], ['b', 'c'], []])).toBe('a\nb  c\n');
   });
 });
@@ -82,21 +82,21 @@ describe('PLAY RECAP', () => {
     ...counts,
   });
 
-  it('has the columns of Ansible', () => {
+  it('uses the same columns as Ansible', () => {
     const text = formatRecap(
       [recap('h1', { ok: 3, changed: 1 }), recap('web10', { unreachable: 1 })],
       createStyle(false),
     );
     const [title, first, second] = text.split('\n');
     expect(title).toMatch(/^PLAY RECAP \*{69}$/);
-    // As ansible-playbook 2.14 prints it, blanks and all but those at the end.
+    // The output of ansible-playbook 2.14, without its trailing spaces.
     expect(first).toBe('h1    : ok=3    changed=1    unreachable=0    failed=0    skipped=0    rescued=0    ignored=0');
     expect(second?.replace(/ +/g, ' ')).toBe(
       'web10 : ok=0 changed=0 unreachable=1 failed=0 skipped=0 rescued=0 ignored=0',
     );
   });
 
-  it('counts for the exit code', () => {
+  it('maps the counts to an outcome', () => {
     expect(
       [recap('a', { failed: 1, unreachable: 1 }), recap('a', { unreachable: 1 }), recap('a', { changed: 2 })].map(
         getRecapOutcome,

@@ -51,7 +51,7 @@ describe('output', () => {
     expect(writeEveryKind({ json: true }).out).toBe('{\n  "a": 1\n}\n{"b":2}\n');
   });
 
-  it('says less with -q and more with -v', () => {
+  it('prints less with -q and more with -v', () => {
     expect(writeEveryKind({ quiet: true }).err).toBe('warning: warn\nerror: error\n');
     expect(writeEveryKind({ verbose: 1 }).err).toBe('note\ndetail\nwarning: warn\nerror: error\n');
   });
@@ -63,18 +63,18 @@ describe('output', () => {
     ['NO_COLOR', {}, streams(true, { NO_COLOR: '1' }), false],
     ['an empty NO_COLOR', {}, streams(true, { NO_COLOR: '' }), true],
     ['a dumb terminal', {}, streams(true, { TERM: 'dumb' }), false],
-  ])('colours %s or not', (_what, options, to, coloured) => {
+  ])('decides whether to use colour for %s', (_what, options, to, coloured) => {
     expect(createOutput(options, to).style.bad('x') !== 'x').toBe(coloured);
     expect(writeEveryKind(options, to).err.includes('\x1b')).toBe(coloured);
   });
 
-  it('lets no escape sequence of a host through', () => {
+  it('escapes terminal control sequences in messages', () => {
     const to = streams();
     createOutput({}, to).error('lb1: \x1b[2J\x07 a\tb\nc \u202e');
     expect(to.err.written).toBe('error: lb1: \\x1b[2J\\x07 a\tb\nc \\u202e\n');
   });
 
-  it('goes on silently when its reader goes away', () => {
+  it('silently stops writing to stdout after EPIPE', () => {
     const to = streams();
     const output = createOutput({}, to);
     output.text('one');
@@ -86,27 +86,27 @@ describe('output', () => {
   });
 });
 
-describe('the report of a failure', () => {
+describe('error reporting', () => {
   const captureReport = (error: unknown, options: GlobalOptions = {}): { code: number; text: string } => {
     const to = streams();
     const code = reportError(error, createOutput(options, to));
     return { code, text: to.err.written };
   };
 
-  it('has the sentence, the next steps and the code', () => {
+  it('prints the message and hints, and returns the exit code', () => {
     expect(captureReport(new Failure(6, 'locked by ann', ['Wait.', 'Or: lvsctl lock release']))).toEqual({
       code: 6,
       text: 'error: locked by ann\n  Wait.\n  Or: lvsctl lock release\n',
     });
   });
 
-  it('knows failures of other folders by their shape', () => {
+  it('recognises expected errors by their code and hints', () => {
     expect(isExpectedError(Object.assign(new Error('x'), { code: 4, hints: [] }))).toBe(true);
     expect(isExpectedError(Object.assign(new Error('x'), { code: 'ENOENT', hints: [] }))).toBe(false);
     expect(isExpectedError(Object.assign(new Error('x'), { code: 99, hints: [] }))).toBe(false);
   });
 
-  it('shows of the unexpected one line, and the stack only when asked', () => {
+  it('prints one line for an unexpected error, and the stack only with -vv', () => {
     const error = new TypeError('x is not a function\nsecond line');
     expect(captureReport(error)).toEqual({
       code: 1,
@@ -117,7 +117,7 @@ describe('the report of a failure', () => {
     expect(captureReport(undefined).code).toBe(1);
   });
 
-  it('takes an abort for an interruption', () => {
+  it('maps AbortError to exit code 130', () => {
     expect(captureReport(new DOMException('stop', 'AbortError')).code).toBe(130);
   });
 });
@@ -134,7 +134,7 @@ describe('progress', () => {
     return to.err.written;
   };
 
-  it('is plain lines with the time elsewhere than on a terminal', () => {
+  it('prints timestamped lines if stderr is not a terminal', () => {
     expect(run(streams())).toBe(
       [
         '10:20:30 web1: reading facts',
@@ -147,12 +147,12 @@ describe('progress', () => {
     );
   });
 
-  it('tells only failures with -q, and nothing but them with --json', () => {
+  it('prints only failures with -q or --json', () => {
     expect(run(streams(), { quiet: true })).toBe('error: web2: disk full\n');
     expect(run(streams(true), { json: true, color: false })).toBe('error: web2: disk full\n');
   });
 
-  it('leaves on a terminal what is finished, and wipes what was live', async () => {
+  it('keeps finished lines on a terminal and erases the live lines', async () => {
     const { Terminal } = await import('@xterm/headless');
     const terminal = new Terminal({ cols: 40, rows: 6, allowProposedApi: true });
     await new Promise<void>((resolve) => terminal.write(run(streams(true)).replaceAll('\n', '\r\n'), resolve));
@@ -160,7 +160,7 @@ describe('progress', () => {
     expect(lines).toEqual(['changed web1: 3 changes', 'directors', 'failed  web2: disk full', '', '', '']);
   });
 
-  it('never paints more lines than the terminal has', () => {
+  it('never draws more lines than the terminal has', () => {
     const to = streams(true);
     const progress = createProgress(createOutput({ color: false }, to));
     for (let host = 0; host < 50; host += 1) progress.doing(`h${host}`, 'x');

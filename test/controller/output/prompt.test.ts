@@ -10,7 +10,7 @@ class Keyboard extends EventEmitter implements KeyInput {
   resume(): void {}
   pause(): void {}
 
-  /** Types as soon as somebody listens. */
+  /** Sends the keys once the prompt is listening. */
   async type(...chunks: (string | Buffer)[]): Promise<void> {
     await expect.poll(() => this.listenerCount('data')).toBe(1);
     for (const chunk of chunks) this.emit('data', Buffer.from(chunk));
@@ -29,8 +29,8 @@ async function promptAndType(
   return { answer, shown, modes: keyboard.modes };
 }
 
-describe('askSecret', () => {
-  it('reads until Enter, shows nothing of it and gives the terminal back', async () => {
+describe('promptSecret', () => {
+  it('reads until Enter without echo, and leaves raw mode', async () => {
     expect(await promptAndType('open', ' sesame\r')).toEqual({
       answer: 'open sesame',
       shown: 'Passphrase: \n',
@@ -38,17 +38,17 @@ describe('askSecret', () => {
     });
   });
 
-  it('takes back by Backspace, and characters of several bytes however they come', async () => {
+  it('handles Backspace and multi-byte characters split across chunks', async () => {
     const bytes = Buffer.from('é漢');
     expect((await promptAndType('ax\u007fb', bytes.subarray(0, 1), bytes.subarray(1), '\u0008\n')).answer).toBe('abé');
   });
 
-  it('is null for an empty line and for ^D', async () => {
+  it('returns null for an empty line and for Ctrl-D', async () => {
     expect((await promptAndType('\r')).answer).toBeNull();
     expect((await promptAndType('\u0004')).answer).toBeNull();
   });
 
-  it('is interrupted by ^C, and then still answers the next', async () => {
+  it('aborts on Ctrl-C and still serves the next queued prompt', async () => {
     const keyboard = new Keyboard();
     const first = promptSecret('1: ', keyboard, () => {});
     const second = promptSecret('2: ', keyboard, () => {});

@@ -1,4 +1,4 @@
-/** A cluster of any size as its directors would tell it, and a screen on which it is looked at. */
+/** Builds agent states, models and stores for a test cluster of any size. */
 
 import { createLiveCluster, type LiveCluster, updateCluster } from '../../../src/controller/tui/data/live-cluster.ts';
 import { createTheme } from '../../../src/controller/tui/layout/theme.ts';
@@ -15,7 +15,7 @@ export interface Size {
 
 const AT = 1_795_253_965_000;
 
-/** @param second - counts up: connections grow by it */
+/** @param second - elapsed seconds; the traffic counters grow with it */
 export function createAgentState(director: string, { services, realservers }: Size, second = 0): AgentState {
   const isMaster = director === 'lb1';
   const instance = instanceState(
@@ -102,7 +102,7 @@ export function createModel(
   };
 }
 
-/** Its clock stands still. */
+/** Creates a store with a frozen clock. */
 export function createStore(cluster: LiveCluster, change: Partial<Model> = {}): Store {
   const model = createModel(cluster, change);
   return new Store(model, () => model.nowMs);

@@ -1,4 +1,4 @@
-/** What hosts are doing as a terminal shows it, through @xterm/headless. */
+/** Tests the live progress table in a terminal emulator (@xterm/headless). */
 import headless from '@xterm/headless';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createOutput, type GlobalOptions } from '../../../src/controller/output/output.ts';
@@ -28,7 +28,7 @@ class Screen {
     this.#terminal.write(text.replaceAll('\n', '\r\n'));
   }
 
-  /** With what has left the screen at its top. */
+  /** Returns all lines, including the scrollback. */
   async lines(): Promise<string[]> {
     await new Promise<void>((resolve) => this.#terminal.write('', resolve));
     const { active } = this.#terminal.buffer;
@@ -49,8 +49,8 @@ function startProgress(screen: Screen, env: Record<string, string> = UTF8, optio
   });
 }
 
-describe('hosts at work', () => {
-  it('have a line each, which stays with what they have come to', async () => {
+describe('the host progress table', () => {
+  it('shows one line per host and keeps the results at the end', async () => {
     const screen = new Screen();
     startProgress(screen, UTF8, { color: false });
     progress.doing('web1', 'realserver');
@@ -75,7 +75,7 @@ describe('hosts at work', () => {
     ]);
   });
 
-  it('fit a low and narrow terminal, those at work first, and are all there at the end', async () => {
+  it('fits a small terminal, shows busy hosts first, and lists all finished hosts at the end', async () => {
     const screen = new Screen(30, 6);
     startProgress(screen, {});
     for (let host = 1; host <= 9; host++) progress.doing(`h${host}`, `a long sentence about ${host}`);
@@ -86,11 +86,11 @@ describe('hosts at work', () => {
     expect(live.at(-1)).toBe('  ~ and 6 more');
     progress.end();
     const left = await screen.lines();
-    expect(left).toHaveLength(7); // the other two were not done
+    expect(left).toHaveLength(7); // the other two hosts never finished
     expect(Math.max(...left.map(({ length }) => length))).toBeLessThanOrEqual(30);
   });
 
-  it('make way for what else is printed', async () => {
+  it('is erased while other output is printed', async () => {
     const screen = new Screen();
     startProgress(screen);
     progress.doing('web1', 'waits');
@@ -100,7 +100,7 @@ describe('hosts at work', () => {
     expect(await screen.lines()).toEqual(['ok: [web2]', '  web1  ▶ busy  0s  goes on']);
   });
 
-  it('have no colours where none are wanted, and are plain lines for who hears them', () => {
+  it('respects NO_COLOR, and prints plain lines for a screen reader', () => {
     const quiet = new Screen();
     startProgress(quiet, { ...UTF8, NO_COLOR: '1' });
     progress.done('web1', 'no', 'bad');

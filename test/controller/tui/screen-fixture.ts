@@ -1,4 +1,4 @@
-/** The screen as text, after keys, of a cluster in which something is the matter. */
+/** Test support: builds modified clusters, presses keys, and renders the screen as text. */
 
 import { type LiveCluster, updateCluster } from '../../../src/controller/tui/data/live-cluster.ts';
 import { renderScreen } from '../../../src/controller/tui/screen/screen.ts';
@@ -13,7 +13,7 @@ export function renderText(model: Model, columns = 100, rows = 24): string {
   return [...header, tabs, ...body, ...footer].map((line) => line.trimEnd()).join('\n');
 }
 
-/** As it is read, wherever its lines end. */
+/** Collapses whitespace, so that assertions do not depend on line wrapping. */
 export function renderUnwrapped(model: Model, columns: number, rows: number): string {
   return renderText(model, columns, rows).replaceAll(/\s+/g, ' ');
 }
@@ -24,7 +24,9 @@ export function pressKeys(cluster: LiveCluster, ...keys: string[]): Model {
   return store.model();
 }
 
-/** One service of three realservers, of which both directors tell something else in their second second. */
+/**
+ * Builds a cluster with one service and three realservers, and applies `change` to the latest state of both directors.
+ */
 export function createClusterWith(change: (state: AgentState) => Partial<AgentState>): LiveCluster {
   return ['lb1', 'lb2'].reduce((cluster, director) => {
     const state = createAgentState(director, ONE_SERVICE, 2);

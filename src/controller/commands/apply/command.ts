@@ -1,4 +1,4 @@
-/** `lvsctl apply`: shows the plan, asks, and makes it so; the second half of `plan`. */
+/** `lvsctl apply`: shows the plan, asks for confirmation, and applies it. */
 import { Command } from 'commander';
 import { applyHosts, type RunOutcome } from '../../cluster/apply/apply.ts';
 import { findAbsentDirectors, isApplyBlocked, needsPartialFlag } from '../../cluster/apply/partial.ts';
@@ -83,7 +83,8 @@ async function apply(cliOptions: ApplyOptions): Promise<number> {
     if (saved !== null) requireCurrentPlan(saved, plans, snapshot.shared.configHash);
     const contents = await collectFileChanges(snapshot.readings, plans, options);
     const isDone = plans.every(({ changes }) => changes.length === 0);
-    // A run that died after its last change has left its lock, and this one takes none.
+    // A run that crashed after its last change leaves a stale lock. This run takes no lock, so it must remove the stale
+    // one here.
     if (isDone && !options.check) await removeStaleLocks(snapshot.readings);
     if (options.check || isDone || isApplyBlocked(plans, options.partial === true))
       return printPlanOnly(cluster.config.cluster, plans, contents, output, options);
@@ -91,7 +92,7 @@ async function apply(cliOptions: ApplyOptions): Promise<number> {
     const recheck = (view: ClusterSnapshot) => requireRemovalsAllowed(view, options.allowRemovals);
     recheck(snapshot);
     if (saved === null && !options.yes) await confirmApply(output);
-    // What a person has agreed to is what is done.
+    // A plan that the operator has reviewed must still be the same once the lock is held.
     const approvedPlans = saved !== null || !options.yes ? plans : null;
     const { connect, leftOut } = cluster;
     return await applyPlans({ ...snapshot, connect, leftOut, recheck, lockWaitMs }, plans, approvedPlans, output);
@@ -100,7 +101,10 @@ async function apply(cliOptions: ApplyOptions): Promise<number> {
   }
 }
 
-/** What the plan was made with; how to get to the hosts may have changed since. */
+/**
+ * Takes the topology, hosts and service from a saved plan. The inventory may be overridden, because connection settings
+ * can change.
+ */
 function mergeSavedPlanOptions(
   { topology, inventory, limit, service }: SavedPlan,
   cliOptions: ApplyOptions,
@@ -146,7 +150,7 @@ async function applyPlans(
   return toExitCode([...outcomes, ...hosts.map(getHostOutcome), getRunOutcome(ended)]);
 }
 
-/** What is left to do by the latest facts. */
+/** Plans again from the latest facts, to find the changes that remain. */
 function planRemainingChanges({ hosts, shared }: Run): HostPlan[] {
   return planHosts(
     hosts.map(({ target, connection, facts }) => ({ target, connection, facts })),
@@ -154,7 +158,7 @@ function planRemainingChanges({ hosts, shared }: Run): HostPlan[] {
   );
 }
 
-/** Nothing is done: it was not asked for, there is nothing to do, or something stands in the way. */
+/** Prints the plan without applying it: with --check, when there are no changes, or when a problem blocks the apply. */
 function printPlanOnly(
   cluster: string,
   plans: readonly HostPlan[],

@@ -1,10 +1,13 @@
-/** A host's line of PLAY RECAP from what was planned and what was done there. */
+/** Builds a host's PLAY RECAP line from its plan and its apply result. */
 
 import type { HostRun } from '../../cluster/apply/run.ts';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
 import type { HostRecap } from '../../output/recap.ts';
 
-/** `ok` counts reading the facts and every operation that ended well, changed or not; `skipped` those without need. */
+/**
+ * `ok` counts fact gathering and every successful operation, changed or not. `skipped` counts operations that were not
+ * needed.
+ */
 export function buildHostRecap(plan: HostPlan, run: HostRun | undefined): HostRecap {
   const failure = run?.failure ?? plan.failure;
   const unreachable = failure?.kind === 'unreachable' || failure?.kind === 'refused';

@@ -1,4 +1,4 @@
-/** What is left to say of an apply, on stderr: who was not there, what is still held, and that the next one goes on. */
+/** Notes printed on stderr after an apply: skipped directors, instances still held as BACKUP, and how to resume. */
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import { findAbsentDirectors } from '../../cluster/apply/partial.ts';
@@ -6,7 +6,7 @@ import type { HostRun } from '../../cluster/apply/run.ts';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
 import { listHeldInstances } from '../../host/operations/vrrp-holds.ts';
 
-/** Where an apply was not begun only because directors are absent. */
+/** Explains that the apply did not start only because some directors are unavailable. */
 export function formatPartialHint(plans: readonly HostPlan[]): string {
   const reasons = findAbsentDirectors(plans).map(
     ({ host, unmanaged }) => `${host} ${unmanaged ? 'runs keepalived' : 'cannot be reached'}`,
@@ -17,7 +17,7 @@ export function formatPartialHint(plans: readonly HostPlan[]): string {
 export interface ApplySummary {
   readonly ended: RunOutcome;
   readonly hosts: readonly HostRun[];
-  /** Directors that were left out. */
+  /** Directors that the apply skipped. */
   readonly skipped: readonly HostPlan[];
   readonly generation: number;
 }
@@ -47,7 +47,10 @@ function formatHeldInstances({ target, facts }: HostRun): string[] {
   return [`${target.wanted.host}: ${held.join(' and ')} held as BACKUP, as long as another director is MASTER`];
 }
 
-/** Where a run that did not come to its end has left the hosts, by what they said last. */
+/**
+ * Lists the hosts that are up to date, and those that are not, after an incomplete apply. Uses each host's latest
+ * facts.
+ */
 export function formatRemainingHosts(plans: readonly HostPlan[]): string[] {
   const [done, pending] = [true, false].map((isDone) =>
     plans.filter(({ changes }) => (changes.length === 0) === isDone).map(({ host }) => host),

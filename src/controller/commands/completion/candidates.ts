@@ -1,4 +1,4 @@
-/** What could stand at the cursor, from commander's own tree of commands: nothing has to be written twice. */
+/** Computes shell completion candidates from commander's command tree, so that no option has to be listed twice. */
 import type { Argument, Command, Option } from 'commander';
 
 export interface TopologyNames {
@@ -10,14 +10,14 @@ export interface TopologyNames {
 
 interface CompletionContext {
   readonly commands: readonly string[];
-  /** The one that has been typed, or null. */
+  /** The command typed so far, or null. */
   readonly command: Command | null;
   readonly names: () => Promise<TopologyNames>;
 }
 
 const GLOBAL_FLAGS = ['--topology', '--inventory', '--json', '--no-color', '--verbose', '--quiet', '--help'];
 
-/** By the name of an argument or option, as the help shows it. */
+/** Maps the name of an argument or option, as shown in the help, to the kind of topology names that complete it. */
 const NAME_KINDS: readonly (readonly [name: RegExp, kind: keyof TopologyNames | 'hosts'])[] = [
   [/^(rs|realserver)$/, 'realservers'],
   [/^service$/, 'services'],
@@ -26,7 +26,7 @@ const NAME_KINDS: readonly (readonly [name: RegExp, kind: keyof TopologyNames | 
   [/^(limit|hosts?)$/, 'hosts'],
 ];
 
-/** @param typed - what stands behind `lvsctl`; the last word is unfinished, and may be empty */
+/** @param typed - the words after `lvsctl`; the last one is incomplete and may be empty */
 export async function findCompletions(typed: readonly string[], context: CompletionContext): Promise<string[]> {
   const last = typed.at(-1) ?? '';
   const found = await listCandidates(typed, last, context);
@@ -52,7 +52,7 @@ async function listCandidates(
   return argument.argChoices ?? listTopologyNames(argument, names);
 }
 
-/** The command below which the cursor is, and how many of its arguments stand already. */
+/** Returns the subcommand at the cursor and the number of its arguments that have been typed. */
 function findSubcommand(command: Command, words: readonly string[]): readonly [Command, number] {
   let inner = command;
   let argumentCount = 0;

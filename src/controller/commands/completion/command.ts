@@ -1,4 +1,4 @@
-/** `lvsctl completion`: a few lines for the shell, which ask lvsctl itself what could stand at the cursor. */
+/** `lvsctl completion`: prints a short shell script that calls lvsctl to get completion candidates. */
 import { Argument, Command } from 'commander';
 import { createOutput, type GlobalOptions } from '../../output/output.ts';
 import { loadTopologyFile } from '../context/topology.ts';
@@ -64,7 +64,7 @@ async function completeWords(typed: readonly string[], catalogue: readonly Comma
   });
 }
 
-/** None where there is no topology, or it is being written. */
+/** Returns empty lists if the topology is missing or invalid, for example while it is being edited. */
 async function loadTopologyNames(topology: string | undefined): Promise<TopologyNames> {
   const loaded = await loadTopologyFile({ topology }).catch(() => null);
   if (loaded === null || 'problems' in loaded) return { directors: [], realservers: [], services: [], instances: [] };

@@ -1,4 +1,7 @@
-/** What plan, apply and status share: from options to hosts, their connections, and a reading of them. */
+/**
+ * Turns command-line options into a cluster context (configuration, hosts, connection settings) and gathers the hosts'
+ * facts.
+ */
 import { createHash } from 'node:crypto';
 import type { Config } from '../../../model/config/config.ts';
 import { closeHostConnections, type HostSnapshot, readHosts, type Target } from '../../cluster/hosts.ts';
@@ -25,23 +28,24 @@ export interface ClusterOptions extends TopologyOptions {
 
 export interface ClusterContext {
   readonly config: Config;
-  /** All hosts that the limit leaves. */
+  /** The hosts selected by --limit. */
   readonly targets: readonly Target[];
-  /** The directors that are not among them. */
+  /** The directors excluded by --limit. */
   readonly leftOut: readonly HostConnection[];
-  /** Whether the limit leaves a host. */
+  /** Whether --limit selects the host. */
   readonly isSelected: (host: string) => boolean;
   readonly connect: Connect;
 }
 
 export interface RefreshableSnapshot extends ClusterSnapshot {
-  /** The same hosts by what has been read of them since. */
+  /** Rebuilds the snapshot from newer readings of the same hosts. */
   readonly again: (readings: readonly HostSnapshot[]) => ClusterSnapshot;
 }
 
 /**
- * @param isWhole - targets are all hosts, whatever the limit
- * @throws Failure 5 for what is wrong with topology, inventory, secrets or limit.
+ * Loads the topology, its secrets and the inventory. Does not connect to any host.
+ * @param isWhole - include all hosts in `targets`, ignoring --limit
+ * @throws Failure (bad input) if the topology, inventory, secrets or --limit are invalid
  */
 export async function openCluster(options: ClusterOptions, { isWhole = false } = {}): Promise<ClusterContext> {
   const config = await resolveSecrets(await readTopology(options));
@@ -66,18 +70,21 @@ export async function openCluster(options: ClusterOptions, { isWhole = false } =
 }
 
 export interface ReadClusterOptions {
-  /** Only what this service needs is wanted of the hosts. */
+  /** Restricts the desired state to the changes of this service. */
   readonly service?: string | undefined;
-  /** The time that counts where generations have to be made without a director that could say; a saved plan has its own. */
+  /**
+   * The time from which a generation number is derived when a director cannot report its own. A saved plan supplies its
+   * original time.
+   */
   readonly nowSeconds?: number | undefined;
 }
 
-/** One look at all hosts, in parallel. */
+/** Gathers the facts of all hosts in parallel. */
 export async function readCluster(
   { config, targets, connect }: ClusterContext,
   options: ReadClusterOptions = {},
 ): Promise<RefreshableSnapshot> {
-  // Hashed while the hosts answer.
+  // Hash the agent releases while the facts are being gathered.
   const hashing = Promise.all([hashRelease('x64'), hashRelease('arm64')]);
   const localRelease = hashing.then(([x64, arm64]) => (process.arch === 'arm64' ? arm64 : x64));
   const release = localRelease.then((item) => ('hash' in item ? item.hash : null));
@@ -111,7 +118,10 @@ async function hashRelease(architecture: 'x64' | 'arm64'): Promise<ReleaseHashes
   }
 }
 
-/** @throws Failure 5 for names that nothing has, and when nobody is left. */
+/**
+ * Returns a predicate for the hosts that --limit selects.
+ * @throws Failure (bad input) if a name is unknown or no host matches
+ */
 async function parseLimit(
   cluster: string,
   hosts: readonly Host[],

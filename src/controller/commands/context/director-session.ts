@@ -1,4 +1,7 @@
-/** What drain and undrain share: the directors, asked at once, and those that cannot be. They take no lock: a fire does not wait. */
+/**
+ * Connects to all directors for drain and undrain, and records which ones are unavailable. These commands take no lock,
+ * so that they work in an emergency.
+ */
 import { hostname, userInfo } from 'node:os';
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
@@ -21,7 +24,7 @@ import { type ClusterOptions, openCluster } from './cluster.ts';
 export interface DirectorSession {
   readonly config: Config;
   readonly subjects: readonly DrainTarget[];
-  /** Of the directors that answer. */
+  /** States of the directors that responded. */
   readonly states: readonly AgentState[];
   readonly agents: ReadonlyMap<string, DirectorAgent>;
   readonly absent: readonly DirectorFailure[];
@@ -34,8 +37,9 @@ interface DrainSelection {
 }
 
 /**
- * @param signal - breaks off whatever the agents are asked
- * @throws Failure for names that nothing is called by, and when no director answers
+ * Connects to the directors, runs `work`, and closes the connections.
+ * @param signal - aborts pending agent requests
+ * @throws Failure if a name is unknown or no director responds
  */
 export async function withDirectors<Result>(
   options: ClusterOptions,
@@ -44,7 +48,8 @@ export async function withDirectors<Result>(
   signal?: AbortSignal,
 ): Promise<Result> {
   const { config, targets, connect } = await openCluster(options);
-  // An undrain may name who has left the topology: that is known when the directors have told what is drained.
+  // An undrain may name a realserver that was removed from the topology. Such names are checked later, against the
+  // directors' drains.
   const unknownNames = names.verb === 'undrain' ? names.names.filter((name) => isUnknownRealserver(config, name)) : [];
   const rest = { ...names, names: names.names.filter((name) => !unknownNames.includes(name)) };
   const present = rest.names.length === 0 && unknownNames.length > 0 ? [] : resolveDrainTargets(config, rest);
@@ -66,7 +71,7 @@ export async function withDirectors<Result>(
   }
 }
 
-/** As whom the agents keep it. */
+/** Returns `user@host`, which is recorded as the owner of drains and locks. */
 export function getOperatorId(): string {
   return `${userInfo().username}@${hostname()}`;
 }
@@ -78,7 +83,7 @@ function isUnknownRealserver(config: Config, name: string): boolean {
   );
 }
 
-/** @throws Failure 5 for names that nothing is called by */
+/** @throws Failure (bad input) if a realserver, group or service name is unknown */
 export function resolveDrainTargets(config: Config, names: Omit<DrainSelection, 'verb'>): DrainTarget[] {
   try {
     return subjectsOf(config, names);

@@ -1,4 +1,7 @@
-/** Names → connections: topology and inventory say what they know, ssh_config and OpenSSH's defaults the rest. */
+/**
+ * Resolves host names to SSH connection settings. The topology and inventory take precedence over ssh_config and
+ * OpenSSH's defaults.
+ */
 import type { Config } from '../../../model/config/config.ts';
 import type { Host } from '../../inventory/host.ts';
 import { resolveHosts } from '../../inventory/resolve-hosts.ts';
@@ -9,17 +12,17 @@ import { readSshEnvironment } from '../../transport/ssh/ssh-environment.ts';
 import { readInventory } from './inventory.ts';
 
 export interface InventoryOptions extends GlobalOptions {
-  /** -i; else the topology's own `inventory`, else none. */
+  /** The value of -i. Falls back to the topology's `inventory` key. */
   readonly inventory?: string | undefined;
 }
 
-/** @throws Failure 5 for an inventory that cannot be read or is wrong. */
+/** @throws Failure (bad input) if the inventory is unreadable or invalid */
 export async function loadClusterHosts(config: Config, options: InventoryOptions): Promise<Host[]> {
   const file = options.inventory ?? config.inventory;
   return resolveHosts(config, file === null ? null : await readInventory(file, options));
 }
 
-/** @param config whose own addresses are dialled where inventory and ssh_config have none */
+/** @param config - supplies the address of a host that has none in the inventory or ssh_config */
 export function createConnectionResolver(config: Config | null): (host: Host) => HostConnection {
   const sshEnvironment = readSshEnvironment();
   const { realservers = [], directors = [] } = config ?? {};
@@ -28,7 +31,7 @@ export function createConnectionResolver(config: Config | null): (host: Host) =>
     ...directors.flatMap(({ name, dips }) => dips.slice(0, 1).map(({ address }) => [name, address] as const)),
   ]);
   return (host) => {
-    // An address that is only the name may be an entry of ssh_config; if it is none, the topology's address is dialled.
+    // An address equal to the host name may be an ssh_config alias. If it is not, the topology's address is used.
     const address = host.address === host.name ? null : host.address;
     return resolveHost({ ...host, address, fallbackAddress: topologyAddresses.get(host.name) }, sshEnvironment);
   };

@@ -1,12 +1,12 @@
-/** ^C: once means stop when the current host is done, twice means at once. */
+/** Signal handling. The first Ctrl-C stops after the current host; the second stops immediately. */
 
 export interface Interrupt {
-  /** Fires at the first: nothing new is begun, and what has not begun is not waited for. */
+  /** Aborts on the first Ctrl-C: start nothing new, and stop waiting for work that has not started. */
   readonly first: AbortSignal;
-  /** Fires at the second ^C, and at SIGTERM or SIGHUP, when nobody is there to wait. */
+  /** Aborts on the second Ctrl-C, and on SIGTERM or SIGHUP, where no operator is waiting for an orderly stop. */
   readonly signal: AbortSignal;
   stopping(): boolean;
-  /** Gives the signals back. */
+  /** Removes the signal handlers. */
   end(): void;
 }
 
@@ -31,8 +31,8 @@ export function handleInterrupts(onFirst: () => void): Interrupt {
 }
 
 /**
- * Work that goes on until somebody ends it: ^C, SIGTERM or SIGHUP abort it, and the exit code is 130. Whoever reads stdout may also go
- * away (`| head`): then it has done what was wanted.
+ * Runs `work` until SIGINT, SIGTERM or SIGHUP aborts it, and returns exit code 130. If stdout is closed instead (`|
+ * head`), it aborts the work and returns 0.
  */
 export async function runUntilInterrupted(work: (signal: AbortSignal) => Promise<void>): Promise<0 | 130> {
   const controller = new AbortController();

@@ -1,4 +1,7 @@
-/** Inventories as they lie on the disk: a file, a folder of them, or `host1,host2,`, with group_vars and host_vars beside them. */
+/**
+ * Reads an inventory from a file, a folder, or a host list (`host1,host2,`), with the group_vars and host_vars next to
+ * it.
+ */
 import { type Dirent, existsSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { dirname, extname, join, resolve } from 'node:path';
@@ -10,8 +13,9 @@ import { createOutput, type GlobalOptions } from '../../output/output.ts';
 import { describeFileError, reportInvalidFile } from './topology.ts';
 
 /**
- * @param besides further folders whose group_vars and host_vars count, such as the playbook's; they win over the inventory's.
- * @throws Failure 5 when it cannot be read or is wrong; what is wrong has been told then.
+ * @param extraVarsFolders - more folders with group_vars and host_vars, such as the playbook's; they override the
+ * inventory's
+ * @throws Failure (bad input) if the inventory is unreadable or invalid, after printing its problems
  */
 export async function readInventory(
   path: string,
@@ -39,7 +43,7 @@ export async function readInventory(
   }
 }
 
-/** `-i web1,web2` and `-i web1,` name hosts. */
+/** `-i web1,web2` and `-i web1,` are host lists, not paths. */
 function isHostList(path: string): boolean {
   return path.includes(',') && !existsSync(path);
 }
@@ -49,7 +53,7 @@ async function readInventoryFile(path: string): Promise<InventoryFile> {
   return { path, text: await readFile(path, 'utf8') };
 }
 
-/** What Ansible passes over in a folder of inventories. */
+/** File names that Ansible ignores in an inventory folder. */
 const IGNORED_FILES = /^\.|^(?:group|host)_vars$|~$|\.(?:pyc|pyo|swp|bak|rpm|md|txt|rst|orig|ini|cfg|retry)$/;
 
 async function readInventoryFolder(folder: string): Promise<InventoryFile[]> {
@@ -81,7 +85,7 @@ async function readVarsFolders(folder: string): Promise<VarsFile[]> {
   return (await Promise.all(found)).flat();
 }
 
-/** A file, or all files of a folder that look like variables; folders whose names have an ending are passed over. */
+/** Reads a variables file, or all variables files in a folder. Subfolders whose names have an extension are skipped. */
 async function readVarsFiles(path: string, isTop = false): Promise<InventoryFile[]> {
   if (!(await stat(path)).isDirectory()) {
     const isVars = isTop || ['', '.yml', '.yaml', '.json'].includes(extname(path));

@@ -1,18 +1,21 @@
-/** The lock is the whole cluster's, also for a run that `--limit` keeps away from directors. */
+/** Extends the cluster lock to the directors that `--limit` excludes: the lock always covers the whole cluster. */
 import { toHostFailure } from '../../cluster/failure.ts';
 import type { Lock } from '../../cluster/lock.ts';
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 
-/** A director is often left out because it is down. */
+/** Short, because a director is often excluded for being down. */
 const CONNECT_TIMEOUT_MS = 5_000;
 
 export interface ExcludedDirectors {
-  /** Directors that are not read, only locked. */
+  /** Directors that are locked but not read or changed. */
   readonly leftOut?: readonly HostConnection[];
   readonly connect?: Connect;
 }
 
-/** @param take - locks these together with the run's own; those that cannot be reached are told of, and passed over */
+/**
+ * Unreachable directors are reported and skipped.
+ * @param acquire - locks the given directors together with those of the run
+ */
 export async function lockWithExcludedDirectors(
   { leftOut = [], connect }: ExcludedDirectors,
   printLine: (line: string) => void,

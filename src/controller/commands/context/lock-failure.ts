@@ -1,9 +1,9 @@
-/** Why the cluster's lock was not had, as an exit code and a sentence. */
+/** Converts a failure to acquire the cluster lock into an exit code and a message. */
 
 import { LockHeldError } from '../../cluster/lock.ts';
 import { Failure } from '../../output/failure.ts';
 
-/** @param interrupted - fired when it was not to be waited for any longer */
+/** @param interrupted - aborted if the operator interrupted the wait for the lock */
 export function toLockFailure(error: unknown, interrupted: AbortSignal): unknown {
   if (error instanceof LockHeldError) return new Failure(6, error.message, error.hints, { cause: error });
   if (!interrupted.aborted) return error;

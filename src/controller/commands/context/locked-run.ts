@@ -1,4 +1,4 @@
-/** Work on hosts that others must not touch meanwhile: the cluster's lock, progress, and what ^C means. */
+/** Runs work on hosts while holding the cluster lock, with progress output, run history and Ctrl-C handling. */
 import { randomUUID } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
 import type { Config } from '../../../model/config/config.ts';
@@ -17,28 +17,28 @@ import { type ExcludedDirectors, lockWithExcludedDirectors } from './lock-exclud
 import { toLockFailure } from './lock-failure.ts';
 
 export interface LockedRunOptions extends ExcludedDirectors {
-  /** What for, as another run is told that waits for the lock. */
+  /** The purpose of the run, shown to other runs that wait for the lock. */
   readonly why: string;
   readonly config: Config;
   readonly readings: readonly HostSnapshot[];
   readonly shared: ClusterContext;
-  /** What is wanted of hosts that have changed since they were read; absent: the same as before. */
+  /** Recomputes the desired state from the facts read under the lock. If omitted, the desired state is unchanged. */
   readonly again?: (readings: readonly HostSnapshot[]) => ClusterSnapshot;
-  /** Throws what speaks against the work by what is read under the lock. */
+  /** Repeats safety checks on the facts read under the lock. Throws to cancel the work. */
   readonly recheck?: (now: ClusterSnapshot) => void;
-  /** Directors that are not part of the work. */
+  /** Directors that the run skips. */
   readonly absent: readonly string[];
-  /** For work that has to see whether a host can be reached afresh. */
+  /** For work that must test whether a host accepts a new connection. */
   readonly connect?: Connect;
-  /** How a terminal shows what the hosts are doing. */
+  /** Renders the hosts' progress on a terminal. */
   readonly live?: LiveProgressFactory;
-  /** How long another run may take to let go of the lock. */
+  /** How long to wait for another run to release the lock. */
   readonly lockWaitMs?: number | undefined;
-  /** Of the run that this is a part of. */
+  /** The interrupt handler of the enclosing run, such as a playbook. */
   readonly interrupt?: Interrupt;
 }
 
-/** Locks all directors that are there, and reads again what is part of the work before it begins. */
+/** Locks all reachable directors, gathers the facts again, and then runs `work`. */
 export async function runUnderLock<Result>(
   options: LockedRunOptions,
   output: Output,
@@ -111,7 +111,7 @@ export async function runUnderLock<Result>(
   }
 }
 
-/** Hosts that could not be read have failed in this run, too. */
+/** Records hosts that could not be read as failed, so that `--limit @failed` selects them. */
 function recordUnreadableHosts(readings: readonly HostSnapshot[], journal: RunHistoryWriter): void {
   for (const reading of readings) {
     if (!('failure' in reading)) continue;
@@ -141,7 +141,7 @@ function showRunEvent(event: RunEvent, progress: ReturnType<typeof createProgres
   }
 }
 
-/** The progress line begins with the host. */
+/** Removes the host name from a message, because the progress line already starts with it. */
 function stripHostPrefix(host: string, message: string): string {
   if (message.startsWith(`${host}: `)) return message.slice(host.length + 2);
   return message.startsWith(`${host} (`) ? message.slice(host.length + 2).replace('):', ':') : message;

@@ -1,19 +1,19 @@
-/** What a run may take away from clients without having been asked to (`--allow-removals N`). */
+/** Safety checks that stop a run from removing services or hosts that clients still use (see `--allow-removals`). */
 
 import { findInUseReasons } from '../../cluster/destroy/in-use.ts';
 import { findRemovals } from '../../cluster/plan/blast-radius.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/snapshot.ts';
 import { Failure } from '../../output/failure.ts';
 
-/** What would go, if it is more than an ordinary change takes away. */
+/** Lists the removals if they exceed what an ordinary change removes. Otherwise returns an empty list. */
 export function findLargeRemovals({ config, readings }: ClusterSnapshot): readonly string[] {
   const { what, isLarge } = findRemovals(config, collectAgentStates(readings));
   return isLarge ? what : [];
 }
 
 /**
- * @param how what stands before the number where it is allowed
- * @throws Failure 3 with all that would go; 5 for a number that is none.
+ * @param optionPrefix - the text before the number in the option that allows the removals
+ * @throws Failure (policy) listing the removals, or (bad input) if the count is not a number
  */
 export function requireRemovalsAllowed(
   view: ClusterSnapshot,
@@ -29,7 +29,7 @@ export function requireRemovalsAllowed(
   ]);
 }
 
-/** @throws Failure 3 if clients would lose something when these hosts are undone while the others go on serving. */
+/** @throws Failure (policy) if removing these hosts from the running cluster would affect clients */
 export function requireHostsUnused({ config, readings }: ClusterSnapshot, hosts: readonly string[]): void {
   const needs = findInUseReasons(config, collectAgentStates(readings), hosts);
   if (needs.length === 0) return;

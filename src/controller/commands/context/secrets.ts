@@ -1,4 +1,4 @@
-/** Secrets of a topology, fetched on this machine just before they are needed: the agents get the values, never the sources. */
+/** Resolves a topology's secrets on the operator's machine. The agents receive the values, never the sources. */
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
@@ -8,7 +8,10 @@ import { isSecret } from '../../cluster/redact.ts';
 import { Failure } from '../../output/failure.ts';
 import { describeFileError } from './topology.ts';
 
-/** The configuration with every secret as a literal. @throws Failure 5 that names the source, never the value. */
+/**
+ * Returns the configuration with every secret replaced by its value.
+ * @throws Failure (bad input) that names the source of the secret, never its value
+ */
 export async function resolveSecrets(config: Config): Promise<Config> {
   const resolvedConfig = (await resolveValue(config)) as Config;
   for (const [index, { name, hmac }] of resolvedConfig.instances.entries()) {

@@ -1,4 +1,4 @@
-/** What plan, apply and destroy share: which hosts, which service, how long to wait for others. */
+/** Command-line options that several commands share: host selection, service selection and the lock timeout. */
 import type { Command } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
 import { Failure } from '../../output/failure.ts';
@@ -6,7 +6,7 @@ import type { Output } from '../../output/output.ts';
 import type { ClusterContext, ClusterOptions } from './cluster.ts';
 
 export interface SelectionOptions extends ClusterOptions {
-  /** Only this one changes. */
+  /** Restricts the change to this service. */
   readonly service?: string | undefined;
   readonly listHosts?: boolean;
   readonly lockWait?: string;
@@ -22,7 +22,10 @@ export function addLockWaitOption(command: Command): Command {
   return command.option('--lock-wait <duration>', 'how long another run may take to let go of the cluster', '20s');
 }
 
-/** @throws Failure 5 */
+/**
+ * Returns --lock-wait in milliseconds.
+ * @throws Failure (bad input) if it is not a duration
+ */
 export function parseLockWait({ lockWait = '20s' }: SelectionOptions): number {
   const ms = parseDuration(lockWait);
   if (ms === undefined) throw new Failure(5, `--lock-wait ${lockWait}: expected a duration such as 30s or 5m`);

@@ -1,4 +1,7 @@
-/** `--service S`: what runs is asked of the directors, and wanted again with that one service as the topology has it. */
+/**
+ * Implements `--service`: the desired state is the directors' running configuration, with only that service taken from
+ * the topology.
+ */
 import type { Config } from '../../../model/config/config.ts';
 import { type HostSnapshot, rereadHosts } from '../../cluster/hosts.ts';
 import { mergeSingleService, parseRunningConfig, preserveSysctls } from '../../cluster/plan/single-service.ts';
@@ -18,7 +21,7 @@ type ReachableReading = Extract<HostSnapshot, { readonly facts: unknown }>;
 
 const FULL_APPLY_HINT = 'apply the whole topology first';
 
-/** @throws Failure 5 where the service cannot be changed alone. */
+/** @throws Failure (bad input) if the service cannot be changed on its own */
 export async function readForService(
   topology: Config,
   service: string,
@@ -40,7 +43,10 @@ export async function readForService(
   return { ...again(await rereadHosts(again(affected).readings, release)), again };
 }
 
-/** The other services are wanted as they ran at first: to go on would take back what has been applied since. */
+/**
+ * The other services were copied from the configuration read at the start. If that has changed, continuing would revert
+ * the change.
+ */
 function requireUnchangedConfig(first: readonly HostSnapshot[], now: readonly HostSnapshot[]): void {
   const hash = collectAgentStates(first)[0]?.config.hash;
   if (collectAgentStates(now).every(({ config }) => config.hash === hash)) return;
@@ -55,7 +61,7 @@ function keepCurrentSysctls(reading: HostSnapshot): HostSnapshot {
   return { ...reading, target: { ...target, wanted: preserveSysctls(target.wanted, facts) } };
 }
 
-/** Of the directors that have the newest; all that answer must have the same. */
+/** Fetches the running configuration from a director. All directors that respond must have the same one. */
 async function fetchRunningConfig(
   initialReadings: readonly HostSnapshot[],
   { digest }: SnapshotInputs,

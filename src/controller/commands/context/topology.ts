@@ -1,4 +1,4 @@
-/** Reading a topology, as every command that takes one does it: the same search, the same words, the same exit code. */
+/** Loads the topology file, so that all commands use the same search path, messages and exit code. */
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, resolve } from 'node:path';
@@ -10,7 +10,7 @@ import { Failure } from '../../output/failure.ts';
 import { createOutput, type GlobalOptions, type Output } from '../../output/output.ts';
 
 export interface TopologyOptions extends GlobalOptions {
-  /** Positional TOPOLOGY or -t; else $LVSCTL_TOPOLOGY, else ./topology.yaml. */
+  /** The positional argument or -t. Defaults to $LVSCTL_TOPOLOGY, then ./topology.yaml. */
   readonly topology?: string | undefined;
 }
 
@@ -18,7 +18,10 @@ export function getTopologyPath(options: TopologyOptions, environment: NodeJS.Pr
   return options.topology ?? environment['LVSCTL_TOPOLOGY'] ?? 'topology.yaml';
 }
 
-/** @throws Failure 5 when the file cannot be read; what is wrong inside it comes back as problems. */
+/**
+ * Validation errors are returned as `problems`.
+ * @throws Failure (bad input) if the file cannot be read
+ */
 export async function loadTopologyFile(
   options: TopologyOptions,
 ): Promise<{ readonly file: string } & (LoadedTopology | { readonly problems: readonly Problem[] })> {
@@ -41,8 +44,8 @@ export function describeFileError(error: NodeJS.ErrnoException): string {
 }
 
 /**
- * The Config that plan, apply and the rest act upon. Problems and warnings go to stderr.
- * @throws Failure 5 when it does not validate, or uses keys that this version does not act upon.
+ * Loads and validates the topology. Prints problems and warnings on stderr.
+ * @throws Failure (bad input) if the topology is invalid or uses keys that this version does not support
  */
 export async function readTopology(options: TopologyOptions): Promise<Config> {
   const output = createOutput(options);
@@ -53,12 +56,12 @@ export async function readTopology(options: TopologyOptions): Promise<Config> {
   return { ...loaded.config, inventory: inventory?.replace(/^~(?=\/|$)/, homedir()) ?? null };
 }
 
-/** Problems go to stderr, one a line, in the form that editors and compilers share. */
+/** Prints problems on stderr, one per line, in the `file:line:column` format of compilers. */
 export function printProblems(problems: readonly Problem[], output: Output): void {
   for (const problem of problems) output.messages.write(`${escapeControlChars(formatProblem(problem))}\n`);
 }
 
-/** Tells the problems; the failure then says how many there are. */
+/** Prints the problems and returns a Failure that gives the number of errors. */
 export function reportInvalidFile(file: string, problems: readonly Problem[], output: Output): Failure {
   printProblems(problems, output);
   const errors = problems.filter(({ severity }) => severity === 'error').length;

@@ -1,4 +1,7 @@
-/** `lvsctl drain`: weight 0 at every director, kept until it is taken back, and the countdown to the last connection. */
+/**
+ * `lvsctl drain`: sets a realserver's weight to 0 on every director until undrain, and optionally waits for its last
+ * connection.
+ */
 import { Command } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
 import { type DrainResult, drain, type RealserverDrainResult } from '../../cluster/drain/drain.ts';
@@ -67,14 +70,14 @@ export function drainCommand(): Command {
     });
 }
 
-/** For options that may be repeated. */
+/** Commander argument parser that collects the values of a repeatable option. */
 export function collectRepeated(value: string, previous: string[] = []): string[] {
   return [...previous, value];
 }
 
 interface DrainDurations {
   readonly forMs: number | null;
-  /** null: the services' own. */
+  /** null means the services' `drain.timeout`. */
   readonly timeoutMs: number | null;
 }
 
@@ -161,7 +164,7 @@ async function executeDrain(
       doing: isLive(output) ? progress.doing : sparsely(progress.doing),
       stopping: interrupt.stopping,
     });
-    // That a connection was broken off is no failure of the director's.
+    // A request that the operator aborted after the drain was acknowledged is not a director failure.
     const failures = result.failures.filter(({ knows }) => !knows || !abortController.signal.aborted);
     return { ...result, failures };
   } finally {
@@ -172,7 +175,7 @@ async function executeDrain(
 
 const SPARSE_MS = 10_000;
 
-/** Where every word is a line of its own: what is new, and that not every second. */
+/** Throttles progress for plain output, where every update is a new line. */
 function sparsely(doing: (host: string, what: string) => void): typeof doing {
   const said = new Map<string, { readonly what: string; readonly atMs: number }>();
   return (host, what) => {
@@ -185,6 +188,6 @@ function sparsely(doing: (host: string, what: string) => void): typeof doing {
 
 function getDrainOutcome({ outcome }: RealserverDrainResult): Outcome {
   if (outcome === 'interrupted') return 'interrupted';
-  // That nobody can be asked any more is told by the directors' own failures.
+  // The outcome `unknown` needs no exit code here: the director failures already provide one.
   return outcome === 'timeout' || outcome === 'ended' ? 'policy' : 'done';
 }

@@ -1,4 +1,4 @@
-/** What drain and undrain print: sentences for people, one document for programs. */
+/** Text and JSON output of drain and undrain. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorFailure } from '../../cluster/broadcast.ts';
@@ -10,9 +10,9 @@ import type { Output } from '../../output/output.ts';
 import { quote } from '../../transport/shell/quote.ts';
 
 /**
- * @param waitMs - how long was waited at most, or null
- * @param unasked - directors of which nobody knows what they have
- * @param where - the words that the same cluster and services need: else a hint means another, or more
+ * @param waitMs - the wait timeout, or null without --wait
+ * @param unreachable - directors whose state is unknown
+ * @param scopeArgs - options that the suggested commands need to address the same cluster and services
  */
 export function printDrainResult(
   output: Output,
@@ -63,7 +63,7 @@ function formatEmptyScope({ left }: RealserverDrainResult, unreachable: readonly
   return ` at ${reached}; what ${unreachable.join(' and ')} may have is not known`;
 }
 
-/** @param states - of the directors that were asked at the beginning */
+/** @param states - states of the directors that responded when the command started */
 export function printDirectorFailures(
   output: Output,
   failures: readonly DirectorFailure[],
@@ -79,7 +79,10 @@ export function printDirectorFailures(
   }
 }
 
-/** The directors tell each other, if they have a key in common. */
+/**
+ * Directors that share a peer sync key replicate drains to each other. Without one, the operator must repeat the
+ * command.
+ */
 function formatRecoveryHint(host: string, updated: readonly AgentState[], verb: string): string {
   const syncingPeer = updated.find(({ exchange }) => exchange?.key != null);
   if (syncingPeer === undefined)

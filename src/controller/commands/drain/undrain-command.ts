@@ -1,4 +1,4 @@
-/** `lvsctl undrain`: realservers get their weight back, at every director. */
+/** `lvsctl undrain`: restores the weight of drained realservers on every director. */
 import { Command } from 'commander';
 import { classifyUndrainTargets } from '../../cluster/drain/drain-plan.ts';
 import { undrain } from '../../cluster/drain/undrain.ts';

@@ -1,4 +1,7 @@
-/** `lvsctl failover`: a planned hand-over, make before break, and back. */
+/**
+ * `lvsctl failover`: moves the MASTER role to another director, or back. The old MASTER serves until the new one has
+ * taken over.
+ */
 import { randomUUID } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
 import { Command } from 'commander';
@@ -106,7 +109,7 @@ function createUnreachableFailure({ kind, message, hints }: NonNullable<PolledDi
 
 interface FailoverLimits {
   readonly waitMs: number;
-  /** null: ask. */
+  /** How many connections may be lost. null means ask the operator. */
   readonly allowLoss: number | null;
 }
 
@@ -170,7 +173,7 @@ interface HandOverContext extends FailoverLimits {
   readonly stopping: () => boolean;
 }
 
-/** One after another; what fails ends it. */
+/** Performs the hand-overs one at a time and stops at the first that does not succeed. */
 async function handOverAll(
   config: Config,
   watched: readonly PolledDirector[],

@@ -1,4 +1,4 @@
-/** What a failover prints: sentences for people, one document for programs. */
+/** Text and JSON output of failover. */
 
 import { formatConnectionCount, type HandOverResult } from '../../cluster/failover/failover.ts';
 import type { FailoverMove, FailoverPlan } from '../../cluster/failover/failover-plan.ts';

@@ -1,4 +1,4 @@
-/** `lvsctl init`: a commented topology and inventory to start from. Never writes over a file. */
+/** `lvsctl init`: writes a commented example topology and inventory. Never overwrites a file. */
 import { mkdir, stat, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command } from 'commander';
@@ -38,7 +38,7 @@ async function init(dir: string, _options: unknown, command: Command): Promise<v
   output.note(`next: put your addresses in, then lvsctl validate ${join(dir, 'topology.yaml')}`);
 }
 
-/** Both files or none; `wx` holds against a file that appears meanwhile. */
+/** Writes both files or neither. The `wx` flag protects a file that was created after the check above. */
 async function writeStarterFiles(dir: string): Promise<void> {
   await mkdir(dir, { recursive: true });
   const written: string[] = [];

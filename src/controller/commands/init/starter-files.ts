@@ -1,4 +1,4 @@
-/** What `lvsctl init` writes: small enough to read, and valid as it stands. */
+/** The files that `lvsctl init` writes. They are short, and valid without changes. */
 
 export const STARTER_TOPOLOGY = `# yaml-language-server: $schema=topology.schema.json
 # One Linux Virtual Server cluster. \`lvsctl explain KEY\` says what a key means and why its default is what it is;

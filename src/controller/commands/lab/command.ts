@@ -1,4 +1,4 @@
-/** `lvsctl lab`: the command line of vm-lab. */
+/** `lvsctl lab`: the command-line interface of vm-lab. */
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { Command, Option } from 'commander';
@@ -60,7 +60,7 @@ async function labUp({ name, profile }: LabNameOption & { profile: Profile }, co
     done: (subject: string, what: string) => progress.done(subject, what, 'good'),
   };
   const place = placeOf(name);
-  // Not `once`: execa raises a signal again that nobody listens to any more.
+  // Use `on`, not `once`: execa raises a signal again if it has no listener left.
   process.on('SIGINT', () => abortLabUp(place)).on('SIGTERM', () => abortLabUp(place));
   try {
     await up(place, { profile, steps });
@@ -70,7 +70,7 @@ async function labUp({ name, profile }: LabNameOption & { profile: Profile }, co
   printStatusTable(output, await labStatus(await openLab(name)));
 }
 
-/** ^C while it boots: what was begun is taken away again; a lab that was up before stays. */
+/** Handles Ctrl-C during boot: removes a partly created lab, but keeps a lab that was already up. */
 function abortLabUp(place: Place): void {
   const undo = async () => {
     if ((await readRecord(place)) === undefined) await down(place);
@@ -121,7 +121,7 @@ async function labShell(name: string, options: LabNameOption): Promise<void> {
 async function labExec(name: string, command: string[], options: LabNameOption): Promise<void> {
   const lab = await openLab(options.name);
   const [line = ''] = command;
-  // A terminal on both ends is one for the far program too: ^C reaches it, and it may paint.
+  // If stdin and stdout are terminals, allocate a remote one too, so that Ctrl-C and full-screen programs work.
   const terminal = process.stdin.isTTY && process.stdout.isTTY ? ['-t'] : [];
   await runInForeground(argvFor(lab, hostOf(name), command.length === 1 ? ['sh', '-c', line] : command, terminal));
 }
@@ -133,7 +133,7 @@ async function labProxy(name: string, port: string, options: LabNameOption): Pro
   await runInForeground([lab.place.proxy, addressOf(host, 'mgmt'), port]);
 }
 
-/** Runs a program in our place: its stdin, stdout and stderr, and its exit code (128 + n when signal n ended it). */
+/** Runs a program with our stdin, stdout and stderr, and adopts its exit code (128 + n if signal n killed it). */
 async function runInForeground([file = '', ...args]: readonly string[]): Promise<void> {
   const child = spawn(file, args, { stdio: 'inherit' });
   const forward = (signal: NodeJS.Signals) => child.kill(signal);

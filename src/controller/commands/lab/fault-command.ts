@@ -1,4 +1,4 @@
-/** `lvsctl lab fault`: breaks something in the lab, or mends it. */
+/** `lvsctl lab fault`: injects a fault into the lab, or clears it. */
 import { Command } from 'commander';
 import { cut, delay, heal, loss, powerOff, powerOn, reboot, stall } from '../../../../vm-lab/faults.ts';
 import { type Lab, openLab } from '../../../../vm-lab/lab.ts';
@@ -10,7 +10,7 @@ import { createOutput } from '../../output/output.ts';
 interface Fault {
   readonly usage: string;
   readonly summary: string;
-  /** How many words it takes: at least, at most. */
+  /** Minimum and maximum number of arguments. */
   readonly words: readonly [number, number];
   readonly inject: (lab: Lab, ...words: string[]) => Promise<void>;
 }
@@ -83,7 +83,7 @@ export function faultCommand(): Command {
     .action(labFault);
 }
 
-/** Everything is checked before the lab is looked for, and nothing is broken by a command that is wrong. */
+/** Validates the fault name and argument count before it opens the lab, so that a mistyped command injects nothing. */
 async function labFault(what: string, words: string[], { name }: { name?: string }, command: Command): Promise<void> {
   const fault = FAULTS[what];
   if (fault === undefined) throw new LabError(`there is no fault ${JSON.stringify(what)}`, { code: 5, hints: USAGES });
@@ -95,7 +95,7 @@ async function labFault(what: string, words: string[], { name }: { name?: string
   createOutput(command.optsWithGlobals()).document({ fault: what, words });
 }
 
-/** So that ^C during a stall lets the machine go on. */
+/** Lets Ctrl-C during a stall resume the machine instead of leaving it paused. */
 function createInterruptSignal(): AbortSignal {
   const controller = new AbortController();
   const abort = () => {

@@ -1,4 +1,4 @@
-/** `lvsctl maintain`: hosts out of service in turn, something done to them, and back, without a client noticing. */
+/** `lvsctl maintain`: drains hosts in batches, runs a command or playbook on them, and returns them to service. */
 import { randomUUID } from 'node:crypto';
 import { Command } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
@@ -176,7 +176,7 @@ async function acquireLock(
   });
 }
 
-/** What a command says is shown as it comes with -v; otherwise its last words when it fails. */
+/** With -v, the command's output is streamed. Otherwise only its last lines are shown, and only if it fails. */
 function createReporter(output: Output, progress: ReturnType<typeof createProgress>): MaintenanceReporter {
   return {
     doing: isLive(output) ? progress.doing : throttleProgress(progress.doing),

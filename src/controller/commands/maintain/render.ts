@@ -1,4 +1,4 @@
-/** What a maintenance prints: sentences for people, one document for programs. */
+/** Text and JSON output of maintain. */
 
 import type { OverrideState } from '../../../model/status/agent-state.ts';
 import type { BatchPreview, MaintainedHost } from '../../cluster/maintenance/batches.ts';
@@ -13,7 +13,7 @@ export function formatDryRun({ batches, objections }: BatchPreview, command: str
   return [...lines, ...rest, `each: drained, until empty; ${command}; until healthy; its weight back`].join('\n');
 }
 
-/** @param drained - what a run that ended without giving it back has left */
+/** @param drained - drains left behind by an earlier maintenance run */
 export function printLeftoverDrains(
   output: Output,
   drained: readonly OverrideState[],

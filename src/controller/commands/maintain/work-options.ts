@@ -1,4 +1,4 @@
-/** What `maintain` does to the hosts that are out: `--run COMMAND` or `--playbook FILE`. */
+/** Builds the work that `maintain` runs on each drained host, from `--run COMMAND` or `--playbook FILE`. */
 
 import { createCommandWork, type MaintenanceWork } from '../../cluster/maintenance/command-work.ts';
 import { HostSessions } from '../../cluster/maintenance/host-sessions.ts';
@@ -21,7 +21,7 @@ export interface WorkOptions extends ClusterOptions {
   readonly extraVars?: readonly string[];
 }
 
-/** @throws Failure 5 for a playbook that is wrong, or has nothing to do on one of the hosts */
+/** @throws Failure (bad input) if the playbook is invalid or has no play for one of the hosts */
 export async function createWork(
   options: WorkOptions,
   names: readonly string[],

@@ -1,4 +1,4 @@
-/** `lvsctl migrate DIRECTOR`: from keepalived to lvs-agent on one director, and back. */
+/** `lvsctl migrate DIRECTOR`: replaces keepalived with lvs-agent on one director, or reverts that. */
 import { posix } from 'node:path';
 import { Command } from 'commander';
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
@@ -70,7 +70,7 @@ async function migrate(director: string, options: MigrateOptions): Promise<numbe
     throw new Failure(5, `the topology has no director ${director}`, [`it has ${names.join(', ')}`]);
   const before = await readCluster(cluster);
   const keepalived = findKeepalivedDirectors(cluster.config, before.readings);
-  // In the end it is one of them, or none any more.
+  // Build the desired state for after the migration: the director runs keepalived then only with --back.
   const after = keepalived.filter((name) => name !== director);
   const { shared } = before;
   const nowSeconds = Math.floor(Date.now() / 1000);
@@ -136,19 +136,25 @@ async function checkMigration(
   return { migration, sides, problems, warnings, unread };
 }
 
-/** A way back to a keepalived that nobody but another keepalived hears depends on no topology. */
+/**
+ * If no peer runs lvs-agent, a restored keepalived talks only to other keepalived instances and need not match the
+ * topology.
+ */
 function hasPeerWithAgent(sides: readonly DirectorMigrationState[], director: string): boolean {
   return sides.some((side) => side.director !== director && (side.speaks === 'agent' || side.speaks === 'both'));
 }
 
-/** Its own, or that by which it is raised for a while. */
+/**
+ * Whether the hash belongs to this configuration, or to its variant in which the director's priority is temporarily
+ * raised.
+ */
 function matchesConfigHash(config: ClusterContext['config'], director: string, hash: string): boolean {
   return [config, withRaisedPriority(config, director)].some(
     (candidate) => sha256Hex(serializeConfigForHash(candidate)) === hash,
   );
 }
 
-/** Those of an apply, but for keepalived itself. */
+/** Checks the same preconditions as apply, but ignores the running keepalived. */
 function checkPreconditions(
   readings: ClusterSnapshot['readings'],
   shared: ClusterSnapshot['shared'],
@@ -164,7 +170,10 @@ function checkPreconditions(
   return directorPlans.flatMap(({ host, problems }) => problems.map((problem) => `${host}: ${problem}`));
 }
 
-/** What keepalived says there, or will say when it is back, against the topology. */
+/**
+ * Compares the director's keepalived.conf with the topology. With --back, this is the file that keepalived will start
+ * with.
+ */
 async function compareKeepalivedConfig(
   config: ClusterContext['config'],
   reading: Extract<HostSnapshot, { facts: unknown }>,

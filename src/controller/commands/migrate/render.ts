@@ -1,4 +1,4 @@
-/** A migration as people read it, before and after, and as `--json` carries it. */
+/** Text and JSON output of migrate: the plan and the result. */
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import type { DirectorMigrationState } from '../../cluster/migration/director-state.ts';
@@ -8,7 +8,10 @@ import type { Output } from '../../output/output.ts';
 export interface CheckedMigration {
   readonly migration: MigrationPlan;
   readonly sides: readonly DirectorMigrationState[];
-  /** What stands in the way: the plan's refusals, the director's own preconditions, and what the two would not agree on. */
+  /**
+   * Blocking problems: errors in the plan, failed preconditions, and differences between keepalived.conf and the
+   * topology.
+   */
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
   readonly unread: readonly string[];

@@ -1,4 +1,4 @@
-/** `lvsctl plan`: what apply would change, host by host; reads, never writes, never locks. */
+/** `lvsctl plan`: shows what apply would change on each host. Never changes or locks a host. */
 import { Command } from 'commander';
 import { closeHostConnections } from '../../cluster/hosts.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
@@ -80,7 +80,7 @@ async function plan(options: PlanOptions): Promise<number> {
   }
 }
 
-/** On stderr, a host a message: what keeps a plan from being applied there, with the next steps, and what to beware of. */
+/** Prints each host's warnings, and the problems that block an apply with their hints, on stderr. */
 export function printPlanProblems(plans: readonly HostPlan[], output: Output): void {
   for (const { host, failure, problems, warnings } of plans) {
     for (const warning of warnings) output.warn(`${host}: ${warning}`);
@@ -89,7 +89,9 @@ export function printPlanProblems(plans: readonly HostPlan[], output: Output): v
   }
 }
 
-/** What a host's plan means for the exit code; a problem stops an apply as a failure of that host would. */
+/**
+ * Maps a host's plan to an outcome for the exit code. A problem counts as a host failure, because it blocks the apply.
+ */
 export function getPlanOutcome({ failure, problems, changes }: HostPlan): Outcome {
   if (failure) return failure.kind;
   if (problems.length > 0) return 'failed';

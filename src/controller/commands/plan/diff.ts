@@ -1,4 +1,4 @@
-/** `--diff`: what changes inside managed files, and in what the agents are told. */
+/** Implements `--diff`: shows changes inside managed files and in the agents' configuration. */
 import { structuredPatch } from 'diff';
 import type { HostSnapshot } from '../../cluster/hosts.ts';
 import { diffAgentConfig as configChange } from '../../cluster/plan/config-diff.ts';
@@ -9,10 +9,10 @@ import { escapeControlChars } from '../../output/escape-control.ts';
 import type { Style } from '../../output/style.ts';
 import { quote } from '../../transport/shell/quote.ts';
 
-/** Host → what changes inside its files. */
+/** File changes by host name. */
 export type FileChangesByHost = ReadonlyMap<string, readonly FileChange[]>;
 
-/** With the settings of a director's agent, where it has some already; nothing unless it was asked for by --diff or -v. */
+/** Includes the changes to an existing agent configuration. Returns an empty map without --diff or -v. */
 export async function collectFileChanges(
   readings: readonly HostSnapshot[],
   plans: readonly HostPlan[],

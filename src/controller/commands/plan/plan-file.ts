@@ -1,4 +1,4 @@
-/** Saved plans as files: `plan -o FILE` writes one, `apply FILE` takes it. */
+/** Reads and writes saved plans: `plan -o FILE` writes one, and `apply FILE` applies it. */
 import { randomBytes, scryptSync } from 'node:crypto';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { hostname, userInfo } from 'node:os';
@@ -23,7 +23,7 @@ export interface PlanToSave {
   readonly nowSeconds: number;
 }
 
-/** @throws Failure 5 when the file cannot be written. */
+/** @throws Failure (bad input) if the file cannot be written */
 export async function savePlan(file: string, planned: PlanToSave, options: SelectionOptions): Promise<void> {
   const { config } = planned.cluster;
   const inventory = options.inventory ?? config.inventory;
@@ -59,7 +59,10 @@ export async function savePlan(file: string, planned: PlanToSave, options: Selec
   }
 }
 
-/** The plan that a file holds; null: the file is none, or is not there. @throws Failure 5 for one that is damaged. */
+/**
+ * Returns null if the file is missing or is not a saved plan.
+ * @throws Failure (bad input) if the plan is corrupt
+ */
 export async function readSavedPlan(file: string | undefined): Promise<SavedPlan | null> {
   const text = file === undefined ? '' : await readFile(file, 'utf8').catch(() => '');
   if (!isSavedPlan(text)) return null;
@@ -71,8 +74,9 @@ export async function readSavedPlan(file: string | undefined): Promise<SavedPlan
 }
 
 /**
- * Whether exactly that would be done now.
- * @throws Failure 5 that says what has moved; 7 for a host that no longer lets us in, which planning again would not mend.
+ * Verifies that a saved plan is identical to the plan computed now.
+ * @throws Failure (bad input) listing the differences, or (access denied) if a host now rejects the login, which a new
+ * plan would not fix
  */
 export function requireCurrentPlan(saved: SavedPlan, plans: readonly HostPlan[], configHash: string): void {
   for (const { failure } of plans)
@@ -87,7 +91,10 @@ export function requireCurrentPlan(saved: SavedPlan, plans: readonly HostPlan[],
   );
 }
 
-/** The same for a plan that a person has just agreed to: the hosts that are left, now that the cluster is locked. */
+/**
+ * Verifies that the plan that the operator confirmed is still valid now that the cluster is locked. Compares only the
+ * hosts in `now`.
+ */
 export function requireUnchangedPlan(shown: readonly HostPlan[], now: readonly HostPlan[]): void {
   const before = shown.filter(({ host }) => now.some((hostPlan) => hostPlan.host === host));
   rejectChanges(describePlanDrift(toSavedHosts(before, sha256Hex), toSavedHosts(now, sha256Hex)), 'the plan was shown');

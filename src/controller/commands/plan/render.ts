@@ -1,4 +1,4 @@
-/** A plan as people read it and as `--json` carries it. */
+/** Text and JSON output of a plan. */
 
 import type { HostPlan } from '../../cluster/plan/plan.ts';
 import { escapeControlChars } from '../../output/escape-control.ts';
@@ -22,7 +22,7 @@ export function formatPlan(
   ].join('\n');
 }
 
-/** What `rolls through a pinned BACKUP` means. */
+/** Explains the term "pinned", which changes marked with `!` use. */
 const PINNED_LEGEND =
   'pinned: while its directors do not understand each other, the BACKUP is held as BACKUP; the MASTER serves on, and changes last';
 
@@ -41,7 +41,7 @@ function formatHostPlan(plan: HostPlan, style: Style, verbose: boolean): string[
   return [title, ...problems, ...lines, ...reasons];
 }
 
-/** Commands to paste are told once, behind the plan. */
+/** Later lines of a problem hold commands to paste. They are printed once, after the plan. */
 function getFirstLine(problem: string): string {
   return escapeControlChars(problem.split('\n')[0] ?? '');
 }

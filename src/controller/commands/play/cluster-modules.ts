@@ -1,4 +1,4 @@
-/** What playbooks do to the cluster: parts of an apply, drains and hand-overs, each as the command of that name does it. */
+/** Implements the playbook modules that act on the cluster. Each behaves like the matching lvsctl command. */
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import { findAbsentDirectors, isApplyBlocked } from '../../cluster/apply/partial.ts';
@@ -32,10 +32,10 @@ export function createPlaybookCluster(
   output: Output,
   { interrupt, ...sharedContext }: ClusterModulesContext,
 ): PlaybookCluster {
-  // The playbook's own hosts say whom a task is for; everybody else is looked at.
+  // Ignore --limit here: each task names its own hosts, and the rest of the cluster must still be read.
   const options = { ...cliOptions, limit: undefined };
   const { signal } = interrupt;
-  // What has begun comes to its end, as every task does.
+  // Like every other task, a started operation finishes after the first Ctrl-C. Only the second one stops it.
   const context: TrafficContext = { ...sharedContext, options, signal, stopping: () => signal.aborted };
   return {
     apply: (part, hosts, check, removals = 0) =>
@@ -93,7 +93,7 @@ async function applyPhase(
   }
 }
 
-/** As `lvsctl destroy --limit`. */
+/** Equivalent to `lvsctl destroy --limit`. */
 async function removeHosts(
   options: ClusterOptions,
   output: Output,
@@ -129,7 +129,7 @@ async function removeHosts(
   }
 }
 
-/** @param foreseen - by host, what would change there */
+/** @param predicted - the expected result of each host */
 async function runLockedTask(
   lockRequest: LockedRunOptions & Required<Pick<LockedRunOptions, 'connect'>>,
   output: Output,
@@ -156,7 +156,7 @@ function formatBlockers(plans: readonly HostPlan[]): string {
   return [...new Set([...problems, ...absent])].join('; ') || 'something stands in the way: see lvsctl plan';
 }
 
-/** What would change on a host. */
+/** Predicts the module result for a host from its plan. */
 function predictResult(
   snapshot: RefreshableSnapshot,
   plans: readonly HostPlan[],

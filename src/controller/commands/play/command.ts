@@ -1,4 +1,4 @@
-/** `lvsctl play`: runs a playbook, written as for Ansible, on the hosts of a topology or an inventory. */
+/** `lvsctl play`: runs an Ansible-style playbook on the hosts of a topology or an inventory. */
 import { Command } from 'commander';
 import { exitCodeToOutcome, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
@@ -164,7 +164,7 @@ async function executePlaybook(
   }
 }
 
-/** Answers to vars_prompt, where somebody can be asked. */
+/** Returns the handler for `vars_prompt`. It fails if there is no terminal. */
 export function createPromptHandler(output: Output): PlayOptions['ask'] {
   return async (question) => {
     if (canPrompt(output)) return promptSecret(`${question}: `);
@@ -172,7 +172,11 @@ export function createPromptHandler(output: Output): PlayOptions['ask'] {
   };
 }
 
-/** @param taken - realservers that it has drained and not given back: perhaps as it should be, unless it was ended early */
+/**
+ * Prints the recap and errors, and returns the exit code.
+ * @param taken - realservers that the run drained and did not undrain; reported only if the run failed, as it may be
+ * intentional
+ */
 function printPlayResult(
   { hosts, ended, notBegun }: PlaybookOutcome,
   taken: readonly string[],

@@ -1,4 +1,4 @@
-/** `-e`: `key=value …`, JSON or YAML, or a file of it (`@vars.yml`). */
+/** Parses `-e` (--extra-vars): `key=value …`, JSON, YAML, or a file (`@vars.yml`). */
 import { readFileSync } from 'node:fs';
 import { parseYamlDocument } from '../../../model/config/parser/yaml-document.ts';
 import { formatProblem } from '../../../model/config/problem.ts';
@@ -7,7 +7,10 @@ import type { Variables } from '../../playbook/definition/playbook.ts';
 import { splitCommandLine } from '../../playbook/definition/split-command-line.ts';
 import { toPlainValue } from '../../playbook/parse/source-file.ts';
 
-/** The last one wins. @throws Failure 5 */
+/**
+ * Later arguments override earlier ones.
+ * @throws Failure (bad input) if an argument cannot be parsed
+ */
 export function parseExtraVars(args: readonly string[]): Variables {
   return Object.assign({}, ...args.map(parseExtraVarsArgument));
 }

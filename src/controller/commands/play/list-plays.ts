@@ -1,4 +1,4 @@
-/** --list-hosts, --list-tasks and --list-tags: what a playbook would do, in Ansible's shape; nothing is connected to. */
+/** Implements --list-hosts, --list-tasks and --list-tags in Ansible's output format. Does not connect to any host. */
 import type { Play, Playbook, PlayItem } from '../../playbook/definition/playbook.ts';
 import { isSelectedByTags } from '../../playbook/run/tag-filter.ts';
 

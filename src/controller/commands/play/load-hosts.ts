@@ -1,4 +1,4 @@
-/** Whom a playbook runs on: the hosts of a topology, of an inventory, or of both. */
+/** Loads the hosts of a playbook run from a topology, an inventory, or both. */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
@@ -20,18 +20,18 @@ import { getTopologyPath, readTopology } from '../context/topology.ts';
 import { findLastFailedHosts } from './run-history.ts';
 
 export interface PlaybookHosts {
-  /** null: no topology was given, and none is needed. */
+  /** null if no topology was given and none is needed. */
   readonly config: Config | null;
   readonly hosts: readonly PlayHost[];
-  /** This machine, if the playbook speaks of localhost and the inventory has none. */
+  /** The implicit localhost: set if the playbook mentions localhost and the inventory does not define it. */
   readonly here: PlayHost | null;
-  /** What --limit leaves; null: all. */
+  /** The hosts selected by --limit. null means all hosts. */
   readonly limit: readonly string[] | null;
-  /** As openCluster wants them: -i may have been the topology. */
+  /** Options for openCluster. If -i named a topology, that path is in `topology` here. */
   readonly options: ClusterOptions;
 }
 
-/** @throws Failure 5 */
+/** @throws Failure (bad input) if the topology, inventory or --limit is invalid */
 export async function loadPlaybookHosts(playbook: Playbook, cliOptions: ClusterOptions): Promise<PlaybookHosts> {
   const isTopology = cliOptions.inventory !== undefined && (await looksLikeTopology(cliOptions.inventory));
   const options = isTopology ? { ...cliOptions, topology: cliOptions.inventory, inventory: undefined } : cliOptions;
@@ -57,7 +57,7 @@ export async function loadPlaybookHosts(playbook: Playbook, cliOptions: ClusterO
 const LOCALHOST = 'localhost';
 const LOCALHOST_PATTERN = /\blocalhost\b/;
 
-/** As whoever has started lvsctl: it does not ask for a password to become root here. */
+/** Local tasks run as the user who started lvsctl, which never prompts for a sudo password on this machine. */
 function createLocalhost(): PlayHost {
   const connection = createLocalHost({ name: LOCALHOST, become: 'none' }, userInfo().username);
   return { name: LOCALHOST, vars: {}, groups: [], connection };
@@ -73,7 +73,10 @@ async function looksLikeTopology(file: string): Promise<boolean> {
   return root?.kind === 'map' && root.entries.has('cluster') && root.entries.has('directors');
 }
 
-/** One of our own modules, or the groups of a topology where there is one: an inventory may have them, too. */
+/**
+ * A topology is needed if the playbook uses a cluster module. The groups `directors` and `realservers` need it only if
+ * the file exists, because an inventory can define them too.
+ */
 function needsTopology(playbook: Playbook, options: ClusterOptions): boolean {
   const namesRoles = playbook.plays.some(({ hosts }) => /\b(?:directors|realservers)\b/.test(hosts));
   return usesCluster(playbook) || (namesRoles && existsSync(getTopologyPath(options)));

@@ -1,4 +1,4 @@
-/** A playbook's run as people read it, in Ansible's shape and with the time; and as events, one JSON object a line. */
+/** Output of a playbook run: Ansible-style text with timestamps, or NDJSON events with --json. */
 
 import { escapeControlChars } from '../../output/escape-control.ts';
 import type { Output } from '../../output/output.ts';
@@ -14,12 +14,12 @@ const WIDTH = 80;
 
 export interface PlayReporter {
   report(event: PlayEvent): void;
-  /** For people only, above the live lines. */
+  /** Prints a message above the live progress lines. Not part of the JSON event stream. */
   note(text: string): void;
   end(): void;
 }
 
-/** The first line of the stream says what follows; a field is never taken away or given another meaning within a version. */
+/** The first line of the JSON stream. Within a version, no field is removed or changes its meaning. */
 export const STREAM_VERSION = { type: 'version', stream: 'lvsctl play', version: 1 };
 
 export function createPlayReporter(output: Output, diff: boolean, now: () => Date = () => new Date()): PlayReporter {
@@ -33,10 +33,10 @@ export function createPlayReporter(output: Output, diff: boolean, now: () => Dat
   });
   const currentTasks = new Map<string, string>();
   const resume = (): void => {
-    // What goes through a pipe (tee) reaches the terminal later, and would be wiped in their place.
+    // Output sent through a pipe (`| tee`) reaches the terminal late, and would be erased instead of the live lines.
     if (process.stdout.isTTY) live?.resume((host) => currentTasks.has(host));
   };
-  // Live lines stand on stderr, below what stdout says: they are wiped before each.
+  // The live lines are on stderr, below the stdout text, so erase them before each write.
   const print = (text: string): void => {
     progress.pause();
     output.text(text);
@@ -57,7 +57,7 @@ export function createPlayReporter(output: Output, diff: boolean, now: () => Dat
     report(event) {
       trackCurrentTask(currentTasks, event);
       if (event.type === 'at') {
-        // Elsewhere each task's results say it, once they are there.
+        // Without live progress, the result line of each task is enough.
         if (isLive(output)) progress.doing(event.host, event.task);
         else logRun({ host: event.host, what: event.task, finish: null });
         return;
@@ -72,7 +72,7 @@ export function createPlayReporter(output: Output, diff: boolean, now: () => Dat
   };
 }
 
-/** Keeps which task each host is at. A result may be told when its host is at a later task already. */
+/** Tracks each host's current task. A result may arrive after its host has started a later task. */
 function trackCurrentTask(currentTasks: Map<string, string>, event: PlayEvent): void {
   if (event.type === 'play') currentTasks.clear();
   if (event.type === 'at') currentTasks.set(event.host, event.task);
@@ -80,7 +80,10 @@ function trackCurrentTask(currentTasks: Map<string, string>, event: PlayEvent): 
     currentTasks.delete(event.host);
 }
 
-/** Tells `lvsctl top` how each host has fared. Who was interrupted has no end, and is shown as broken off. */
+/**
+ * Writes each host's result to the run log for `lvsctl top`. An interrupted host gets no result, and is shown as
+ * aborted.
+ */
 export function logHostResults({ hosts, ended }: PlaybookOutcome): void {
   const early = ended === 'done' ? '' : '; the playbook was ended early';
   for (const { host, outcome, failure, counts } of hosts) {
@@ -115,7 +118,7 @@ function formatResult(
   { style, verbosity }: Output,
   diff: boolean,
 ): string[] {
-  // The items of a loop have had their lines.
+  // Each item of a loop has already printed its own line.
   if (item === undefined && result !== null && 'results' in result && status !== 'skipped')
     return status === 'ignored' ? ['...ignoring'] : [];
   const colour = getStatusColor(status, style);
@@ -156,7 +159,7 @@ function formatValue(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value, null, 2);
 }
 
-/** What is left of both texts without the lines that they begin and end with alike. */
+/** Formats a minimal diff: both texts without their common leading and trailing lines. */
 function formatDifference({ before, after, name = '' }: FileDiff, style: Style): string[] {
   const [old, now] = [before, after].map((text) => text.replace(/\n$/, '').split('\n')) as [string[], string[]];
   let start = 0;

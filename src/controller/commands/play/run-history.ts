@@ -1,4 +1,7 @@
-/** Runs of playbooks in the journal of this machine: from it `--limit @failed` knows whom the last run of a playbook has failed on. */
+/**
+ * Records playbook runs in the local run history, so that `--limit @failed` can select the hosts that failed in the
+ * last run.
+ */
 import { resolve } from 'node:path';
 import { findLastFailedHosts as failedLastTime, openRunHistory } from '../../cluster/run-history.ts';
 import type { Playbook } from '../../playbook/definition/playbook.ts';
@@ -6,19 +9,19 @@ import type { PlayEvent } from '../../playbook/run/play-events.ts';
 import type { PlaybookOutcome } from '../../playbook/run/run-playbook.ts';
 import { getOperatorId } from '../context/director-session.ts';
 
-/** In the place of a cluster's name. */
+/** Playbook runs are recorded under this key instead of a cluster name. */
 function getHistoryKey({ file }: Playbook): string {
   return `playbook ${resolve(file)}`;
 }
 
-/** null: no earlier run of it is known here. */
+/** Returns null if no earlier run of the playbook is recorded on this machine. */
 export function findLastFailedHosts(playbook: Playbook): Promise<string[] | null> {
   return failedLastTime(getHistoryKey(playbook));
 }
 
 export interface PlayHistory {
   record(event: PlayEvent): void;
-  /** @param end absent: it has ended by an error */
+  /** @param end - undefined if the run ended with an exception */
   close(end?: PlaybookOutcome): void;
 }
 

@@ -1,4 +1,7 @@
-/** Drains, hand-overs and health for playbooks: the directors are asked and told as by the commands of these names. */
+/**
+ * Implements the playbook modules drain, undrain, failover and wait_healthy. The first three behave like the lvsctl
+ * commands.
+ */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Config } from '../../../model/config/config.ts';
@@ -41,7 +44,7 @@ export interface TrafficContext {
   readonly config: Config;
   readonly options: ClusterOptions;
   readonly doing: (host: string, what: string) => void;
-  /** Realservers that this run has drained and not given back. */
+  /** Realservers that this run has drained and not yet undrained. */
   readonly taken: Set<string>;
   readonly stopping: () => boolean;
   readonly signal: AbortSignal;
@@ -60,7 +63,10 @@ export async function drainHosts(
   return new Map([...others, ...(await withDirectors(context.options, request, work, context.signal))]);
 }
 
-/** Those that any of these services has. @throws Failure 5 for a service that is not there */
+/**
+ * Returns the hosts that are realservers of at least one of the services.
+ * @throws Failure (bad input) if a service is unknown
+ */
 function filterServingHosts(config: Config, hosts: readonly string[], wanted: readonly string[] | null): string[] {
   resolveDrainTargets(config, { names: [], services: wanted });
   const selected = config.services.filter(({ name }) => wanted === null || wanted.includes(name));
@@ -129,7 +135,7 @@ export async function undrainHosts(
   return new Map([...others, ...(await withDirectors(options, { verb: 'undrain', names, services }, work, signal))]);
 }
 
-/** @returns the directors that have failed */
+/** @returns the directors that failed */
 async function executeUndrain(
   undrainPlans: readonly UndrainDecision[],
   directors: DirectorSession['agents'],
@@ -173,7 +179,10 @@ async function withDirectorConnections<Result>(
   }
 }
 
-/** Every role that it has, or the one that is named; with `back` whatever is not where the topology prefers it. */
+/**
+ * Hands over every instance of which the director is MASTER, or only the named one. With `back`, moves instances to
+ * their preferred directors.
+ */
 export function failoverFrom(
   context: TrafficContext,
   director: string,
@@ -219,7 +228,7 @@ async function handOverAll(
   return { changed: done.length > 0, moved: done };
 }
 
-/** @returns null: it is done */
+/** @returns an error message, or null on success */
 async function handOverRole(
   { doing, stopping }: TrafficContext,
   config: Config,
@@ -249,7 +258,7 @@ function createLockHolder(why: string) {
   return { token: randomUUID(), who: getOperatorId(), since: new Date().toISOString(), why };
 }
 
-/** A role that this director has and that is to go; undefined: there is none. */
+/** Returns the next instance that the director must hand over, or undefined if none is left. */
 function findNextInstance(views: readonly DirectorView[], director: string, wanted: string | null): string | undefined {
   const instances = views.find((view) => view.director === director)?.state?.vrrp.instances ?? [];
   return instances.find(({ name, state }) => state === 'MASTER' && (wanted === null || name === wanted))?.name;

@@ -1,4 +1,6 @@
-/** Handlers that would never run, found before anything does: a service would go on with its old configuration, unnoticed. */
+/**
+ * Finds, before the run, handlers that could never run. Otherwise a service would silently keep its old configuration.
+ */
 import type { Problem } from '../../../model/config/problem.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import type { Play, PlayItem, Task } from '../../playbook/definition/playbook.ts';
@@ -28,7 +30,7 @@ export function findHandlerProblems({ sections, handlers }: Play): Problem[] {
   );
 }
 
-/** Without those of files that only may be meant. */
+/** Skips includes with a templated file name, because the file is known only at run time. */
 function listStaticTasks(item: PlayItem): Task[] {
   if (item.kind === 'task') return [item];
   if (item.kind === 'block') return [...item.block, ...item.rescue, ...item.always].flatMap(listStaticTasks);

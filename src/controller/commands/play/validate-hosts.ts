@@ -1,4 +1,4 @@
-/** Whom a playbook means by `hosts` and `delegate_to`: checked before anything runs. */
+/** Validates a playbook's `hosts` patterns and `delegate_to` names before the run. */
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import { type Groups, matchHosts } from '../../inventory/host-pattern.ts';
 import { Failure } from '../../output/failure.ts';
@@ -17,7 +17,7 @@ export function matchPlayHosts(play: Play, { limit, ...known }: PlaybookHosts, v
   return 'hosts' in found ? found.hosts.filter((name) => limit === null || limit.includes(name)) : [];
 }
 
-/** A name that nothing has is an error, and so is a run that means nobody. */
+/** Rejects unknown host and group names, and a run that matches no host. */
 export function checkHosts(playbook: Playbook, playHosts: PlaybookHosts, vars: Variables, output: Output): void {
   const groups = getPatternGroups(playHosts);
   const problems = playbook.plays.flatMap((play) => {
@@ -53,7 +53,7 @@ function findPatternProblems(play: Play, vars: Variables, groups: Groups) {
   }
 }
 
-/** Hosts that tasks are delegated to by a name that is fixed. */
+/** Checks only literal `delegate_to` names. Templated names are known only at run time. */
 function findDelegateProblems({ sections, handlers }: Play, known: ReadonlySet<string>) {
   const tasks = [...sections.flat(), ...handlers].flatMap(listTasks);
   return tasks.flatMap(({ settings: { delegateTo }, place }) => {

@@ -1,4 +1,6 @@
-/** `--tags` and `--skip-tags` against the playbook: one that is misspelt would do nothing, or the very thing that was to be left out. */
+/**
+ * Validates `--tags` and `--skip-tags`. A misspelled tag would run nothing, or run the tasks that it was meant to skip.
+ */
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import { Failure } from '../../output/failure.ts';
 import type { Playbook, PlayItem } from '../../playbook/definition/playbook.ts';
@@ -6,7 +8,7 @@ import type { TagSelection } from './list-plays.ts';
 
 const SPECIAL_TAGS = ['all', 'always', 'never', 'tagged', 'untagged'];
 
-/** @throws Failure 5 */
+/** @throws Failure (bad input) if no task has one of the tags */
 export function checkTags({ plays }: Playbook, { tags, skipTags }: TagSelection): void {
   const items = plays.flatMap(({ sections, handlers }) => [...sections.flat(), ...handlers]);
   const known = [...new Set([...items.flatMap(listTags), ...SPECIAL_TAGS])];

@@ -1,4 +1,4 @@
-/** `lvsctl status`: VRRP states and IPVS tables of all directors, once or every second. */
+/** `lvsctl status`: prints the VRRP states and IPVS tables of all directors, once or every second. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Command } from 'commander';
 import { formatUtcTime } from '../../../model/status/drain.ts';
@@ -92,7 +92,7 @@ function waitForAbort(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
 }
 
-/** Looks again and again. */
+/** Polls the directors and keeps their latest state. */
 class StatusPoller {
   readonly #watched: readonly PolledDirector[];
   readonly #options: StatusOptions;
@@ -119,7 +119,7 @@ class StatusPoller {
   }
 }
 
-/** A director that is down is what status is there to show; only if nobody answers has it nothing to say. */
+/** Showing a failed director is the purpose of status, so the command fails only if no director responds. */
 function getStatusOutcomes(watched: readonly PolledDirector[], views: readonly DirectorView[]): Outcome[] {
   if (views.some(({ state, foreign }) => state !== null || foreign !== undefined)) return ['done'];
   const kinds = watched.map(({ failure }) => failure?.kind ?? 'failed');

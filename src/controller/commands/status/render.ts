@@ -1,4 +1,4 @@
-/** What `status` shows: tables without borders, so that grep, awk and people can read them. Pure. */
+/** Text and JSON output of status. Tables have no borders, so that grep and awk can read them. Pure. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { buildDrainRows } from '../../../model/status/drain.ts';
@@ -17,7 +17,7 @@ import type { Output } from '../../output/output.ts';
 import { formatTable } from '../../output/table.ts';
 import { getTextWidth } from '../../tui/layout/text-width.ts';
 
-/** Of each director that has been read twice. */
+/** Traffic rates by director name. Empty without --rates. */
 export type RatesByDirector = ReadonlyMap<string, readonly RatedService[]>;
 
 export function buildStatusDocument(
@@ -54,7 +54,7 @@ export function formatStatus(
   const rows = buildVrrpRows(views);
   const [drains, failing] = [buildDrainRows(views), buildFailingCheckRows(views)];
   const alarms = collectClusterAlarms(views);
-  // A director without a state is among the alarms.
+  // A director without a state is reported in the alarms instead.
   const tables = views.flatMap(({ director, state }) => {
     if (state === null) return [];
     const details = `generation ${state.config.generation}, lvs-agent ${state.version}`;
@@ -75,12 +75,12 @@ export function formatStatus(
   ].join('\n\n');
 }
 
-/** It may have words of whoever answered a check. */
+/** Check errors can quote a realserver's response, so collapse whitespace and escape control characters. */
 function sanitize(text: string): string {
   return escapeControlChars(text.replaceAll(/\s+/g, ' '));
 }
 
-/** Only what is of these services; VRRP and alarms stay whole. */
+/** Keeps only the data of the named services. VRRP state and alarms are not filtered. */
 export function filterByServices(view: DirectorView, names: readonly string[]): DirectorView {
   if (view.state === null) return view;
   const has = (name: string | null): boolean => name !== null && names.includes(name);
@@ -96,8 +96,9 @@ export function filterByServices(view: DirectorView, names: readonly string[]): 
 }
 
 /**
- * From the top of the screen, over what is there: no mode of the terminal is changed, so none has to be put back. Long lines take
- * several rows, and one row too many would scroll the first away. A terminal that does not know its size says 0.
+ * Formats one frame of `--watch`, drawn over the previous one from the top of the screen. It changes no terminal mode,
+ * so none has to be restored. Wrapped lines are counted, because one row too many would scroll the first line away. A
+ * terminal of unknown size reports 0.
  */
 export function formatWatchFrame(text: string, size: { readonly columns: number; readonly rows: number }): string {
   const [columns, rows] = [size.columns || 80, size.rows || 24];

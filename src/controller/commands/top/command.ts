@@ -1,4 +1,4 @@
-/** `lvsctl top`: the cluster on one screen, live, and the hand on it. */
+/** `lvsctl top`: a live full-screen view of the cluster, with keys to drain, set weights and fail over. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Command } from 'commander';
@@ -44,15 +44,16 @@ export function topCommand(): Command {
     });
 }
 
-/** Half a second more than once a second is asked for costs nobody anything. */
+/** How often the run log is read while the runs view is open. */
 const RUNS_POLL_INTERVAL_MS = 1_000;
 
-/** Of what is alive, so much garbage may come on top before it is collected. */
+/** How much the heap may grow beyond the live objects, in percent, before the next garbage collection. */
 const HEAP_GROWING_PERCENT = 150;
 
 /**
- * V8 collects the next time when the heap has grown by a share of what was alive the last time: that was while a big topology was being
- * read, ten times what is kept for hours. The last resort also gives back to the system what is free.
+ * Forces a full garbage collection. V8 schedules the next collection relative to the heap that was live at the last
+ * one. That was while the topology was parsed, which can take ten times the steady-state memory. The `last-resort`
+ * flavor also returns free memory to the system.
  */
 function collectGarbage(): void {
   setFlagsFromString('--expose-gc');
@@ -118,7 +119,7 @@ async function top(options: TopOptions): Promise<number> {
   }
 }
 
-/** @throws Failure 5 where there is nothing to draw on */
+/** @throws Failure (bad input) if there is no terminal that supports full-screen output */
 function checkTerminal(): void {
   const isDumb = process.env['TERM'] === 'dumb';
   if (process.stdout.isTTY && process.stdin.isTTY && !isDumb) return;

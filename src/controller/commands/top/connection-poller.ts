@@ -1,4 +1,4 @@
-/** The directors' connection tables, asked for while the view of connections is in front, and only then. */
+/** Polls the directors' connection tables, but only while the connections view is open. */
 
 import { type ConnectionReport, connectionReport } from '../../../model/status/connection-report.ts';
 import type { LiveDirector } from '../../cluster/live-director.ts';

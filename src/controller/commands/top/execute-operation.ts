@@ -1,4 +1,7 @@
-/** What is done from the screen of `lvsctl top` is done by the commands that a person would type, with all that they check. */
+/**
+ * Executes operations started in `lvsctl top`. All but a weight change run the normal lvsctl command, with all its
+ * safety checks.
+ */
 import { execFile } from 'node:child_process';
 import { createDirectorAgent } from '../../cluster/director-agent.ts';
 import type { LiveDirector } from '../../cluster/live-director.ts';
@@ -7,14 +10,14 @@ import type { ClusterOptions } from '../context/cluster.ts';
 import { getOperatorId } from '../context/director-session.ts';
 import { getTopologyPath } from '../context/topology.ts';
 
-/** The words of the command that does it. */
+/** Returns the lvsctl arguments that perform the operation. */
 export function buildCommandArgs(order: Exclude<ClusterOperation, { deed: 'weight' }>): string[] {
   if (order.deed === 'failover') return ['failover', order.instance, '--no-wait'];
   const where = order.service === null ? [] : ['--service', order.service];
   return [order.deed, ...order.realservers, ...where];
 }
 
-/** @returns one sentence; never rejects */
+/** @returns a one-line result message; never rejects */
 export async function executeOperation(
   order: ClusterOperation,
   options: ClusterOptions,

@@ -1,4 +1,7 @@
-/** View, order and filter of each cluster, from one run of `lvsctl top` to the next: a file a cluster below $XDG_STATE_HOME/lvsctl. */
+/**
+ * Saves the view, sort order and filters of `lvsctl top` between runs, in one file per cluster under
+ * $XDG_STATE_HOME/lvsctl.
+ */
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -6,12 +9,12 @@ import { getStateFolder } from '../../output/run-log.ts';
 import { type Preferences, parsePreferences } from '../../tui/state/ui-state.ts';
 
 export function getPreferencesPath(cluster: string): string {
-  // a cluster may be called anything
+  // A cluster name may not be a safe file name.
   const name = /^[\w.-]{1,100}$/.test(cluster) ? cluster : createHash('sha256').update(cluster).digest('hex');
   return join(getStateFolder(), 'top', `${name}.json`);
 }
 
-/** What cannot be read was never kept. */
+/** Returns the defaults if the file is missing or unreadable. */
 export function readPreferences(path: string): Preferences {
   try {
     return parsePreferences(JSON.parse(readFileSync(path, 'utf8')));
@@ -20,7 +23,7 @@ export function readPreferences(path: string): Preferences {
   }
 }
 
-/** A full disk or a home that nobody may write to is no reason to complain at the end. */
+/** Ignores write errors: a full disk or a read-only home directory should not make `top` fail on exit. */
 export function writePreferences(path: string, preferences: Preferences): void {
   const temporary = `${path}.${process.pid}`;
   try {

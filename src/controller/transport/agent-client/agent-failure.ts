@@ -1,4 +1,4 @@
-/** An agent that could be reached but did not answer as an agent does. */
+/** The error for a director that is reachable, but whose agent did not return a valid response. */
 
 export type AgentFailureReason =
   | { readonly kind: 'not-running'; readonly why: string }
@@ -9,7 +9,7 @@ export type AgentFailureReason =
   | { readonly kind: 'too-large'; readonly limitBytes: number }
   | { readonly kind: 'refused'; readonly status: number; readonly why: string };
 
-/** Exit code 2: the host failed; 130: interrupted. */
+/** `code` is the exit code: 2 if the agent failed, 130 if the request was interrupted. */
 export class AgentFailure extends Error {
   readonly director: string;
   readonly reason: AgentFailureReason;

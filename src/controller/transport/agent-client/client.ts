@@ -1,4 +1,4 @@
-/** Talks to one agent: HTTP/1.1 over a stream that reaches its control socket. */
+/** HTTP/1.1 client for one agent. Requests travel over a stream that is connected to the agent's control socket. */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type AgentState, agentState } from '../../../model/status/agent-state.ts';
@@ -8,7 +8,7 @@ import { splitLines } from './ndjson.ts';
 
 export interface RequestOptions {
   readonly signal?: AbortSignal;
-  /** For the whole exchange. @default 15000 */
+  /** Timeout for the whole request, including the response body. @default 15000 */
   readonly timeoutMs?: number;
 }
 
@@ -19,30 +19,42 @@ export interface AgentResponse {
 }
 
 export interface AgentClient {
-  /** The director's name, for messages. */
+  /** The director's name, used in error messages. */
   readonly director: string;
-  /** @throws AgentFailure when there is no well-formed answer; an answer with an error status is no exception. */
+  /**
+   * Sends one request. An HTTP error status is returned, not thrown.
+   * @throws AgentFailure if no well-formed response arrives
+   */
   request(
     method: 'GET' | 'PUT' | 'POST' | 'DELETE',
     path: string,
     body?: unknown,
     options?: RequestOptions,
   ): Promise<AgentResponse>;
-  /** The state, parsed with its schema. @throws AgentFailure also when the status is not 200 or the schema does not fit. */
+  /**
+   * Fetches and validates the agent's state.
+   * @throws AgentFailure if the request fails, the status is not 200, or validation fails
+   */
   state(options?: RequestOptions): Promise<AgentState>;
-  /** The lines of an NDJSON stream, parsed, until it ends or the signal fires. @throws AgentFailure */
+  /**
+   * Yields the parsed lines of an NDJSON response until it ends or the signal aborts.
+   * @throws AgentFailure
+   */
   stream(path: string, options?: { readonly signal?: AbortSignal }): AsyncGenerator<unknown, void, undefined>;
 }
 
-/** Opens one stream to the control socket; called once a request. */
+/** Opens a stream to the agent's control socket. Called once per request. */
 export type Dial = (options: { readonly signal?: AbortSignal }) => Promise<Duplex>;
 
-/** What a Connection of src/controller/transport/ssh has. */
+/** The part of an SSH connection that this client needs. */
 interface StreamOpener {
   open(argv: readonly string[], options?: { readonly signal?: AbortSignal }): Promise<Duplex>;
 }
 
-/** A small C program that copies: starting Node costs a second on a small host. */
+/**
+ * A small C program that connects stdin and stdout to the control socket. Starting Node instead would take a second on
+ * a small host.
+ */
 const STDIO_BRIDGE_ARGV = ['/opt/lvs-agent/current/stdio', '/run/lvs-agent/control.sock'];
 
 export function createDialer(connection: StreamOpener): Dial {
@@ -50,7 +62,7 @@ export function createDialer(connection: StreamOpener): Dial {
 }
 
 const REQUEST_TIMEOUT_MS = 15_000;
-/** The state of 1,000 services with 10 realservers and their checks is about 6 MB. */
+/** The state of 1,000 services, each with 10 checked realservers, is about 6 MB. */
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 
 export function createAgentClient(director: string, dial: Dial): AgentClient {
@@ -105,7 +117,7 @@ export function createAgentClient(director: string, dial: Dial): AgentClient {
   return client;
 }
 
-/** What an error answer says: `{"error": "…"}`. */
+/** Extracts the status and the message from an error response of the form `{"error": "…"}`. */
 export function parseErrorResponse({ status, json }: AgentResponse): { readonly status: number; readonly why: string } {
   const why =
     typeof json === 'object' && json !== null && 'error' in json && typeof json.error === 'string' ? json.error : '';

@@ -1,4 +1,6 @@
-/** One HTTP/1.1 exchange over a stream of its own, by node:http: headers bounded by its parser, the body here. */
+/**
+ * Sends one HTTP/1.1 request over a dedicated stream. node:http limits the header size; this file limits the body size.
+ */
 import { type IncomingMessage, request } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { AgentFailure } from './agent-failure.ts';
@@ -12,12 +14,14 @@ export interface HttpRequest {
   readonly signal: AbortSignal;
 }
 
-/** Resolves with the head; the body is still to be read. The stream is destroyed when the answer ends. */
+/**
+ * Resolves when the response headers arrive; the caller reads the body. The stream is destroyed when the response ends.
+ */
 export function sendRequest({ director, stream, method, path, body, signal }: HttpRequest): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const payload = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
     const message = request({
-      // No agent: one exchange a stream, `Connection: close`.
+      // No http.Agent: each stream carries one request, with `Connection: close`.
       createConnection: () => stream,
       method,
       path,
@@ -31,7 +35,8 @@ export function sendRequest({ director, stream, method, path, body, signal }: Ht
       response.once('close', () => stream.destroy());
       resolve(response);
     });
-    // The stream may have failed before node:http listens to it; what it says is nearer to the cause than a hang-up.
+    // The stream may fail before node:http listens to it. Its error is more specific than "socket hang up", so it is
+    // preferred below.
     stream.on('error', () => {});
     message.on('error', (error) => {
       const cause = stream.errored ?? error;
@@ -42,7 +47,10 @@ export function sendRequest({ director, stream, method, path, body, signal }: Ht
   });
 }
 
-/** The whole body. @throws AgentFailure beyond the limit, or when it is cut off. */
+/**
+ * Reads the whole response body.
+ * @throws AgentFailure if the body exceeds the limit or is truncated
+ */
 export async function readBody(director: string, response: IncomingMessage, limitBytes: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -58,10 +66,11 @@ export async function readBody(director: string, response: IncomingMessage, limi
   return Buffer.concat(chunks);
 }
 
-/** What went wrong below: the far end's last words if it had some, else what the parser says. */
+/** Converts a transport error to an AgentFailure, using the stderr of the remote `stdio` program if there is any. */
 export function toAgentFailure(director: string, error: unknown): Error {
   if (!(error instanceof Error)) return new AgentFailure(director, { kind: 'malformed', why: String(error) });
-  // A failure of the connection says it better itself; that of the program at its far end is about the agent.
+  // Aborts and SSH connection errors pass through unchanged. A failure of the remote `stdio` program is reported as an
+  // agent failure.
   if (error instanceof AgentFailure || error.name === 'AbortError') return error;
   const stderr = findBridgeStderr(error);
   if (stderr === undefined) {
@@ -77,7 +86,9 @@ export function toAgentFailure(director: string, error: unknown): Error {
   return new AgentFailure(director, reason, { cause: error });
 }
 
-/** The stderr of the program that carried the stream, by the shape of src/controller/transport/ssh's failure. */
+/**
+ * Returns the stderr of the remote `stdio` program if the error is an SSH `shell-ended` failure, otherwise undefined.
+ */
 function findBridgeStderr(error: Error): string | undefined {
   if (!('facts' in error) || typeof error.facts !== 'object' || error.facts === null) return undefined;
   const reason = 'reason' in error.facts ? error.facts.reason : undefined;

@@ -1,6 +1,9 @@
-/** Chunks → lines; the newline is the only separator (JSON escapes those inside strings), empty lines are keep-alives. */
+/**
+ * Splits a byte stream into NDJSON lines. JSON escapes newlines inside strings, so every newline ends a line. Empty
+ * lines are keep-alives.
+ */
 
-/** A single event is small; a line beyond this is no event. */
+/** Events are small, so a longer line means that the stream is corrupt. */
 const MAX_LINE_BYTES = 8 * 1024 * 1024;
 
 export async function* splitLines(chunks: AsyncIterable<Buffer>): AsyncGenerator<string, void, undefined> {

@@ -1,18 +1,19 @@
-/** An agent's state as it changes, over one long answer. */
+/** Follows an agent's state through one long-lived streaming response. */
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { applyStreamLine } from '../../../model/status/state-stream.ts';
 import { AgentFailure } from './agent-failure.ts';
 import type { AgentClient } from './client.ts';
 
 export interface WatchOptions {
-  /** 250 to 60000. */
+  /** Update interval, from 250 to 60000. */
   readonly everyMs: number;
   readonly signal: AbortSignal;
 }
 
 /**
- * A state each `everyMs`; what has not changed in it is the same object as before. Ends when the agent or the signal ends it.
- * @throws AgentFailure, also for a line that makes no state
+ * Yields the state every `everyMs`, until the agent ends the stream or the signal aborts. Unchanged parts keep their
+ * object identity.
+ * @throws AgentFailure if the stream fails or a line does not produce a valid state
  */
 export async function* watchState(
   client: AgentClient,

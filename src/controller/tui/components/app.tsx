@@ -11,11 +11,11 @@ import { useKeys } from './use-keys.ts';
 export interface AppProps {
   readonly store: Store;
   readonly isAscii: boolean;
-  /** Fulfils what keys ask for beyond the screen. */
+  /** Executes an effect of a key press, such as quitting or starting an operation. */
   readonly runEffect: (effect: Effect, app: ReturnType<typeof useApp>) => void;
 }
 
-/** Regions from top to bottom; what is in them is decided in screen.ts. */
+/** The root component. Stacks the screen regions from top to bottom; screen/screen.ts renders their content. */
 export function App({ store, isAscii, runEffect }: AppProps) {
   const model = useSyncExternalStore(store.subscribe, store.model);
   const size = useWindowSize();
@@ -31,7 +31,8 @@ export function App({ store, isAscii, runEffect }: AppProps) {
   }
   const { dialog } = model.ui;
   return (
-    // No width: Ink paints once more before React knows of a new size, and what is too long then would wrap and shift all.
+    // Set no width: after a resize, Ink paints once before React knows the new size, and lines that are too long would
+    // wrap and shift the layout.
     <Box flexDirection="column" height={size.rows} overflow="hidden">
       <Lines lines={screen.header} />
       <Lines lines={[screen.tabs]} />

@@ -6,7 +6,7 @@ export interface DialogBoxProps {
   readonly isAscii: boolean;
 }
 
-/** In the place of the list, so that nothing behind it can be mistaken for the answer. */
+/** A bordered dialog. It replaces the list, so that rows behind it cannot be mistaken for a choice. */
 export function DialogBox({ lines, isAscii }: DialogBoxProps) {
   return (
     <Box borderStyle={isAscii ? 'classic' : 'round'} flexDirection="column" paddingX={1} flexShrink={0}>

@@ -1,6 +1,6 @@
 import { Box, Text } from 'ink';
 
-/** Lines that fit already. */
+/** Displays lines that are already fitted to the screen width. */
 export function Lines({ lines }: { readonly lines: readonly string[] }) {
   return (
     <Box flexDirection="column" flexShrink={0}>

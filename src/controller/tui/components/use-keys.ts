@@ -1,4 +1,4 @@
-/** Ink's events → names of keys. What is typed fast, or pasted, comes as one event of many characters. */
+/** Converts Ink input events to key names. Fast typing or pasting arrives as one event with many characters. */
 import { type Key as InkKey, useInput } from 'ink';
 import type { Screen } from '../screen/screen.ts';
 import type { Effect, Key } from '../state/key-bindings.ts';
@@ -30,12 +30,13 @@ const NAMED_KEYS: readonly (readonly [keyof InkKey, Key])[] = [
 
 const CHARACTERS: Readonly<Record<string, Key>> = { '\r': 'enter', '\n': 'enter', '\t': 'tab', '\u001b': 'escape' };
 
-/** Single characters on the line, unlike arrows. */
+/** Keys that the terminal sends as a single character, unlike the arrow keys. */
 const SINGLE_BYTE_KEYS: readonly Key[] = ['enter', 'tab', 'backspace'];
 
 export function toKeyNames(input: string, key: InkKey): Key[] {
   const named = NAMED_KEYS.find(([name]) => key[name]);
-  // Esc and a key typed right after it look like Alt with that key, which means nothing here; Alt with an arrow is a sequence of its own.
+  // Esc quickly followed by a key looks like Alt plus that key. Alt is not used here, so report two keys. Alt plus an
+  // arrow has its own sequence.
   if (named !== undefined) return key.meta && SINGLE_BYTE_KEYS.includes(named[1]) ? ['escape', named[1]] : [named[1]];
   if (key.ctrl) return [`ctrl-${input}`];
   const typed = [...input].map((character) => CHARACTERS[character] ?? character);

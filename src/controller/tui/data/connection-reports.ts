@@ -1,8 +1,8 @@
-/** Connections as the directors told them when they were asked last; made anew while the view is open. */
+/** The latest connection reports from the directors. Refreshed while the connections view is open. */
 import type { ConnectionReport } from '../../../model/status/connection-report.ts';
 
 export interface ConnectionReports {
   readonly reports: ReadonlyMap<string, ConnectionReport>;
-  /** Directors that did not answer, and why. */
+  /** Error messages by the name of each director that did not respond. */
   readonly silent: ReadonlyMap<string, string>;
 }

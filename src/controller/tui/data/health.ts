@@ -1,4 +1,4 @@
-/** What the checks of one director say of its realservers, by service and name. Pure. */
+/** Derives the health labels of realservers and services from one director's checks. Pure. */
 
 import type { AgentState, CheckState, OverrideState, ServiceState } from '../../../model/status/agent-state.ts';
 import { findActiveDrain as drainOf } from '../../../model/status/drain.ts';
@@ -7,7 +7,7 @@ import type { Symbols, Tone } from '../layout/theme.ts';
 const KEY_SEPARATOR = '\u0000';
 const checkIndexes = new WeakMap<readonly CheckState[], ReadonlyMap<string, readonly CheckState[]>>();
 
-/** Made once for each list of checks. */
+/** Returns the checks of a realserver in a service. The lookup index is built once per list of checks. */
 export function findChecks(
   { checks }: AgentState,
   service: string | null,
@@ -26,7 +26,7 @@ export interface HealthLabel {
   readonly tone: Tone;
 }
 
-/** A word and a sign; what an operator has said goes before what checks say. */
+/** Returns a symbol and a word. A drain takes precedence over passing checks. */
 export function getRealserverHealth(
   state: AgentState | null,
   { service, realserver }: { readonly service: string | null; readonly realserver: string | null },
@@ -46,7 +46,7 @@ export function getRealserverHealth(
   return { word: `${sign.master} up`, tone: 'good' };
 }
 
-/** `2 of 3 up`: of those of its realservers that are checked or drained. */
+/** Returns a label like `2 of 3 up`. Counts only realservers that are checked or drained. */
 export function getServiceHealth(
   state: AgentState | null,
   { name, destinations }: ServiceState,
@@ -60,7 +60,7 @@ export function getServiceHealth(
   return { word: `${up} of ${all.length} up`, tone: up === all.length ? 'dim' : up === 0 ? 'bad' : 'attention' };
 }
 
-/** `? up?`: what a director said that is not heard any more. */
+/** Marks a label from a director with stale data, as in `? up?`. */
 export function markStale(health: HealthLabel, sign: Symbols): HealthLabel {
   if (health.word === '') return health;
   const words = health.word.split(' ').filter((word) => ![sign.master, sign.fault, sign.unknown].includes(word));

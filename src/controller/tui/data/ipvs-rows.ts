@@ -1,12 +1,16 @@
 /**
- * Whose figures are shown: of a service those of the director that serves it, of one director, or of all side by side. Synced
- * connections stand in the tables of both directors, so that sums over directors would count them twice. Pure.
+ * Builds the IPVS table rows of `lvsctl top`. Counters come from the director that serves each service, from one chosen
+ * director, or from all side by side. They are never summed: synced connections appear on both directors and would
+ * count twice. Pure.
  */
 import type { DestinationState, ServiceState } from '../../../model/status/agent-state.ts';
 import { getStaleAge, type LiveCluster, type LiveDirector } from './live-cluster.ts';
 import { getServiceId, getTrend } from './rate-history.ts';
 
-/** -1: of whoever serves; n: of the n-th director; as many as there are directors: side by side. */
+/**
+ * Selects whose counters are shown: -1 for the serving director, a director's index, or the number of directors for
+ * side by side.
+ */
 export type Perspective = number;
 
 export const SERVING_DIRECTOR = -1;
@@ -21,31 +25,31 @@ export function formatPerspective({ directors }: LiveCluster, current: Perspecti
   return directors[current] === undefined ? 'side by side' : `of ${directors[current].name}`;
 }
 
-/** One kernel service on one director. */
+/** One IPVS service on one director. */
 export interface DirectorService {
   readonly director: LiveDirector;
   readonly service: ServiceState;
-  /** Its director is not heard any more. */
+  /** Whether the director's data is stale. */
   readonly isStale: boolean;
 }
 
-/** A kernel service on all directors that have it. */
+/** The row of an IPVS service, with its data from every director. */
 export interface ServiceRow {
   readonly kind: 'service';
   readonly service: string;
   readonly shown: DirectorService;
-  /** By the place of the director; undefined: it does not have it. */
+  /** Indexed like the directors. undefined if that director does not have the service. */
   readonly all: readonly (DirectorService | undefined)[];
 }
 
-/** A destination of it. */
+/** The row of one destination (realserver) of a service. */
 export interface DestinationRow {
   readonly kind: 'destination';
-  /** {@link serviceId} of its service. */
+  /** The ID of its service, from {@link getServiceId}. */
   readonly service: string;
   readonly shown: DirectorService;
   readonly destination: DestinationState;
-  /** Its place in the service shown. */
+  /** Its index among the destinations of `shown`. */
   readonly place: number;
   readonly all: readonly (DirectorService | undefined)[];
 }
@@ -63,7 +67,10 @@ interface RowSource {
   readonly everyMs: number;
 }
 
-/** Each service, followed by its destinations: of ten thousand every second, so a row is one small object. */
+/**
+ * Returns each service followed by its destinations. This can build 10,000 rows per second, so each row is one small
+ * object.
+ */
 export function buildTableRows({ cluster, perspective, nowMs, everyMs }: RowSource): TableRow[] {
   const { directors } = cluster;
   const isStale = (liveDirector: LiveDirector): boolean => getStaleAge(liveDirector, nowMs, everyMs) !== null;
@@ -92,7 +99,10 @@ function indexServices(director: LiveDirector, isStale: boolean): Map<string, Di
   return table;
 }
 
-/** Who is MASTER of a service's address; of a mark whoever is MASTER of most. One that is late is so until another says that it is. */
+/**
+ * Finds the serving director: the MASTER of the service's VIP or, for a fwmark service, the MASTER of the most
+ * instances. A MASTER with stale data counts until another director reports that it is MASTER.
+ */
 function createServingLookup(
   directors: readonly LiveDirector[],
   isStale: (liveDirector: LiveDirector) => boolean,
@@ -109,7 +119,7 @@ function createServingLookup(
   return (all) => owners.get(all.find((placed) => placed !== undefined)?.service.address ?? '') ?? fallback;
 }
 
-/** The same destination on another director. */
+/** Finds the row's destination on another director. */
 export function findDestination(entry: DirectorService | undefined, row: DestinationRow): DestinationState | undefined {
   const { address, port } = row.destination;
   const same = entry?.service.destinations[row.place];
@@ -122,7 +132,7 @@ export function findDestination(entry: DirectorService | undefined, row: Destina
 export const COUNTERS = ['connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const;
 export type Counter = (typeof COUNTERS)[number];
 
-/** A second; null: not known any more. */
+/** Returns the rate per second, or null if the director's data is stale. */
 export function getRate(row: TableRow, counter: Counter): number | null {
   const { service, isStale } = row.shown;
   if (isStale) return null;

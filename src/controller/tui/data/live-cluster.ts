@@ -1,4 +1,4 @@
-/** What is known of a cluster while it is watched: each director's last state and when it was heard. Pure. */
+/** The live cluster data of `lvsctl top`: each director's latest state and when it arrived. Pure. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { ConnectionCounts } from '../../../model/status/drain.ts';
@@ -9,11 +9,11 @@ import { advanceHistory, cloneHistory, type RateHistory } from './rate-history.t
 
 export interface LiveDirector {
   readonly name: string;
-  /** The last one, however old; null: none yet. */
+  /** The latest state, which may be stale. null until the first one arrives. */
   readonly state: AgentState | null;
-  /** When `state` came, ms of a monotonic clock. */
+  /** When `state` arrived, in monotonic milliseconds. */
   readonly heardMs: number;
-  /** Why nothing is heard; null: it is, or it is being connected. */
+  /** Why the director is not responding. null if it responds or is still connecting. */
   readonly silence: string | null;
   readonly foreign: DirectorView['foreign'];
   readonly history: RateHistory;
@@ -22,11 +22,11 @@ export interface LiveDirector {
 export interface LiveCluster {
   readonly name: string;
   readonly directors: readonly LiveDirector[];
-  /** The newest last. */
+  /** Oldest first. */
   readonly events: readonly AgentEvent[];
 }
 
-/** The same as what a live source tells (src/controller/cluster/live-director.ts). */
+/** An update from the live connection to a director. */
 export type ClusterUpdate =
   | { readonly type: 'state'; readonly director: string; readonly state: AgentState }
   | { readonly type: 'silent'; readonly view: DirectorView }
@@ -43,7 +43,7 @@ export function createLiveCluster(name: string, directors: readonly string[]): L
   };
 }
 
-/** To be looked at while the other goes on. */
+/** Copies the cluster for the paused display. The rate history is mutated in place, so it must be cloned. */
 export function cloneCluster(cluster: LiveCluster): LiveCluster {
   return {
     ...cluster,
@@ -67,7 +67,7 @@ function updateDirector(
 ): LiveDirector {
   if (update.type === 'silent') {
     const { silence, foreign } = update.view;
-    // it may quote whatever came in the place of an answer
+    // The error may quote a malformed response.
     return {
       ...liveDirector,
       silence: silence === null ? null : escapeControlChars(silence.replaceAll(/\s+/g, ' ')),
@@ -79,23 +79,25 @@ function updateDirector(
   return { ...liveDirector, state, heardMs: nowMs, silence: null, foreign: undefined, history };
 }
 
-/** In the order in which they happened: directors tell theirs one after the other. */
+/** Inserts the event in time order, because the events of different directors arrive out of order. */
 function insertEvent(events: readonly AgentEvent[], event: AgentEvent): AgentEvent[] {
   const index = events.findLastIndex(({ at }) => at <= event.at) + 1;
   return events.toSpliced(index, 0, event).slice(-MAX_EVENTS);
 }
 
-/** Longer than this without news beyond the interval, and what is shown of a director is old: seen before a second has passed. */
+/** A director's data is stale once an update is this late. Short enough to show the problem within a second. */
 const STALE_GRACE_MS = 750;
 
-/** ms since its last word, or null: it is as new as can be. Infinity: nothing was ever heard. */
+/**
+ * Returns the age of stale data in milliseconds, null if the data is current, or Infinity if no state has arrived yet.
+ */
 export function getStaleAge({ state, silence, heardMs }: LiveDirector, nowMs: number, everyMs: number): number | null {
   if (state === null) return Number.POSITIVE_INFINITY;
   const age = nowMs - heardMs;
   return silence !== null || age > everyMs + STALE_GRACE_MS ? age : null;
 }
 
-/** As `status` would see it now: a director that is not heard has no state. */
+/** Converts to the form that `status` uses, in which a director with stale data has no state. */
 export function toDirectorViews({ directors }: LiveCluster, nowMs: number, everyMs: number): DirectorView[] {
   return directors.map((liveDirector) => {
     const { name: director, state, silence, foreign } = liveDirector;
@@ -106,7 +108,7 @@ export function toDirectorViews({ directors }: LiveCluster, nowMs: number, every
   });
 }
 
-/** What is wrong, one sentence each, old data first; a director that is being connected for the first time is no alarm. */
+/** Lists the alarms, those about stale data first. A director that is connecting for the first time is not an alarm. */
 export function listClusterAlarms(cluster: LiveCluster, nowMs: number, everyMs: number): string[] {
   const views = toDirectorViews(cluster, nowMs, everyMs);
   if (views.every(({ state, foreign }) => state === null && foreign === undefined))
@@ -118,7 +120,7 @@ export function listClusterAlarms(cluster: LiveCluster, nowMs: number, everyMs: 
   return collectClusterAlarms(views).filter((alarm) => !alarm.endsWith(': connecting'));
 }
 
-/** `3 active, 12 inactive`. */
+/** Formats counts as `3 active, 12 inactive connections`. */
 export function formatConnectionCounts({ active, inactive, persistent }: ConnectionCounts): string {
   const parts = [`${active} active`, `${inactive} inactive`, ...(persistent > 0 ? [`${persistent} persistent`] : [])];
   return `${parts.join(', ')} connections`;

@@ -1,23 +1,26 @@
-/** New connections a second of every service and realserver over the last while, for sparklines. */
+/** Recent connection rates of every service and realserver, for sparklines. */
 import type { AgentState, ServiceState } from '../../../model/status/agent-state.ts';
 
-/** Values that are kept of each. */
+/** The number of samples per service or destination. */
 export const HISTORY_LENGTH = 24;
 
-/** By {@link serviceId}: of the service and then of each destination {@link KEPT} values, the newest last. */
+/**
+ * Samples by service ID: {@link HISTORY_LENGTH} values for the service, then as many for each destination. Oldest
+ * first.
+ */
 export type RateHistory = Map<string, Float32Array>;
 
-/** One text for one kernel service. */
+/** Returns a string that uniquely identifies an IPVS service. */
 export function getServiceId({ protocol, address, port, mark }: ServiceState): string {
   return mark === null ? `${protocol} ${address} ${port}` : `${protocol} ${mark}`;
 }
 
-/** What {@link historyAfter} does not move on. */
+/** Returns a copy that {@link advanceHistory} does not modify. */
 export function cloneHistory(history: RateHistory): RateHistory {
   return new Map([...history].map(([key, values]) => [key, values.slice()]));
 }
 
-/** The former history itself, moved on by one: of thousands of arrays there is one copy only. */
+/** Appends one sample. Mutates the history in place, to avoid copying thousands of arrays. */
 export function advanceHistory(history: RateHistory, now: AgentState): RateHistory {
   const { services } = now.ipvs;
   for (const service of services) {
@@ -33,7 +36,7 @@ export function advanceHistory(history: RateHistory, now: AgentState): RateHisto
   return history;
 }
 
-/** As the newest values. */
+/** Stores the current rates as the newest samples. */
 function addRates(samples: Float32Array, { destinations }: ServiceState): void {
   let sum = 0;
   destinations.forEach((destination, place) => {
@@ -49,7 +52,7 @@ function pruneRemovedServices(history: RateHistory, services: readonly ServiceSt
   for (const key of history.keys()) if (!known.has(key)) history.delete(key);
 }
 
-/** @param row - 0: the service itself; n: its n-th destination */
+/** @param row - 0 for the service, or n for its n-th destination */
 export function getTrend(history: RateHistory, service: ServiceState, row: number): Float32Array {
   return (
     history.get(getServiceId(service))?.subarray(row * HISTORY_LENGTH, (row + 1) * HISTORY_LENGTH) ??
@@ -57,7 +60,7 @@ export function getTrend(history: RateHistory, service: ServiceState, row: numbe
   );
 }
 
-/** Each value as one of the signs, the highest the tallest. */
+/** Draws one bar per value, scaled to the highest value. */
 export function renderSparkline(values: Float32Array, bars: readonly string[]): string {
   const max = Math.max(...values, 0);
   if (max === 0) return '';

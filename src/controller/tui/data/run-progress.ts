@@ -1,4 +1,4 @@
-/** What runs of this machine are doing, host by host. Pure. */
+/** Derives each host's progress from the run log. Pure. */
 import type { RunEvent, RunRecord } from '../../output/run-log.ts';
 import type { Cell } from '../layout/listing.ts';
 import type { Symbols } from '../layout/theme.ts';
@@ -8,19 +8,19 @@ export type KnownRun = RunRecord;
 export interface HostActivity {
   readonly host: string;
   readonly what: string;
-  /** null: it is still at it. */
+  /** null while the host is busy. */
   readonly finish: string | null;
   readonly at: number;
 }
 
-/** The last word of each host. */
+/** Returns the latest event of each host. */
 export function getLatestHostActivity(events: readonly RunEvent[]): HostActivity[] {
   const hosts = new Map<string, HostActivity>();
   for (const { host, what, finish, at } of events) if (host !== null) hosts.set(host, { host, what, finish, at });
   return [...hosts.values()];
 }
 
-/** @param isRunning - of the run: who was at work when it ended was broken off */
+/** @param isRunning - whether the run is still active; a host that was busy when the run ended is shown as aborted */
 export function getHostStateCell(finish: string | null, isRunning: boolean, sign: Symbols): Omit<Cell, 'span'> {
   if (finish === 'bad') return { text: `${sign.fault} failed`, tone: 'bad' };
   if (finish !== null) return { text: `${sign.master} ${finish === 'changed' ? 'changed' : 'ok'}`, tone: 'plain' };

@@ -1,13 +1,19 @@
-/** What is typed after `/`: a regular expression over a row's text, `!` for what does not fit, `column:value` for one column. Pure. */
+/**
+ * The row filter typed after `/`: a regular expression, with `!` to invert it and `column:value` to match one column.
+ * Pure.
+ */
 
 export interface Filter {
   readonly isInverted: boolean;
-  /** Lower case, the beginning of a word of a column's title; null: any column. */
+  /** A lower-case prefix of a word in the column's title. null matches any column. */
   readonly column: string | null;
   readonly pattern: RegExp;
 }
 
-/** What is no regular expression is looked for as it stands. Null: everything fits. @param titles - columns that may be named */
+/**
+ * An invalid regular expression is matched literally. Returns null for an empty filter.
+ * @param titles - the column titles that `column:` can refer to
+ */
 export function parseFilter(text: string, titles: readonly string[]): Filter | null {
   const isInverted = text.startsWith('!');
   const rest = isInverted ? text.slice(1) : text;
@@ -15,12 +21,12 @@ export function parseFilter(text: string, titles: readonly string[]): Filter | n
   const isColumn = word !== '' && titles.some((title) => matchesTitle(title, word.toLowerCase()));
   const searchText = isColumn ? value : rest;
   if (searchText === '') return null;
-  // weight 0 is not weight 100
+  // Match whole numbers, so that `weight:0` does not match weight 100.
   const source = isColumn && /^\d+$/.test(searchText) ? `(?<!\\d)${searchText}(?!\\d)` : searchText;
   return { isInverted, column: isColumn ? word.toLowerCase() : null, pattern: compilePattern(source) };
 }
 
-/** By any word of its title: `lb1:Weight`, `-> RemoteAddress:Port`, `Last error`. */
+/** Any word of the title can match, as in `lb1:Weight`, `-> RemoteAddress:Port` or `Last error`. */
 function matchesTitle(title: string, prefix: string): boolean {
   return title.split(/\W+/).some((word) => word.toLowerCase().startsWith(prefix));
 }
@@ -33,7 +39,7 @@ function compilePattern(text: string): RegExp {
   }
 }
 
-/** @param texts - by column */
+/** @param texts - the row's text in each column */
 export function matchesFilter(
   { column, pattern, isInverted }: Filter,
   titles: readonly string[],

@@ -1,16 +1,19 @@
-/** A listing as lines of a given width: columns as wide as what is on the screen, the most spare ones gone where there is no room. Pure. */
+/**
+ * Renders a listing as lines of a given width. Columns fit the visible rows; optional columns are dropped if space runs
+ * out. Pure.
+ */
 import type { Cell, Listing, ListSettings } from './listing.ts';
 import { fitToWidth, getTextWidth, truncate } from './text-width.ts';
 import type { Theme } from './theme.ts';
 
 const GAP = 2;
-/** Of the signs before each row. */
+/** Width of the selection and mark symbols before each row. */
 const MARGIN = 2;
 const MIN_WIDE_COLUMN_WIDTH = 12;
 
 export interface GridOptions {
   readonly width: number;
-  /** Rows shown, from and up to. */
+  /** The range of visible rows. `to` is exclusive. */
   readonly from: number;
   readonly to: number;
   readonly selected: number;
@@ -25,7 +28,7 @@ export interface Grid {
 }
 
 interface Layout {
-  /** Places of the columns that are shown, in their order, and the width of each. */
+  /** Indexes of the visible columns, in order. `widths` is indexed by column. */
   readonly places: readonly number[];
   readonly widths: readonly number[];
 }
@@ -88,7 +91,7 @@ function sumWidths(widths: readonly number[], places: readonly number[]): number
   return places.reduce((sum, place) => sum + (widths[place] ?? 0) + GAP, -GAP);
 }
 
-/** What takes several columns may ask for a wider first one, as long as it leaves room for the rest. */
+/** Widens the first column to fit cells that span several columns, up to 60 % of the available width. */
 function widenForSpanningCells(
   heads: readonly Cell[],
   widths: number[],

@@ -1,6 +1,6 @@
 /**
- * A table to be looked at: rows filtered and sorted, of which only those on the screen are put into words. Rows may hang below
- * another one (realservers below their service): they are sorted within it, and it stays while one of them fits the filter. Pure.
+ * A filtered and sorted table. Only visible rows are formatted. Rows can have children (realservers under a service):
+ * children are sorted within their parent, and a parent stays visible while a child matches the filter. Pure.
  */
 import { type Filter, matchesFilter, parseFilter } from './filter.ts';
 import { toSafeLine } from './text-width.ts';
@@ -9,12 +9,15 @@ import type { Tone } from './theme.ts';
 export interface Column<Row> {
   readonly title: string;
   readonly align?: 'right';
-  /** The highest goes first when there is no room, equal ones together. @default 0, never */
+  /**
+   * Drop order when space runs out: the highest value goes first, and equal values go together. @default 0 (never
+   * dropped)
+   */
   readonly spare?: number;
-  /** Takes what room is left, and is cut to it. */
+  /** Whether the column takes the remaining width, and is truncated to it. */
   readonly isWide?: boolean;
   readonly text: (row: Row) => string;
-  /** By which it is sorted. @default its text */
+  /** The sort key. @default the column's text */
   readonly value?: (row: Row) => number | string;
   readonly tone?: (row: Row) => Tone;
 }
@@ -23,20 +26,20 @@ export interface TableDefinition<Row> {
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string;
-  /** Whether it hangs below the last one that does not. @default none does */
+  /** Whether the row is a child of the nearest preceding non-child row. @default no row is */
   readonly isBelow?: (row: Row) => boolean;
-  /** The cells of a row only sum up those below it, so that a filter on a column is not about them. */
+  /** Whether parent rows hold totals of their children. If so, a column filter ignores the parent's cells. */
   readonly isSummed?: boolean;
-  /** What a row says in the place of its first columns, and of how many. */
+  /** Optional text that replaces the row's first columns, and the number of columns that it spans. */
   readonly title?: (row: Row) => { readonly text: string; readonly columns: number } | null;
-  /** A line above the columns' titles. */
+  /** A line above the column titles. */
   readonly caption?: string;
   readonly empty: string;
 }
 
-/** How one view is looked at; kept from one run to the next. */
+/** The sort order and filter of one view. Saved between runs. */
 export interface ListSettings {
-  /** Title of the column; null: the order of the topology. */
+  /** The title of the sort column. null keeps the topology's order. */
   readonly sort: string | null;
   readonly isReversed: boolean;
   readonly filter: string;
@@ -47,7 +50,7 @@ export const DEFAULT_LIST_SETTINGS: ListSettings = { sort: null, isReversed: fal
 export interface Cell {
   readonly text: string;
   readonly tone: Tone;
-  /** How many columns it takes. */
+  /** The number of columns that the cell spans. */
   readonly span: number;
 }
 
@@ -55,11 +58,11 @@ export interface Listing {
   readonly columns: readonly Pick<Column<never>, 'title' | 'align' | 'spare' | 'isWide'>[];
   readonly caption: string | undefined;
   readonly empty: string;
-  /** Rows that fit the filter. */
+  /** The number of rows that match the filter. */
   readonly count: number;
-  /** Rows without the filter. */
+  /** The number of rows before filtering. */
   readonly total: number;
-  /** Made when it is asked for, as cells are: thousands of them each second are as much garbage. */
+  /** Keys and cells are computed on demand. Building thousands per second would create too much garbage. */
   keyAt(index: number): string | undefined;
   cells(index: number): readonly Cell[];
 }
@@ -128,7 +131,7 @@ function groupRows<Row>({ rows, isBelow }: TableDefinition<Row>): Group<Row>[] {
   return groups;
 }
 
-/** A service that fits keeps all that is below it; else it stays for those that do. */
+/** A matching parent keeps all its children. Otherwise it is kept only with the children that match. */
 function filterGroup<Row>(
   { columns, title, isSummed }: TableDefinition<Row>,
   filter: Filter,
@@ -146,7 +149,7 @@ function filterGroup<Row>(
   return left.length > 0 ? [{ head, below: left }] : [];
 }
 
-/** Numbers begin with the highest: the busiest is what is looked for. */
+/** Numbers sort in descending order, because operators look for the busiest rows. */
 function createComparator<Row>({ text, value = text }: Column<Row>, isReversed: boolean): (a: Row, b: Row) => number {
   const sign = isReversed ? -1 : 1;
   return (a, b) => {

@@ -1,4 +1,7 @@
-/** Text by the cells that it takes on a screen: names may be Chinese, and a row that is one cell too long is two rows. */
+/**
+ * Measures, truncates and wraps text by terminal cells. Characters can be two cells wide, and a line that is one cell
+ * too long wraps.
+ */
 import stringWidth from 'string-width';
 import { escapeControlChars } from '../../output/escape-control.ts';
 
@@ -9,12 +12,12 @@ export function getTextWidth(text: string): number {
   return PRINTABLE_ASCII.test(text) ? text.length : stringWidth(text);
 }
 
-/** What realservers answer is quoted in errors: an escape sequence in it is shown, not obeyed, and a line stays one line. */
+/** Escapes control characters and removes line breaks, because check errors can quote a realserver's response. */
 export function toSafeLine(text: string): string {
   return PRINTABLE_ASCII.test(text) ? text : escapeControlChars(text.replaceAll(/[\r\n\t]+/g, ' '));
 }
 
-/** Cut to the width, with a sign in its last cell, or filled up with blanks. */
+/** Pads the text with spaces, or truncates it with an ellipsis, to exactly the width. */
 export function fitToWidth(text: string, width: number, ellipsis: string, align: 'left' | 'right' = 'left'): string {
   const cells = getTextWidth(text);
   if (cells <= width) {
@@ -24,7 +27,7 @@ export function fitToWidth(text: string, width: number, ellipsis: string, align:
   return truncate(text, width, ellipsis);
 }
 
-/** No longer than the width. The text has no colours yet. */
+/** Truncates the text to the width. The text must not contain colour codes. */
 export function truncate(text: string, width: number, ellipsis: string): string {
   if (width <= 0) return '';
   if (getTextWidth(text) <= width) return text;
@@ -33,7 +36,7 @@ export function truncate(text: string, width: number, ellipsis: string): string 
   return prefix + ' '.repeat(Math.max(0, room - getTextWidth(prefix))) + ellipsis;
 }
 
-/** As much of it as fits. */
+/** Returns the longest prefix that fits the width. */
 function takePrefix(text: string, width: number): string {
   if (PRINTABLE_ASCII.test(text)) return text.slice(0, Math.max(0, width));
   let [prefix, used] = ['', 0];
@@ -46,7 +49,7 @@ function takePrefix(text: string, width: number): string {
   return prefix;
 }
 
-/** In lines no longer than the width, parted between words; a word that is longer by itself goes on in the next. */
+/** Wraps the text at spaces. A word longer than the width is split. */
 export function wrapText(text: string, width: number): string[] {
   const lines: string[] = [];
   let line = '';
@@ -62,7 +65,7 @@ export function wrapText(text: string, width: number): string[] {
   return [...lines, line];
 }
 
-/** Labels, and beside each its text in as many lines as that takes. */
+/** Formats label and value pairs in two columns, wrapping the values. */
 export function formatLabelledLines(pairs: readonly (readonly [string, string])[], width: number): string[] {
   const labelWidth = Math.max(...pairs.map(([label]) => label.length));
   return pairs.flatMap(([label, text]) =>

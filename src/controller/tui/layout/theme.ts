@@ -1,6 +1,6 @@
 /**
- * How things look: sixteen-colour codes only, which follow the terminal's own theme, light or dark, and beside every colour a word or
- * a sign, so that nothing is lost without colours.
+ * Colours and symbols of the UI. Uses only the 16 basic colours, which follow the terminal's light or dark theme. Every
+ * colour comes with a word or symbol, so the UI also works without colour.
  */
 
 export type Tone = 'good' | 'bad' | 'attention' | 'dim' | 'strong' | 'head' | 'plain';
@@ -8,7 +8,7 @@ export type Tone = 'good' | 'bad' | 'attention' | 'dim' | 'strong' | 'head' | 'p
 export interface Theme {
   readonly hasColor: boolean;
   paint(tone: Tone, text: string): string;
-  /** The line on which the keys act; it has a sign of its own, too. */
+  /** Highlights the selected line, which also has its own symbol. */
   selected(text: string): string;
   readonly sign: Symbols;
 }
@@ -26,7 +26,7 @@ export interface Symbols {
   readonly more: string;
   readonly to: string;
   readonly rule: string;
-  /** Eight heights, the lowest first. */
+  /** Sparkline bars in eight heights, lowest first. */
   readonly bars: readonly string[];
 }
 
@@ -62,7 +62,7 @@ const ASCII: Symbols = {
   bars: [...'__..--^^'],
 };
 
-/** Select Graphic Rendition (ECMA-48 8.3.117): on and off. */
+/** Select Graphic Rendition (ECMA-48 8.3.117): on and off codes. */
 const CODES: Readonly<Record<Exclude<Tone, 'plain'>, readonly [string, string]>> = {
   good: ['32', '39'],
   bad: ['1;31', '22;39'],

@@ -1,6 +1,6 @@
-/** Figures and times in few cells. Pure. */
+/** Compact formats for numbers and times. Pure. */
 
-/** `12`, `12345`, `1.2M`: exact as long as it is short. */
+/** Formats a count as `12`, `12345` or `1.2M`. Values below 100,000 are exact. */
 export function formatCount(value: number): string {
   const whole = Math.round(value);
   if (whole < 100_000) return String(whole);
@@ -13,7 +13,7 @@ export function formatRate(value: number | null): string {
   return value === null ? '-' : formatCount(value);
 }
 
-/** `4s`, `3m12s`, `2h05m`, `3d04h`. */
+/** Formats a duration as `4s`, `3m12s`, `2h05m` or `3d04h`. */
 export function formatAge(ms: number): string {
   if (!Number.isFinite(ms)) return '-';
   const seconds = Math.max(0, Math.floor(ms / 1000));
@@ -24,7 +24,7 @@ export function formatAge(ms: number): string {
   return `${Math.floor(seconds / 86_400)}d${padTwo(Math.floor(seconds / 3_600) % 24)}h`;
 }
 
-/** UTC, as everywhere in lvsctl. */
+/** Formats the time of day in UTC, like all times in lvsctl. */
 export function formatTime(epochMs: number): string {
   return new Date(epochMs).toISOString().slice(11, 19);
 }
@@ -33,7 +33,7 @@ export function formatDateTime(epochMs: number): string {
   return new Date(epochMs).toISOString().slice(0, 19).replace('T', ' ');
 }
 
-/** `09:39:25`, and `11-20 09:39:25` on another day. */
+/** Formats a time as `09:39:25`, or as `11-20 09:39:25` if it is not today. */
 export function formatEventTime(epochMs: number, nowMs: number): string {
   const date = formatDateTime(epochMs);
   return date.startsWith(formatDateTime(nowMs).slice(0, 10)) ? formatTime(epochMs) : date.slice(5);

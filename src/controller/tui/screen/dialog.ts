@@ -1,10 +1,10 @@
-/** A dialog as lines that fit: its question and all its answers always, of the rest as much as there is room for. Pure. */
+/** Renders a dialog. The title and all choices are always shown; the body is truncated to fit. Pure. */
 
 import { getTextWidth, toSafeLine, truncate, wrapText } from '../layout/text-width.ts';
 import type { Theme } from '../layout/theme.ts';
 import type { Dialog } from '../state/operation-dialogs.ts';
 
-/** What the frame around it takes (components/question.tsx). */
+/** The space taken by the dialog's border and padding (see components/dialog-box.tsx). */
 export const FRAME = { columns: 4, rows: 2 } as const;
 
 const MAX_TITLE_LINES = 3;
@@ -21,7 +21,7 @@ export function renderDialog(dialog: Dialog, theme: Theme, width: number, room: 
   return [...title, ...(body.length <= left ? body : cut(body.filter(Boolean), left)), ...answers];
 }
 
-/** Side by side, or else one below the other. */
+/** Puts the choices side by side if they fit, otherwise one per line. */
 function renderChoices({ choices, chosen }: Dialog, { sign, selected }: Theme, width: number): string[] {
   const plain = choices.map(({ label }, place) =>
     truncate(`[${place === chosen ? sign.selected : ' '} ${toSafeLine(label)}]`, width, sign.more),

@@ -1,4 +1,7 @@
-/** The lines above every view: the cluster, who is heard, who has which role, whether connections are synced, what is wrong. Pure. */
+/**
+ * Renders the header above every view: cluster name, director connectivity, VRRP roles, connection sync and alarms.
+ * Pure.
+ */
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { getStaleAge, type LiveDirector, listClusterAlarms } from '../data/live-cluster.ts';
 import { getTextWidth, toSafeLine, truncate } from '../layout/text-width.ts';
@@ -44,7 +47,7 @@ function buildTitleLine({ ui, isReadonly }: Model, context: ViewContext): Segmen
   ];
 }
 
-/** Whether it is heard, else since when not. */
+/** Shows whether the director is live or, if not, the age of its data. */
 function buildDirectorSegment(liveDirector: LiveDirector, { nowMs, everyMs, sign }: ViewContext): Segment {
   if (liveDirector.foreign !== undefined)
     return { text: `${liveDirector.name} ${sign.backup} ${liveDirector.foreign.program}`, tone: 'attention' };
@@ -57,7 +60,9 @@ function buildDirectorSegment(liveDirector: LiveDirector, { nowMs, everyMs, sign
     : { text: `${liveDirector.name} ${sign.fault} not reached`, tone: 'bad' };
 }
 
-/** `public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100`; addresses are cut before roles are. */
+/**
+ * Builds lines like `public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100`. Addresses are truncated before roles.
+ */
 function buildInstanceLines({ cluster: { directors }, nowMs, everyMs, sign }: ViewContext, width: number): Segment[][] {
   const names = new Set(directors.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []));
   return [...names].map((name) => {
@@ -77,7 +82,9 @@ function buildInstanceLines({ cluster: { directors }, nowMs, everyMs, sign }: Vi
   });
 }
 
-/** `sync  eth2  lb1 ● both ways  lb2 ✗ only hears`; nothing where no director has anybody to tell. */
+/**
+ * Builds a line like `sync  eth2  lb1 ● both ways  lb2 ✗ only receives`. Omitted if no director uses connection sync.
+ */
 function buildSyncLine({ cluster: { directors }, nowMs, everyMs, sign }: ViewContext): Segment[][] {
   const on = directors.flatMap((director) => {
     const sync = director.state?.sync;
@@ -108,7 +115,7 @@ function truncateLines(lines: readonly Segment[][], maxLines: number, rest: (lef
   return [...lines.slice(0, maxLines - 1), rest(lines.length - maxLines + 1)];
 }
 
-/** Cut at the right edge, colours and all. */
+/** Colours the segments and truncates the line to the width. */
 function renderSegments(segments: readonly Segment[], width: number, { theme }: Model): string {
   let [line, left] = ['', width];
   for (const { text, tone } of segments) {

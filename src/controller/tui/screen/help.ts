@@ -1,4 +1,4 @@
-/** `?`: the keys of the view in front. Pure. */
+/** Renders the help pane (`?`): the key bindings and the list of views. Pure. */
 
 import { formatLabelledLines, wrapText } from '../layout/text-width.ts';
 import type { Model } from '../state/model.ts';

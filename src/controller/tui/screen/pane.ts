@@ -1,4 +1,6 @@
-/** What is read in the place of the list: help, details of a row, all alarms. Nothing of it is cut. Pure. */
+/**
+ * Renders the panes that replace the list: help, row details and all alarms. Text is wrapped, never truncated. Pure.
+ */
 import { listClusterAlarms } from '../data/live-cluster.ts';
 import { formatLabelledLines } from '../layout/text-width.ts';
 import { getSelectedRowDetails, getViewContext, type Model } from '../state/model.ts';

@@ -1,4 +1,6 @@
-/** The screen for who hears it: the row selected with the names of its columns, what is wrong, what is being asked. Pure. */
+/**
+ * Renders the UI for a screen reader: the selected row with its column names, the alarms, and any open dialog. Pure.
+ */
 import { listClusterAlarms } from '../data/live-cluster.ts';
 import { getListing, getSelectedIndex, getViewContext, type Model } from '../state/model.ts';
 import { renderPane } from './pane.ts';

@@ -1,4 +1,4 @@
-/** The whole screen as lines, region by region: what a component shows is decided here. Pure. */
+/** Renders the whole screen as lines, region by region. The React components only display them. Pure. */
 import { renderGrid } from '../layout/grid.ts';
 import { getTextWidth, toSafeLine, truncate, wrapText } from '../layout/text-width.ts';
 import { getListing, getSelectedIndex, getViewContext, type Model } from '../state/model.ts';
@@ -19,9 +19,9 @@ export interface Screen {
   readonly tabs: string;
   readonly body: readonly string[];
   readonly footer: readonly string[];
-  /** Rows of data that fit, for PgUp and PgDn. */
+  /** The number of visible data rows, for PgUp and PgDn. */
   readonly pageRows: number;
-  /** How far help, details or alarms can be scrolled, while they are shown. */
+  /** The maximum scroll position of the help, details or alarms pane. Set only while a pane is open. */
   readonly maxScroll?: number;
 }
 
@@ -40,7 +40,7 @@ export function renderScreen(model: Model, { columns, rows }: Size): Screen {
   return { header, tabs, pageRows: Math.max(1, room - 2), ...renderBody(model, columns, room), footer };
 }
 
-/** The header gives way to a question, down to its first line. */
+/** The header shrinks to as little as one line to make space for the dialog. */
 function renderDialogScreen(model: Model, dialog: Dialog, { columns, rows }: Size): Screen {
   const footer = [model.theme.paint('dim', 'arrows choose, Enter answers, Esc cancels')];
   const room = rows - footer.length - 1 - FRAME.rows;
@@ -64,7 +64,7 @@ function renderBody(model: Model, width: number, room: number): Pick<Screen, 'bo
   };
 }
 
-/** Takes what room the table leaves, and a third from a long one. */
+/** The section below the table uses the space that the table leaves, or a third of the body if the table is long. */
 function renderAnnex(model: Model, width: number, room: number): string[] {
   const { ui, theme } = model;
   const { annex } = getView(ui.place.view);
@@ -109,7 +109,7 @@ function renderTabs({ ui, theme }: Model, width: number): string {
 
 const PROMPT_PREFIXES: Readonly<Record<Prompt['kind'], string>> = { filter: '/', command: ':', weight: 'weight: ' };
 
-/** Of what is said to the person, the reason may come last. */
+/** Notes wrap over several lines, because the cause of an error often comes at the end. */
 const MAX_NOTE_LINES = 4;
 
 function renderFooter(model: Model, width: number): string[] {

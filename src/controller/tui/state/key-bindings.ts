@@ -1,4 +1,4 @@
-/** What a key does: an action on the state, or a wish that the outside has to fulfil. Pure. */
+/** Maps key presses to UI actions, and to effects that the caller must execute. Pure. */
 
 import { cloneCluster } from '../data/live-cluster.ts';
 import { getView, VIEWS } from '../views/registry.ts';
@@ -28,10 +28,10 @@ export type Effect =
 
 export type KeyResult = Action | Effect;
 
-/** A character, or the name of a key that is none: `up`, `page-down`, `enter`, `ctrl-c` … */
+/** A character, or the name of a special key such as `up`, `page-down`, `enter` or `ctrl-c`. */
 export type Key = string;
 
-/** `pageRows` and `mostScrolled` are those of the screen as it was painted last. */
+/** `pageRows` and `maxScroll` come from the most recently rendered screen. */
 export function handleKey(model: Model, key: Key, pageRows: number, maxScroll = Number.POSITIVE_INFINITY): KeyResult[] {
   const { ui } = model;
   if (key === 'ctrl-c') return [{ type: 'interrupt' }];
@@ -77,12 +77,12 @@ function handlePromptKey(model: Model, prompt: Prompt, key: Key): KeyResult[] {
   return [closed, ...(prompt.kind === 'command' ? runPromptCommand(prompt.text) : submitWeight(model, prompt.text))];
 }
 
-/** Names of keys are longer than one character, and all of them are plain words. */
+/** Special keys have names that are longer than one character. */
 function isCharacterKey(key: Key): boolean {
   return [...key].length === 1;
 }
 
-/** `:3`, `:vrrp`, `:vr`, `:q`. */
+/** Runs a command typed after `:`, such as `:3`, `:vrrp`, `:vr` or `:q`. */
 function runPromptCommand(text: string): KeyResult[] {
   const word = text.trim();
   if (word === '') return [];
@@ -174,7 +174,7 @@ function setRefreshInterval(everyMs: number | undefined): KeyResult[] {
   return everyMs === undefined ? [] : [{ type: 'pace', everyMs }];
 }
 
-/** Through the columns, and the topology's own order before the first. */
+/** Cycles through the columns. The position before the first column is the topology's order. */
 function cycleSortColumn(model: Model, by: 1 | -1): KeyResult[] {
   const titles = [null, ...getListing(model).columns.map(({ title }) => title)];
   const now = titles.indexOf(getListSettings(model.ui).sort);
@@ -187,7 +187,7 @@ function toggleMark(model: Model): KeyResult[] {
   return key === undefined ? [] : [{ type: 'mark', key }, ...(moveSelection(model, 'down', 1) ?? [])];
 }
 
-/** Down to what is below, narrowed to what the row stands for. */
+/** Opens the view's detail view, restricted to the selected realserver, service or instance. */
 function drillDown(model: Model): KeyResult[] {
   const { below } = getView(model.ui.place.view);
   const subject = getSelectedRowDetails(model);
@@ -197,7 +197,7 @@ function drillDown(model: Model): KeyResult[] {
   return [{ type: 'go', place }];
 }
 
-/** One thing at a time: marks, filter, then the view before this one. */
+/** Each Esc undoes one thing: first the marks, then the filter, then the last view change. */
 function goBack({ ui }: Model): KeyResult[] {
   if (ui.marks.size > 0) return [{ type: 'unmark-all' }];
   if (getListSettings(ui).filter !== '') return [{ type: 'look', look: { filter: '' } }];

@@ -1,4 +1,4 @@
-/** All that the screen is made of at one moment, and what the view in front makes of it. Pure. */
+/** The complete state from which the screen is rendered, and selectors for the current view. Pure. */
 
 import type { ConnectionReports } from '../data/connection-reports.ts';
 import type { LiveCluster } from '../data/live-cluster.ts';
@@ -12,7 +12,7 @@ import { getListSettings, type UiState } from './ui-state.ts';
 export interface Model {
   readonly cluster: LiveCluster;
   readonly ui: UiState;
-  /** Monotonic. */
+  /** Monotonic time. */
   readonly nowMs: number;
   readonly connections: ConnectionReports | null;
   readonly runs: readonly KnownRun[];
@@ -20,7 +20,7 @@ export interface Model {
   readonly isReadonly: boolean;
 }
 
-/** As it is, or as it was when it was paused. */
+/** Returns the data that views render: the live data, or the frozen copy while paused. */
 export function getViewContext({ cluster, ui, nowMs, connections, runs, theme }: Model): ViewContext {
   const { everyMs, perspective, place, frozen } = ui;
   const shown = frozen ?? { cluster, nowMs };
@@ -29,7 +29,7 @@ export function getViewContext({ cluster, ui, nowMs, connections, runs, theme }:
 
 let last: { readonly model: Model; readonly listing: Listing } | null = null;
 
-/** The same as before while nothing that it is made of has changed: ten thousand rows are not sorted for a key. */
+/** Memoised, so that a key press does not sort 10,000 rows again. */
 export function getListing(model: Model): Listing {
   if (last !== null && isSameList(last.model, model)) return last.listing;
   const listing = getView(model.ui.place.view).list(getViewContext(model), getListSettings(model.ui));
@@ -37,7 +37,7 @@ export function getListing(model: Model): Listing {
   return listing;
 }
 
-/** A second more makes only what tells ages another one, and with the next news that is told. */
+/** Time is compared in whole seconds, the precision in which ages are displayed. */
 function isSameList(a: Model, b: Model): boolean {
   const [one, other] = [a.ui.frozen ?? a, b.ui.frozen ?? b];
   return (
@@ -53,7 +53,7 @@ function isSameList(a: Model, b: Model): boolean {
   );
 }
 
-/** Where the selected row is now: a row that is gone leaves its place to the next. */
+/** Returns the current index of the selected row. If that row is gone, the row now at its index is selected. */
 export function getSelectedIndex({ ui }: Model, { count, keyAt }: Listing): number {
   const selection = ui.selections[ui.place.view];
   if (selection === undefined || count === 0) return 0;
@@ -71,7 +71,7 @@ export function getSelectedRowDetails(model: Model): RowDetails | null {
   return getRowDetails(model, listing.keyAt(getSelectedIndex(model, listing)));
 }
 
-/** Marked rows, or the selected one. */
+/** Returns the keys of the marked rows or, if none is marked, of the selected row. */
 export function getTargetKeys(model: Model): string[] {
   const listing = getListing(model);
   const marked = listMarkedKeys(listing, model.ui.marks);

@@ -1,4 +1,4 @@
-/** What can be done from the screen, and what there is to know before it is. Pure. */
+/** The operations that `lvsctl top` can start, and their confirmation dialogs. Pure. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { type ConnectionCounts, countConnections } from '../../../model/status/drain.ts';
@@ -8,7 +8,7 @@ export type ClusterOperation =
   | {
       readonly deed: 'drain' | 'undrain';
       readonly realservers: readonly string[];
-      /** null: all that they serve. */
+      /** null means all services of these realservers. */
       readonly service: string | null;
     }
   | {
@@ -21,14 +21,14 @@ export type ClusterOperation =
 
 export interface Choice {
   readonly label: string;
-  /** null: nothing is done. */
+  /** null cancels the dialog. */
   readonly order: ClusterOperation | null;
 }
 
-/** A question whose first answer is to do nothing. */
+/** A confirmation dialog. The first choice is always Cancel. */
 export interface Dialog {
   readonly title: string;
-  /** What matters most comes first: a small screen has no room for the last. */
+  /** Most important first, because a small screen cuts off the last lines. */
   readonly lines: readonly string[];
   readonly choices: readonly Choice[];
   readonly chosen: number;
@@ -38,7 +38,7 @@ const CANCEL: Choice = { label: 'Cancel', order: null };
 
 export interface RealserverSelection {
   readonly realservers: readonly string[];
-  /** In which they were pointed at; null: in several. */
+  /** The service in which the rows were selected. null if they belong to several. */
   readonly service: string | null;
 }
 
@@ -63,7 +63,7 @@ export function createDrainDialog(
   };
 }
 
-/** Weight 0 is a drain, and is checked as one. */
+/** Weight 0 is executed as a drain, so that the drain safety checks apply. */
 export function createWeightDialog(
   cluster: LiveCluster,
   { realservers, service }: RealserverSelection,
@@ -106,7 +106,10 @@ export function createFailoverDialog({ directors }: LiveCluster, instance: strin
   };
 }
 
-/** Nothing where no service listens on them: the table does not tell which addresses a firewall mark stands for. */
+/**
+ * Returns an empty string if no service listens on the VIPs. The IPVS table does not show the addresses of a fwmark
+ * service.
+ */
 function formatVipConnections({ ipvs }: AgentState, vips: readonly string[]): string {
   const addresses = new Set(vips.map((vip) => vip.split('/')[0]));
   const rows = ipvs.services.flatMap(({ address, destinations }) => (addresses.has(address) ? destinations : []));
@@ -126,7 +129,10 @@ function formatConnectionLines({ directors }: LiveCluster, realservers: readonly
   });
 }
 
-/** What is left of each service, by the weights that the kernel has now: those for which it is too little first. */
+/**
+ * Shows the weight that each service would keep, based on the current kernel weights. Services that lose quorum come
+ * first.
+ */
 function formatQuorumLines(
   { directors }: LiveCluster,
   { realservers, service }: RealserverSelection,
@@ -152,5 +158,5 @@ function formatQuorumLines(
     : [...all.slice(0, MAX_LINES - 1), `and ${all.length - MAX_LINES + 1} more services`];
 }
 
-/** The question and its answers have to be on the smallest screen, too. */
+/** Keeps the dialog's title and choices visible on the smallest supported screen. */
 const MAX_LINES = 4;

@@ -1,13 +1,16 @@
-/** Holds the model between what comes from outside and what is painted. Keys are painted at once, news when there is time. */
+/** Holds the model and schedules repaints. Key presses repaint immediately; updates from directors are batched. */
 import { type ClusterUpdate, getStaleAge, updateCluster } from '../data/live-cluster.ts';
 import { type Effect, handleKey, type Key } from './key-bindings.ts';
 import type { Model } from './model.ts';
 import { type Action, reduce } from './ui-state.ts';
 
-/** A big cluster is painted less often, so that painting news never takes more than a twentieth of a processor. */
+/**
+ * The delay before updates are painted, in milliseconds. It grows with the paint time, so that painting uses at most
+ * 1/20 of a CPU.
+ */
 const REPAINT_DELAY = { least: 100, most: 1_000, share: 20 } as const;
 
-/** Ages are shown in seconds. */
+/** Ages are displayed in whole seconds. */
 const AGE_REFRESH_MS = 1_000;
 
 export class Store {
@@ -29,7 +32,7 @@ export class Store {
 
   readonly model = (): Model => this.#model;
 
-  /** @returns what is left to the outside */
+  /** @returns the effects that the caller must execute */
   press(keys: readonly Key[], pageRows: number, maxScroll?: number): Effect[] {
     const effects: Effect[] = [];
     for (const key of keys) {
@@ -51,13 +54,15 @@ export class Store {
     this.set({ cluster: updateCluster(this.#model.cluster, update, this.#now()) });
   }
 
-  /** Painted soon, with whatever else has come by then. */
+  /** Updates the model and schedules a batched repaint. */
   set(change: Partial<Omit<Model, 'ui'>>): void {
     this.#model = { ...this.#model, ...change };
     this.#timer ??= setTimeout(() => this.#paint(), this.#pauseMs);
   }
 
-  /** To be called often: ages grow also when nothing is heard, and who has fallen silent is seen at once. */
+  /**
+   * Call this frequently. It advances the displayed ages, and repaints promptly when a director's data becomes stale.
+   */
   tick(): void {
     const { cluster, nowMs, ui } = this.#model;
     const now = this.#now();

@@ -1,18 +1,18 @@
-/** What the person at the screen has done with it: which view, where in it, how it is sorted. A reducer over named actions. Pure. */
+/** The UI state of `lvsctl top` (current view, selection, sort order, dialogs) and its reducer. Pure. */
 
 import { nextPerspective, type Perspective, SERVING_DIRECTOR } from '../data/ipvs-rows.ts';
 import type { LiveCluster } from '../data/live-cluster.ts';
 import { DEFAULT_LIST_SETTINGS, type ListSettings } from '../layout/listing.ts';
 import type { Dialog } from './operation-dialogs.ts';
 
-/** A view and what it is narrowed to: Esc goes back to it. */
+/** A view and its scope. Esc returns to the previous location. */
 export interface ViewLocation {
   readonly view: string;
-  /** Name of a service, realserver or instance; null: all. */
+  /** The name of a service, realserver or instance. null shows all. */
   readonly scope: string | null;
 }
 
-/** The row on which keys act: by its key, and where it was when that is gone. */
+/** The selected row. It is identified by its key; the index is the fallback if that row disappears. */
 export interface Selection {
   readonly key: string;
   readonly index: number;
@@ -26,20 +26,20 @@ export interface Prompt {
 export interface UiState {
   readonly place: ViewLocation;
   readonly backStack: readonly ViewLocation[];
-  /** By view. */
+  /** Sort order and filter by view name. */
   readonly looks: Readonly<Record<string, ListSettings>>;
   readonly selections: Readonly<Record<string, Selection>>;
   readonly perspective: Perspective;
   readonly marks: ReadonlySet<string>;
   readonly pane: 'list' | 'help' | 'detail' | 'alarms';
-  /** First line shown of help, details or alarms. */
+  /** The first visible line of the help, details or alarms pane. */
   readonly scrolled: number;
   readonly prompt: Prompt | null;
   readonly dialog: Dialog | null;
-  /** What is looked at while it is paused. */
+  /** The data that is displayed while the screen is paused. */
   readonly frozen: { readonly cluster: LiveCluster; readonly nowMs: number } | null;
   readonly everyMs: number;
-  /** The last thing that was said to the person. */
+  /** The latest message for the operator, shown in the footer. */
   readonly note: string | null;
 }
 
@@ -59,7 +59,7 @@ export type Action =
   | { readonly type: 'pace'; readonly everyMs: number }
   | { readonly type: 'tell'; readonly note: string | null };
 
-/** What is remembered of a cluster from one run to the next. */
+/** The settings that are saved per cluster between runs. */
 export interface Preferences {
   readonly view: string;
   readonly looks: Readonly<Record<string, ListSettings>>;
@@ -68,7 +68,7 @@ export interface Preferences {
 
 export const DEFAULT_PREFERENCES: Preferences = { view: 'services', looks: {}, everyMs: 1_000 };
 
-/** What is not of the right form is as it is at first; so is what another version kept. */
+/** Invalid or incompatible saved settings fall back to the defaults. */
 export function parsePreferences(value: unknown): Preferences {
   const { view, looks, everyMs } = asRecord(value);
   const known = Object.entries(asRecord(looks)).map(([name, look]): [string, ListSettings] => {
@@ -161,7 +161,7 @@ export function reduce(ui: UiState, action: Action): UiState {
   }
 }
 
-/** Marks are of one view's rows. */
+/** Marks belong to one view, so they are cleared when the view changes. */
 function navigateTo(ui: UiState, place: ViewLocation): UiState {
   return {
     ...ui,

@@ -1,4 +1,7 @@
-/** View 5: who is connected, the busiest first. Asked for while it is open, for that costs a director more than the rest. */
+/**
+ * View 5: clients by connection count. The data is fetched only while the view is open, because it is expensive for a
+ * director.
+ */
 import type { ConnectionGroup } from '../../../model/status/connection-report.ts';
 import { createListing, type TableDefinition } from '../layout/listing.ts';
 import { formatCount } from '../layout/value-format.ts';
@@ -43,7 +46,7 @@ function buildRows({ connections, cluster: { directors }, perspective, scope }: 
     .filter(({ realserver, listener }) => addresses === null || addresses.has(realserver) || addresses.has(listener));
 }
 
-/** Of what is called so: a realserver, or a service. */
+/** Returns the `address:port` endpoints of the realserver or service with this name. */
 function findEndpoints(name: string, directors: ViewContext['cluster']['directors']): Set<string> {
   const services = directors.flatMap(({ state }) => state?.ipvs.services ?? []);
   const found = services.flatMap((service) => [

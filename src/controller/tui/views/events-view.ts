@@ -1,4 +1,4 @@
-/** View 6: what happened on the directors, the newest first. */
+/** View 6: the directors' events, newest first. */
 import type { AgentEvent } from '../../../model/status/event.ts';
 import { createListing, type TableDefinition } from '../layout/listing.ts';
 import type { Symbols } from '../layout/theme.ts';
@@ -27,7 +27,7 @@ export const eventsView: TopView = {
   below: null,
 };
 
-/** Agents write their arrows without knowing the terminal. */
+/** Agents always write a Unicode arrow. Replace it with the theme's symbol, for ASCII terminals. */
 export function formatEventMessage(message: string, sign: Symbols): string {
   return message.replaceAll('→', sign.to);
 }

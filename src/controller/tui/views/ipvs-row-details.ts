@@ -1,4 +1,4 @@
-/** What a row of the table stands for, in the views of services and of rates. */
+/** Builds the details of a row in the services and rates views. */
 import { FORWARD_LABELS, formatServiceLine } from '../../../model/status/status-tables.ts';
 import { findActiveDrain, findChecks } from '../data/health.ts';
 import { buildTableRows, type DirectorService, getRowKey, type TableRow } from '../data/ipvs-rows.ts';

@@ -1,4 +1,4 @@
-/** View 2: what `ipvsadm -Ln --rate` shows, with the last while of it. */
+/** View 2: traffic rates as in `ipvsadm -Ln --rate`, with a sparkline of recent values. */
 import {
   buildTableRows,
   type Counter,
@@ -27,7 +27,7 @@ export const ratesView: TopView = {
 
 function buildTable(context: ViewContext): TableDefinition<TableRow> {
   const { cluster, perspective, sign } = context;
-  // five rates a director have no room side by side
+  // Five rate columns per director do not fit side by side, so that mode shows the serving director.
   const source = formatPerspective(cluster, perspective < cluster.directors.length ? perspective : SERVING_DIRECTOR);
   return {
     columns: [

@@ -1,4 +1,4 @@
-/** View 3: every check of every realserver, at each director that asks; what fails first of all by `<`. */
+/** View 3: every health check of every realserver, on each director that runs it. */
 import type { CheckState } from '../../../model/status/agent-state.ts';
 import { findActiveDrain, findChecks, getRealserverHealth, markStale } from '../data/health.ts';
 import { SERVING_DIRECTOR } from '../data/ipvs-rows.ts';
@@ -12,9 +12,9 @@ interface Row {
   readonly director: LiveDirector;
   readonly service: string;
   readonly realserver: string;
-  /** null: nothing checks it. */
+  /** null if the realserver has no check. */
   readonly check: CheckState | null;
-  /** Its entries of the connection table there. */
+  /** The number of the realserver's entries in this director's connection table. */
   readonly left: number;
   readonly weight: number | null;
 }
@@ -108,7 +108,7 @@ function getRowHealth({ director, service, realserver, check }: Row, { sign, now
   return getStaleAge(director, nowMs, everyMs) === null ? own : markStale(own, sign);
 }
 
-/** `12 left` of one that drains: it is empty at 0. */
+/** Shows `12 left` for a drained realserver. The drain is complete at 0. */
 function formatConnections({ director, service, realserver, left }: Row): string {
   const isDrained = director.state !== null && findActiveDrain(director.state, service, realserver) !== undefined;
   return isDrained ? `${formatCount(left)} left` : formatCount(left);

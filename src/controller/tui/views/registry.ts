@@ -1,4 +1,4 @@
-/** The views by their numbers. */
+/** The list of all views. */
 import { connectionsView } from './connections-view.ts';
 import { eventsView } from './events-view.ts';
 import { ratesView } from './rates-view.ts';
@@ -8,7 +8,7 @@ import { servicesView } from './services-view.ts';
 import type { TopView } from './view.ts';
 import { vrrpView } from './vrrp-view.ts';
 
-/** `1` is the first. */
+/** In the order of their number keys, starting at `1`. */
 export const VIEWS: readonly TopView[] = [
   servicesView,
   ratesView,

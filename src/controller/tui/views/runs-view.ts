@@ -1,4 +1,4 @@
-/** View 7: what `apply`, `maintain`, `play` and the like are doing on this machine, host by host. */
+/** View 7: the per-host progress of `apply`, `maintain`, `play` and similar commands on this machine. */
 
 import { getHostStateCell, getLatestHostActivity, type HostActivity, type KnownRun } from '../data/run-progress.ts';
 import { createListing, type TableDefinition } from '../layout/listing.ts';
@@ -8,7 +8,7 @@ import { NO_TARGET, type TopView, type ViewContext } from './view.ts';
 interface Row {
   readonly key: string;
   readonly run: KnownRun;
-  /** null: the run itself. */
+  /** null for the row of the run itself. */
   readonly host: HostActivity | null;
 }
 

@@ -1,4 +1,4 @@
-/** View 1: the table as `ipvsadm -Ln` prints it, people know it by heart; with names and health beside it. */
+/** View 1: the IPVS table in the familiar layout of `ipvsadm -Ln`, with realserver names and health added. */
 import type { DestinationState } from '../../../model/status/agent-state.ts';
 import { FORWARD_LABELS, formatServiceLine } from '../../../model/status/status-tables.ts';
 import { getRealserverHealth, getServiceHealth, markStale } from '../data/health.ts';
@@ -80,7 +80,7 @@ export function getRowHealth(row: TableRow, sign: ViewContext['sign']) {
   return isStale ? markStale(health, sign) : health;
 }
 
-/** @param director - its place; null: whose figures are shown */
+/** @param director - the director's index, or null for the director whose counters the row shows */
 function createCountColumns(director: number | null, name: string): Column<TableRow>[] {
   const getDestination = (row: DestinationRow): DestinationState | undefined =>
     director === null ? row.destination : findDestination(row.all[director], row);

@@ -1,4 +1,4 @@
-/** What a view is made from, and what it is. */
+/** The interface that every view implements, and the data that a view receives. */
 
 import type { ConnectionReports } from '../data/connection-reports.ts';
 import type { Perspective } from '../data/ipvs-rows.ts';
@@ -9,24 +9,24 @@ import type { Symbols } from '../layout/theme.ts';
 
 export interface ViewContext {
   readonly cluster: LiveCluster;
-  /** On the clock of `heardMs`. */
+  /** Monotonic time, on the same clock as the arrival times of the directors' states. */
   readonly nowMs: number;
   readonly everyMs: number;
   readonly perspective: Perspective;
-  /** Name of a service or realserver to which a view was narrowed by Enter; null: all. */
+  /** The name of the service or realserver to which Enter restricted the view. null shows all. */
   readonly scope: string | null;
   readonly connections: ConnectionReports | null;
   readonly runs: readonly KnownRun[];
   readonly sign: Symbols;
 }
 
-/** What a row stands for: what can be done with it, and what there is to say of it. */
+/** Describes a row: the objects that operations act on, and the content of the details pane. */
 export interface RowDetails {
   readonly service: string | null;
   readonly realserver: string | null;
   readonly instance: string | null;
   readonly director: string | null;
-  /** Label and value, for `d`. */
+  /** Label and value pairs for the details pane (`d`). */
   readonly facts: readonly (readonly [string, string])[];
 }
 
@@ -34,17 +34,17 @@ export const NO_TARGET: Omit<RowDetails, 'facts'> = { service: null, realserver:
 
 export interface TopView {
   readonly name: string;
-  /** One line, for `?`. */
+  /** A one-line description for the help pane (`?`). */
   readonly about: string;
   readonly list: (context: ViewContext, look: ListSettings) => Listing;
   readonly subject: (context: ViewContext, key: string) => RowDetails | null;
-  /** What stands under the table about the selected row: a caption, then lines of which the first matter most. */
+  /** Extra lines about the selected row, shown below the table: a caption, then the most important lines first. */
   readonly annex?: (context: ViewContext, key: string) => readonly string[];
-  /** Where Enter leads, narrowed to what the row stands for. */
+  /** The view that Enter opens, restricted to the selected row. */
   readonly below: string | null;
 }
 
-/** That there is nothing can only be said when somebody has told so. */
+/** An empty table means "none" only after at least one director has responded. */
 export function getEmptyMessage({ directors }: LiveCluster, message: string): string {
   return directors.some(({ state }) => state !== null) ? message : 'no director has answered yet';
 }

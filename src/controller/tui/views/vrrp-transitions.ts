@@ -1,11 +1,11 @@
-/** How a VRRP instance has moved, as the events of all directors tell it. Pure. */
+/** Formats the state transitions of a VRRP instance from the events of all directors. Pure. */
 import { formatEventTime } from '../layout/value-format.ts';
 import { formatEventMessage } from './events-view.ts';
 import type { ViewContext } from './view.ts';
 
 const MAX_TRANSITIONS = 8;
 
-/** The newest first. */
+/** Returns the latest transitions, newest first. */
 export function formatTransitions({ cluster, sign }: ViewContext, instance: string): string[] {
   const now = Math.max(0, ...cluster.directors.map(({ state }) => state?.at ?? 0));
   return cluster.events

@@ -1,4 +1,4 @@
-/** View 4: every VRRP instance on every director: who has it, why, and how well its advertisements come. */
+/** View 4: every VRRP instance on every director, with its state, the cause, and advertisement counters. */
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { describePriorityAdjustments } from '../../../model/status/tracker.ts';
 import { getStaleAge, type LiveDirector } from '../data/live-cluster.ts';
@@ -100,7 +100,7 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
   };
 }
 
-/** Sign, word and colour; what is not heard any more is a question. */
+/** Returns the symbol, state name and colour. A stale state is shown with question marks. */
 export function getVrrpStateCell(state: string | undefined, isStale: boolean, sign: Symbols): Omit<Cell, 'span'> {
   if (state === undefined) return { text: `${sign.unknown} unknown`, tone: 'attention' };
   const mark = state === 'MASTER' ? sign.master : state === 'BACKUP' ? sign.backup : sign.fault;

@@ -30,4 +30,4 @@ it.each([
   ['schema st', ['status', 'state']],
   ['events --level w', ['warning']],
   ['status ', []],
-])('lvsctl %s', async (line, expected) => expect(await complete(line)).toEqual(expected));
+])('completes "lvsctl %s"', async (line, expected) => expect(await complete(line)).toEqual(expected));

@@ -9,17 +9,17 @@ const GOLDEN = resolve(import.meta.dirname, '../../inventory/golden');
 const EMPTY = mkdtempSync(join(tmpdir(), 'lvsctl-'));
 afterAll(() => rmSync(EMPTY, { recursive: true }));
 
-it('a folder of inventories with group_vars and host_vars is what Ansible 2.14 makes of it', async () => {
+it('reads an inventory folder with group_vars and host_vars like Ansible 2.14', async () => {
   expectSameAsAnsible(await readInventory(resolve(GOLDEN, 'estate'), {}), resolve(GOLDEN, 'estate.json'));
 });
 
-it('variables beside a playbook win over those beside the inventory', async () => {
+it('lets variables next to the playbook override those next to the inventory', async () => {
   const inventory = await readInventory(resolve(GOLDEN, 'hosts.ini'), {}, [resolve(GOLDEN, 'estate')]);
   const [web] = inventory.hosts.filter(({ name }) => name === 'web01.example.com');
   expect(web?.vars).toMatchObject({ who: 'group_vars/all', b: 'web/20', weight: 10 });
 });
 
-it('hosts may be named instead of a file', async () => {
+it('accepts a comma-separated host list instead of a file', async () => {
   expect((await readInventory('web1,web2:2222,', {})).hosts).toEqual([
     { name: 'web1', groups: ['all', 'ungrouped'], vars: {} },
     { name: 'web2', groups: ['all', 'ungrouped'], vars: { ansible_port: 2222 } },
@@ -29,6 +29,6 @@ it('hosts may be named instead of a file', async () => {
 it.each([
   ['/nowhere/hosts', /^the inventory \/nowhere\/hosts cannot be read: there is no such file$/],
   [EMPTY, /^the folder .* cannot be used as an inventory: it holds no inventory/],
-])('%s is refused in a sentence', async (path, message) => {
+])('rejects %s with a one-line message', async (path, message) => {
   await expect(readInventory(path, {})).rejects.toMatchObject({ code: 5, message: expect.stringMatching(message) });
 });

@@ -1,4 +1,4 @@
-/** What is decided before the lock is taken may be wrong once it is. */
+/** Tests the cluster lock, and the checks that are repeated once it is held. */
 import { beforeEach, expect, it, vi } from 'vitest';
 import * as cluster from '../../../../src/controller/cluster/hosts.ts';
 import { buildClusterSnapshot } from '../../../../src/controller/cluster/plan/snapshot.ts';
@@ -36,7 +36,7 @@ function createFakeConnection(name: string, stdout: string, done: string[] = [])
   return { host: { name }, runScript, close: async () => done.push(`${name} closed`) } as unknown as Connection;
 }
 
-it('directors that a limit leaves out are locked, as far as they are there', async () => {
+it('also locks the reachable directors that --limit excludes', async () => {
   const done: string[] = [];
   const leftOut = ['lb1', 'lb2'].map((name) => createFakeConnection(name, '').host);
   const connect = async ({ name }: HostConnection) =>
@@ -45,7 +45,7 @@ it('directors that a limit leaves out are locked, as far as they are there', asy
   expect(done).toEqual(['lb2 lock', 'work', 'lb2 unlock', 'lb2 closed']);
 });
 
-it('no work is done that is refused by what is read under the lock', async () => {
+it('skips the work if the check under the lock fails', async () => {
   const work = vi.fn();
   const recheck = () => {
     throw new Error('needed again');
@@ -54,7 +54,7 @@ it('no work is done that is refused by what is read under the lock', async () =>
   expect(work).not.toHaveBeenCalled();
 });
 
-it('--service does not take back what another run has applied meanwhile', async () => {
+it('--service does not revert changes that another run applied in the meantime', async () => {
   const before = digest(serializeConfigForHash(CONFIG));
   const connection = createFakeConnection('lb1', renderAgentConfigFile(serializeAgentConfig(CONFIG, 'lb1'), before, 7));
   const running = (hash: string): cluster.HostSnapshot[] => {

@@ -9,22 +9,22 @@ import { configuration, instance } from '../../../agent/vrrp/protocol/config-fix
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-secrets-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** A configuration whose key is in a file with this in it. */
+/** Returns a configuration whose HMAC key file contains this text. */
 function configWithKeyFile(text: string) {
   const path = join(folder, 'vrrp.key');
   writeFileSync(path, text);
   return configuration([instance({ hmac: { key: { source: 'file', value: path }, mode: 'enforce' } })]);
 }
 
-it('that are in a file which is not there are told in words', async () => {
+it('reports a missing secret file', async () => {
   const key = { source: 'file', value: join(folder, 'none') } as const;
   const config = configuration([instance({ hmac: { key, mode: 'enforce' } })]);
   await expect(resolveSecrets(config)).rejects.toThrow(`\${file:${folder}/none} cannot be had: there is no such file`);
 });
 
-describe('the key of signed advertisements', () => {
+describe('the VRRP HMAC key', () => {
   it.each([`hex:${'0f'.repeat(32)}`, `12 hex:${'0f'.repeat(64)}\n`, 'a passphrase of thirty-two letters'])(
-    'is fetched as it stands in its file: %j',
+    'is read unchanged from its file: %j',
     async (text) => {
       const { instances } = await resolveSecrets(configWithKeyFile(text));
       expect(instances[0]?.hmac?.key).toEqual({ source: 'literal', value: text.trimEnd() });
@@ -38,7 +38,7 @@ describe('the key of signed advertisements', () => {
     [`0 hex:${'0f'.repeat(32)}`, 'has number 0'],
     [`256 hex:${'0f'.repeat(32)}`, 'has number 256'],
     ['x'.repeat(65), 'has 65 bytes'],
-  ])('that is none is refused by its file, and nothing of it is told: %j', async (text, reason) => {
+  ])('is rejected if invalid, naming the file but not the key: %j', async (text, reason) => {
     const refused = await resolveSecrets(configWithKeyFile(text)).catch((error: unknown) => error);
     if (!(refused instanceof Failure)) throw new Error('it was not refused');
     const { code, message } = refused;

@@ -31,7 +31,7 @@ const createDrainResult = (outcome: RealserverDrainResult['outcome']): Realserve
   left: LEFT,
 });
 
-describe('what a drain says', () => {
+describe('drain output', () => {
   it.each<[RealserverDrainResult['outcome'], 'out' | 'err', string]>([
     ['drained', 'out', 'web1 is drained: nothing new arrives; 2 active, 3 inactive at lb1; nothing at lb2\n'],
     ['empty', 'out', 'web1 is drained and empty after 12.3 s\n'],
@@ -43,14 +43,14 @@ describe('what a drain says', () => {
     ['interrupted', 'err', 'warning: web1 stays drained: 2 active, 3 inactive at lb1; nothing at lb2\n'],
     ['ended', 'err', 'error: web1 is drained no longer: somebody took that back, or its time was over; '],
     ['unknown', 'err', 'error: web1: no director can be asked any more whether it is empty\n'],
-  ])('%s', (outcome, stream, text) => {
+  ])('reports the outcome %s', (outcome, stream, text) => {
     expect(
       captureOutput((output) => printDrainResult(output, createDrainResult(outcome), 600_000, []))[stream],
     ).toContain(text);
   });
 
   it.each<RealserverDrainResult['outcome']>(['drained', 'timeout', 'interrupted'])(
-    '%s: and how to go on, or back',
+    'suggests how to wait or undrain after the outcome %s',
     (outcome) => {
       const { err } = captureOutput((output) => printDrainResult(output, createDrainResult(outcome), 600_000, []));
       expect(err).toMatch(/hint: lvsctl drain web1 --wait .*; lvsctl undrain web1 gives its weight back\n$/);
@@ -58,28 +58,28 @@ describe('what a drain says', () => {
   );
 });
 
-it('goes on in the same services of the same cluster, and no others', () => {
+it('repeats --service and -t in the suggested commands', () => {
   const where = ['--service', 'http', '-t', 'my shop.yaml'];
   const { err } = captureOutput((output) => printDrainResult(output, createDrainResult('timeout'), 600_000, [], where));
   expect(err).toContain("hint: lvsctl drain web1 --service http -t 'my shop.yaml' --wait goes on");
   expect(err).toContain("lvsctl undrain web1 --service http -t 'my shop.yaml' gives");
 });
 
-it('does not claim to know what a director has that was not asked', () => {
+it('reports that the connections of an unreachable director are unknown', () => {
   const empty = { ...createDrainResult('empty'), left: LEFT.slice(1) };
   expect(captureOutput((output) => printDrainResult(output, empty, 600_000, ['lb1'])).out).toBe(
     'web1 is drained and empty after 12.3 s at lb2; what lb1 may have is not known\n',
   );
 });
 
-it('does not claim that nothing arrives from a director that was not told', () => {
+it('warns that a director that missed the drain may still send traffic', () => {
   const drained = { ...createDrainResult('drained'), left: LEFT.slice(1) };
   expect(captureOutput((output) => printDrainResult(output, drained, null, ['lb1'])).out).toBe(
     'web1 is drained at lb2: nothing new arrives there; what lb1 sends it is not known; nothing at lb2\n',
   );
 });
 
-describe('a director that was not told', () => {
+describe('a failed director', () => {
   const failure = (knows: boolean): DirectorFailure => ({
     ...createHostFailure('lb2', 'no route'),
     kind: 'unreachable',
@@ -105,7 +105,7 @@ describe('a director that was not told', () => {
     expect(captureOutput((output) => printDirectorFailures(output, [failure(knows)], [lb1(key)])).err).toBe(text);
   });
 
-  it('is in the document, beside those that were', () => {
+  it('appears in the JSON document next to the successful directors', () => {
     expect(
       buildDrainDocument('shop', [lb1('ab')], {
         realservers: [createDrainResult('empty')],
@@ -123,8 +123,8 @@ describe('a director that was not told', () => {
   });
 });
 
-describe('what an undrain says', () => {
-  it('is the weights, and where checks keep a realserver out', () => {
+describe('undrain output', () => {
+  it('shows the restored weights, and warns about services where the weight is still 0', () => {
     const { out, err } = captureOutput((output) =>
       printUndrainResult(output, { realserver: 'web1', weights: { http: 3, https: 0 } }),
     );
@@ -132,7 +132,7 @@ describe('what an undrain says', () => {
     expect(err).toBe('warning: web1 has no weight in https yet: see its checks in lvsctl status\n');
   });
 
-  it('is a document of all that were named', () => {
+  it('lists every requested realserver in the JSON document', () => {
     const idle = [{ realserver: 'web2', services: ['http'], isWhole: true }];
     const result = { realservers: [{ realserver: 'web1', weights: { http: 3 } }], failures: [] };
     expect(buildUndrainDocument('shop', [agentState()], result, idle)).toMatchObject({

@@ -1,9 +1,9 @@
-/** `status --watch` on a terminal. */
+/** Tests how `status --watch` redraws a terminal. */
 import headless from '@xterm/headless';
 import { expect, it } from 'vitest';
 import { formatWatchFrame } from '../../../../src/controller/commands/status/render.ts';
 
-it('keeps its first line on the screen when others are longer than that is wide', async () => {
+it('keeps the first line on the screen when long lines wrap', async () => {
   const terminal = new headless.Terminal({ cols: 80, rows: 24, allowProposedApi: true });
   const text = formatWatchFrame(['first', ...Array<string>(20).fill('x'.repeat(100))].join('\n'), {
     columns: 80,

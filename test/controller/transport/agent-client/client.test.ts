@@ -48,7 +48,7 @@ function listen(server: Server): Promise<Dial> {
 
 const startHttpAgent = (listener: RequestListener): Promise<Dial> => listen(createHttpServer(listener));
 
-/** Answers each connection with these bytes, whatever was asked, and leaves it open unless told otherwise. */
+/** Responds to any request with this raw text, then closes the connection unless `end` is false. */
 const startRawAgent = (text: string, end = true): Promise<Dial> =>
   listen(
     createServer((socket) => {
@@ -65,8 +65,8 @@ async function expectAgentFailure(work: Promise<unknown>): Promise<AgentFailure>
   return error as AgentFailure;
 }
 
-describe('a request to an agent', () => {
-  it('carries method, path and body, and brings back status and JSON', async () => {
+describe('agent requests', () => {
+  it('sends the method, path and body, and returns the status and JSON', async () => {
     const dial = await startHttpAgent((request, response) => {
       const chunks: Buffer[] = [];
       request.on('data', (chunk) => chunks.push(chunk));
@@ -79,12 +79,12 @@ describe('a request to an agent', () => {
     expect(answer).toEqual({ status: 202, json: ['PUT', '/v1/config?x=1', { name: 'é' }] });
   });
 
-  it('takes an answer without a body', async () => {
+  it('accepts a response without a body', async () => {
     const dial = await startHttpAgent((_request, response) => response.writeHead(204).end());
     expect(await createAgentClient('lb1', dial).request('POST', '/v1/yield')).toEqual({ status: 204, json: undefined });
   });
 
-  it('believes a state only when it is one', async () => {
+  it('validates the state against its schema', async () => {
     const good = await startHttpAgent((_request, response) =>
       response.end(JSON.stringify({ ...STATE, added: 'later' })),
     );
@@ -108,14 +108,14 @@ describe('a request to an agent', () => {
     ['a head without end', `HTTP/1.1 200 OK\r\nX: ${'a'.repeat(100_000)}\r\n\r\n`],
     ['two lengths', 'HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nxx'],
     ['a chunk of nonsense', 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nZZ\r\n'],
-  ])('fails in one sentence when the answer is %s', async (_what, text) => {
+  ])('fails with a one-line message if the response is %s', async (_what, text) => {
     const error = await expectAgentFailure(createAgentClient('lb1', await startRawAgent(text)).request('GET', '/'));
     expect(error.reason.kind).toBe('malformed');
     expect(error.message).toMatch(/^lb1: [^\n]{1,200}$/);
     expect(error.code).toBe(2);
   });
 
-  it('bounds a body that never ends', async () => {
+  it('rejects a body that exceeds the size limit', async () => {
     const dial = await startHttpAgent((_request, response) => {
       const more = (): void => {
         while (!response.destroyed && response.write(Buffer.alloc(1024 * 1024, 0x20)));
@@ -128,7 +128,7 @@ describe('a request to an agent', () => {
     );
   });
 
-  it('ends by its time limit and by its signal, whatever it waits for', async () => {
+  it('ends a pending request on timeout or abort', async () => {
     const silent = await startRawAgent('HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n', false);
     const client = createAgentClient('lb1', silent);
     expect((await expectAgentFailure(client.request('GET', '/', undefined, { timeoutMs: 100 }))).message).toBe(
@@ -140,7 +140,7 @@ describe('a request to an agent', () => {
     expect((await waiting).code).toBe(130);
   });
 
-  it('says that the agent does not run, or is not there, from the words of what carried the stream', async () => {
+  it('detects a stopped or missing agent from the stderr of the stdio program', async () => {
     const carrier =
       (stderr: string): Dial =>
       async () => {
@@ -158,7 +158,7 @@ describe('a request to an agent', () => {
     expect(absent.message).toBe('lb1: there is no agent on it');
   });
 
-  it('takes the words of a stream that has failed before it was used', async () => {
+  it('uses the error of a stream that failed before the request was sent', async () => {
     const reason = { kind: 'shell-ended', stderr: 'stdio: connect: refused' };
     const dial: Dial = async () => new PassThrough().destroy(Object.assign(new Error('x'), { facts: { reason } }));
     expect((await expectAgentFailure(createAgentClient('lb1', dial).state())).message).toContain(
@@ -166,7 +166,7 @@ describe('a request to an agent', () => {
     );
   });
 
-  it('lets the failure of a connection speak for itself', async () => {
+  it('passes SSH connection errors through unchanged', async () => {
     const lost = Object.assign(new Error('lb1: cannot be reached'), {
       code: 4,
       hints: [],
@@ -178,7 +178,7 @@ describe('a request to an agent', () => {
     await expect(client.state()).rejects.toBe(lost);
   });
 
-  it('asks the connection for the small copying program', async () => {
+  it('runs the stdio program on the director to reach the control socket', async () => {
     const opened: (readonly string[])[] = [];
     const dial = createDialer({
       open: async (argv) => {
@@ -191,8 +191,8 @@ describe('a request to an agent', () => {
   });
 });
 
-describe('a stream of events', () => {
-  it('gives each line as it comes, however it is cut', async () => {
+describe('event streams', () => {
+  it('yields complete lines regardless of chunk boundaries', async () => {
     const dial = await startHttpAgent((_request, response) => {
       const bytes = Buffer.from('{"a":"é"}\n\n{"b":2}\n{"c":3}');
       const send = (at: number): void => {
@@ -206,7 +206,7 @@ describe('a stream of events', () => {
     expect(received).toEqual([{ a: 'é' }, { b: 2 }, { c: 3 }]);
   });
 
-  it('ends quietly by its signal, and loudly when it is cut or refused', async () => {
+  it('ends without error on abort, and fails if the stream is truncated or rejected', async () => {
     const endless = await startHttpAgent((_request, response) => void response.write('{"n":1}\n'));
     const abort = new AbortController();
     const received: unknown[] = [];

@@ -1,4 +1,4 @@
-/** What a terminal shows of it, cell by cell, through @xterm/headless. */
+/** Tests the rendered UI cell by cell in a terminal emulator (@xterm/headless). */
 import { EventEmitter } from 'node:events';
 import { PassThrough } from 'node:stream';
 import headless from '@xterm/headless';
@@ -26,7 +26,7 @@ class Screen extends EventEmitter {
 
   write(text: string, ...rest: unknown[]): boolean {
     const done = rest.findLast((candidate) => typeof candidate === 'function') as (() => void) | undefined;
-    // as a terminal line discipline does it (onlcr)
+    // Convert LF to CRLF, as the terminal line discipline does (onlcr).
     this.terminal.write(text.replaceAll('\n', '\r\n'), done);
     return true;
   }
@@ -107,7 +107,7 @@ const SIZES: readonly Size[] = [
   [80, 24],
 ].map(([columns = 0, rows = 0]) => ({ columns, rows }));
 
-it('has no wrong cell after any of 20 changes of its size, with names of wide characters', async () => {
+it('renders correctly after each of 20 resizes, with wide characters in the cluster name', async () => {
   const cluster = createCluster({ services: 20, realservers: 3 });
   const named = { ...cluster, name: '商店' };
   const store = createStore(named, { theme: createTheme({ color: false, ascii: false }) });
@@ -124,7 +124,7 @@ it('has no wrong cell after any of 20 changes of its size, with names of wide ch
   }
 });
 
-it('shows the same with colours', async () => {
+it('renders the same text with colours enabled', async () => {
   const store = createStore(createCluster({ services: 2, realservers: 3 }), {
     theme: createTheme({ color: true, ascii: false }),
   });

@@ -1,4 +1,4 @@
-/** Filters on one column of the table. */
+/** Tests filters on a single column. */
 import { expect, it } from 'vitest';
 import { createClusterWith, pressKeys, renderText, withWeights } from '../screen-fixture.ts';
 
@@ -15,10 +15,10 @@ it.each([
   ['health:up', ['web2', 'web3']],
   ['!health:up', ['web1']],
   ['remote:2.2', ['web2']],
-])('%s leaves %j', (filter, names) => {
+])('filter %s shows %j', (filter, names) => {
   expect(found('/', ...filter)).toEqual(names);
 });
 
-it('knows a column also where each director has one', () => {
+it('filters by column when directors are shown side by side', () => {
   expect(found('tab', 'tab', 'tab', ...'/weight:0')).toEqual(['web1']);
 });

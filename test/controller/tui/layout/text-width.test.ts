@@ -1,4 +1,4 @@
-/** Text by the cells that it takes: what is cut, and what goes on in the next line. */
+/** Tests truncating and wrapping by terminal cells. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { getTextWidth, truncate, wrapText } from '../../../../src/controller/tui/layout/text-width.ts';
@@ -8,11 +8,11 @@ it.each([
   ['abcdefghij kl', 4, ['abcd', 'efgh', 'ij', 'kl']],
   ['名前が長い', 4, ['名前', 'が長', 'い']],
   ['', 5, ['']],
-])('%j in lines of %i', (text, width, lines) => {
+])('wraps %j at width %i', (text, width, lines) => {
   expect(wrapText(text, width)).toEqual(lines);
 });
 
-it('loses no character, and has no line that is too long', () => {
+it('loses no character and never exceeds the width', () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', ' ', '名', 'é', '👩‍👧'), maxLength: 60 });
   fc.assert(
     fc.property(text, fc.integer({ min: 2, max: 20 }), (input, width) => {

@@ -1,4 +1,4 @@
-/** What stays where there is not room for all. */
+/** Tests what remains visible on a narrow terminal. */
 import { expect, it } from 'vitest';
 import { updateCluster } from '../../../../src/controller/tui/data/live-cluster.ts';
 import { createAgentState, createCluster } from '../cluster-fixture.ts';
@@ -6,7 +6,7 @@ import { createClusterWith, ONE_SERVICE, pressKeys, renderText } from '../screen
 
 const cluster = createCluster(ONE_SERVICE);
 
-it('is health, whose verdict it is, and both of two directors side by side', () => {
+it('keeps the health column, the director column, and both directors side by side', () => {
   expect(renderText(pressKeys(cluster), 60)).toMatch(/10\.77\.2\.1:80 .*● up/);
   expect(renderText(pressKeys(cluster, '3'), 60)).toMatch(/web1 +http +lb2/);
   expect(renderText(pressKeys(cluster, 'tab', 'tab', 'tab'), 80)).toMatch(
@@ -14,14 +14,14 @@ it('is health, whose verdict it is, and both of two directors side by side', () 
   );
 });
 
-it('gives an error the room of the columns that went', () => {
+it('gives the space of dropped columns to the error column', () => {
   const failing = createClusterWith(({ checks }) => ({
     checks: checks.map((check) => ({ ...check, lastError: 'x'.repeat(99) })),
   }));
   expect(/^.*x…$/m.exec(renderText(pressKeys(failing, '3'), 95))?.[0]).toHaveLength(95);
 });
 
-it('is the roles before long addresses, that it is paused, and how to quit', () => {
+it('keeps the VRRP roles, the pause indicator and the quit key when addresses are long', () => {
   const vips = ['2001:db8:1234:5678::100', '2001:db8:1234:5678::101'];
   const six = createClusterWith(({ vrrp }) => ({
     vrrp: { ...vrrp, instances: vrrp.instances.map((instance) => ({ ...instance, vips })) },
@@ -29,12 +29,12 @@ it('is the roles before long addresses, that it is paused, and how to quit', () 
   expect(renderText(pressKeys(six, 'p'), 60)).toMatch(/PAUSED.*\npublic {2}2001.*lb2 ○ BACKUP 100\n[\s\S]*q quit$/);
 });
 
-it('is the day of an event that was not today', () => {
+it('shows the date of an event from another day', () => {
   const at = createAgentState('lb1', ONE_SERVICE).at - 86_400_000;
   const event = { seq: 1, at, director: 'lb1', level: 'info', kind: 'vrrp', message: 'so', fields: {} } as const;
   expect(renderText(pressKeys(updateCluster(cluster, { type: 'event', event }, 0), '6'))).toContain('11-20 09:39:25');
 });
 
-it("does not call one director's rates side by side", () => {
+it('labels the rates view with the serving director in side-by-side mode', () => {
   expect(renderText(pressKeys(cluster, 'tab', 'tab', 'tab', '2'))).toContain('figures of whoever serves');
 });

@@ -1,4 +1,4 @@
-/** Help, details and alarms in the place of the list. */
+/** Tests the help, details and alarms panes. */
 import { expect, it } from 'vitest';
 import { renderScreen } from '../../../../src/controller/tui/screen/screen.ts';
 import { renderForScreenReader } from '../../../../src/controller/tui/screen/screen-reader.ts';
@@ -8,17 +8,17 @@ import { createClusterWith, pressKeys, renderText, renderUnwrapped } from '../sc
 const LONG = `${'it is told at length and '.repeat(4)}the reason comes last`;
 const cluster = createClusterWith(() => ({ alarms: ['one', 'two', LONG] }));
 
-it('has every alarm whole, of which the header has the beginnings of some', () => {
+it('shows every alarm in full when the header shows only some', () => {
   expect(renderText(pressKeys(cluster), 80)).toContain('3 more alarms (a shows all)');
   expect(renderUnwrapped(pressKeys(cluster, 'a'), 80, 24)).toContain(`lb2: ${LONG}`);
   expect(pressKeys(cluster, 'a', 'a').ui.pane).toBe('list');
 });
 
-it('has whole sentences of help on 80 columns', () => {
+it('shows the help text untruncated at 80 columns', () => {
   expect(renderUnwrapped(pressKeys(cluster, '?'), 80, 24)).toContain('column:text for one column');
 });
 
-it('goes up at once after it was scrolled beyond its end', () => {
+it('scrolls up immediately after an attempt to scroll past the end', () => {
   const store = createStore(cluster);
   const press = (key: string): string => {
     const { pageRows, maxScroll } = renderScreen(store.model(), { columns: 100, rows: 24 });
@@ -30,13 +30,13 @@ it('goes up at once after it was scrolled beyond its end', () => {
   expect(press('G')).toBe(end);
 });
 
-it('describes the row selected, whatever is marked, with the figures of ipvsadm --stats', () => {
+it('describes the selected row, ignoring marks, with the counters of ipvsadm --stats', () => {
   expect(renderText(pressKeys(cluster, ...'j d'))).toMatch(
     /Realserver +web2[\s\S]* 4 in all\n +InPkts 28, OutPkts 0, InBytes 3600, OutBytes 0/,
   );
 });
 
-it('is read aloud, too', () => {
+it('renders the panes for a screen reader', () => {
   expect(renderForScreenReader(pressKeys(cluster, ...'jd'))).toContain('Realserver  web1');
   expect(renderForScreenReader(pressKeys(cluster, 'a')).join()).toContain(`lb2: ${LONG}`);
 });

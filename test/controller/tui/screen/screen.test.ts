@@ -1,4 +1,4 @@
-/** What is on the screen after which keys: the whole of it but for the terminal. */
+/** Tests the screen content after key presses, without a terminal. */
 import { describe, expect, it } from 'vitest';
 import { updateCluster } from '../../../../src/controller/tui/data/live-cluster.ts';
 import { getTextWidth } from '../../../../src/controller/tui/layout/text-width.ts';
@@ -16,7 +16,7 @@ function press(store: Store, ...keys: string[]): Effect[] {
 }
 
 describe('the screen', () => {
-  it('shows the table as ipvsadm does, with names and health beside it', () => {
+  it('shows the IPVS table like ipvsadm, with names and health', () => {
     expect(renderText(createModel(cluster))).toBe(`shop  lb1 ● live  lb2 ● live  09:39:26 UTC  every 1s
 public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
 [1 services]  2 rates  3 realservers  4 vrrp  5 connections  6 events  7 runs
@@ -33,7 +33,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
 1/8  ? help  / filter  < > sort  Tab figures  Enter in  d describe  D drain  q quit`);
   });
 
-  it('counts what is new in a second', () => {
+  it('shows rates per second', () => {
     const store = createStore(cluster);
     press(store, '2');
     expect(renderText(store.model())).toMatch(/-> 10\.77\.2\.3:80 +3 +21 +0 +2700 +0 +\S+$/m);
@@ -45,7 +45,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
     [80, 24],
     [200, 50],
     [300, 100],
-  ])('has no line longer than %i columns, nor more than %i lines, in any view', (columns, rows) => {
+  ])('fits within %i columns and %i lines in every view', (columns, rows) => {
     for (const key of ['1', '2', '3', '4', '5', '6', '7', '?', 'd']) {
       const store = createStore(createCluster({ services: 40, realservers: 3 }));
       press(store, key, 'j');
@@ -56,7 +56,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
     }
   });
 
-  it('says since when a director is not heard, and that its roles are not known', () => {
+  it("shows the age of a director's stale data, and marks its roles as uncertain", () => {
     const late = createModel(cluster, { nowMs: cluster.directors[0]!.heardMs + 5_000 });
     const alive = updateCluster(
       cluster,
@@ -70,7 +70,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
     expect(text).toContain('▲ public has no MASTER among the directors that answer');
   });
 
-  it('says which director does not sync its connections, where they are synced at all', () => {
+  it("shows each director's connection sync state, only if sync is configured", () => {
     const both = { interface: 'eth2', id: 51, sends: true, hears: true };
     const createUpdate = (director: string, sync: typeof both) =>
       ({ type: 'state', director, state: { ...createAgentState(director, SMALL, 2), sync } }) as const;
@@ -85,7 +85,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
     expect(renderText(createModel(cluster))).not.toContain('sync');
   });
 
-  it('filters live, keeps the service above what fits, and Esc clears it', () => {
+  it('filters while typing, keeps the service above matching rows, and clears on Esc', () => {
     const store = createStore(cluster);
     press(store, '/', ...'10.77.2.2');
     expect(renderText(store.model())).toMatch(/\/10\.77\.2\.2_$/);
@@ -117,7 +117,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
     expect(renderText(store.model()).match(/web\d/g)?.slice(0, 3)).toEqual(['web1', 'web2', 'web3']);
   });
 
-  it('goes down into what a row stands for, and back', () => {
+  it('drills down with Enter and goes back with Esc', () => {
     const store = createStore(cluster);
     press(store, 'j', 'enter');
     expect(renderText(store.model())).toContain('Checks of web1   (Esc: all)');
@@ -127,7 +127,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
     expect(renderText(store.model())).toMatch(/public +51 +lb1 +● MASTER +110/);
   });
 
-  it('puts the figures of both directors side by side, or shows one', () => {
+  it('shows the counters of one director, or of both side by side', () => {
     const store = createStore(cluster);
     press(store, 'tab', 'tab');
     expect(renderText(store.model())).toContain('figures of lb2');
@@ -137,7 +137,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
     );
   });
 
-  it('stands still while it is paused', () => {
+  it('does not update while paused', () => {
     const store = createStore(createCluster(SMALL, 3));
     press(store, '2', 'p');
     const text = renderText(store.model());
@@ -155,10 +155,10 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
   });
 });
 
-describe('what is too long for a line', () => {
+describe('long text', () => {
   const reason = `${'it is told at length and '.repeat(8)}the reason comes last`;
 
-  it('goes on in the next, in details and in what is said to the person', () => {
+  it('wraps in the details pane and in footer notes', () => {
     const store = createStore(createCluster(SMALL));
     const state = createAgentState('lb1', SMALL, 2);
     const checks = state.checks.map((check) => ({ ...check, lastError: reason }));
@@ -172,7 +172,7 @@ describe('what is too long for a line', () => {
   });
 });
 
-it('shows escape sequences of whoever answered a check, and does not let them pass', () => {
+it('escapes control sequences in check errors', () => {
   const store = createStore(createCluster(SMALL));
   const state = createAgentState('lb1', SMALL, 2);
   const checks = state.checks.map((check) => ({ ...check, lastError: 'status 500 \x1b]0;mine\x07\nso' }));
@@ -184,7 +184,7 @@ it('shows escape sequences of whoever answered a check, and does not let them pa
   store.end();
 });
 
-it('is painted as soon as a director is late', async () => {
+it("repaints as soon as a director's data becomes stale", async () => {
   const watched = createModel(createCluster(SMALL));
   let { nowMs } = watched;
   const store = new Store(watched, () => nowMs);
@@ -194,8 +194,8 @@ it('is painted as soon as a director is late', async () => {
   store.end();
 });
 
-describe('what can be done', () => {
-  it('asks first, says what will happen, and does nothing unless another answer is chosen', () => {
+describe('operations', () => {
+  it('ask for confirmation, show the impact, and default to Cancel', () => {
     const store = createStore(cluster);
     press(store, 'j', ' ', ' ', 'D');
     expect(store.model().ui.dialog).toMatchObject({ title: 'Drain web1, web2?', chosen: 0 });
@@ -208,7 +208,7 @@ describe('what can be done', () => {
     expect(press(store, 'D', 'right', 'right', 'enter')).toEqual([{ type: 'carry-out', order }]);
   });
 
-  it('hands over, and gives weights', () => {
+  it('include failover and setting a weight', () => {
     const store = createStore(cluster);
     expect(press(store, '4', 'F', 'tab', 'enter')).toEqual([
       { type: 'carry-out', order: { deed: 'failover', instance: 'public' } },
@@ -219,7 +219,7 @@ describe('what can be done', () => {
     expect(press(store, 'W', '1', '2', 'enter', 'right', 'enter')).toEqual([{ type: 'carry-out', order }]);
   });
 
-  it('is refused with --readonly', () => {
+  it('are disabled with --readonly', () => {
     const store = createStore(cluster, { isReadonly: true });
     for (const key of ['D', 'U', 'W', 'F']) {
       press(store, 'j', key);

@@ -1,4 +1,4 @@
-/** What is asked before anything is done from the screen. */
+/** Tests the confirmation dialogs for operations. */
 import { expect, it } from 'vitest';
 import { createClusterWith, pressKeys, renderText, renderUnwrapped, withWeights } from '../screen-fixture.ts';
 
@@ -9,7 +9,7 @@ const cluster = createClusterWith((state) => ({
   alarms: ['one thing', 'another'],
 }));
 
-it('takes weight 0 for the drain that it is, which is checked', () => {
+it('treats weight 0 as a drain, so that the drain checks apply', () => {
   const { dialog } = pressKeys(cluster, ...'jW0', 'enter').ui;
   expect(dialog?.choices.map(({ order }) => order)).toEqual([
     null,
@@ -17,7 +17,7 @@ it('takes weight 0 for the drain that it is, which is checked', () => {
   ]);
 });
 
-it('says what another weight makes of the quorum', () => {
+it('shows the effect of a new weight on the quorum', () => {
   expect(pressKeys(cluster, ...'jW5', 'enter').ui.dialog?.lines).toContain(
     'http: weight 25 of 30 stays, 25 needed: enough',
   );
@@ -26,28 +26,28 @@ it('says what another weight makes of the quorum', () => {
   );
 });
 
-it('asks for no weight where no realserver is meant', () => {
+it('does not prompt for a weight if no realserver is selected', () => {
   expect(pressKeys(cluster, 'W').ui).toMatchObject({ prompt: null, note: 'choose realservers of one service' });
 });
 
-it('tells of the connections that a hand-over is about', () => {
+it('shows the connections that a failover affects', () => {
   expect(pressKeys(cluster, 'F').ui.dialog?.lines).toContain(
     'lb1: MASTER, priority 110; 3 active, 30 inactive connections',
   );
 });
 
-it('is whole on 80×24', () => {
+it('shows the whole dialog on an 80×24 terminal', () => {
   for (const keys of ['jD', 'jU', 'F']) {
     const model = pressKeys(cluster, ...keys);
     expect(renderUnwrapped(model, 80, 24)).toContain(model.ui.dialog?.lines.filter(Boolean).join(' '));
   }
 });
 
-it('has question, quorum and every answer on the smallest screen, also below alarms', () => {
+it('shows the title, the quorum and every choice on the smallest screen, even with alarms', () => {
   const model = pressKeys(cluster, ...'j   D');
   expect(renderUnwrapped(model, 60, 15)).toMatch(
     /Drain web1, web2, web3\? .*BELOW its quorum: it will be refused .*\[▶ Cancel\] \[ Drain in all services\] \[ Drain in http only\]/,
   );
-  // the frame takes two
+  // The dialog border takes two of the 15 rows.
   expect(renderText(model, 60, 15).split('\n').length).toBeLessThanOrEqual(13);
 });

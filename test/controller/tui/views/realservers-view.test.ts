@@ -1,8 +1,8 @@
-/** The view of realservers. */
+/** Tests the realservers view. */
 import { expect, it } from 'vitest';
 import { createClusterWith, pressKeys, renderText } from '../screen-fixture.ts';
 
-it('has those that nothing checks, too, and what is left on them while they drain', () => {
+it('lists unchecked realservers, and the remaining connections of drained ones', () => {
   const drain = { realserver: 'web3', service: null, weight: 0, owner: 'ann', reason: null, since: 0, until: null };
   const cluster = createClusterWith(({ checks }) => ({ checks: checks.slice(0, 1), overrides: [drain] }));
   const text = renderText(pressKeys(cluster, '3'));

@@ -25,7 +25,7 @@ function withInstances(length: number) {
   return { ...cluster, events };
 }
 
-it('the last transitions of the selected instance stand below the table, the newest first', () => {
+it('shows the latest transitions of the selected instance below the table, newest first', () => {
   expect(renderText(pressKeys(withInstances(2), '4'))).toMatch(
     /Last transitions of v0.*\n.*:02 +lb1 +BACKUP → MASTER \(cause 2\)\n.*:01 +lb2 +MASTER → BACKUP \(cause 1\)\n1\/4/,
   );
@@ -33,13 +33,16 @@ it('the last transitions of the selected instance stand below the table, the new
   expect(renderText(pressKeys(withInstances(2), '4', 'd'), 100, 40)).toMatch(/Transition .*BACKUP → MASTER/);
 });
 
-it('they have their place below a long table, and never overfill the screen', () => {
+it('keeps transitions visible below a long table without overflowing the screen', () => {
   const model = pressKeys(withInstances(30), '4');
   expect(renderText(model, 80, 24)).toContain('cause 2');
   for (const rows of [15, 16, 20, 24]) expect(renderText(model, 60, rows).split('\n')).toHaveLength(rows);
 });
 
-it.each([[['4']], [['4', 'd']], [['6']], [['6', 'G', 'd']]])('their arrow follows --ascii after %j', (keys) => {
-  const theme = createTheme({ color: false, ascii: true });
-  expect(renderText({ ...pressKeys(withInstances(1), ...keys), theme }, 100, 40)).toContain('MASTER -> BACKUP');
-});
+it.each([[['4']], [['4', 'd']], [['6']], [['6', 'G', 'd']]])(
+  'uses an ASCII arrow with --ascii after the keys %j',
+  (keys) => {
+    const theme = createTheme({ color: false, ascii: true });
+    expect(renderText({ ...pressKeys(withInstances(1), ...keys), theme }, 100, 40)).toContain('MASTER -> BACKUP');
+  },
+);
