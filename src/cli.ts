@@ -5,15 +5,23 @@ import { reportFailure } from './controller/output/report-error.ts';
 
 const EXAMPLES = `
 Examples:
-  lvsctl init my-cluster                 a commented topology to start from
-  lvsctl validate topology.yaml          all errors, with file:line:col
-  lvsctl plan topology.yaml              what would change on each host (exit 2: something)
-  lvsctl apply topology.yaml --yes       make it so
-  lvsctl status topology.yaml            VRRP states and IPVS tables of all directors
-  lvsctl COMMAND --help                  options and examples of one command
+  lvsctl init my-cluster                 create an example topology
+  lvsctl validate topology.yaml          report all errors, with file:line:column
+  lvsctl plan topology.yaml              show the changes for each host (exit code 2 if there are any)
+  lvsctl apply topology.yaml --yes       apply the changes
+  lvsctl status topology.yaml            show the VRRP states and IPVS tables of all directors
+  lvsctl COMMAND --help                  show the options and examples of a command
 
-Exit codes: 0 done, 1 unexpected, 2 differences (plan) or a host failed, 3 stopped by policy, 4 hosts unreachable,
-5 bad input or usage, 6 lock held, 7 host key or authentication refused, 130 interrupted.`;
+Exit codes:
+  0    success
+  1    unexpected error
+  2    changes found (plan), or a host failed
+  3    stopped by a safety check
+  4    hosts unreachable
+  5    invalid input or usage
+  6    another run holds the cluster lock
+  7    host key or authentication refused
+  130  interrupted`;
 
 /** Returns the first argument that is neither an option nor an option's value. */
 function findCommandName(argv: readonly string[]): string | undefined {
@@ -31,18 +39,18 @@ function inheritSettings(command: Command, program: Command): Command {
 
 async function buildProgram(argv: readonly string[]): Promise<Command> {
   const program = new Command('lvsctl')
-    .description('Turns one YAML topology into a running Linux Virtual Server cluster over SSH, and keeps it so.')
+    .description('Deploys and operates a Linux Virtual Server cluster over SSH, from one YAML topology file.')
     .version(process.env['LVSCTL_VERSION'] ?? 'development', '--version')
-    .option('-t, --topology <file>', 'the topology (default: $LVSCTL_TOPOLOGY, else ./topology.yaml)')
-    .option('-i, --inventory <file>', 'Ansible YAML inventory that lends connection settings by host name')
-    .option('--json', 'one JSON document on stdout, or one a line for streams')
-    .option('--no-color', 'no colours (NO_COLOR is respected too)')
+    .option('-t, --topology <file>', 'topology file (default: $LVSCTL_TOPOLOGY, then ./topology.yaml)')
+    .option('-i, --inventory <file>', 'Ansible inventory with the SSH settings of the hosts')
+    .option('--json', 'print JSON on stdout (one object per line for streams)')
+    .option('--no-color', 'disable colours (same as setting NO_COLOR)')
     .addOption(
-      new Option('-v, --verbose', 'more of what happens; twice: stacks too')
+      new Option('-v, --verbose', 'print more detail; -vv adds stack traces')
         .argParser((_, n: number) => n + 1)
         .default(0, '0'),
     )
-    .option('-q, --quiet', 'no progress and no notes')
+    .option('-q, --quiet', 'do not print progress or notes')
     .addHelpText('after', EXAMPLES)
     .showSuggestionAfterError()
     .exitOverride();

@@ -13,32 +13,32 @@ export interface CatalogueEntry {
 export const CATALOGUE: readonly CatalogueEntry[] = [
   {
     name: 'init',
-    summary: 'write a commented topology and inventory to start from',
+    summary: 'create an example topology and inventory',
     load: async () => (await import('./init/command.ts')).initCommand(),
   },
   {
     name: 'validate',
-    summary: 'check a topology: every error, with file, line and column',
+    summary: 'check a topology and report every error with its position',
     load: async () => (await import('./validate.ts')).validateCommand(),
   },
   {
     name: 'schema',
-    summary: 'print a JSON Schema: of topologies for editors, of all that is printed for programs',
+    summary: 'print the JSON Schema of the topology or of a JSON output',
     load: async () => (await import('./schema.ts')).schemaCommand(),
   },
   {
     name: 'explain',
-    summary: "print a topology key's meaning, default and reason",
+    summary: 'describe a topology key and its default',
     load: async () => (await import('./explain.ts')).explainCommand(),
   },
   {
     name: 'import',
-    summary: 'make a topology of keepalived.conf, and tell what it does not carry',
+    summary: 'convert keepalived.conf to a topology',
     load: async () => (await import('./import.ts')).importCommand(),
   },
   {
     name: 'export',
-    summary: 'write a topology as keepalived.conf, for ipvsadm, DNS or Ansible',
+    summary: 'convert a topology for keepalived, ipvsadm, DNS or Ansible',
     load: async () => (await import('./export.ts')).exportCommand(),
   },
   {
@@ -48,87 +48,87 @@ export const CATALOGUE: readonly CatalogueEntry[] = [
   },
   {
     name: 'apply',
-    summary: 'make the hosts what the topology says',
+    summary: 'apply the topology to the hosts',
     load: async () => (await import('./apply/command.ts')).applyCommand(),
   },
   {
     name: 'destroy',
-    summary: 'undo all that apply did, and only that',
+    summary: 'remove everything that apply installed',
     load: async () => (await import('./destroy.ts')).destroyCommand(),
   },
   {
     name: 'lock',
-    summary: 'tell who is changing the cluster, and release that',
+    summary: 'show or release the cluster lock',
     load: async () => (await import('./lock.ts')).lockCommand(),
   },
   {
     name: 'migrate',
-    summary: 'from keepalived to lvs-agent on one director, and back',
+    summary: 'replace keepalived with lvs-agent on one director, or revert that',
     load: async () => (await import('./migrate/command.ts')).migrateCommand(),
   },
   {
     name: 'status',
-    summary: 'print VRRP states and IPVS tables of all directors',
+    summary: 'show the VRRP states and IPVS tables of all directors',
     load: async () => (await import('./status/command.ts')).statusCommand(),
   },
   {
     name: 'doctor',
-    summary: 'follow the path of a request: what is wrong, and what mends it',
+    summary: 'diagnose the cluster and suggest fixes',
     load: async () => (await import('./doctor.ts')).doctorCommand(),
   },
   {
     name: 'events',
-    summary: 'what happened on all directors, by time',
+    summary: 'show the events of all directors in time order',
     load: async () => (await import('./events.ts')).eventsCommand(),
   },
   {
     name: 'metrics',
-    summary: 'metrics of the directors, for Prometheus',
+    summary: "print the directors' metrics in Prometheus format",
     load: async () => (await import('./metrics.ts')).metricsCommand(),
   },
   {
     name: 'top',
-    summary: 'watch and steer the cluster, live',
+    summary: 'monitor and control the cluster in a live full-screen view',
     load: async () => (await import('./top/command.ts')).topCommand(),
   },
   {
     name: 'failover',
-    summary: 'hand VRRP roles over to another director, without losing a connection',
+    summary: 'move the MASTER role to another director',
     load: async () => (await import('./failover/command.ts')).failoverCommand(),
   },
   {
     name: 'drain',
-    summary: 'take realservers out, at every director, without cutting a connection',
+    summary: 'stop sending new connections to realservers',
     load: async () => (await import('./drain/drain-command.ts')).drainCommand(),
   },
   {
     name: 'undrain',
-    summary: 'give drained realservers their weight back',
+    summary: 'return drained realservers to service',
     load: async () => (await import('./drain/undrain-command.ts')).undrainCommand(),
   },
   {
     name: 'maintain',
-    summary: 'rolling maintenance: hosts out in turn, a command there, and back when they are healthy',
+    summary: 'rolling maintenance: drain hosts, run a command, return them to service',
     load: async () => (await import('./maintain/command.ts')).maintainCommand(),
   },
   {
     name: 'play',
-    summary: 'run a playbook, written as for Ansible, without Python on the hosts',
+    summary: 'run an Ansible-style playbook (no Python needed on the hosts)',
     load: async () => (await import('./play/command.ts')).playCommand(),
   },
   {
     name: 'digest',
-    summary: "a page's MD5 and SHA-256, as a check wants them",
+    summary: "print a web page's MD5 and SHA-256 for use in a health check",
     load: async () => (await import('./digest.ts')).digestCommand(),
   },
   {
     name: 'completion',
-    summary: 'completion of commands, options and names for bash, zsh or fish',
+    summary: 'print a shell completion script for bash, zsh or fish',
     load: async () => (await import('./completion/command.ts')).completionCommand(CATALOGUE),
   },
   {
     name: 'lab',
-    summary: 'boot and break a real cluster of virtual machines on this one',
+    summary: 'run a test cluster of local virtual machines and inject faults',
     load: async () => (await import('./lab/command.ts')).labCommand(),
   },
 ];

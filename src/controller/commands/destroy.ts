@@ -23,26 +23,27 @@ interface DestroyOptions extends SelectionOptions {
 }
 
 const EXAMPLES = `
-It ends the service: first the directors, whoever serves last, then the realservers. Sysctls go back to what they were; what
-lvsctl did not make stays. It can be repeated, and goes on where it was cut off.
+Without --limit, this stops the service. It cleans up the directors first (MASTERs last), then the realservers.
+Sysctls are restored to their earlier values. Anything that lvsctl did not create is kept.
+If destroy is interrupted, run it again to continue.
 
-With --limit the others go on serving: for hosts that leave the cluster, before they are taken out of the topology. A
-realserver has to be drained and empty, a director may have no role.
+Use --limit to clean up hosts before you remove them from the topology. The other hosts keep serving.
+A selected realserver must be drained and have no connections. A selected director must not be MASTER.
 
 Examples:
-  lvsctl destroy topology.yaml                   shows what goes, and asks
-  lvsctl destroy topology.yaml --check           only shows it
-  lvsctl destroy topology.yaml --limit web3      one that leaves, after \`lvsctl drain web3 --wait\`
-  lvsctl destroy topology.yaml --yes --partial   although a host is gone for good`;
+  lvsctl destroy topology.yaml                   show what will be removed and ask for confirmation
+  lvsctl destroy topology.yaml --check           only show what would be removed
+  lvsctl destroy topology.yaml --limit web3      clean up one host, after \`lvsctl drain web3 --wait\`
+  lvsctl destroy topology.yaml --yes --partial   continue even though a host is permanently gone`;
 
 export function destroyCommand(): Command {
   const command = new Command('destroy')
-    .description('Undoes all that apply did on every host of the topology, and only that.')
-    .argument('[topology]', 'short for -t')
-    .option('--yes', 'do not ask (needed where there is no terminal)')
-    .option('--check', 'only show what would go')
-    .option('--limit <hosts>', 'only these, which nobody needs any more: names, groups, patterns')
-    .option('--partial', 'also when hosts cannot be reached: they keep what they have');
+    .description('Removes everything that apply installed on the hosts of the topology, and nothing else.')
+    .argument('[topology]', 'topology file (same as -t)')
+    .option('--yes', 'do not ask for confirmation (required without a terminal)')
+    .option('--check', 'only show what would be removed')
+    .option('--limit <hosts>', 'clean up only these hosts, which must not be in use: names, groups or patterns')
+    .option('--partial', 'skip unreachable hosts and leave them unchanged');
   return addLockWaitOption(command)
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, actionCommand: Command) => {
@@ -87,8 +88,9 @@ function printPlanOnly(
 ): number {
   output.document(buildDestroyDocument(snapshot, plans, 'nothing done'));
   output.text(formatPlan(plans, output.style, false));
-  for (const { why } of needs) output.note(`as things are it is refused: ${why}`);
-  if (failures.length > 0 && !partial && !check) output.note('so nothing is undone; --partial goes on without them');
+  for (const { why } of needs) output.note(`destroy would be refused now: ${why}`);
+  if (failures.length > 0 && !partial && !check)
+    output.note('nothing was removed, because some hosts could not be read; use --partial to skip them');
   const outcomes = failures.map(({ kind }): Outcome => kind);
   return toExitCode(check && !isClean(plans) ? [...outcomes, 'differences'] : outcomes);
 }
@@ -142,9 +144,14 @@ function listHostsWithChanges(plans: readonly HostPlan[]): string[] {
 
 async function confirmDestroy(output: Output, cluster: string, only: readonly string[] | null): Promise<void> {
   if (!canPrompt(output))
-    throw new Failure(5, 'nobody can be asked here', ['say --yes to destroy without being asked']);
-  const what = only === null ? `End the service of ${cluster} and undo all this?` : 'Undo all this?';
-  if (!(await confirm(what))) throw new Failure(130, 'nothing was changed');
+    throw new Failure(5, 'cannot ask for confirmation: there is no terminal', [
+      'use --yes to destroy without confirmation',
+    ]);
+  const what =
+    only === null
+      ? `Stop all services of ${cluster} and remove everything listed above?`
+      : 'Remove everything listed above?';
+  if (!(await confirm(what))) throw new Failure(130, 'cancelled: nothing was changed');
 }
 
 async function executeDestroy(
@@ -153,7 +160,7 @@ async function executeDestroy(
   { lockWaitMs, only }: { readonly lockWaitMs: number; readonly only: readonly string[] | null },
   output: Output,
 ): Promise<Outcome[]> {
-  const why = `destruction of ${only?.join(', ') ?? snapshot.config.cluster}`;
+  const why = `destroy of ${only?.join(', ') ?? snapshot.config.cluster}`;
   const recheck = (now: ClusterSnapshot): void => {
     if (only !== null) requireHostsUnused(now, listHostsWithChanges(plans));
   };
@@ -167,9 +174,9 @@ async function executeDestroy(
   );
   output.document(buildDestroyDocument(snapshot, plans, ended));
   const loaded = [...new Set(hosts.flatMap(listRemainingModules))];
-  if (loaded.length > 0) output.note(`modules stay loaded until the next boot: ${loaded.join(', ')}`);
-  if (ended === 'done') output.text(`nothing of lvsctl is left on ${hosts.length} hosts`);
-  else output.note(`${ended}: what was undone stays so, and the next destroy goes on from there`);
+  if (loaded.length > 0) output.note(`these kernel modules stay loaded until the next reboot: ${loaded.join(', ')}`);
+  if (ended === 'done') output.text(`removed everything that lvsctl installed on ${hosts.length} hosts`);
+  else output.note(`destroy ${ended}: completed removals are kept; run lvsctl destroy again to continue`);
   return [...hosts.flatMap(({ failure }): Outcome[] => (failure === null ? [] : [failure.kind])), getRunOutcome(ended)];
 }
 

@@ -21,22 +21,22 @@ const TIMEOUT_MS = 10_000;
 const MAX_BODY_BYTES = 16_777_216;
 
 const EXAMPLES = `
-The digests are those of the body as it is sent, unpacked by nobody, and no redirect is followed: as a check sees it. The first
-is what keepalived's genhash prints.
+Like a health check, digest hashes the response body as it is sent: it does not decompress the body or follow
+redirects. The MD5 is the same as that of keepalived's genhash.
 
 Examples:
   lvsctl digest http://10.77.1.21/index.html
   lvsctl digest https://10.77.1.21/ --host www.example.com --insecure
   lvsctl digest http://10.77.1.21/ --json | jq -r .sha256
 
-Exit codes: 0; 2 it answers with an error, or not as a web server; 4 it does not answer; 5 that is no URL.`;
+Exit codes: 0 success; 2 error status or invalid HTTP response; 4 server unreachable; 5 invalid URL.`;
 
 export function digestCommand(): Command {
   return new Command('digest')
-    .description("Prints a page's MD5 and SHA-256, as `md5` and `sha256` of a check want them.")
-    .argument('<url>', 'http:// or https://')
-    .option('--host <name>', 'name of the virtual host, also for SNI')
-    .option('--insecure', 'whatever its certificate says')
+    .description("Prints a web page's MD5 and SHA-256, for the `md5` and `sha256` keys of a health check.")
+    .argument('<url>', 'an http:// or https:// URL')
+    .option('--host <name>', 'virtual host name for the Host header and SNI')
+    .option('--insecure', 'do not verify the TLS certificate')
     .addHelpText('after', EXAMPLES)
     .action(async (url: string, _options, command: Command) => {
       await run(url, command.optsWithGlobals<DigestOptions>());
@@ -46,22 +46,25 @@ export function digestCommand(): Command {
 async function run(text: string, options: DigestOptions): Promise<void> {
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol))
-    throw new Failure(5, `${text} is no URL that a check could ask`, ['write http://10.77.1.21/index.html']);
+    throw new Failure(5, `${text} is not a valid http or https URL`, ['example: http://10.77.1.21/index.html']);
   const output = createOutput(options);
   const { status, body } = await fetchPage(url, options);
-  if (status > 299) throw new Failure(2, `${text} answers with status ${status}`, ['check the path, or --host']);
+  if (status > 299)
+    throw new Failure(2, `${text} returned HTTP status ${status}`, [
+      'check the path, or set the virtual host with --host',
+    ]);
   const [md5, sha256] = ['md5', 'sha256'].map((kind) => createHash(kind).update(body).digest('hex'));
   output.document({ schema: 1, url: text, status, bytes: body.length, md5, sha256 });
   output.text(`MD5SUM = ${md5}\nSHA256 = ${sha256}`);
   const kind = url.protocol.slice(0, -1);
-  output.note(`as a check: { ${kind}: ${url.pathname}${url.search}, sha256: ${sha256} }`);
+  output.note(`health check for the topology: { ${kind}: ${url.pathname}${url.search}, sha256: ${sha256} }`);
 }
 
 function fetchPage(url: URL, { host, insecure }: DigestOptions): Promise<Page> {
   return new Promise((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void => {
       const [code, reason] =
-        error.name === 'TimeoutError' ? [4, `no answer within ${TIMEOUT_MS / 1000} s`] : classifyRequestError(error);
+        error.name === 'TimeoutError' ? [4, `no response within ${TIMEOUT_MS / 1000} s`] : classifyRequestError(error);
       reject(new Failure(code as 2 | 4, `${url.href}: ${reason}`, [], { cause: error }));
     };
     const request = (url.protocol === 'https:' ? requestHttps : requestHttp)(url, {
@@ -78,7 +81,7 @@ function fetchPage(url: URL, { host, insecure }: DigestOptions): Promise<Page> {
         parts.push(part);
         length += part.length;
         if (length > MAX_BODY_BYTES)
-          request.destroy(new Error(`the page is longer than ${MAX_BODY_BYTES / 1_048_576} MiB`));
+          request.destroy(new Error(`the page is larger than ${MAX_BODY_BYTES / 1_048_576} MiB`));
       });
       response.on('end', () => resolve({ status: response.statusCode ?? 0, body: Buffer.concat(parts) }));
       response.on('error', fail);
@@ -91,6 +94,6 @@ function classifyRequestError(error: NodeJS.ErrnoException): [2 | 4, string] {
   const isUnreachable = /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ETIMEDOUT|ENOTFOUND|EAI_AGAIN)$/.test(
     error.code ?? '',
   );
-  if (error.name === 'AbortError') return [4, `no answer within ${TIMEOUT_MS / 1000} s`];
+  if (error.name === 'AbortError') return [4, `no response within ${TIMEOUT_MS / 1000} s`];
   return [isUnreachable ? 4 : 2, error.message];
 }

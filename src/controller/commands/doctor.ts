@@ -23,24 +23,24 @@ interface DoctorOptions extends ClusterOptions {
 }
 
 const EXAMPLES = `
-The way of a request: DNS, the owner of the VIP, ARP, the director's IPVS table, checks, the realserver (VIP on lo, arp_ignore,
-who listens, rp_filter, firewall, MTU), the answer. Then what no request shows: clocks, full tables, differences to the topology.
-Nothing is changed.
+doctor follows the path of a request: DNS, the director that holds the VIP, ARP, the IPVS table, health checks,
+the realserver (VIP on lo, arp_ignore, listening socket, rp_filter, firewall, MTU), and the response.
+It then checks clocks, full tables, and differences from the topology. It changes nothing.
 
 Examples:
   lvsctl doctor topology.yaml
-  lvsctl doctor --service http --json | jq -r '.findings[].mend[]'
-  lvsctl doctor --bundle report.json        for somebody who shall help; secrets are masked
+  lvsctl doctor --service http --json | jq -r '.findings[].mend[]'    print only the suggested fixes
+  lvsctl doctor --bundle report.json                                  write a support bundle, with secrets masked
 
-Exit codes: 0 nothing is wrong, 2 something is, 5 bad input.`;
+Exit codes: 0 no problems found; 2 problems found; 5 invalid input.`;
 
 export function doctorCommand(): Command {
   return new Command('doctor')
-    .description('Says what is wrong with a cluster, how that was seen, and the command that mends it.')
-    .argument('[topology]', 'short for -t')
-    .option('--service <name>', 'only the way of this service')
-    .option('--limit <hosts>', 'look at these hosts only, separated by commas')
-    .option('--bundle <file>', 'writes all that was seen into a file')
+    .description('Diagnoses a cluster. Prints each problem with its evidence and a suggested fix.')
+    .argument('[topology]', 'topology file (same as -t)')
+    .option('--service <name>', 'check only this service')
+    .option('--limit <hosts>', 'check only these hosts (comma-separated)')
+    .option('--bundle <file>', 'write all collected data to a file')
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, command: Command) => {
       const globals = command.optsWithGlobals<DoctorOptions>();
@@ -54,7 +54,7 @@ async function run(options: DoctorOptions): Promise<number> {
   const { config } = cluster;
   if (options.service !== undefined && !config.services.some(({ name }) => name === options.service))
     throw new Failure(5, `the topology has no service ${options.service}`, [
-      `it has ${config.services.map(({ name }) => name).join(', ')}`,
+      `known services: ${config.services.map(({ name }) => name).join(', ')}`,
     ]);
   const snapshot = await readCluster({ ...cluster, connect: withConnectDeadline(cluster.connect) });
   try {
@@ -64,9 +64,9 @@ async function run(options: DoctorOptions): Promise<number> {
       const text = await readFile(getTopologyPath(options), 'utf8');
       const bundle = formatSupportBundle(evidence, findings, text, process.env['LVSCTL_VERSION'] ?? 'development');
       await writeFile(options.bundle, bundle, { mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
-        throw new Failure(5, `${options.bundle} cannot be written: ${describeFileError(error)}`, [], { cause: error });
+        throw new Failure(5, `cannot write ${options.bundle}: ${describeFileError(error)}`, [], { cause: error });
       });
-      output.note(`${options.bundle}: all that was seen, without secrets`);
+      output.note(`wrote the collected data to ${options.bundle}, with secrets masked`);
     }
     output.document({ schema: 1, cluster: config.cluster, findings });
     printFindings(findings, config.cluster, output);
@@ -82,11 +82,11 @@ function printFindings(findings: readonly Finding[], cluster: string, output: Ou
     const sign = severity === 'problem' ? style.bad('✗') : style.attention('·');
     const lines = [
       `${sign} ${step}: ${escapeControlChars(what)}`,
-      `    ${style.dim('seen:')} ${escapeControlChars(seen)}`,
+      `    ${style.dim('evidence:')} ${escapeControlChars(seen)}`,
     ];
-    output.text([...lines, ...mend.map((line) => `    ${style.good('mend:')} ${escapeControlChars(line)}`)].join('\n'));
+    output.text([...lines, ...mend.map((line) => `    ${style.good('fix:')} ${escapeControlChars(line)}`)].join('\n'));
   }
   const problems = findings.filter(({ severity }) => severity === 'problem').length;
-  const count = `${problems} thing${problems === 1 ? ' is' : 's are'} wrong with ${cluster}`;
-  output.text(problems === 0 ? `${style.good('✓')} nothing is wrong with ${cluster}` : count);
+  const count = `${problems} problem${problems === 1 ? '' : 's'} found in ${cluster}`;
+  output.text(problems === 0 ? `${style.good('✓')} no problems found in ${cluster}` : count);
 }

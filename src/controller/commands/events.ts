@@ -32,26 +32,26 @@ interface EventsOptions extends ClusterOptions {
 }
 
 const EXAMPLES = `
-Each director keeps its last thousand events, also over restarts. Times are those of its own clock, in UTC.
+Each director keeps its last 1,000 events, even across restarts. Times come from the director's clock, in UTC.
 
 Examples:
-  lvsctl events topology.yaml                          of the last hour
+  lvsctl events topology.yaml                          show the last hour
   lvsctl events topology.yaml --since 2d --instance public
   lvsctl events topology.yaml --follow --level warning
   lvsctl events topology.yaml --since all --json | jq 'select(.kind == "vrrp")'
 
-Exit codes: 0; 4 no director can be reached; 130 ended by ^C.`;
+Exit codes: 0 success; 4 no director is reachable; 130 stopped with Ctrl-C.`;
 
 export function eventsCommand(): Command {
   return new Command('events')
-    .description('Shows what happened on all directors, by time.')
-    .argument('[topology]', 'short for -t')
-    .option('-f, --follow', 'go on, until ^C; a director that is lost is asked again')
-    .option('--since <duration>', 'how far back: 10m, 2d, or all', '1h')
-    .option('--instance <name>', 'only of this VRRP instance')
-    .option('--service <name>', 'only of this service')
-    .option('--realserver <name>', 'only of this realserver')
-    .addOption(new Option('--level <level>', 'the least that is shown').choices(LEVELS).default('info'))
+    .description('Shows the events of all directors in time order.')
+    .argument('[topology]', 'topology file (same as -t)')
+    .option('-f, --follow', 'keep printing new events until Ctrl-C; reconnects automatically')
+    .option('--since <duration>', 'how far back to start: 10m, 2d, or all', '1h')
+    .option('--instance <name>', 'show only the events of this VRRP instance')
+    .option('--service <name>', 'show only the events of this service')
+    .option('--realserver <name>', 'show only the events of this realserver')
+    .addOption(new Option('--level <level>', 'lowest level to show').choices(LEVELS).default('info'))
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, command: Command) => {
       const globals = command.optsWithGlobals<EventsOptions>();
@@ -130,8 +130,8 @@ async function followAllDirectors(
       connect,
       {
         onEvent: (event) => queue.add(event, performance.now()),
-        onLost: ({ message }) => output.warn(`${message}; trying again`),
-        onBack: () => output.note(`${target.wanted.host}: heard again`),
+        onLost: ({ message }) => output.warn(`${message}; retrying`),
+        onBack: () => output.note(`${target.wanted.host}: reconnected`),
       },
       signal,
     ),

@@ -8,21 +8,24 @@ import type { Style } from '../output/style.ts';
 export function explainCommand(): Command {
   return new Command('explain')
     .description("Prints a topology key's meaning, default, the reason for the default, and an example.")
-    .argument('<key>', 'a key, with as much of its path as you like')
+    .argument('<key>', 'a key name, optionally with part or all of its path')
     .addHelpText(
       'after',
       `
 Examples:
   lvsctl explain advert_interval
   lvsctl explain vrrp.garp.refresh
-  lvsctl explain services                the keys of a section`,
+  lvsctl explain services                list the keys of a section`,
     )
     .action((key: string, _options: unknown, command: Command) => {
       const output = createOutput(command.optsWithGlobals<GlobalOptions>());
       const { found, suggestion } = explainKey(key);
       if (found.length === 0) {
-        const hint = suggestion === null ? '`lvsctl explain services` lists keys' : `did you mean '${suggestion}'?`;
-        throw new Failure(5, `the topology has no key '${key}'`, [hint]);
+        const hint =
+          suggestion === null
+            ? 'to list the keys of a section, run for example `lvsctl explain services`'
+            : `did you mean '${suggestion}'?`;
+        throw new Failure(5, `unknown topology key '${key}'`, [hint]);
       }
       output.document(found);
       output.text(found.map((doc) => formatKeyDoc(doc, output.style)).join('\n\n'));
@@ -33,7 +36,7 @@ function formatKeyDoc(doc: KeyDoc, style: Style): string {
   const [path = '', ...others] = doc.paths;
   const rows: readonly (readonly [string, string | null])[] = [
     ['expected', doc.expected],
-    ['default', doc.required ? 'none: it is required' : doc.default],
+    ['default', doc.required ? 'none (the key is required)' : doc.default],
     ['reason', doc.reason],
     ['example', `${path.split('.').at(-1)}: ${doc.example}`],
     ['keys', doc.keys.length === 0 ? null : doc.keys.join(', ')],

@@ -29,21 +29,23 @@ Examples:
 
 export function exportCommand(): Command {
   return new Command('export')
-    .description('Writes a topology in the words of other programs. Touches no host.')
+    .description('Converts a topology to the format of another program. Does not connect to any host.')
     .addCommand(keepalivedCommand())
     .addCommand(
       createTextExportCommand(
         'ipvsadm',
-        'The IPVS table that it asks for, every realserver alive, as `ipvsadm -R` reads it.',
+        'Prints the IPVS table as input for `ipvsadm -R`, assuming that every realserver is healthy.',
         formatIpvsadmRules,
       ),
     )
     .addCommand(dnsCommand())
-    .addCommand(createTextExportCommand('ansible', 'Its hosts as an Ansible YAML inventory.', formatAnsibleInventory))
+    .addCommand(
+      createTextExportCommand('ansible', 'Prints the hosts as an Ansible YAML inventory.', formatAnsibleInventory),
+    )
     .addHelpText('after', EXAMPLES);
 }
 
-const TOPOLOGY_ARGUMENT = ['[topology]', 'short for -t'] as const;
+const TOPOLOGY_ARGUMENT = ['[topology]', 'topology file (same as -t)'] as const;
 
 function createTextExportCommand(name: string, description: string, render: (config: Config) => string): Command {
   return new Command(name)
@@ -75,17 +77,18 @@ function print(text: string, options: ExportOptions): void {
 
 function dnsCommand(): Command {
   return new Command('dns')
-    .description('Its `dns` as lines of a zone file.')
+    .description('Prints the `dns` section as zone file records.')
     .argument(...TOPOLOGY_ARGUMENT)
-    .option('--ttl <seconds>', 'how long resolvers may keep them', '300')
+    .option('--ttl <seconds>', 'TTL of the records', '300')
     .addHelpText('after', `\nExample:\n${findExamples('dns')}`)
     .action(async (topology: string | undefined, _options, command: Command) => {
       const options = getExportOptions(topology, command);
       const ttl = options.ttl ?? '300';
-      if (!/^\d{1,9}$/.test(ttl)) throw new Failure(5, `--ttl '${ttl}' is no number of seconds`, ['write --ttl 300']);
+      if (!/^\d{1,9}$/.test(ttl))
+        throw new Failure(5, `--ttl '${ttl}': expected a number of seconds`, ['example: --ttl 300']);
       const config = await readTopology(options);
       if (Object.keys(config.dns).length === 0)
-        throw new Failure(5, 'the topology has no `dns`', ['write dns: { www.example.com: [192.0.2.100] }']);
+        throw new Failure(5, 'the topology has no `dns` section', ['example: dns: { www.example.com: [192.0.2.100] }']);
       print(formatDnsZone(config, Number(ttl)), options);
     });
 }
@@ -93,12 +96,12 @@ function dnsCommand(): Command {
 function keepalivedCommand(): Command {
   return new Command('keepalived')
     .description(
-      'Its directors as keepalived.conf (2.2 and later). What keepalived cannot say is told on stderr: exit code 2.',
+      'Prints keepalived.conf (2.2 and later) for a director. Unsupported settings are listed on stderr, with exit code 2.',
     )
     .argument(...TOPOLOGY_ARGUMENT)
-    .option('--director <name>', 'only this one; needed on stdout where there are several')
-    .option('-o, --out <folder>', 'writes NAME.conf for each director into it')
-    .option('--secrets', 'with passwords, which are left out otherwise')
+    .option('--director <name>', 'export only this director (required for stdout if there are several)')
+    .option('-o, --out <folder>', 'write one NAME.conf per director to this folder')
+    .option('--secrets', 'include passwords, which are omitted by default')
     .addHelpText(
       'after',
       `\nExamples:\n${findExamples('keepalived')}\n  lvsctl export keepalived topology.yaml -o conf --secrets`,
@@ -117,14 +120,21 @@ async function exportFiles(options: ExportOptions): Promise<number> {
   const names = files.map(({ director }) => director).join(', ');
   const [first, ...others] = selected;
   if (first === undefined)
-    throw new Failure(5, `the topology has no director ${options.director}`, [`it has ${names}`]);
+    throw new Failure(5, `the topology has no director ${options.director}`, [`known directors: ${names}`]);
   if (options.out !== undefined) await writeFiles(options.out, selected);
   else if (others.length > 0 && !output.json)
-    throw new Failure(5, `there are several directors: ${names}`, ['choose one with --director, or a folder with -o']);
+    throw new Failure(5, `the topology has several directors: ${names}`, [
+      'select one with --director, or write all to a folder with -o',
+    ]);
   else output.text(first.text.trimEnd());
   output.document({ schema: 1, files: selected, untold });
   if (untold.length > 0)
-    output.note(['keepalived cannot say:', ...untold.map(({ path, why }) => `  ${path}: ${why}`)].join('\n'));
+    output.note(
+      [
+        'Not exported, because keepalived does not support it:',
+        ...untold.map(({ path, why }) => `  ${path}: ${why}`),
+      ].join('\n'),
+    );
   return toExitCode([untold.length > 0 ? 'differences' : 'done']);
 }
 
@@ -134,7 +144,7 @@ async function writeFiles(folder: string, files: readonly { director: string; te
     await mkdir(folder, { recursive: true });
     for (const { director, text } of files) await writeFile(join(folder, `${director}.conf`), text, { mode: 0o600 });
   } catch (error) {
-    throw new Failure(5, `${folder} cannot be written to: ${describeFileError(error as NodeJS.ErrnoException)}`, [], {
+    throw new Failure(5, `cannot write to ${folder}: ${describeFileError(error as NodeJS.ErrnoException)}`, [], {
       cause: error,
     });
   }

@@ -24,25 +24,25 @@ interface ImportOptions extends GlobalOptions {
 }
 
 const EXAMPLES = `
-A pair's two files together give one topology with both priorities. Lines that say DECIDE want a person; what
-keepalived.conf says besides is told on stderr, by file and line.
+Import the files of both directors together to get one topology with both priorities.
+Review the lines marked DECIDE in the result. Settings that were not imported are listed on stderr, with file and line.
 
 Examples:
   lvsctl import lb1=lb1.conf lb2=lb2.conf > topology.yaml
-  lvsctl import lb1.conf lb2.conf --dip lb1:eth0=10.0.0.11 --dip lb2:eth0=10.0.0.12   speakers by multicast
+  lvsctl import lb1.conf lb2.conf --dip lb1:eth0=10.0.0.11 --dip lb2:eth0=10.0.0.12   for multicast VRRP
   lvsctl import lb1.conf lb2.conf --name 10.0.0.21=web1 --name 10.0.0.22=web2
   lvsctl import /etc/keepalived/keepalived.conf --json | jq '.notes[] | select(.kind == "lost")'
 
-Exit codes: 0 all is carried, 2 something is not (it is told), 5 the files cannot be read.`;
+Exit codes: 0 everything was imported; 2 some settings were not imported; 5 the files are unreadable or invalid.`;
 
 export function importCommand(): Command {
   const collect = (item: string, before: readonly string[] = []) => [...before, item];
   return new Command('import')
-    .description('Makes a topology of one or two keepalived.conf. Touches no host.')
-    .argument('<files...>', 'FILE or DIRECTOR=FILE; FILE alone names the director by its own name')
-    .option('--dip <director:interface=address>', "a director's own address, where its file does not say it", collect)
-    .option('--name <address=name>', 'the name of a realserver', collect)
-    .option('--cluster <name>', 'the name of the cluster')
+    .description('Converts one or two keepalived.conf files to a topology. Does not connect to any host.')
+    .argument('<files...>', 'FILE or DIRECTOR=FILE; without DIRECTOR, the name is derived from the file')
+    .option('--dip <director:interface=address>', "a director's own address, if its file does not contain it", collect)
+    .option('--name <address=name>', 'name for the realserver with this address', collect)
+    .option('--cluster <name>', 'name of the cluster')
     .addHelpText('after', EXAMPLES)
     .action(async (files: string[], _options, command: Command) => {
       process.exitCode = await run(files, command.optsWithGlobals<ImportOptions>());
@@ -66,7 +66,7 @@ async function run(files: readonly string[], options: ImportOptions): Promise<nu
 
 async function readText(path: string): Promise<string> {
   return readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    throw new Failure(5, `${path} cannot be read: ${describeFileError(error)}`, ['check the path'], { cause: error });
+    throw new Failure(5, `cannot read ${path}: ${describeFileError(error)}`, ['check the path'], { cause: error });
   });
 }
 
@@ -78,10 +78,10 @@ const include: IncludeResolver = (pattern, from) => {
   const folder = dirname(resolve(from));
   try {
     const found = globSync(pattern, { cwd: folder }).sort();
-    if (found.length === 0 && !/[*?[{]/.test(pattern)) return 'there is no such file';
+    if (found.length === 0 && !/[*?[{]/.test(pattern)) return 'no such file or directory';
     const paths = found.map((item) => resolve(folder, item));
     const irregular = paths.find((path) => !statSync(path).isFile());
-    if (irregular !== undefined) return `${irregular} is no regular file`;
+    if (irregular !== undefined) return `${irregular} is not a regular file`;
     return paths.map((path) => ({ name: path, text: readFileSync(path, 'utf8') }));
   } catch (error) {
     return describeFileError(error as NodeJS.ErrnoException);
@@ -94,7 +94,9 @@ function printImportResult({ topology, notes }: ImportResult, output: Output): n
     // If nothing could be imported, the `lost` notes may be the reason, so print them with the errors.
     const blockingNotes = notes.filter(({ kind }) => kind === 'wrong' || kind === 'lost');
     for (const note of blockingNotes) output.messages.write(`${escapeControlChars(formatImportNote(note))}\n`);
-    throw new Failure(5, 'nothing was imported', ['mend these lines, or write the topology by hand: lvsctl init']);
+    throw new Failure(5, 'nothing was imported', [
+      'fix the lines listed above, or start a new topology with lvsctl init',
+    ]);
   }
   output.document({ schema: 1, topology: topology.text, notes, warnings: topology.warnings });
   output.text(topology.text.trimEnd());
@@ -109,9 +111,9 @@ function printImportResult({ topology, notes }: ImportResult, output: Output): n
 }
 
 const HEADINGS: readonly (readonly [ImportNote['kind'], string])[] = [
-  ['lost', 'Not carried over:'],
-  ['decide', 'To decide:'],
-  ['harmless', 'Not needed any more:'],
+  ['lost', 'Not imported:'],
+  ['decide', 'Needs your decision:'],
+  ['harmless', 'No longer needed:'],
 ];
 
 function parseFileArgument(argument: string): { readonly director: string | null; readonly path: string } {
@@ -124,12 +126,12 @@ function parseDipOption(text: string): DirectorAddress {
   const address = parseAddress(addressText);
   if (director !== undefined && interfaceName !== undefined && address !== undefined)
     return { director, interface: interfaceName, address };
-  throw new Failure(5, `--dip '${text}' is not understood`, ['write it as lb1:eth0=10.0.0.11']);
+  throw new Failure(5, `--dip '${text}': expected DIRECTOR:INTERFACE=ADDRESS`, ['example: --dip lb1:eth0=10.0.0.11']);
 }
 
 function parseNameOption(text: string): [Address, string] {
   const [, addressText = '', name] = /^([^=]+)=([A-Za-z0-9][A-Za-z0-9._-]{0,62})$/.exec(text) ?? [];
   const address = parseAddress(addressText);
   if (name !== undefined && address !== undefined) return [address, name];
-  throw new Failure(5, `--name '${text}' is not understood`, ['write it as 10.0.0.21=web1']);
+  throw new Failure(5, `--name '${text}': expected ADDRESS=NAME`, ['example: --name 10.0.0.21=web1']);
 }

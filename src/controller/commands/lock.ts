@@ -9,35 +9,33 @@ import type { Connection } from '../transport/ssh/connection.ts';
 import { type ClusterOptions, openCluster } from './context/cluster.ts';
 
 const HELP_TEXT = `
-A run that changes hosts holds a lock on every director. It ends with the run: when that has been killed, its host has lost
-power, or nothing has been heard of it for 30 s, the next run takes over by itself. Only one that lives and hangs has to be
-released.
+A run that changes hosts holds a lock on every director until it ends. The next run takes the lock over automatically
+if the holder was killed, lost power, or has been silent for 30 s. You need to release the lock only if the holder
+is still running but stuck.
 
 Examples:
   lvsctl lock status topology.yaml
-  lvsctl lock release topology.yaml --force    ends what holds it, too`;
+  lvsctl lock release topology.yaml --force    also terminate the run that holds the lock`;
 
 interface ReleaseOptions extends ClusterOptions {
   readonly force?: boolean;
 }
 
 export function lockCommand(): Command {
-  const lock = new Command('lock')
-    .description('Tells who is changing the cluster, and ends that.')
-    .addHelpText('after', HELP_TEXT);
+  const lock = new Command('lock').description('Shows or releases the cluster lock.').addHelpText('after', HELP_TEXT);
   lock
     .command('status')
-    .description('Who holds the cluster, since when and why; exit code 0 also when nobody does.')
-    .argument('[topology]', 'short for -t')
+    .description('Shows who holds the lock, since when and why. Exits with code 0 whether or not the lock is held.')
+    .argument('[topology]', 'topology file (same as -t)')
     .action(async (topology: string | undefined, _options, actionCommand: Command) => {
       const options = actionCommand.optsWithGlobals<ClusterOptions>();
       process.exitCode = await status({ ...options, topology: topology ?? options.topology });
     });
   lock
     .command('release')
-    .description('Removes the lock of a run that is gone; with --force also that of one that lives, and ends it.')
-    .argument('[topology]', 'short for -t')
-    .option('--force', 'although its run lives')
+    .description('Removes a stale lock. With --force, also removes the lock of an active run and terminates that run.')
+    .argument('[topology]', 'topology file (same as -t)')
+    .option('--force', 'release the lock even if its run is still active')
     .action(async (topology: string | undefined, _options, actionCommand: Command) => {
       const options = actionCommand.optsWithGlobals<ReleaseOptions>();
       process.exitCode = await release({ ...options, topology: topology ?? options.topology });
@@ -63,9 +61,11 @@ async function release(options: ReleaseOptions): Promise<number> {
       const active = locks.flatMap(({ director, lock }) => (lock?.shell === 'lives' ? [{ director, lock }] : []));
       const [first] = active;
       if (first !== undefined && !options.force)
-        throw new Failure(6, `${first.director}: held by ${formatLockHolder(first.lock)}; that run lives`, [
-          'wait for it, or end it: lvsctl lock release --force',
-        ]);
+        throw new Failure(
+          6,
+          `${first.director}: the lock is held by ${formatLockHolder(first.lock)}; that run is still active`,
+          ['wait for it to finish, or terminate it with: lvsctl lock release --force'],
+        );
       return Promise.all(
         locks.map(async (seen) => {
           if (seen.lock === null || seen.connection === null) return seen;
@@ -128,10 +128,10 @@ async function withLocks(
 
 const HOLDER_STATE_SUFFIXES = {
   lives: '',
-  deaf: '; nothing comes from it any more: the next run takes over',
-  gone: '; that run is gone',
+  deaf: '; that run has stopped responding, so the next run will take over the lock',
+  gone: '; that run has ended (stale lock)',
 };
 
 function formatLockHolder({ holder: { who, since, why }, shell }: LockStatus): string {
-  return `${who ?? 'somebody'} since ${since ?? 'an unknown time'} (${why ?? 'no reason given'})${HOLDER_STATE_SUFFIXES[shell]}`;
+  return `${who ?? 'an unknown user'} since ${since ?? 'an unknown time'} (${why ?? 'no reason given'})${HOLDER_STATE_SUFFIXES[shell]}`;
 }

@@ -9,20 +9,20 @@ import { createOutput } from '../output/output.ts';
 import { type ClusterOptions, openCluster } from './context/cluster.ts';
 
 const EXAMPLES = `
-Every series has the label \`director\`; lvs_director_up is 0 for one that does not answer.
+Every series has the label \`director\`. lvs_director_up is 0 for a director that does not respond.
 
 Examples:
-  lvsctl metrics                       of all directors of ./topology.yaml
+  lvsctl metrics                       all directors in ./topology.yaml
   lvsctl metrics lb1 -t topology.yaml | grep lvs_vrrp_state
   lvsctl metrics > /var/lib/prometheus/node-exporter/lvs.prom.new && mv /var/lib/prometheus/node-exporter/lvs.prom{.new,}
 
-The agents can write that file themselves, or answer Prometheus: \`lvsctl explain metrics\`.
-Exit codes: 0; 4 no director can be reached.`;
+The agents can also write this file or serve the metrics themselves: see \`lvsctl explain metrics\`.
+Exit codes: 0 success; 4 no director is reachable.`;
 
 export function metricsCommand(): Command {
   return new Command('metrics')
-    .description('Prints the metrics of the directors, in the text format of Prometheus.')
-    .argument('[directors...]', 'only these')
+    .description("Prints the directors' metrics in the Prometheus text format.")
+    .argument('[directors...]', 'directors to query (default: all)')
     .addHelpText('after', EXAMPLES)
     .action(async (names: string[], _options, command: Command) => {
       process.exitCode = await run(names, command.optsWithGlobals<ClusterOptions>());
@@ -36,7 +36,9 @@ async function run(names: readonly string[], options: ClusterOptions): Promise<n
   const known = directors.map(({ wanted }) => wanted.host);
   const unknown = names.filter((name) => !known.includes(name));
   if (unknown.length > 0)
-    throw new Failure(5, `the topology has no director ${unknown.join(', ')}`, [`it has ${known.join(', ')}`]);
+    throw new Failure(5, `the topology has no director ${unknown.join(', ')}`, [
+      `known directors: ${known.join(', ')}`,
+    ]);
   const selected = directors.filter(({ wanted }) => names.length === 0 || names.includes(wanted.host));
   const watched = await openDirectors(selected, withConnectDeadline(connect));
   try {

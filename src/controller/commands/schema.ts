@@ -7,24 +7,24 @@ import { buildDocumentSchema, SCHEMAS } from '../../model/status/json-schema.ts'
 import { createOutput } from '../output/output.ts';
 
 const EXAMPLES = `
-  topology   what you write
-  status     what \`status --json\` prints
-  state      what one agent tells: GET /v1/state, and .directors[].state of status
-  events     a line of \`events --json\`, and of GET /v1/events
-  alert      the body that alerts.webhook is sent
+  topology   the topology file
+  status     the output of \`status --json\`
+  state      the state of one agent: GET /v1/state, and .directors[].state in \`status --json\`
+  events     one line of \`events --json\` or GET /v1/events
+  alert      the request body sent to alerts.webhook
 
-Within a \`schema\` number fields are added and never change their meaning: ignore those that you do not know.
+Within one \`schema\` version, fields may be added but never change their meaning. Ignore unknown fields.
 
 Examples:
   lvsctl schema > topology.schema.json
-  # then, as the first line of topology.yaml:
+  # then add this as the first line of topology.yaml:
   # yaml-language-server: $schema=topology.schema.json
   lvsctl schema events > events.schema.json`;
 
 export function schemaCommand(): Command {
   return new Command('schema')
     .description('Prints a JSON Schema (draft 2020-12).')
-    .addArgument(new Argument('[what]', 'of what').choices(['topology', ...SCHEMAS]).default('topology'))
+    .addArgument(new Argument('[what]', 'the schema to print').choices(['topology', ...SCHEMAS]).default('topology'))
     .addHelpText('after', EXAMPLES)
     .action((what: string, _options: unknown, command: Command) => {
       // The output is JSON even without --json.

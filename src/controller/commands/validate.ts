@@ -7,16 +7,16 @@ import { loadTopologyFile, printProblems, reportInvalidFile, type TopologyOption
 
 export function validateCommand(): Command {
   return new Command('validate')
-    .description('Checks a topology: every error at once, with file, line and column. Touches no host.')
-    .argument('[topology]', 'the topology (short for -t)')
+    .description('Checks a topology and reports all errors with file, line and column. Does not connect to any host.')
+    .argument('[topology]', 'topology file (same as -t)')
     .addHelpText(
       'after',
       `
 Examples:
-  lvsctl validate                        ./topology.yaml, or $LVSCTL_TOPOLOGY
-  lvsctl validate shop.yaml --json       the same for programs
+  lvsctl validate                        check $LVSCTL_TOPOLOGY or ./topology.yaml
+  lvsctl validate shop.yaml --json       print the result as JSON
 
-Exit codes: 0 valid, 5 not valid or not readable.`,
+Exit codes: 0 valid; 5 invalid or unreadable.`,
     )
     .action(validate);
 }

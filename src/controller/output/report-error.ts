@@ -36,8 +36,8 @@ export function reportError(error: unknown, output: Output): ExitCode {
   }
   const text = error instanceof Error ? error.message : String(error);
   const [line = ''] = text.split('\n');
-  const hint = output.verbosity >= 2 ? '' : ' (-vv shows where)';
-  output.error(`unexpected: ${line || 'an error without words'}${hint}`);
+  const hint = output.verbosity >= 2 ? '' : ' (use -vv for a stack trace)';
+  output.error(`unexpected: ${line || 'no error message'}${hint}`);
   if (output.verbosity >= 2) output.detail(formatStack(error));
   return 1;
 }

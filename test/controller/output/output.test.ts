@@ -110,7 +110,7 @@ describe('error reporting', () => {
     const error = new TypeError('x is not a function\nsecond line');
     expect(captureReport(error)).toEqual({
       code: 1,
-      text: 'error: unexpected: x is not a function (-vv shows where)\n',
+      text: 'error: unexpected: x is not a function (use -vv for a stack trace)\n',
     });
     expect(captureReport(error, { verbose: 2 }).text).toContain('output.test.ts');
     expect(captureReport('a string').code).toBe(1);

@@ -93,11 +93,11 @@ describe('the host progress table', () => {
   it('is erased while other output is printed', async () => {
     const screen = new Screen();
     startProgress(screen);
-    progress.doing('web1', 'waits');
+    progress.doing('web1', 'waiting');
     progress.pause();
     screen.write('ok: [web2]\n');
-    progress.doing('web1', 'goes on');
-    expect(await screen.lines()).toEqual(['ok: [web2]', '  web1  ▶ busy  0s  goes on']);
+    progress.doing('web1', 'resumed');
+    expect(await screen.lines()).toEqual(['ok: [web2]', '  web1  ▶ busy  0s  resumed']);
   });
 
   it('respects NO_COLOR, and prints plain lines for a screen reader', () => {

@@ -41,27 +41,28 @@ interface ApplyOptions extends SelectionOptions {
 
 const EXAMPLES = `
 Examples:
-  lvsctl apply topology.yaml                    shows the plan and asks
-  lvsctl apply topology.yaml --yes              for scripts
-  lvsctl apply tonight.plan                     exactly what \`plan -o tonight.plan\` showed, or nothing
-  lvsctl apply topology.yaml --check            as plan
-  lvsctl apply topology.yaml --service shop     that service's change; whatever else has changed waits
-  lvsctl apply topology.yaml --yes --limit web1 one host only
-  lvsctl apply topology.yaml --limit @failed    the hosts that failed last time
-  lvsctl apply topology.yaml --yes --partial    although a director is down
+  lvsctl apply topology.yaml                     show the plan and ask for confirmation
+  lvsctl apply topology.yaml --yes               apply without confirmation, for scripts
+  lvsctl apply tonight.plan                      apply a plan saved with \`plan -o\`; fails if it is out of date
+  lvsctl apply topology.yaml --check             only show the changes, like \`lvsctl plan\`
+  lvsctl apply topology.yaml --service shop      apply only the changes to one service
+  lvsctl apply topology.yaml --yes --limit web1  apply to one host
+  lvsctl apply topology.yaml --limit @failed     retry the hosts that failed in the last run
+  lvsctl apply topology.yaml --yes --partial     apply even though a director is down
 
-^C stops when the current host is done, ^C twice at once; what was done stands, and the next apply goes on from there.`;
+Press Ctrl-C to stop after the current host, or twice to stop immediately. Completed changes are kept.
+Run apply again to continue.`;
 
 export function applyCommand(): Command {
   const command = new Command('apply')
-    .description('Makes the hosts what the topology says; realservers, then directors one at a time, each verified.')
-    .argument('[topology]', 'short for -t; or a plan that was kept by `plan -o`')
-    .option('--yes', 'do not ask (needed where there is no terminal)')
+    .description('Applies the topology: first to the realservers, then to one director at a time, verifying each.')
+    .argument('[topology]', 'topology file (same as -t), or a plan saved with `plan -o`')
+    .option('--yes', 'do not ask for confirmation (required without a terminal)')
     .option('--check', 'only show what would change')
-    .option('--diff', 'show also what changes inside files (as with -v)')
-    .option('--service <name>', "only this service's change")
-    .option('--partial', 'also without directors that cannot be reached; they come back held as BACKUP')
-    .option('--allow-removals <count>', 'so many services may go, or lose their last realserver');
+    .option('--diff', 'also show the changes inside files (implied by -v)')
+    .option('--service <name>', 'apply only the changes to this service')
+    .option('--partial', 'skip unreachable directors; when they return, they stay BACKUP until the next apply')
+    .option('--allow-removals <count>', 'allow this many services to be removed or to lose their last realserver');
   return addLockWaitOption(addLimitOptions(command))
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, actionCommand: Command) => {
@@ -111,7 +112,10 @@ function mergeSavedPlanOptions(
 ): ApplyOptions {
   const conflictingOption = cliOptions.limit ?? cliOptions.service;
   if (conflictingOption !== undefined)
-    throw new Failure(5, 'a saved plan says itself which hosts and services are meant');
+    throw new Failure(
+      5,
+      '--limit and --service cannot be used with a saved plan: the plan already selects hosts and services',
+    );
   return {
     ...cliOptions,
     topology,
@@ -176,8 +180,11 @@ function printPlanOnly(
 }
 
 async function confirmApply(output: Output): Promise<void> {
-  if (!canPrompt(output)) throw new Failure(5, 'nobody can be asked here', ['say --yes to apply without being asked']);
-  if (!(await confirm('Apply this?'))) throw new Failure(130, 'nothing was changed');
+  if (!canPrompt(output))
+    throw new Failure(5, 'cannot ask for confirmation: there is no terminal', [
+      'use --yes to apply without confirmation',
+    ]);
+  if (!(await confirm('Apply these changes?'))) throw new Failure(130, 'cancelled: nothing was changed');
 }
 
 function buildRecaps(plans: readonly HostPlan[], hosts: readonly HostRun[]) {

@@ -9,9 +9,9 @@ import { listHeldInstances } from '../../host/operations/vrrp-holds.ts';
 /** Explains that the apply did not start only because some directors are unavailable. */
 export function formatPartialHint(plans: readonly HostPlan[]): string {
   const reasons = findAbsentDirectors(plans).map(
-    ({ host, unmanaged }) => `${host} ${unmanaged ? 'runs keepalived' : 'cannot be reached'}`,
+    ({ host, unmanaged }) => `${host} ${unmanaged ? 'still runs keepalived' : 'is unreachable'}`,
   );
-  return `${reasons.join(' and ')}, so nothing is applied; --partial applies to the others`;
+  return `nothing was applied because ${reasons.join(' and ')}; use --partial to apply to the other hosts`;
 }
 
 export interface ApplySummary {
@@ -28,23 +28,22 @@ export function formatFinalNotes({ ended, hosts, skipped, generation }: ApplySum
     ...(absent.length === 0 ? [] : [formatAbsentDirectors(absent, generation)]),
     ...skipped.filter(({ unmanaged }) => unmanaged).map(formatUnmanagedDirector),
     ...(ended === 'done' ? [] : hosts.flatMap(formatHeldInstances)),
-    ...(ended === 'done' ? [] : [`${ended}: what was done stands, and the next apply goes on from there`]),
+    ...(ended === 'done' ? [] : [`apply ${ended}: completed changes are kept; run lvsctl apply again to continue`]),
   ];
 }
 
 function formatAbsentDirectors(absent: readonly string[], generation: number): string {
-  const [were, come, it] = absent.length === 1 ? ['was', 'it comes', 'it'] : ['were', 'they come', 'them'];
-  return `${absent.join(' and ')} ${were} not there: ${come} back held as BACKUP until an apply has given ${it} generation ${generation}; until then realservers keep what they no longer need`;
+  return `skipped unreachable ${absent.join(' and ')}: a skipped director stays BACKUP when it returns, until lvsctl apply updates it to generation ${generation}; obsolete settings stay on the realservers until then`;
 }
 
 function formatUnmanagedDirector({ host }: HostPlan): string {
-  return `${host} still runs keepalived and was left alone: lvsctl migrate ${host}; until then realservers keep what they no longer need`;
+  return `skipped ${host}, which still runs keepalived: run lvsctl migrate ${host}; obsolete settings stay on the realservers until then`;
 }
 
 function formatHeldInstances({ target, facts }: HostRun): string[] {
   const held = listHeldInstances(facts.agent);
   if (held.length === 0) return [];
-  return [`${target.wanted.host}: ${held.join(' and ')} held as BACKUP, as long as another director is MASTER`];
+  return [`${target.wanted.host}: ${held.join(' and ')} will stay BACKUP while another director is MASTER`];
 }
 
 /**
@@ -56,7 +55,7 @@ export function formatRemainingHosts(plans: readonly HostPlan[]): string[] {
     plans.filter(({ changes }) => (changes.length === 0) === isDone).map(({ host }) => host),
   );
   return [
-    ...(done && done.length > 0 ? [`as the topology says: ${done.join(', ')}`] : []),
-    ...(pending && pending.length > 0 ? [`not yet: ${pending.join(', ')}`] : []),
+    ...(done && done.length > 0 ? [`up to date: ${done.join(', ')}`] : []),
+    ...(pending && pending.length > 0 ? [`changes pending: ${pending.join(', ')}`] : []),
   ];
 }

@@ -26,11 +26,11 @@ complete -c lvsctl -a '(__lvsctl_words)'`,
 } as const;
 
 const EXAMPLES = `
-Completed are commands, options, and names from the topology: that of -t, $LVSCTL_TOPOLOGY or ./topology.yaml.
+Completes commands, options, and names from the topology (-t, $LVSCTL_TOPOLOGY or ./topology.yaml).
 
 Examples:
   echo 'source <(lvsctl completion bash)' >> ~/.bashrc
-  lvsctl completion zsh > ~/.zfunc/_lvsctl          # a folder of $fpath
+  lvsctl completion zsh > ~/.zfunc/_lvsctl          # the folder must be in $fpath
   lvsctl completion fish > ~/.config/fish/completions/lvsctl.fish`;
 
 interface CommandEntry {
@@ -40,9 +40,9 @@ interface CommandEntry {
 
 export function completionCommand(catalogue: readonly CommandEntry[]): Command {
   return new Command('completion')
-    .description('Prints what makes a shell complete commands, options and names.')
+    .description('Prints a shell completion script.')
     .addArgument(new Argument('<shell>').choices([...Object.keys(SCRIPTS), 'words']).argOptional())
-    .argument('[words...]', 'for `words`: what has been typed, the last one unfinished')
+    .argument('[words...]', 'used by the completion scripts with `words`: the command line typed so far')
     .addHelpText('after', EXAMPLES)
     .action(async (shell: string | undefined, words: string[], _options, command: Command) => {
       const output = createOutput({ ...command.optsWithGlobals<GlobalOptions>(), json: false });

@@ -129,13 +129,14 @@ async function parseLimit(
 ): Promise<(name: string) => boolean> {
   if (limit === undefined) return () => true;
   const failed = limit.includes('@failed') ? await findLastFailedHosts(cluster) : [];
-  if (failed === null) throw new Failure(5, `--limit @failed: no earlier run on ${cluster} is known here`);
+  if (failed === null)
+    throw new Failure(5, `--limit @failed: this machine has no record of an earlier run on ${cluster}`);
   const found = matchHosts(limit, indexHostsByGroup(hosts), new Map([['failed', failed]]));
   if ('hosts' in found && found.hosts.length > 0) return (name) => found.hosts.includes(name);
-  if ('hosts' in found) throw new Failure(5, `--limit ${limit} leaves no host`);
+  if ('hosts' in found) throw new Failure(5, `--limit ${limit} matches no host`);
   const problems = found.problems.map(
     ({ message, suggestion }) => `${message}${suggestion === null ? '' : `; did you mean ${suggestion}?`}`,
   );
   const knownNames = [...new Set(hosts.flatMap(({ name, groups }) => [name, ...groups]))];
-  throw new Failure(5, `--limit: ${problems.join('; ')}`, [`there are ${knownNames.join(', ')}`]);
+  throw new Failure(5, `--limit: ${problems.join('; ')}`, [`known hosts and groups: ${knownNames.join(', ')}`]);
 }

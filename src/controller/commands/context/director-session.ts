@@ -99,7 +99,7 @@ function toDirectorFailures(
 ): DirectorFailure[] {
   if (state !== null) return [];
   const reason =
-    foreign === undefined ? (silence ?? 'no answer') : `it still runs ${foreign.program}, which takes no orders`;
+    foreign === undefined ? (silence ?? 'no response') : `still runs ${foreign.program}, which lvsctl cannot control`;
   return [{ ...(watched?.failure ?? createHostFailure(director, reason)), knows: false }];
 }
 
@@ -121,8 +121,12 @@ function createAgents(
 
 function createNoDirectorFailure(absent: readonly DirectorFailure[], verb: string): Failure {
   const code = toExitCode(absent.map(({ kind }) => kind));
-  return new Failure(code, `no director can be told: ${absent.map(({ message }) => message).join('; ')}`, [
-    ...new Set(absent.flatMap(({ hints }) => hints)),
-    `on a director itself: lvs-agent ctl ${verb} REALSERVER`,
-  ]);
+  return new Failure(
+    code,
+    `cannot ${verb}: no director is available: ${absent.map(({ message }) => message).join('; ')}`,
+    [
+      ...new Set(absent.flatMap(({ hints }) => hints)),
+      `or log in to a director and run: lvs-agent ctl ${verb} REALSERVER`,
+    ],
+  );
 }

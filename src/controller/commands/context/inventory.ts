@@ -28,8 +28,8 @@ export async function readInventory(
     const files = isFolder ? await readInventoryFolder(path) : [await readInventoryFile(path)];
     if (files.length === 0) {
       const reason =
-        'it holds no inventory; as in Ansible, names that end in .ini, .cfg, .txt or .md are passed over there';
-      throw new Failure(5, `the folder ${path} cannot be used as an inventory: ${reason}`);
+        'it contains no inventory file (as in Ansible, .ini, .cfg, .txt and .md files in a folder are ignored)';
+      throw new Failure(5, `cannot use the folder ${path} as an inventory: ${reason}`);
     }
     const vars = await Promise.all([...new Set(folders.map((folder) => resolve(folder)))].map(readVarsFolders));
     const loaded = loadInventories(files, vars.flat(), path);
@@ -38,8 +38,8 @@ export async function readInventory(
   } catch (error) {
     if (error instanceof Failure) throw error;
     const { path: failedPath = path } = error as NodeJS.ErrnoException;
-    const reason = `the inventory ${failedPath} cannot be read: ${describeFileError(error as NodeJS.ErrnoException)}`;
-    throw new Failure(5, reason, ['check -i, or `inventory` in the topology'], { cause: error });
+    const reason = `cannot read the inventory ${failedPath}: ${describeFileError(error as NodeJS.ErrnoException)}`;
+    throw new Failure(5, reason, ['check the -i option, or the `inventory` key in the topology'], { cause: error });
   }
 }
 

@@ -23,7 +23,7 @@ export async function lockWithExcludedDirectors(
 ): Promise<Lock> {
   const tryConnect = async (host: HostConnection): Promise<Connection | undefined> =>
     connect?.(host, { connectTimeoutMs: CONNECT_TIMEOUT_MS }).catch((error: unknown) => {
-      printLine(`not locked: ${toHostFailure(host.name, error).message}`);
+      printLine(`continuing without the lock on an excluded director: ${toHostFailure(host.name, error).message}`);
       return undefined;
     });
   const others = (await Promise.all(leftOut.map(tryConnect))).filter((connection) => connection !== undefined);

@@ -51,7 +51,7 @@ export async function runUnderLock<Result>(
   const progress = createProgress(output, { live: options.live });
   const interrupt =
     options.interrupt ??
-    handleInterrupts(() => progress.line('stopping after the current host; ^C again gives up at once'));
+    handleInterrupts(() => progress.line('stopping after the current host; press Ctrl-C again to stop immediately'));
   const endInterrupt = (): void => {
     if (options.interrupt === undefined) interrupt.end();
   };

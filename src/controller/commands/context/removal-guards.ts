@@ -21,12 +21,17 @@ export function requireRemovalsAllowed(
   optionPrefix = '--allow-removals ',
 ): void {
   if (allowedCount !== undefined && !/^\d{1,9}$/.test(allowedCount))
-    throw new Failure(5, `${optionPrefix}${allowedCount}: expected how many services may go, such as 1`);
+    throw new Failure(
+      5,
+      `${optionPrefix}${allowedCount}: expected the number of services that may be removed, such as 1`,
+    );
   const removals = findLargeRemovals(view);
   if (removals.length <= Number(allowedCount ?? 0)) return;
-  throw new Failure(3, `clients would lose what they have now, so nothing is applied:\n  ${removals.join('\n  ')}`, [
-    `if that is meant: ${optionPrefix}${removals.length}`,
-  ]);
+  throw new Failure(
+    3,
+    `nothing was applied, because the change would remove services that clients can use now:\n  ${removals.join('\n  ')}`,
+    [`if this is intended, add ${optionPrefix}${removals.length}`],
+  );
 }
 
 /** @throws Failure (policy) if removing these hosts from the running cluster would affect clients */
@@ -34,5 +39,5 @@ export function requireHostsUnused({ config, readings }: ClusterSnapshot, hosts:
   const needs = findInUseReasons(config, collectAgentStates(readings), hosts);
   if (needs.length === 0) return;
   const hints = [...new Set(needs.map(({ hint }) => hint))];
-  throw new Failure(3, `nothing is undone: ${needs.map(({ why }) => why).join('; ')}`, hints);
+  throw new Failure(3, `nothing was removed: ${needs.map(({ why }) => why).join('; ')}`, hints);
 }

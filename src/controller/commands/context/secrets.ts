@@ -20,7 +20,7 @@ export async function resolveSecrets(config: Config): Promise<Config> {
     if ('problem' in key)
       throw new Failure(
         5,
-        `vrrp.${name}.hmac: the key of \${${source}:${value}} ${key.problem}; expected ${HMAC_KEY_FORMAT}`,
+        `vrrp.${name}.hmac: the key from \${${source}:${value}} ${key.problem}; expected ${HMAC_KEY_FORMAT}`,
       );
   }
   return resolvedConfig;
@@ -37,13 +37,13 @@ async function resolveValue(value: unknown): Promise<unknown> {
 }
 
 async function fetchSecret({ source, value }: SecretSource): Promise<string> {
-  const fail = (reason: string) => new Failure(5, `the secret \${${source}:${value}} cannot be had: ${reason}`);
+  const fail = (reason: string) => new Failure(5, `cannot read the secret \${${source}:${value}}: ${reason}`);
   switch (source) {
     case 'literal':
       return value;
     case 'env': {
       const found = process.env[value];
-      if (found === undefined) throw fail('there is no such environment variable');
+      if (found === undefined) throw fail('the environment variable is not set');
       return found;
     }
     case 'file':
@@ -57,7 +57,7 @@ async function fetchSecret({ source, value }: SecretSource): Promise<string> {
       return promisify(execFile)('/bin/sh', ['-c', value], { timeout: 30_000 }).then(
         ({ stdout }) => stdout.replace(/\n$/, ''),
         (error: { code?: unknown }) => {
-          throw fail(`the command ended with ${String(error.code ?? 'an error')}`);
+          throw fail(`the command failed (exit code ${String(error.code ?? 'unknown')})`);
         },
       );
   }

@@ -14,12 +14,19 @@ export interface SelectionOptions extends ClusterOptions {
 
 export function addLimitOptions(command: Command): Command {
   return command
-    .option('--limit <hosts>', 'only these: names, groups, globs, @failed; a,b  a,&b (and in b)  a,!b (but not b)')
-    .option('--list-hosts', 'only name the hosts that are meant');
+    .option(
+      '--limit <hosts>',
+      'select hosts by name, group, glob or @failed; a,b (union)  a,&b (intersection)  a,!b (exclusion)',
+    )
+    .option('--list-hosts', 'only list the selected hosts');
 }
 
 export function addLockWaitOption(command: Command): Command {
-  return command.option('--lock-wait <duration>', 'how long another run may take to let go of the cluster', '20s');
+  return command.option(
+    '--lock-wait <duration>',
+    'how long to wait for another run to release the cluster lock',
+    '20s',
+  );
 }
 
 /**

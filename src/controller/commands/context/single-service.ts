@@ -19,7 +19,7 @@ import { quote } from '../../transport/shell/quote.ts';
 
 type ReachableReading = Extract<HostSnapshot, { readonly facts: unknown }>;
 
-const FULL_APPLY_HINT = 'apply the whole topology first';
+const FULL_APPLY_HINT = 'run lvsctl apply without --service first';
 
 /** @throws Failure (bad input) if the service cannot be changed on its own */
 export async function readForService(
@@ -50,8 +50,8 @@ export async function readForService(
 function requireUnchangedConfig(first: readonly HostSnapshot[], now: readonly HostSnapshot[]): void {
   const hash = collectAgentStates(first)[0]?.config.hash;
   if (collectAgentStates(now).every(({ config }) => config.hash === hash)) return;
-  throw new Failure(5, '--service: another run has changed the cluster meanwhile, so nothing is applied', [
-    'apply again',
+  throw new Failure(5, '--service: nothing was applied, because another run has changed the cluster in the meantime', [
+    'run the command again',
   ]);
 }
 
@@ -71,7 +71,10 @@ async function fetchRunningConfig(
   );
   const hashes = new Set(directors.map(({ facts }) => facts.agent?.state?.config.hash));
   const [first] = directors;
-  if (first === undefined) throw new Failure(5, '--service: no director runs yet, or none answers', [FULL_APPLY_HINT]);
+  if (first === undefined)
+    throw new Failure(5, '--service: cannot read the running configuration: no director has a responding agent', [
+      FULL_APPLY_HINT,
+    ]);
   if (hashes.size > 1)
     throw new Failure(5, '--service: the directors have different configurations', [FULL_APPLY_HINT]);
   const { steps } = await first.connection.runScript([
@@ -79,5 +82,7 @@ async function fetchRunningConfig(
   ]);
   const config = parseRunningConfig(steps[0]?.stdout ?? '', digest);
   if (config !== null) return config;
-  throw new Failure(5, `--service: the configuration of ${first.target.wanted.host} cannot be read`, [FULL_APPLY_HINT]);
+  throw new Failure(5, `--service: cannot read the running configuration of ${first.target.wanted.host}`, [
+    FULL_APPLY_HINT,
+  ]);
 }

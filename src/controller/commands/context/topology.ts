@@ -29,15 +29,15 @@ export async function loadTopologyFile(
   const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
     const hint =
       options.topology === undefined
-        ? 'name one with -t FILE or $LVSCTL_TOPOLOGY, or write one with `lvsctl init`'
-        : 'check the path, or write a topology with `lvsctl init`';
-    throw new Failure(5, `the topology ${file} cannot be read: ${describeFileError(error)}`, [hint], { cause: error });
+        ? 'specify a topology with -t FILE or $LVSCTL_TOPOLOGY, or create one with `lvsctl init`'
+        : 'check the path, or create a topology with `lvsctl init`';
+    throw new Failure(5, `cannot read the topology ${file}: ${describeFileError(error)}`, [hint], { cause: error });
   });
   return { file, ...loadTopology(text, file, dirname(resolve(file))) };
 }
 
 export function describeFileError(error: NodeJS.ErrnoException): string {
-  if (error.code === 'ENOENT') return 'there is no such file';
+  if (error.code === 'ENOENT') return 'no such file or directory';
   if (error.code === 'EISDIR') return 'it is a directory';
   if (error.code === 'EACCES') return 'permission denied';
   return error.code ?? error.message;

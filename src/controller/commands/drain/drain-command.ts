@@ -31,39 +31,50 @@ interface DrainCommandOptions extends ClusterOptions {
 }
 
 const EXAMPLES = `
-RS is a realserver, a group, or a pattern such as 'web*'. Every director gives it weight 0 at once and keeps that when its
-agent restarts, when it reboots and when roles move; a director that is away learns it from the others when it comes back.
-What is connected stays connected and nothing new arrives, not even from source ports that a client uses again. Persistent
-clients move to others at their next connection, or are waited for (drain.persistent: wait).
+RS is a realserver, a group, or a pattern such as 'web*'. Every director sets its weight to 0 immediately.
+The drain survives agent restarts, reboots and failovers. A director that is down receives the drain from its
+peers when it returns.
 
-With --wait, a realserver is empty when no director has an entry of it any more, in whatever state: a connection that has
-ended is remembered for two minutes (FIN_WAIT), in which its client may use the port again. When the time is over, or at
-^C, the realserver stays drained, and drain --wait goes on where it was.
+Existing connections continue. No new connection reaches the realserver, even if a client reuses a source port.
+Persistent clients move to another realserver at their next connection, unless the service sets
+\`drain.persistent: wait\`.
 
-Refused, unless --force: where a service's quorum would be lost, on dh, and on sh or mh without fallback, which would refuse
-clients. No lock is taken, so that it works while an apply is running or has died.
+With --wait, a realserver is empty when no director has a connection entry for it, in any state. IPVS keeps a closed
+connection for two minutes (FIN_WAIT), during which the client may reuse the port. After a timeout or Ctrl-C the
+realserver stays drained; run drain --wait again to keep waiting.
+
+Without --force, drain is refused if a service would lose its quorum, or if its scheduler would reject clients
+(dh, or sh and mh without fallback). drain takes no lock, so it works while an apply is running or after one crashed.
 
 Examples:
-  lvsctl drain web1 --wait --reason 'new kernel'   until its last connection has ended
-  lvsctl drain web1 --service http                 out of one service only
-  lvsctl drain web1 web2 --for 2h                  ends by itself
-  lvsctl drain 'rack2-*' --wait --timeout 30m      (default: drain.timeout of the services, the longest)
-  lvsctl undrain web1                              its weight back
+  lvsctl drain web1 --wait --reason 'new kernel'   wait until the last connection has ended
+  lvsctl drain web1 --service http                 drain in one service only
+  lvsctl drain web1 web2 --for 2h                  undrain automatically after two hours
+  lvsctl drain 'rack2-*' --wait --timeout 30m      wait at most 30 minutes
+  lvsctl undrain web1                              return web1 to service
 
-Exit codes: 0 drained, with --wait also empty; 3 refused, or not empty in time, or taken back meanwhile; 4 a director is
-unreachable, the others drain; 2 a director did not do it; 5 unknown names; 7 host key or authentication refused; 130
-interrupted while waiting.`;
+Exit codes:
+  0    drained (and empty, with --wait)
+  2    a director failed to apply the drain
+  3    refused, not empty before the timeout, or the drain ended while waiting
+  4    a director is unreachable; the others have applied the drain
+  5    unknown name or invalid option
+  7    host key or authentication refused
+  130  interrupted while waiting`;
 
 export function drainCommand(): Command {
   return new Command('drain')
-    .description('Takes realservers out: weight 0 at every director, until undrain; with --wait until they are empty.')
+    .description('Stops new connections to realservers by setting their weight to 0 on every director, until undrain.')
     .argument('<rs...>', 'realservers, groups, or patterns')
-    .option('--service <name>', 'only in this service (may be repeated)', collectRepeated)
-    .option('--wait', 'until no connection is left')
-    .option('--timeout <duration>', 'how long to wait, which it implies (default: drain.timeout of the services)')
-    .option('--reason <text>', 'shown by status')
-    .option('--for <duration>', 'ends by itself after this time')
-    .option('--force', 'also where clients would be refused')
+    .option('--service <name>', 'drain only in this service (may be repeated)', collectRepeated)
+    .option('--wait', 'wait until no connections remain')
+    .option(
+      '--timeout <duration>',
+      'how long to wait; implies --wait (default: the longest drain.timeout of the services)',
+    )
+    .option('--reason <text>', 'reason to show in lvsctl status')
+    .option('--for <duration>', 'undrain automatically after this time')
+    .option('--force', 'drain even if clients would be rejected')
     .addHelpText('after', EXAMPLES)
     .action(async (names: string[], _options, command: Command) => {
       process.exitCode = await run(names, command.optsWithGlobals<DrainCommandOptions>());
@@ -91,7 +102,7 @@ function parseDrainOptions({ timeout, for: period, reason }: DrainCommandOptions
     throw new Failure(5, `--${option} ${text}: expected a duration such as 30s, 10m or 2h`);
   };
   if (reason !== undefined && reason.length > MAX_REASON_LENGTH)
-    throw new Failure(5, `--reason: expected ${MAX_REASON_LENGTH} characters at most`);
+    throw new Failure(5, `--reason: expected at most ${MAX_REASON_LENGTH} characters`);
   return { forMs: parseDurationOption('for', period), timeoutMs: parseDurationOption('timeout', timeout) };
 }
 
@@ -130,7 +141,7 @@ function buildScopeArgs({ service = [], topology, inventory }: DrainCommandOptio
 
 function enforceObjections(objections: readonly string[], isForced: boolean, output: Output): void {
   if (objections.length === 0) return;
-  if (!isForced) throw new Failure(3, `nothing is drained: ${objections.join('; ')}`, ['--force drains all the same']);
+  if (!isForced) throw new Failure(3, `nothing was drained: ${objections.join('; ')}`, ['use --force to drain anyway']);
   for (const objection of objections) output.warn(objection);
 }
 
@@ -149,9 +160,11 @@ async function executeDrain(
   const orders = buildDrainBodies(states, subjects, { reason, forMs });
   const timedDrains = forMs === null ? orders.filter(({ until }) => until !== null) : [];
   for (const { realservers, until } of timedDrains)
-    output.warn(`${realservers.join(' and ')} was drained until ${new Date(until ?? 0).toISOString()}, and still is`);
+    output.warn(
+      `the existing drain of ${realservers.join(' and ')} still expires at ${new Date(until ?? 0).toISOString()}`,
+    );
   const progress = createProgress(output);
-  const interrupt = handleInterrupts(() => progress.line('stopping; what is drained stays drained'));
+  const interrupt = handleInterrupts(() => progress.line('stopping; drained realservers stay drained'));
   interrupt.signal.addEventListener('abort', () => abortController.abort());
   try {
     const result = await drain({

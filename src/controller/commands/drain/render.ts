@@ -28,39 +28,47 @@ export function printDrainResult(
   const undrainCommand = `lvsctl undrain ${args}`;
   switch (outcome) {
     case 'drained':
-      output.text(`${realserver} is drained${formatDrainScope(drained, unreachable)}; ${remaining}`);
-      output.note(`hint: ${waitCommand} waits until it is empty; ${undrainCommand} gives its weight back`);
+      output.text(
+        `${realserver} is drained${formatDrainScope(drained, unreachable)}; remaining connections: ${remaining}`,
+      );
+      output.note(
+        `hint: to wait until it is empty, run ${waitCommand}; to return it to service, run ${undrainCommand}`,
+      );
       break;
     case 'empty':
       output.text(`${realserver} is drained and empty after ${seconds} s${formatEmptyScope(drained, unreachable)}`);
       break;
     case 'timeout':
-      output.error(`${realserver} is not empty after ${formatDuration(waitMs ?? 0)}, and stays drained: ${remaining}`);
-      output.note(`hint: ${waitCommand} goes on waiting; ${undrainCommand} gives its weight back`);
+      output.error(
+        `${realserver} is not empty after ${formatDuration(waitMs ?? 0)} and stays drained; remaining connections: ${remaining}`,
+      );
+      output.note(`hint: to keep waiting, run ${waitCommand}; to return it to service, run ${undrainCommand}`);
       break;
     case 'interrupted':
-      output.warn(`${realserver} stays drained: ${remaining}`);
-      output.note(`hint: ${waitCommand} goes on waiting; ${undrainCommand} gives its weight back`);
+      output.warn(`${realserver} stays drained; remaining connections: ${remaining}`);
+      output.note(`hint: to keep waiting, run ${waitCommand}; to return it to service, run ${undrainCommand}`);
       break;
     case 'ended':
-      output.error(`${realserver} is drained no longer: somebody took that back, or its time was over; ${remaining}`);
+      output.error(
+        `${realserver} is no longer drained: the drain was removed or has expired; connections: ${remaining}`,
+      );
       break;
     case 'unknown':
-      output.error(`${realserver}: no director can be asked any more whether it is empty`);
+      output.error(`cannot check whether ${realserver} is empty: all directors have stopped responding`);
       break;
   }
 }
 
 function formatDrainScope({ left }: RealserverDrainResult, unreachable: readonly string[]): string {
-  if (unreachable.length === 0) return ': nothing new arrives';
+  if (unreachable.length === 0) return ' and gets no new connections';
   const reached = left.map(({ director }) => director).join(' and ');
-  return ` at ${reached}: nothing new arrives there; what ${unreachable.join(' and ')} sends it is not known`;
+  return ` on ${reached}, but may still get new connections from ${unreachable.join(' and ')}`;
 }
 
 function formatEmptyScope({ left }: RealserverDrainResult, unreachable: readonly string[]): string {
   if (unreachable.length === 0) return '';
   const reached = left.map(({ director }) => director).join(' and ');
-  return ` at ${reached}; what ${unreachable.join(' and ')} may have is not known`;
+  return ` on ${reached}; its connections on ${unreachable.join(' and ')} are unknown`;
 }
 
 /** @param states - states of the directors that responded when the command started */
@@ -73,7 +81,7 @@ export function printDirectorFailures(
   const failed = new Set(failures.map(({ host }) => host));
   const updated = states.filter(({ director }) => !failed.has(director));
   for (const { host, message, hints, knows } of failures) {
-    output.error(knows ? message : `${host} was not told: ${message}`);
+    output.error(knows ? message : `${host} has NOT confirmed the ${verb}: ${message}`);
     for (const hint of hints) output.note(`hint: ${hint}`);
     if (!knows) output.note(`hint: ${formatRecoveryHint(host, updated, verb)}`);
   }
@@ -86,8 +94,8 @@ export function printDirectorFailures(
 function formatRecoveryHint(host: string, updated: readonly AgentState[], verb: string): string {
   const syncingPeer = updated.find(({ exchange }) => exchange?.key != null);
   if (syncingPeer === undefined)
-    return `run this again when ${host} is back, or on it: lvs-agent ctl ${verb} REALSERVER`;
-  return `${syncingPeer.director} tells it as soon as it is back, before it can be MASTER`;
+    return `run this command again when ${host} is available, or run on ${host}: lvs-agent ctl ${verb} REALSERVER`;
+  return `if ${host} is down, it will get the ${verb} from ${syncingPeer.director} before it can become MASTER; otherwise fix the error and run this command again`;
 }
 
 function formatDuration(ms: number): string {
@@ -132,9 +140,9 @@ export function printUndrainResult(output: Output, { realserver, weights }: Real
   const all = Object.entries(weights);
   const restored = all.filter(([, weight]) => weight > 0).map(([service, weight]) => `weight ${weight} in ${service}`);
   const zeroWeightServices = all.filter(([, weight]) => weight === 0).map(([service]) => service);
-  output.text(`${realserver} is drained no longer${restored.length === 0 ? '' : `: ${restored.join(', ')}`}`);
+  output.text(`${realserver} is no longer drained${restored.length === 0 ? '' : `: ${restored.join(', ')}`}`);
   if (zeroWeightServices.length > 0)
     output.warn(
-      `${realserver} has no weight in ${zeroWeightServices.join(' and ')} yet: see its checks in lvsctl status`,
+      `${realserver} still has weight 0 in ${zeroWeightServices.join(' and ')}: see its health checks in lvsctl status`,
     );
 }

@@ -15,23 +15,27 @@ interface UndrainCommandOptions extends ClusterOptions {
 }
 
 const EXAMPLES = `
-What was said with drain is taken back at every director, by whomever it was said; checks decide as before whether a realserver
-is served to. A director that is away learns it from the others when it comes back, also of a drain that it alone knows of. A realserver that is
-no longer in the topology can be named, too. No lock is taken.
+Removes the drain on every director, no matter who created it. The realserver gets traffic again if its health checks
+pass. A director that is down receives the undrain from its peers when it returns, even for a drain that only it had.
+You can also name a realserver that is no longer in the topology. undrain takes no lock.
 
 Examples:
-  lvsctl undrain web1                  in all services
-  lvsctl undrain web1 --service http   what was said with drain web1 --service http
+  lvsctl undrain web1                  undrain in all services
+  lvsctl undrain web1 --service http   undo \`lvsctl drain web1 --service http\`
   lvsctl undrain 'rack2-*'
 
-Exit codes: 0 done, also when it was not drained; 4 a director is unreachable, the others have done it; 2 a director did not
-do it, or it is drained in all services and only one was named; 5 unknown names; 7 host key or authentication refused.`;
+Exit codes:
+  0  success, or the realserver was not drained
+  2  a director failed, or --service was used for a realserver that is drained in all services
+  4  a director is unreachable; the others have applied the undrain
+  5  unknown name
+  7  host key or authentication refused`;
 
 export function undrainCommand(): Command {
   return new Command('undrain')
-    .description('Gives drained realservers their weight back, at every director.')
+    .description('Restores the weight of drained realservers on every director.')
     .argument('<rs...>', 'realservers, groups, or patterns')
-    .option('--service <name>', 'only in this service (may be repeated)', collectRepeated)
+    .option('--service <name>', 'undrain only in this service (may be repeated)', collectRepeated)
     .addHelpText('after', EXAMPLES)
     .action(async (names: string[], _options, command: Command) => {
       process.exitCode = await run(names, command.optsWithGlobals<UndrainCommandOptions>());
@@ -52,7 +56,7 @@ async function run(names: readonly string[], options: UndrainCommandOptions): Pr
       const failures = [...absent, ...result.failures];
       for (const realserver of result.realservers) printUndrainResult(output, realserver);
       for (const { realserver } of idle)
-        output.text(`${realserver} is not drained${absent.length > 0 ? ', as far as is known' : ''}`);
+        output.text(`${realserver} is not drained${absent.length > 0 ? ' on the directors that responded' : ''}`);
       printDirectorFailures(output, failures, states, 'undrain');
       output.document(buildUndrainDocument(config.cluster, states, { ...result, failures }, idle));
       return toExitCode(failures.map(({ kind }) => kind));
@@ -64,7 +68,9 @@ function createFullyDrainedFailure(realservers: readonly string[]): Failure {
   const [first = ''] = realservers;
   return new Failure(
     2,
-    `${realservers.join(' and ')} ${realservers.length > 1 ? 'are' : 'is'} drained in all services`,
-    [`lvsctl undrain ${first} ends that; to keep it out of some, lvsctl drain ${first} --service NAME afterwards`],
+    `cannot undrain with --service: ${realservers.join(' and ')} ${realservers.length > 1 ? 'are' : 'is'} drained in all services`,
+    [
+      `run lvsctl undrain ${first}, then lvsctl drain ${first} --service NAME for each service that should stay drained`,
+    ],
   );
 }

@@ -38,33 +38,39 @@ interface FailoverOptions extends ClusterOptions {
 }
 
 const EXAMPLES = `
-Members of a sync group move together. In DR and TUN no connection is lost: the director that gives the role away serves
-on until its successor advertises, and then gets packets of connections that only it knows from there. In NAT a
-connection is lost if the successor does not know it: they are counted before anything is done.
+The instances of a sync group move together.
+
+In DR and TUN mode no connection is lost. The old MASTER keeps serving until the new one advertises. The new MASTER
+then relays packets to the old one for connections that have not been synced yet.
+In NAT mode, connections that are not synced to the new MASTER are lost. lvsctl counts them before it starts.
 
 Examples:
-  lvsctl failover                       the only role there is, to the next director
-  lvsctl failover public --to lb2       one role
-  lvsctl failover --to lb2              all roles, as before work on the others
-  lvsctl failover --back                each role to the director that the topology prefers
-  lvsctl failover --to lb2 --allow-loss 5   in NAT: go on if at most five connections would be lost
+  lvsctl failover                           move the only VRRP instance to the next director
+  lvsctl failover public --to lb2           move one instance to lb2
+  lvsctl failover --to lb2                  move all instances to lb2, for example before work on the others
+  lvsctl failover --back                    move each instance to its preferred director
+  lvsctl failover --to lb2 --allow-loss 5   NAT: continue if at most five connections would be lost
 
-Exit codes: 0 done, and the old director can be switched off; 2 it was not taken over, or a director failed; 3 not done
-because connections would be lost, or done and not all connections are known to the successor yet; 4 a director was not
-reached, 5 bad input, 6 lock held, 7 host key or authentication refused, 130 interrupted.`;
+Exit codes:
+  0    success; the old MASTER can be shut down
+  2    the new director did not take over, or a director failed
+  3    refused because connections would be lost, or moved but some connections are not synced yet
+  4    a director is unreachable
+  5    invalid input
+  6    another run holds the cluster lock
+  7    host key or authentication refused
+  130  interrupted`;
 
 export function failoverCommand(): Command {
   return new Command('failover')
-    .description(
-      'Hands VRRP roles over to another director, make before break, without losing a connection in DR and TUN.',
-    )
-    .argument('[instance]', 'the VRRP instance (default: the only one, or all that --to or --back mean)')
-    .option('--to <director>', 'who takes it (default: the BACKUP with the highest priority)')
-    .option('--back', 'to the preferred director')
-    .option('--no-wait', 'do not wait until the successor knows all connections; the agents see to it by themselves')
-    .option('--timeout <duration>', 'how long to wait for that', '2m')
-    .option('--allow-loss <connections>', 'in NAT: go on when at most so many would be lost')
-    .option('--yes', 'in NAT: go on however many would be lost')
+    .description('Moves the VRRP MASTER role to another director. In DR and TUN mode no connection is lost.')
+    .argument('[instance]', 'VRRP instance to move (default: the only instance, or all with --to or --back)')
+    .option('--to <director>', 'the new MASTER (default: the BACKUP with the highest priority)')
+    .option('--back', 'move to the preferred director')
+    .option('--no-wait', 'do not wait until all connections are synced; the agents finish the hand-over on their own')
+    .option('--timeout <duration>', 'how long to wait until all connections are synced', '2m')
+    .option('--allow-loss <connections>', 'NAT: continue if at most this many connections would be lost')
+    .option('--yes', 'NAT: continue no matter how many connections would be lost')
     .addHelpText('after', EXAMPLES)
     .action(async (instance: string | undefined, _options, command: Command) => {
       process.exitCode = await failover(instance ?? null, command.optsWithGlobals<FailoverOptions>());
@@ -101,9 +107,9 @@ async function failover(instance: string | null, options: FailoverOptions): Prom
 
 function createUnreachableFailure({ kind, message, hints }: NonNullable<PolledDirector['failure']>): Failure {
   const code = kind === 'refused' ? 7 : kind === 'unreachable' ? 4 : 2;
-  return new Failure(code, `a failover needs every director: ${message}`, [
+  return new Failure(code, `failover requires all directors to be reachable: ${message}`, [
     ...hints,
-    'on the MASTER itself: lvs-agent ctl failover INSTANCE',
+    'or log in to the MASTER and run: lvs-agent ctl failover INSTANCE',
   ]);
 }
 
@@ -114,7 +120,8 @@ interface FailoverLimits {
 }
 
 function parseFailoverLimits({ wait, timeout, allowLoss, yes, to, back }: FailoverOptions): FailoverLimits {
-  if (to !== undefined && back) throw new Failure(5, '--to and --back are two different wishes', ['say one of them']);
+  if (to !== undefined && back)
+    throw new Failure(5, '--to and --back cannot be used together', ['use only one of them']);
   const waitMs = parseDuration(timeout);
   if (waitMs === undefined) throw new Failure(5, `--timeout ${timeout}: expected a duration such as 30s or 2m`);
   const count = allowLoss === undefined ? null : Number(allowLoss);
@@ -130,7 +137,7 @@ async function withFailoverLock<Result>(
   work: (stopping: () => boolean) => Promise<Result>,
 ): Promise<Result> {
   const interrupt = handleInterrupts(() =>
-    output.note('stopping when this role has been handed over; the agents end the rest by themselves'),
+    output.note('stopping after the current hand-over; the agents will finish syncing its connections on their own'),
   );
   const holder = { token: randomUUID(), who: `${userInfo().username}@${hostname()}`, since: new Date().toISOString() };
   const connections = watched.flatMap(({ connection }) => connection ?? []);
@@ -194,7 +201,7 @@ async function handOverAll(
       progress.end();
       return (
         canPrompt(output) &&
-        (await confirm(`${move.to} does not know ${count} connections, which would be lost. Go on?`))
+        (await confirm(`${count} connections are not synced to ${move.to} and would be lost. Continue?`))
       );
     };
     const oldAddresses =

@@ -12,9 +12,9 @@ export function printHandOverResult(output: Output, move: FailoverMove, result: 
 
 function printRefusal(output: Output, { instances, from, to }: FailoverMove, lost: number): void {
   output.error(
-    `${instances.join(' and ')} stays at ${from}: ${to} does not know ${formatConnectionCount(lost)}, which would be lost`,
+    `failover of ${instances.join(' and ')} refused, ${from} stays MASTER: ${formatConnectionCount(lost)} not synced to ${to} would be lost`,
   );
-  output.note(`hint: --allow-loss ${lost} goes on all the same; in a moment fewer may be unknown`);
+  output.note(`hint: retry in a moment, when more may be synced, or accept the loss with --allow-loss ${lost}`);
 }
 
 function printSuccess(
@@ -24,16 +24,18 @@ function printSuccess(
 ): void {
   const names = move.instances.join(' and ');
   output.text(`${move.to} is MASTER of ${names} after ${seconds.toFixed(2)} s${formatSyncGroupNote(move)}`);
-  if (lost > 0) output.warn(`${formatConnectionCount(lost)} in NAT were not known to it and are lost`);
-  if (left === 0 && move.relayed.length > 0) output.text(`it knows all connections that ${move.from} knew`);
+  if (lost > 0) output.warn(`lost ${formatConnectionCount(lost)} (NAT) that had not been synced to ${move.to}`);
+  if (left === 0 && move.relayed.length > 0) output.text(`all connections of ${move.from} are synced to ${move.to}`);
   if (left !== null && left > 0) {
-    output.warn(`${formatConnectionCount(left)} are known to ${move.from} only, and relayed to it when they speak`);
-    output.note(`hint: leave ${move.from} running until they have ended, ten minutes at most`);
+    output.warn(
+      `${formatConnectionCount(left)} not yet synced to ${move.to}, which relays their packets to ${move.from}`,
+    );
+    output.note(`hint: keep ${move.from} running until these connections end, for at most 10 minutes`);
   }
 }
 
 function formatSyncGroupNote({ instances }: FailoverMove): string {
-  return instances.length > 1 ? ', which are of one sync group' : '';
+  return instances.length > 1 ? ' (moved together as a sync group)' : '';
 }
 
 export function buildFailoverDocument(

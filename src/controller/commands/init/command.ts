@@ -14,8 +14,8 @@ const FILES: readonly (readonly [name: string, content: string])[] = [
 
 export function initCommand(): Command {
   return new Command('init')
-    .description('Writes a commented topology.yaml and inventory.yaml to start from. Never writes over a file.')
-    .argument('[dir]', 'where to write them; made if it is missing', '.')
+    .description('Creates a commented example topology.yaml and inventory.yaml. Never overwrites a file.')
+    .argument('[dir]', 'target folder; created if it does not exist', '.')
     .addHelpText('after', '\nExample:\n  lvsctl init my-cluster && lvsctl validate my-cluster/topology.yaml')
     .action(init);
 }
@@ -28,14 +28,14 @@ async function init(dir: string, _options: unknown, command: Command): Promise<v
       () => true,
       () => false,
     );
-    if (exists) throw new Failure(5, `${path} is there already`, ['choose another folder: lvsctl init DIR']);
+    if (exists) throw new Failure(5, `${path} already exists`, ['choose another folder: lvsctl init DIR']);
   }
   await writeStarterFiles(dir).catch((error: NodeJS.ErrnoException) => {
-    throw new Failure(5, `${dir} cannot be written: ${describeFileError(error)}`, [], { cause: error });
+    throw new Failure(5, `cannot write to ${dir}: ${describeFileError(error)}`, [], { cause: error });
   });
   output.document({ files: paths });
   output.text(paths.map((path) => `wrote ${path}`).join('\n'));
-  output.note(`next: put your addresses in, then lvsctl validate ${join(dir, 'topology.yaml')}`);
+  output.note(`next: enter your own addresses, then run lvsctl validate ${join(dir, 'topology.yaml')}`);
 }
 
 /** Writes both files or neither. The `wx` flag protects a file that was created after the check above. */

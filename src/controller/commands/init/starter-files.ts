@@ -1,41 +1,41 @@
 /** The files that `lvsctl init` writes. They are short, and valid without changes. */
 
 export const STARTER_TOPOLOGY = `# yaml-language-server: $schema=topology.schema.json
-# One Linux Virtual Server cluster. \`lvsctl explain KEY\` says what a key means and why its default is what it is;
-# \`lvsctl validate\` checks this file, \`lvsctl plan\` shows what would change, \`lvsctl apply\` makes it so.
+# The topology of one Linux Virtual Server cluster. \`lvsctl explain KEY\` describes any key and its default.
+# \`lvsctl validate\` checks this file, \`lvsctl plan\` shows the changes, and \`lvsctl apply\` applies them.
 cluster: my-cluster
 
-# How to reach the hosts; addresses and users of single hosts stand in the inventory.
+# The inventory contains the SSH addresses and users of the hosts.
 inventory: inventory.yaml
 
-directors:                                # they hold the virtual addresses and spread the connections
-  lb1: { dip: { eth0: 192.0.2.11 } }      # interface: the director's own address there
+directors:                                # the load balancers, which hold the virtual IP addresses (VIPs)
+  lb1: { dip: { eth0: 192.0.2.11 } }      # the director's own address on each interface
   lb2: { dip: { eth0: 192.0.2.12 } }
 
-realservers:                              # they answer
+realservers:                              # the backend servers
   web1: { rip: 192.0.2.21 }
-  web2: { rip: 192.0.2.22, weight: 2 }    # twice the connections of web1
+  web2: { rip: 192.0.2.22, weight: 2 }    # gets twice as many connections as web1
 
 vrrp:
   public:
-    vrid: 51                              # 1 to 255, used by nobody else on this network
-    vips: [192.0.2.100]                   # the address that clients know
-    prefer: [lb1, lb2]                    # who holds it at a cold start; nobody is pre-empted later
-    # advert_interval: 1s                 # failover takes about three of these
+    vrid: 51                              # 1 to 255; must be unique on this network
+    vips: [192.0.2.100]                   # the address that clients connect to
+    prefer: [lb1, lb2]                    # MASTER order at a cold start; a running MASTER is not preempted
+    # advert_interval: 1s                 # failover takes about three intervals
 
 services:
   http:
     listen: 192.0.2.100:80
-    mode: dr                              # dr: same network, answers go straight to clients | nat | tun
-    scheduler: wrr                        # default wlc
-    # persistence: 10m                    # a client stays on its realserver for this long
+    mode: dr                              # dr (same network, replies go directly to clients), nat or tun
+    scheduler: wrr                        # default: wlc
+    # persistence: 10m                    # keeps a client on the same realserver for this long
     checks:
-      - { http: /, status: 200 }          # a realserver that fails it gets no new connections
-      # - { http: /, via: vip }           # asked by the way of clients, through IPVS: finds a missing VIP there, too
+      - { http: /, status: 200 }          # a realserver that fails this check gets no new connections
+      # - { http: /, via: vip }           # checks through IPVS like a client; detects a VIP missing on the realserver
 `;
 
-export const STARTER_INVENTORY = `# An Ansible YAML inventory: its hosts lend their connection settings to the hosts of the topology by name.
-# ~/.ssh/config is read too, and known_hosts is checked.
+export const STARTER_INVENTORY = `# An Ansible YAML inventory. It provides the SSH settings for the topology's hosts of the same name.
+# lvsctl also reads ~/.ssh/config and verifies host keys against known_hosts.
 all:
   vars:
     ansible_user: admin                   # needs sudo on the hosts

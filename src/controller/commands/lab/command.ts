@@ -17,11 +17,11 @@ import { faultCommand } from './fault-command.ts';
 
 const EXAMPLES = `
 Examples:
-  lvsctl lab up                                   no root needed; images are kept in ~/.cache/lvsctl/lab
-  lvsctl lab up --name two --profile hostile      a second lab beside it, its firewalls closed
-  lvsctl apply dr.yaml -i inventory/lab.yaml      the inventory of the default lab (others: \`inventory\` in their folder)
-  lvsctl lab exec client -- curl -s 10.77.1.100   requests come from the client
-  lvsctl lab exec lb1 -- 'ipvsadm -Ln | head'     one word is a line for the shell
+  lvsctl lab up                                   needs no root; images are cached in ~/.cache/lvsctl/lab
+  lvsctl lab up --name two --profile hostile      start a second lab, with closed firewalls
+  lvsctl apply dr.yaml -i inventory/lab.yaml      deploy to the default lab (other labs: \`inventory\` in their folder)
+  lvsctl lab exec client -- curl -s 10.77.1.100   send a request from the client
+  lvsctl lab exec lb1 -- 'ipvsadm -Ln | head'     a single argument is run by the shell
   lvsctl lab fault power-off lb1                  see lvsctl lab fault --help
   lvsctl lab down`;
 
@@ -31,21 +31,23 @@ interface LabNameOption {
 
 export function labCommand(): Command {
   const lab = new Command('lab')
-    .description('A real cluster of virtual machines on this one: two directors, three realservers, a client.')
+    .description('Runs a test cluster of local virtual machines: two directors, three realservers and a client.')
     .addHelpText('after', EXAMPLES);
   const addSubcommand = (name: string, summary: string) =>
-    lab.command(name).description(summary).option('--name <name>', 'which lab, when there are several');
-  addSubcommand('up', 'boot lb1 lb2 web1 web2 web3 (nothing to do when they are up)')
-    .addOption(new Option('--profile <profile>', 'how the machines are set up').choices(PROFILES).default('default'))
+    lab.command(name).description(summary).option('--name <name>', 'name of the lab, if you run several');
+  addSubcommand('up', 'boot lb1, lb2, web1, web2 and web3, unless they are already up')
+    .addOption(
+      new Option('--profile <profile>', 'configuration profile of the machines').choices(PROFILES).default('default'),
+    )
     .action(labUp);
-  addSubcommand('down', 'end the lab and remove all of it').action(labDown);
-  addSubcommand('status', 'which machines are on and answer, and what is broken').action(printLabStatus);
+  addSubcommand('down', 'stop the lab and delete its machines').action(labDown);
+  addSubcommand('status', 'show the state and active faults of each machine').action(printLabStatus);
   addSubcommand('ssh', 'log in to a machine').argument('<host>', HOSTS.join(', ')).action(labShell);
-  addSubcommand('exec', 'run a command as root on a machine or on the client; a single word is a line for the shell')
+  addSubcommand('exec', 'run a command as root on a machine or the client; a single argument is run by the shell')
     .argument('<host>', HOSTS.join(', '))
     .argument('<command...>')
     .action(labExec);
-  addSubcommand('proxy', 'connect stdin and stdout with a TCP port of a machine (for ProxyCommand)')
+  addSubcommand('proxy', 'connect stdin and stdout to a TCP port of a machine (for ProxyCommand)')
     .argument('<host>')
     .argument('<port>')
     .action(labProxy);
@@ -84,7 +86,7 @@ async function labDown({ name }: LabNameOption, command: Command): Promise<void>
   const place = placeOf(name);
   const existed = await down(place);
   output.document({ name: place.name, existed });
-  output.note(existed ? `the lab ${place.name} is gone` : `there was no lab ${place.name}`);
+  output.note(existed ? `removed the lab ${place.name}` : `the lab ${place.name} does not exist`);
 }
 
 async function printLabStatus({ name }: LabNameOption, command: Command): Promise<void> {
@@ -99,16 +101,16 @@ function printStatusTable(output: Output, status: LabStatus): void {
     ...Object.values(host.addresses),
     formatFaults(host),
   ]);
-  output.text(formatTable([['HOST', 'STATE', 'MGMT', 'FRONT', 'BACK', 'BROKEN'], ...rows]));
+  output.text(formatTable([['HOST', 'STATE', 'MGMT', 'FRONT', 'BACK', 'FAULTS'], ...rows]));
 }
 
 function formatHostState({ power, answers }: HostStatus): string {
   if (power !== 'on') return power;
-  return answers ? 'up' : 'on, does not answer';
+  return answers ? 'up' : 'on, not responding';
 }
 
 function formatFaults({ cut, impaired }: HostStatus): string {
-  const lines = impaired.map((item) => `${item.network} ${item.delayMs} ms late, ${item.lossPercent} % lost`);
+  const lines = impaired.map((item) => `${item.network} ${item.delayMs} ms delay, ${item.lossPercent} % loss`);
   return [...cut.map((network) => `${network} cut`), ...lines].join('; ');
 }
 
@@ -129,7 +131,8 @@ async function labExec(name: string, command: string[], options: LabNameOption):
 async function labProxy(name: string, port: string, options: LabNameOption): Promise<void> {
   const lab = await openLab(options.name);
   const host = hostOf(name);
-  if (!/^\d{1,5}$/.test(port)) throw new LabError(`a port is a number, not ${JSON.stringify(port)}`, { code: 5 });
+  if (!/^\d{1,5}$/.test(port))
+    throw new LabError(`invalid port ${JSON.stringify(port)}: expected a number`, { code: 5 });
   await runInForeground([lab.place.proxy, addressOf(host, 'mgmt'), port]);
 }
 

@@ -18,52 +18,52 @@ interface Fault {
 const FAULTS: Readonly<Record<string, Fault>> = {
   'power-off': {
     usage: 'H',
-    summary: 'dead at once; its disk is kept',
+    summary: 'cut the power; the disk is kept',
     words: [1, 1],
     inject: (lab, host = '') => powerOff(lab, machineOf(host)),
   },
   'power-on': {
     usage: 'H',
-    summary: 'boot it again and wait until it serves',
+    summary: 'boot the machine and wait until it is ready',
     words: [1, 1],
     inject: (lab, host = '') => powerOn(lab, machineOf(host)),
   },
   reboot: {
     usage: 'H',
-    summary: 'an orderly reboot, waited for',
+    summary: 'reboot cleanly and wait until the machine is ready',
     words: [1, 1],
     inject: (lab, host = '') => reboot(lab, machineOf(host)),
   },
   cut: {
     usage: 'H NET',
-    summary: 'its cable is out of the switch',
+    summary: 'disconnect the host from the network',
     words: [2, 2],
     inject: (lab, host = '', network = '') => cut(lab, hostOf(host), networkOf(network)),
   },
   heal: {
     usage: '[H [NET]]',
-    summary: 'cables in, delays, losses and stalls over: of one place, one host, or all',
+    summary: 'clear cuts, delays, losses and stalls: on one link, one host, or all hosts',
     words: [0, 2],
     inject: (lab, host, network) =>
       heal(lab, host === undefined ? undefined : hostOf(host), network === undefined ? undefined : networkOf(network)),
   },
   delay: {
     usage: 'H NET 50ms',
-    summary: 'every packet is late, each way',
+    summary: 'delay every packet in both directions',
     words: [3, 3],
     inject: (lab, host = '', network = '', time = '') =>
       delay(lab, hostOf(host), networkOf(network), parseDurationMs(time)),
   },
   loss: {
     usage: 'H NET 10%',
-    summary: 'some packets are lost, each way',
+    summary: 'drop a share of the packets in both directions',
     words: [3, 3],
     inject: (lab, host = '', network = '', part = '') =>
       loss(lab, hostOf(host), networkOf(network), parsePercent(part)),
   },
   stall: {
     usage: 'H 3s',
-    summary: 'stands still that long, then goes on; waited for',
+    summary: 'pause the machine for this long, and wait until it resumes',
     words: [2, 2],
     inject: (lab, host = '', time = '') => stall(lab, machineOf(host), parseDurationMs(time), createInterruptSignal()),
   },
@@ -75,10 +75,10 @@ const USAGES = Object.entries(FAULTS).map(
 
 export function faultCommand(): Command {
   return new Command('fault')
-    .description('break something, or mend it')
+    .description('inject or clear a fault')
     .argument('<what>', Object.keys(FAULTS).join(', '))
-    .argument('[words...]', 'H: lb1 lb2 web1 web2 web3 (client for cut and heal); NET: mgmt front back')
-    .option('--name <name>', 'which lab, when there are several')
+    .argument('[words...]', 'H: lb1 lb2 web1 web2 web3 (also client, for cut and heal); NET: mgmt front back')
+    .option('--name <name>', 'name of the lab, if you run several')
     .addHelpText('after', `\nFaults:\n${USAGES.join('\n')}`)
     .action(labFault);
 }
@@ -86,7 +86,7 @@ export function faultCommand(): Command {
 /** Validates the fault name and argument count before it opens the lab, so that a mistyped command injects nothing. */
 async function labFault(what: string, words: string[], { name }: { name?: string }, command: Command): Promise<void> {
   const fault = FAULTS[what];
-  if (fault === undefined) throw new LabError(`there is no fault ${JSON.stringify(what)}`, { code: 5, hints: USAGES });
+  if (fault === undefined) throw new LabError(`unknown fault ${JSON.stringify(what)}`, { code: 5, hints: USAGES });
   const [minArgs, maxArgs] = fault.words;
   if (words.length < minArgs || words.length > maxArgs) {
     throw new LabError(`usage: lvsctl lab fault ${what} ${fault.usage}`, { code: 5 });

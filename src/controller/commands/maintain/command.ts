@@ -44,42 +44,59 @@ interface MaintainOptions extends WorkOptions {
 }
 
 const EXAMPLES = `
-HOST is a realserver, a director, a group, or an Ansible pattern such as 'web*:!web3'. Each batch is drained at every director
-and waited for until no connection is left; then the command runs there as root, and may reboot the host; when every
-director's checks have passed again, it gets its weight back, and the next batch begins. Directors go last and one at a time:
-their roles are handed over first, and they come back as BACKUP. Never more are out at once than each service's quorum allows.
+HOST is a realserver, a director, a group, or an Ansible pattern such as 'web*:!web3'. For each batch, maintain:
+  1. drains the hosts on every director and waits until no connections remain;
+  2. runs the command on them as root (it may reboot the host);
+  3. waits until the health checks pass on every director, then undrains the hosts.
+Directors are done last, one at a time. Each hands over its MASTER roles first and returns as BACKUP.
+A batch is never larger than the quorum of each service allows.
 
-Nothing new is begun once more than --max-fail of all hosts have failed, for whatever reason. A host whose work has failed stays
-drained, and you are told so. At ^C the batch that is worked on is finished and given back; a second ^C waits for nothing.
+No new batch starts after more than --max-fail hosts have failed, for any reason. A host on which the command failed
+stays drained and is reported. Ctrl-C finishes and undrains the current batch; a second Ctrl-C stops immediately.
 
-The command goes on when lvsctl or its connection dies, and the same lvsctl maintain goes on from there: what was done is not done
-again (--again does it), what still runs is waited for, what was left drained gets its weight back. status shows it, too.
+The command keeps running on the host if lvsctl or its connection dies. Run the same lvsctl maintain to resume:
+it skips finished hosts (unless you use --again), waits for commands that are still running, and undrains the hosts.
+lvsctl status shows the hosts that are still drained.
 
 Examples:
   lvsctl maintain web1 web2 web3 --run 'apt-get -y upgrade && systemctl reboot'
-  lvsctl maintain 'web*' --serial 1,25% --run 'systemctl restart app'   one first, then a quarter at a time
+  lvsctl maintain 'web*' --serial 1,25% --run 'systemctl restart app'   one host first, then a quarter at a time
   lvsctl maintain lb1 lb2 --run 'systemctl reboot'
-  lvsctl maintain 'web*' --playbook upgrade.yaml                        tasks instead of a command; it may have \`reboot:\`
-  lvsctl maintain 'web*' --run reboot --check                           who would go out when
+  lvsctl maintain 'web*' --playbook upgrade.yaml                        run a playbook, which may use \`reboot:\`
+  lvsctl maintain 'web*' --run reboot --check                           only show the batches
 
-Exit codes: 0 done; 2 the work failed on a host; 3 stopped: not empty in time, not healthy afterwards, quorum, --max-fail; 4 a
-host is unreachable; 5 bad input; 6 lock held; 7 host key or authentication refused; 130 interrupted.`;
+Exit codes:
+  0    success
+  2    the command or playbook failed on a host
+  3    stopped: drain timed out, host unhealthy afterwards, quorum at risk, or --max-fail exceeded
+  4    a host is unreachable
+  5    invalid input
+  6    another run holds the cluster lock
+  7    host key or authentication refused
+  130  interrupted`;
 
 export function maintainCommand(): Command {
   return new Command('maintain')
     .description(
-      'Rolling maintenance: drains hosts in turn, runs a command there, and gives them back when they are healthy.',
+      'Rolling maintenance: drains hosts in batches, runs a command on them, and undrains them once they are healthy.',
     )
     .argument('<host...>', 'realservers, groups, patterns, or directors')
-    .option('--run <command>', 'run there by sh as root; may reboot the host')
-    .option('--playbook <file>', 'or this playbook, for the hosts that are out')
-    .option('-e, --extra-vars <vars>', 'for the playbook: key=value, JSON, or @file (may be repeated)', collectRepeated)
-    .option('--serial <sizes>', 'how many at once: 2, 25%, or a ramp such as 1,2,50%', '1')
-    .option('--max-fail <hosts>', 'how many may fail before nothing new is begun', '0')
-    .option('--timeout <duration>', 'for each wait (default: drain.timeout, 30m for the work, 5m until healthy)')
+    .option('--run <command>', 'shell command to run as root on each host; may reboot the host')
+    .option('--playbook <file>', 'playbook to run on the drained hosts, instead of --run')
+    .option(
+      '-e, --extra-vars <vars>',
+      'playbook variables: key=value, JSON, or @file (may be repeated)',
+      collectRepeated,
+    )
+    .option('--serial <sizes>', 'batch size: 2, 25%, or a sequence such as 1,2,50%', '1')
+    .option('--max-fail <hosts>', 'how many hosts may fail before no new batch is started', '0')
+    .option(
+      '--timeout <duration>',
+      'timeout of each step (default: drain.timeout to drain, 30m for the command, 5m to become healthy)',
+    )
     .option('--service <name>', 'drain only in this service (may be repeated)', collectRepeated)
-    .option('--again', 'also where an interrupted run has done it already')
-    .option('--check', 'only tell what would be done')
+    .option('--again', 'also run on hosts that an interrupted run has already finished')
+    .option('--check', 'only show what would be done')
     .addHelpText('after', EXAMPLES)
     .action(async (names: string[], _options, command: Command) => {
       process.exitCode = await run(names, command.optsWithGlobals<MaintainOptions>());
@@ -94,7 +111,7 @@ interface MaintainSettings {
 
 function parseMaintainOptions({ serial, maxFail, timeout }: MaintainOptions): MaintainSettings {
   const sizes = parseSerial(serial);
-  if (sizes === null) throw new Failure(5, `--serial ${serial}: expected 2, 25%, or a ramp such as 1,2,50%`);
+  if (sizes === null) throw new Failure(5, `--serial ${serial}: expected 2, 25%, or a sequence such as 1,2,50%`);
   if (!/^\d{1,6}$/.test(maxFail)) throw new Failure(5, `--max-fail ${maxFail}: expected a number of hosts`);
   const timeoutMs = timeout === undefined ? null : parseDuration(timeout);
   if (timeoutMs === undefined || timeoutMs === 0)
@@ -117,7 +134,7 @@ async function run(names: readonly string[], options: MaintainOptions): Promise<
   const directorConnections = new SshDirectorConnections(directors, cluster.connect);
   const progress = createProgress(output, { live: createHostsProgress });
   const interrupt = handleInterrupts(() =>
-    progress.line('stopping when this batch is back; ^C again waits for nothing'),
+    progress.line('stopping after the current batch is back in service; press Ctrl-C again to stop immediately'),
   );
   try {
     const why = `maintenance of ${hosts.map(({ name }) => name).join(', ')}`;

@@ -9,8 +9,12 @@ import { formatRecap } from '../../output/recap.ts';
 
 export function formatDryRun({ batches, objections }: BatchPreview, command: string): string {
   const lines = batches.map((hosts, index) => `batch ${index + 1}: ${hosts.join(', ')}`);
-  const rest = objections.map((objection) => `then nobody may go out: ${objection}`);
-  return [...lines, ...rest, `each: drained, until empty; ${command}; until healthy; its weight back`].join('\n');
+  const rest = objections.map((objection) => `the remaining hosts cannot be taken out of service: ${objection}`);
+  return [
+    ...lines,
+    ...rest,
+    `for each batch: drain and wait until empty; run ${command}; wait until healthy; undrain`,
+  ].join('\n');
 }
 
 /** @param drained - drains left behind by an earlier maintenance run */
@@ -21,8 +25,8 @@ export function printLeftoverDrains(
 ): void {
   for (const item of drained) {
     if (hosts.some(({ name }) => name === item.realserver))
-      output.note(`${formatLeftoverDrain(item)}; this run goes on with it`);
-    else output.warn(`${formatLeftoverDrain(item)}; lvsctl undrain ${item.realserver} gives its weight back`);
+      output.note(`${formatLeftoverDrain(item)}; this run resumes its maintenance`);
+    else output.warn(`${formatLeftoverDrain(item)}; to return it to service, run lvsctl undrain ${item.realserver}`);
   }
 }
 
@@ -47,12 +51,14 @@ export function printMaintenanceResult(
   }
   const { stop, notBegun } = end;
   if (stop !== null) {
-    output.error(`stopped: ${stop.why}${notBegun.length > 0 ? `; nothing was done to ${notBegun.join(', ')}` : ''}`);
+    output.error(`stopped: ${stop.why}${notBegun.length > 0 ? `; not started on ${notBegun.join(', ')}` : ''}`);
     for (const hint of stop.hints) output.note(`hint: ${hint}`);
   }
   for (const { realserver, owner } of drained) {
     output.warn(`${realserver} stays drained (by ${owner})`);
-    output.note(`hint: the same lvsctl maintain goes on; lvsctl undrain ${realserver} gives its weight back as it is`);
+    output.note(
+      `hint: run the same lvsctl maintain to resume, or lvsctl undrain ${realserver} to return it to service as it is`,
+    );
   }
 }
 

@@ -34,7 +34,7 @@ export async function createWork(
   );
   const { run = '', playbook: file } = options;
   if ((run.trim() === '') === (file === undefined))
-    throw new Failure(5, 'expected one thing to do', ["--run 'apt-get -y upgrade', or --playbook FILE"]);
+    throw new Failure(5, 'specify exactly one of --run and --playbook', ["example: --run 'apt-get -y upgrade'"]);
   if (file === undefined) return createCommandWork(run, connections);
   const read = parsePlaybook(file, DISK_FILES);
   if ('problems' in read) throw reportInvalidFile(file, read.problems, output);
@@ -47,7 +47,7 @@ export async function createWork(
   const uncovered = names.filter((name) => !covered.has(name));
   if (uncovered.length > 0)
     throw new Failure(5, `${file} has no play for ${uncovered.join(', ')}`, [
-      '`hosts: all` means every host that is out',
+      'use `hosts: all` to run a play on every host under maintenance',
     ]);
   const baseOptions = {
     connect,
@@ -69,7 +69,9 @@ export async function createWork(
 
 function rejectClusterModules(playbook: Playbook): void {
   if (usesCluster(playbook))
-    throw new Failure(5, `${playbook.file} works on the cluster itself, as maintain does`, [
-      'leave out drain, undrain, failover and the like, or run it as it is: lvsctl play',
-    ]);
+    throw new Failure(
+      5,
+      `cannot use ${playbook.file} with maintain: it uses cluster modules, and maintain controls the cluster itself`,
+      ['remove drain, undrain, failover and other cluster tasks, or run the playbook with lvsctl play'],
+    );
 }

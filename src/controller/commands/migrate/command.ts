@@ -31,27 +31,33 @@ interface MigrateOptions extends ClusterOptions {
 }
 
 const EXAMPLES = `
-One director at a time, the BACKUP first: a keepalived and an lvs-agent are a pair, for as long as you like. The topology must
-say what keepalived.conf says (lvsctl import makes one of it); where it does not, the differences are told and nothing is done.
-Realservers are left as they are: \`lvsctl apply\` configures them when all directors have changed.
+Migrate one director at a time, the BACKUP first. keepalived and lvs-agent can run as a pair for as long as you need.
+The topology must match keepalived.conf; create it with \`lvsctl import\`. If they differ, migrate lists the differences
+and changes nothing. Realservers are not changed: run \`lvsctl apply\` after all directors are migrated.
 
 Examples:
-  lvsctl migrate lb2 --check                what would be done, and what it costs
-  lvsctl migrate lb2                        shows that and asks
-  lvsctl migrate lb2 --back                 keepalived again, as it was
-  lvsctl migrate lb1 -t shop.yaml --yes     for scripts
+  lvsctl migrate lb2 --check                only show the steps and their impact
+  lvsctl migrate lb2                        show the steps and ask for confirmation
+  lvsctl migrate lb2 --back                 restore keepalived with its original configuration
+  lvsctl migrate lb1 -t shop.yaml --yes     migrate without confirmation, for scripts
 
-Exit codes: 0 done; 2 differences (with --check: something to do), or failed; 4 a director was not reached, 5 bad input,
-6 lock held, 7 host key or authentication refused, 130 interrupted.`;
+Exit codes:
+  0    success
+  2    failed, keepalived.conf differs from the topology, or --check found work to do
+  4    a director is unreachable
+  5    invalid input
+  6    another run holds the cluster lock
+  7    host key or authentication refused
+  130  interrupted`;
 
 export function migrateCommand(): Command {
   return new Command('migrate')
-    .description('Puts lvs-agent in the place of keepalived on one director, or keepalived in its place again.')
-    .argument('<director>', 'a director of the topology')
-    .option('--back', 'from lvs-agent to keepalived, as it was')
+    .description('Replaces keepalived with lvs-agent on one director, or restores keepalived.')
+    .argument('<director>', 'the director to migrate')
+    .option('--back', 'replace lvs-agent with the original keepalived')
     .option('--check', 'only show what would be done')
-    .option('--yes', 'do not ask (needed where there is no terminal)')
-    .option('--partial', 'also where nobody else can take the addresses, or a director cannot be reached')
+    .option('--yes', 'do not ask for confirmation (required without a terminal)')
+    .option('--partial', 'continue even if no other director can take over the VIPs, or a director is unreachable')
     .addHelpText('after', EXAMPLES)
     .action(async (director: string, _options, command: Command) => {
       process.exitCode = await migrate(director, command.optsWithGlobals<MigrateOptions>());
@@ -67,7 +73,7 @@ async function migrate(director: string, options: MigrateOptions): Promise<numbe
   };
   const names = cluster.targets.map(({ wanted: absolutePattern }) => absolutePattern.host);
   if (!names.includes(director))
-    throw new Failure(5, `the topology has no director ${director}`, [`it has ${names.join(', ')}`]);
+    throw new Failure(5, `the topology has no director ${director}`, [`known directors: ${names.join(', ')}`]);
   const before = await readCluster(cluster);
   const keepalived = findKeepalivedDirectors(cluster.config, before.readings);
   // Build the desired state for after the migration: the director runs keepalived then only with --back.
@@ -183,7 +189,7 @@ async function compareKeepalivedConfig(
   const facts = keepalivedFact.parse(steps[0]?.stdout ?? '');
   const text = facts.files[facts.config];
   if (text === undefined) {
-    const speech = [`its keepalived runs with ${facts.config}, which is not in /etc/keepalived`];
+    const speech = [`cannot read the keepalived configuration ${facts.config}: it is not in /etc/keepalived`];
     return { speech, services: [], remarks: [] };
   }
   return checkKeepalivedCompatibility(
@@ -198,15 +204,18 @@ function createIncludeResolver({ files }: KeepalivedFacts): IncludeResolver {
   return (pattern, from) => {
     const absolutePattern = posix.resolve(posix.dirname(from), pattern);
     const names = Object.keys(files).filter((name) => posix.matchesGlob(name, absolutePattern));
-    if (names.length === 0 && !/[*?[{]/.test(pattern)) return 'there is no such file in /etc/keepalived';
+    if (names.length === 0 && !/[*?[{]/.test(pattern)) return 'no such file in /etc/keepalived';
     return names.sort().map((name) => ({ name, text: files[name] ?? '' }));
   };
 }
 
 async function confirmMigration(output: Output, { director, back }: MigrationPlan): Promise<void> {
-  if (!canPrompt(output)) throw new Failure(5, 'nobody can be asked here', ['say --yes to go on without being asked']);
-  const what = back ? `Go back to keepalived on ${director}?` : `Migrate ${director}?`;
-  if (!(await confirm(what))) throw new Failure(130, 'nothing was changed');
+  if (!canPrompt(output))
+    throw new Failure(5, 'cannot ask for confirmation: there is no terminal', [
+      'use --yes to migrate without confirmation',
+    ]);
+  const what = back ? `Restore keepalived on ${director}?` : `Migrate ${director}?`;
+  if (!(await confirm(what))) throw new Failure(130, 'cancelled: nothing was changed');
 }
 
 async function migrateUnderLock(

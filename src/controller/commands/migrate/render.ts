@@ -28,7 +28,7 @@ export function printMigrationPlan(cluster: string, plan: CheckedMigration, outp
   const print = (text: string): void => (check ? output.text(text) : output.note(text));
   print(sides.map(formatDirectorSummary).join('\n'));
   if (migration.done) {
-    print(`nothing to do: ${director} runs ${back ? 'keepalived' : 'lvs-agent with this topology'}`);
+    print(`nothing to do: ${director} already runs ${back ? 'keepalived' : 'lvs-agent with this topology'}`);
     return;
   }
   for (const warning of warnings) output.warn(warning);
@@ -61,19 +61,19 @@ export function printMigrationResult(cluster: string, plan: CheckedMigration, en
   output.document({ schema: 1, cluster, ...buildMigrationDocument(plan), ended });
   if (ended !== 'done') {
     output.note(
-      `${ended}: what was done stands; the same command goes on from there, and lvsctl migrate ${director} --back undoes it`,
+      `migration ${ended}: completed steps are kept; run the same command to continue, or lvsctl migrate ${director} --back to revert`,
     );
     return;
   }
-  output.text(`${director} runs ${back ? 'keepalived again' : 'lvs-agent'}`);
+  output.text(`${director} now runs ${back ? 'keepalived again' : 'lvs-agent'}`);
   const remaining = plan.sides.filter((side) => side.director !== director && side.speaks === 'keepalived');
   if (back) return;
   if (remaining.length > 0)
     output.note(
-      `still keepalived: ${remaining.map((side) => side.director).join(', ')}; then lvsctl migrate ${remaining[0]?.director}`,
+      `keepalived still runs on ${remaining.map((side) => side.director).join(', ')}; next, run lvsctl migrate ${remaining[0]?.director}`,
     );
   else
     output.note(
-      'no keepalived is left: lvsctl plan shows what lvsctl would do to the realservers, lvsctl apply does it',
+      'all directors are migrated; next, review the changes to the realservers with lvsctl plan, then run lvsctl apply',
     );
 }

@@ -17,32 +17,32 @@ interface PlanOptions extends SelectionOptions {
 }
 
 const LEGEND = `
-Signs:
+Symbols:
   +  added   ~  changed   -  removed
-  !  VRRP changes so that directors do not understand each other before all have changed: the BACKUP is pinned meanwhile,
-     that is held as BACKUP whatever it hears; the MASTER serves on, and changes last; there is never a second MASTER
+  !  incompatible VRRP change: the directors cannot communicate until all are updated. The BACKUP is pinned (forced to
+     stay BACKUP) during the change. The MASTER keeps serving and is updated last, so there are never two MASTERs.
 `;
 
 const EXAMPLES = `
 Examples:
-  lvsctl plan topology.yaml                    exit 0: nothing to change; 2: changes
-  lvsctl plan topology.yaml --diff             also what changes inside files, secrets masked
-  lvsctl plan topology.yaml -o tonight.plan    to be done later: lvsctl apply tonight.plan
-  lvsctl plan topology.yaml --service shop     what that one service needs, and nothing else
+  lvsctl plan topology.yaml                    exit code 0 if there are no changes, 2 if there are
+  lvsctl plan topology.yaml --diff             also show the changes inside files, with secrets masked
+  lvsctl plan topology.yaml -o tonight.plan    save the plan for \`lvsctl apply tonight.plan\`
+  lvsctl plan topology.yaml --service shop     show only the changes to one service
   lvsctl plan topology.yaml --limit 'web*,!web3'
-  lvsctl plan topology.yaml -i inventory.yaml  connection settings from an Ansible inventory
+  lvsctl plan topology.yaml -i inventory.yaml  take SSH settings from an Ansible inventory
   lvsctl plan topology.yaml --json | jq .      for scripts
-  0 6 * * *  lvsctl plan -q -t /etc/lvs/topology.yaml >/run/drift || mail …    drift, told by cron`;
+  0 6 * * *  lvsctl plan -q -t /etc/lvs/topology.yaml >/run/drift || mail …    detect drift from cron
+
+Exit codes: 0 no changes; 2 changes found; 4 hosts unreachable; 7 host key or authentication refused.`;
 
 export function planCommand(): Command {
   const command = new Command('plan')
-    .description(
-      'Shows what apply would change on each host. Exit codes: 0 nothing, 2 changes, 4 hosts not reached, 7 not let in.',
-    )
-    .argument('[topology]', 'short for -t')
-    .option('-o, --out <file>', 'keep the plan: `lvsctl apply FILE` does exactly this, or refuses')
-    .option('--diff', 'also what changes inside files (as with -v)')
-    .option('--service <name>', 'only what this service needs');
+    .description('Shows what apply would change on each host.')
+    .argument('[topology]', 'topology file (same as -t)')
+    .option('-o, --out <file>', 'save the plan; `lvsctl apply FILE` applies exactly this plan, or fails')
+    .option('--diff', 'also show the changes inside files (implied by -v)')
+    .option('--service <name>', 'show only the changes to this service');
   return addLimitOptions(command)
     .addHelpText('after', LEGEND + EXAMPLES)
     .action(async (topology: string | undefined, _options, actionCommand: Command) => {
@@ -66,14 +66,14 @@ async function plan(options: PlanOptions): Promise<number> {
     printPlanProblems(plans, output);
     const removals = findLargeRemovals(snapshot);
     if (removals.length > 0)
-      output.note(`it removes ${removals.join(', ')}: apply will want --allow-removals ${removals.length}`);
+      output.note(`this plan removes ${removals.join(', ')}: apply will require --allow-removals ${removals.length}`);
     const outcomes = plans.map(getPlanOutcome);
     const isApplicable = outcomes.every((outcome) => outcome === 'done' || outcome === 'differences');
     if (options.out !== undefined && isApplicable) {
       await savePlan(options.out, { cluster, plans, configHash: shared.configHash, nowSeconds }, options);
-      output.note(`saved; lvsctl apply ${options.out} does exactly this`);
+      output.note(`plan saved; to apply it, run lvsctl apply ${options.out}`);
     } else if (options.out !== undefined)
-      output.error(`${options.out} was not written: a plan can be kept when nothing stands in its way`);
+      output.error(`${options.out} was not written: fix the errors above before saving the plan`);
     return toExitCode(outcomes);
   } finally {
     await closeHostConnections(readings);

@@ -48,14 +48,9 @@ export async function savePlan(file: string, planned: PlanToSave, options: Selec
     await rename(temporaryFile, file);
   } catch (error) {
     await rm(temporaryFile, { force: true }).catch(() => undefined);
-    throw new Failure(
-      5,
-      `the plan cannot be written to ${file}: ${describeFileError(error as NodeJS.ErrnoException)}`,
-      [],
-      {
-        cause: error,
-      },
-    );
+    throw new Failure(5, `cannot write the plan to ${file}: ${describeFileError(error as NodeJS.ErrnoException)}`, [], {
+      cause: error,
+    });
   }
 }
 
@@ -68,8 +63,8 @@ export async function readSavedPlan(file: string | undefined): Promise<SavedPlan
   if (!isSavedPlan(text)) return null;
   const plan = parseSavedPlan(text);
   if (!('problem' in plan)) return plan;
-  throw new Failure(5, `${file} is no plan that this lvsctl understands: ${plan.problem}`, [
-    'make it again: lvsctl plan -o FILE',
+  throw new Failure(5, `${file} is not a valid plan for this version of lvsctl: ${plan.problem}`, [
+    'create it again with lvsctl plan -o FILE',
   ]);
 }
 
@@ -84,10 +79,10 @@ export function requireCurrentPlan(saved: SavedPlan, plans: readonly HostPlan[],
   const { topology, madeAt, seal, hosts } = saved;
   rejectChanges(
     [
-      ...(hashWithSalt(configHash, seal.salt) === seal.hash ? [] : [`${topology} has changed, or one of its secrets`]),
+      ...(hashWithSalt(configHash, seal.salt) === seal.hash ? [] : [`${topology} or one of its secrets has changed`]),
       ...describePlanDrift(hosts, toSavedHosts(plans, sha256Hex)),
     ],
-    `this plan was made (${madeAt.slice(0, 16)}Z)`,
+    `it was saved (${madeAt.slice(0, 16)}Z)`,
   );
 }
 
@@ -97,7 +92,7 @@ export function requireCurrentPlan(saved: SavedPlan, plans: readonly HostPlan[],
  */
 export function requireUnchangedPlan(shown: readonly HostPlan[], now: readonly HostPlan[]): void {
   const before = shown.filter(({ host }) => now.some((hostPlan) => hostPlan.host === host));
-  rejectChanges(describePlanDrift(toSavedHosts(before, sha256Hex), toSavedHosts(now, sha256Hex)), 'the plan was shown');
+  rejectChanges(describePlanDrift(toSavedHosts(before, sha256Hex), toSavedHosts(now, sha256Hex)), 'it was shown');
 }
 
 function hashWithSalt(configHash: string, salt: string): string {
@@ -106,7 +101,9 @@ function hashWithSalt(configHash: string, salt: string): string {
 
 function rejectChanges(changes: readonly string[], since: string): void {
   if (changes.length === 0) return;
-  throw new Failure(5, `things have moved since ${since}, so nothing is applied:\n  ${changes.join('\n  ')}`, [
-    'plan again',
-  ]);
+  throw new Failure(
+    5,
+    `nothing was applied: the plan is out of date. Changes since ${since}:\n  ${changes.join('\n  ')}`,
+    ['create and review a new plan'],
+  );
 }

@@ -24,13 +24,17 @@ export function formatPlan(
 
 /** Explains the term "pinned", which changes marked with `!` use. */
 const PINNED_LEGEND =
-  'pinned: while its directors do not understand each other, the BACKUP is held as BACKUP; the MASTER serves on, and changes last';
+  'pinned: forced to stay BACKUP while the directors have incompatible VRRP settings; the MASTER keeps serving and is updated last';
 
 function formatHostPlan(plan: HostPlan, style: Style, verbose: boolean): string[] {
-  const title = `${style.bold(plan.host)} (${plan.role}${plan.unmanaged ? ', still keepalived' : ''})`;
+  const title = `${style.bold(plan.host)} (${plan.role}${plan.unmanaged ? ', still runs keepalived' : ''})`;
   const problems = plan.problems.map((problem) => `  ${style.bad('!')} ${getFirstLine(problem)}`);
   if (plan.failure)
-    return [`${title}: ${style.bad('not read')}`, `  ${escapeControlChars(plan.failure.message)}`, ...problems];
+    return [
+      `${title}: ${style.bad('could not be read')}`,
+      `  ${escapeControlChars(plan.failure.message)}`,
+      ...problems,
+    ];
   const reasons = verbose ? Object.entries(plan.reasons).map(([name, why]) => style.dim(`    ${name}: ${why}`)) : [];
   if (plan.changes.length === 0 && problems.length === 0) return [`${title}: nothing to change`, ...reasons];
   const paint = { '+': style.added, '~': style.changed, '-': style.removed, '!': style.bad };
@@ -54,11 +58,11 @@ function formatSummary(plans: readonly HostPlan[]): string {
   const blocked = plans.filter(({ problems }) => problems.length > 0).length;
   const what =
     changed === 0
-      ? `Nothing to change${unreadable > 0 ? ' on the others' : ''}`
+      ? `Nothing to change${unreadable > 0 ? ' on the other hosts' : ''}`
       : `${count('+')} to add, ${count('~')} to change, ${count('-')} to remove on ${formatHostCount(changed)}`;
   return [
     what,
-    unreadable > 0 ? `${formatHostCount(unreadable)} not read` : '',
+    unreadable > 0 ? `${formatHostCount(unreadable)} could not be read` : '',
     blocked > 0 ? `${formatHostCount(blocked)} with problems` : '',
   ]
     .filter((part) => part !== '')

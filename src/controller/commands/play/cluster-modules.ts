@@ -152,8 +152,8 @@ function formatBlockers(plans: readonly HostPlan[]): string {
     ...all.map((problem) => `${host}: ${problem}`),
     ...(failure === null ? [] : [failure.message]),
   ]);
-  const absent = findAbsentDirectors(plans).map(({ host }) => `${host} is not there`);
-  return [...new Set([...problems, ...absent])].join('; ') || 'something stands in the way: see lvsctl plan';
+  const absent = findAbsentDirectors(plans).map(({ host }) => `${host} is not available`);
+  return [...new Set([...problems, ...absent])].join('; ') || 'the change is blocked: run lvsctl plan for details';
 }
 
 /** Predicts the module result for a host from its plan. */
@@ -193,6 +193,6 @@ function getHostResult(
   if (run?.failure) return createFailedResult([run.failure.message, ...run.failure.hints].join('. '));
   const other = hosts.find(({ failure }) => failure !== null);
   const isDone = ended === 'done' || (run?.changed ?? 0) > 0 || predicted.changed === false;
-  const reason = other?.failure?.message ?? 'the run was stopped before';
-  return isDone && predicted ? predicted : createFailedResult(`not reached, because ${reason}`);
+  const reason = other?.failure?.message ?? 'the run was stopped';
+  return isDone && predicted ? predicted : createFailedResult(`not started on this host: ${reason}`);
 }

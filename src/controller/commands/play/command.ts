@@ -36,41 +36,49 @@ interface PlayCommandOptions extends ClusterOptions {
 }
 
 const EXAMPLES = `
-Playbooks are written as for Ansible; hosts need a POSIX sh, no Python. Keywords, modules, arguments and filters that are not
-supported are errors at their place, all at once, before anything runs. -i takes an inventory or a topology; a topology has
-the groups directors and realservers besides its own.
+Playbooks use Ansible syntax. The hosts need only a POSIX sh, not Python. Unsupported keywords, modules, arguments
+and filters are all reported, with their positions, before anything runs. -i accepts an inventory or a topology.
+A topology adds the groups \`directors\` and \`realservers\` to its own groups.
 
 Examples:
-  lvsctl play site.yml -i inventory.yaml              as ansible-playbook
-  lvsctl play site.yml --check --diff                 what would change, and nothing else
+  lvsctl play site.yml -i inventory.yaml              like ansible-playbook
+  lvsctl play site.yml --check --diff                 only show what would change
   lvsctl play site.yml --limit 'web*:!web3' -e version=1.4
-  lvsctl play site.yml --limit @failed                the hosts that its last run has failed on
-  lvsctl play site.yml --tags config --list-tasks     what it would do
-  lvsctl play site.yml --json                         events, one JSON object a line
-  lvsctl play playbooks/rolling-maintenance.yaml -t topology.yaml      drain, update, reboot, undrain, one by one
+  lvsctl play site.yml --limit @failed                retry the hosts that failed in the last run
+  lvsctl play site.yml --tags config --list-tasks     list the tasks that would run
+  lvsctl play site.yml --json                         print events, one JSON object per line
+  lvsctl play playbooks/rolling-maintenance.yaml -t topology.yaml      drain, update, reboot and undrain each host
   lvsctl play playbooks/emergency-stop.yaml -t topology.yaml -e service=shop
 
-docs/playbooks.md lists keywords and modules, and what is different from Ansible.
+docs/playbooks.md lists the keywords, the modules, and the differences from Ansible.
 
-Exit codes: 0 done; 2 a host failed; 3 more hosts failed than the play allows, or too much would be removed; 4 hosts
-unreachable only; 5 bad playbook, inventory or usage; 6 lock held; 7 host key or authentication refused; 130 interrupted.
-^C stops after the current tasks, and where hosts take turns (serial) after those whose turn it is; ^C twice at once.`;
+Ctrl-C stops after the current tasks or, with \`serial\`, after the current batch. A second Ctrl-C stops immediately.
+
+Exit codes:
+  0    success
+  2    a host failed
+  3    more hosts failed than the play allows, or too many services would be removed
+  4    hosts were unreachable, but none failed
+  5    invalid playbook, inventory or usage
+  6    another run holds the cluster lock
+  7    host key or authentication refused
+  130  interrupted`;
 
 export function playCommand(): Command {
   return new Command('play')
-    .description('Runs a playbook, written as for Ansible, without Python on the hosts.')
-    .argument('<playbook>', 'a YAML file')
+    .description('Runs an Ansible-style playbook. The hosts do not need Python.')
+    .argument('<playbook>', 'playbook file (YAML)')
     .option(
       '-e, --extra-vars <vars>',
-      'key=value, JSON, or @file; above all other variables (may be repeated)',
+      'key=value, JSON, or @file; overrides all other variables (may be repeated)',
       collectRepeated,
       [],
     )
-    .option('--check', 'change nothing, and tell what would change')
-    .option('--diff', 'show what changes inside files')
-    .option('--limit <hosts>', 'only these: names, groups, patterns, @failed')
-    .option('--tags <tags>', 'only tasks with one of these tags')
-    .option('--skip-tags <tags>', 'no tasks with one of these tags')
+    .option('--check', 'only show what would change')
+    .option('--diff', 'show the changes inside files')
+    .option('--limit <hosts>', 'select hosts by name, group, pattern or @failed')
+    .option('--tags <tags>', 'run only tasks with one of these tags')
+    .option('--skip-tags <tags>', 'skip tasks with one of these tags')
     .option('--list-hosts', 'list the hosts of each play')
     .option('--list-tasks', 'list the tasks of each play')
     .option('--list-tags', 'list the tags of each play')
@@ -109,7 +117,7 @@ function parseTags(text: string | undefined): string[] | null {
 }
 
 const STOPPING_MESSAGE =
-  'stopping after the current tasks, or where hosts take turns (serial) after the current hosts; ^C again gives up at once';
+  'stopping after the current tasks (with serial: after the current batch); press Ctrl-C again to stop immediately';
 
 type RunSettings = Pick<PlayOptions, 'tags' | 'skipTags' | 'extraVars' | 'check' | 'diff'>;
 
@@ -156,7 +164,9 @@ async function executePlaybook(
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
     const hints = [...taken].map((name) => `${name} stays drained`);
-    throw new Failure(5, `${playbook.file}: in the value of a keyword: ${error.message}`, hints, { cause: error });
+    throw new Failure(5, `${playbook.file}: template error in the value of a keyword: ${error.message}`, hints, {
+      cause: error,
+    });
   } finally {
     history?.close(end);
     reporter.end();
@@ -168,7 +178,9 @@ async function executePlaybook(
 export function createPromptHandler(output: Output): PlayOptions['ask'] {
   return async (question) => {
     if (canPrompt(output)) return promptSecret(`${question}: `);
-    throw new Failure(5, `the playbook asks "${question}", and nobody can be asked here`, ['give the answer by -e']);
+    throw new Failure(5, `the playbook prompts for "${question}", but there is no terminal`, [
+      'set the variable with -e NAME=VALUE',
+    ]);
   };
 }
 
@@ -195,21 +207,21 @@ function printPlayResult(
   for (const { host, failure } of hosts) if (failure !== null) output.error(`${host}: ${failure}`);
   if (ended !== 'done') output.error(formatStopReason(ended, notBegun));
   if (ended === 'stopped') {
-    const rest = isAborted ? ', and what was broken off may still run there' : '';
-    output.note(`hint: what was done stands${rest}; the same lvsctl play does what is left`);
+    const rest = isAborted ? ', and aborted tasks may still be running on the hosts' : '';
+    output.note(`hint: completed changes are kept${rest}; run the same lvsctl play to finish`);
   }
   for (const name of drained) {
     output.warn(`${name} stays drained`);
-    output.note(`hint: lvsctl undrain ${name} gives its weight back`);
+    output.note(`hint: to return it to service, run lvsctl undrain ${name}`);
   }
   return code;
 }
 
 function formatStopReason(ended: Exclude<PlaybookOutcome['ended'], 'done'>, notBegun: readonly string[]): string {
   const reason = {
-    policy: 'more hosts have failed than the play allows',
-    deserted: 'no host of the play can go on, and the plays behind it are not begun',
+    policy: 'more hosts failed than the play allows',
+    deserted: 'no host of the play can continue, so the later plays were not started',
     stopped: 'interrupted',
   }[ended];
-  return `stopped: ${reason}${notBegun.length === 0 ? '' : `; nothing was done to ${notBegun.join(', ')}`}`;
+  return `stopped: ${reason}${notBegun.length === 0 ? '' : `; not started on ${notBegun.join(', ')}`}`;
 }

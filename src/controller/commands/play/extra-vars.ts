@@ -19,7 +19,7 @@ function parseExtraVarsArgument(text: string): Variables {
   if (text.startsWith('@')) return parseMapping(readVarsFile(text.slice(1)), text.slice(1));
   if (/^\s*[{[]/.test(text)) return parseMapping(text, '-e');
   const words = splitCommandLine(text);
-  if (words === null) throw new Failure(5, `-e ${text}: a quote is not closed`);
+  if (words === null) throw new Failure(5, `-e ${text}: missing closing quote`);
   return Object.fromEntries(
     words.map((word) => {
       const [, key, value] = /^([A-Za-z_]\w*)=([\s\S]*)$/.exec(word) ?? [];
@@ -33,7 +33,7 @@ function readVarsFile(file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch {
-    throw new Failure(5, `-e @${file}: the file cannot be read`);
+    throw new Failure(5, `-e @${file}: cannot read the file`);
   }
 }
 
@@ -43,5 +43,5 @@ function parseMapping(text: string, file: string): Variables {
   if (first !== undefined) throw new Failure(5, formatProblem({ file, ...first }));
   const value = root === null ? {} : toPlainValue(root);
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Variables;
-  throw new Failure(5, `${file}: expected a mapping from names to values`);
+  throw new Failure(5, `${file}: expected a mapping of variable names to values`);
 }

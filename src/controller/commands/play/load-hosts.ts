@@ -94,11 +94,12 @@ async function resolveLimit(
 ): Promise<readonly string[] | null> {
   if (limit === undefined) return null;
   const failed = limit.includes('@failed') ? await findLastFailedHosts(playbook) : [];
-  if (failed === null) throw new Failure(5, '--limit @failed: no earlier run of this playbook is known here');
+  if (failed === null)
+    throw new Failure(5, '--limit @failed: this machine has no record of an earlier run of this playbook');
   const matched = matchHosts(limit, indexHostsByGroup(hosts), new Map([['failed', failed]]));
   if ('hosts' in matched) return matched.hosts;
   const messages = matched.problems.map(
     ({ message, suggestion }) => `${message}${suggestion ? `; did you mean '${suggestion}'?` : ''}`,
   );
-  throw new Failure(5, `--limit: ${messages.join('; ')}`, [`there are ${hosts.map(({ name }) => name).join(', ')}`]);
+  throw new Failure(5, `--limit: ${messages.join('; ')}`, [`known hosts: ${hosts.map(({ name }) => name).join(', ')}`]);
 }

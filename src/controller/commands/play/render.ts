@@ -85,7 +85,7 @@ function trackCurrentTask(currentTasks: Map<string, string>, event: PlayEvent): 
  * aborted.
  */
 export function logHostResults({ hosts, ended }: PlaybookOutcome): void {
-  const early = ended === 'done' ? '' : '; the playbook was ended early';
+  const early = ended === 'done' ? '' : '; the playbook ended early';
   for (const { host, outcome, failure, counts } of hosts) {
     const what = `ok=${counts.ok} changed=${counts.changed}${early}`;
     if (outcome !== 'done') logRun({ host, what: failure ?? outcome, finish: 'bad' });

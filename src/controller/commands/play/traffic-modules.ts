@@ -80,7 +80,7 @@ async function executeDrain(
   { check, wait, timeoutMs, reason, force }: DrainTaskOptions,
 ): Promise<ResultsByHost> {
   const why = force ? [] : [...absent.map(({ message }) => message), ...findDrainObjections(config, states, subjects)];
-  if (why.length > 0) return mapAllTo(names, createFailedResult(`nothing is drained: ${why.join('; ')}`));
+  if (why.length > 0) return mapAllTo(names, createFailedResult(`nothing was drained: ${why.join('; ')}`));
   const ownTargets = subjects.flatMap((subject) => excludeForeignDrains(states, subject, reason));
   const orders = buildDrainBodies(states, ownTargets, { reason: null, forMs: null }).map((order) => ({
     ...order,
@@ -109,12 +109,12 @@ async function executeDrain(
 function toDrainResult({ outcome, seconds, left }: RealserverDrainResult, changed: boolean): ModuleResult {
   if (outcome === 'drained' || outcome === 'empty') return { changed, seconds };
   const why = {
-    timeout: 'not empty in time',
-    interrupted: 'interrupted',
-    ended: 'somebody has taken it back',
-    unknown: 'no director can be asked',
+    timeout: 'timed out waiting for its connections to end; it stays drained',
+    interrupted: 'interrupted; it stays drained',
+    ended: 'the drain was removed or expired while waiting',
+    unknown: 'all directors stopped responding; it stays drained',
   };
-  return { ...createFailedResult(`${why[outcome]}, and it stays drained: ${formatRemaining(left)}`), seconds };
+  return { ...createFailedResult(`${why[outcome]}; remaining connections: ${formatRemaining(left)}`), seconds };
 }
 
 export async function undrainHosts(
@@ -151,7 +151,7 @@ async function executeUndrain(
 
 function toUndrainResult({ services, isRefused, stillDrainedMessage }: UndrainDecision): ModuleResult {
   if (isRefused)
-    return createFailedResult('it is drained in every service, which cannot be taken back for some of them');
+    return createFailedResult('cannot undrain only some services: the realserver is drained in all services');
   return { changed: services?.length !== 0, ...(stillDrainedMessage === null ? {} : { shown: stillDrainedMessage }) };
 }
 
@@ -190,7 +190,7 @@ export function failoverFrom(
 ): Promise<ModuleResult> {
   return withDirectorConnections(context, async (config, watched) => {
     const missing = watched.find(({ failure }) => failure !== null)?.failure;
-    if (missing) return createFailedResult(`a failover needs every director: ${missing.message}`);
+    if (missing) return createFailedResult(`failover requires all directors to be reachable: ${missing.message}`);
     const agents = watched.flatMap(({ connection }) => connection ?? []);
     const lock = request.check
       ? null
@@ -250,8 +250,9 @@ async function handOverRole(
     oldAddresses: oldAddresses.map(({ address }) => address),
   });
   if (result.outcome === 'failed') return result.message;
-  if (result.outcome === 'refused') return `${formatConnectionCount(result.lost)} would be lost (NAT)`;
-  return (result.left ?? 0) > 0 ? `${move.to} does not know ${formatConnectionCount(result.left ?? 0)} yet` : null;
+  if (result.outcome === 'refused')
+    return `failover refused: ${formatConnectionCount(result.lost)} would be lost (NAT)`;
+  return (result.left ?? 0) > 0 ? `${formatConnectionCount(result.left ?? 0)} not yet synced to ${move.to}` : null;
 }
 
 function createLockHolder(why: string) {
@@ -281,7 +282,7 @@ export async function waitUntilHealthy(
       return new Map(hosts.flatMap((host) => toEntry(host, findHealthProblem(config, views, host, fromMs))));
     });
     if (unhealthy.size === 0 || performance.now() > deadline) return unhealthy;
-    if (context.stopping()) throw new HostError(hosts.join(', '), 'not waited for any longer');
+    if (context.stopping()) throw new HostError(hosts.join(', '), 'interrupted while waiting for health checks');
     for (const [host, why] of unhealthy) context.doing(host, why);
     await pause(HEALTH_POLL_INTERVAL_MS, undefined, { signal: context.signal });
   }

@@ -9,7 +9,8 @@ import { isTemplated } from '../../playbook/parse/keyword-reader.ts';
 export function findHandlerProblems({ sections, handlers }: Play): Problem[] {
   const error = { expected: null, severity: 'error', suggestion: null } as const;
   const unsupported = handlers.filter(({ kind }) => kind === 'include' || kind === 'meta');
-  const message = 'include_tasks and meta are not supported as handlers: let several tasks listen to one name';
+  const message =
+    'include_tasks and meta are not supported as handlers: use several handlers with the same `listen` name';
   if (unsupported.length > 0)
     return unsupported.map(({ place }) => ({ ...place, ...error, path: 'handlers', message }));
   const known = handlers
@@ -24,7 +25,7 @@ export function findHandlerProblems({ sections, handlers }: Play): Problem[] {
         ...place,
         ...error,
         path: 'notify',
-        message: `there is no handler '${name}'`,
+        message: `unknown handler '${name}'`,
         suggestion: suggestName(name, known),
       })),
   );

@@ -37,8 +37,8 @@ export function checkHosts(playbook: Playbook, playHosts: PlaybookHosts, vars: V
   ];
   if (all.length > 0) throw reportInvalidFile(playbook.file, all, output);
   if (playbook.plays.every((play) => matchPlayHosts(play, playHosts, vars).length === 0))
-    throw new Failure(5, 'no host is meant', [
-      playHosts.limit === null ? 'see the hosts of the plays' : 'see --limit, and the hosts of the plays',
+    throw new Failure(5, 'the playbook matches no host', [
+      playHosts.limit === null ? 'check the `hosts` of each play' : 'check --limit and the `hosts` of each play',
     ]);
 }
 
@@ -48,7 +48,8 @@ function findPatternProblems(play: Play, vars: Variables, groups: Groups) {
     const found = matchHosts(resolveHostPattern(play, vars), groups);
     return 'problems' in found ? found.problems.map(({ message, suggestion }) => ({ message, suggestion })) : [];
   } catch (error) {
-    if (error instanceof TemplateError) return [{ message: `${error.message}; give it by -e`, suggestion: null }];
+    if (error instanceof TemplateError)
+      return [{ message: `${error.message}; set the variable with -e`, suggestion: null }];
     throw error;
   }
 }
@@ -58,7 +59,7 @@ function findDelegateProblems({ sections, handlers }: Play, known: ReadonlySet<s
   const tasks = [...sections.flat(), ...handlers].flatMap(listTasks);
   return tasks.flatMap(({ settings: { delegateTo }, place }) => {
     if (typeof delegateTo !== 'string' || isTemplated(delegateTo) || known.has(delegateTo)) return [];
-    const message = `there is no host '${delegateTo}'`;
+    const message = `unknown host '${delegateTo}'`;
     const suggestion = suggestName(delegateTo, [...known]);
     return [{ ...place, path: 'delegate_to', expected: null, severity: 'error' as const, message, suggestion }];
   });

@@ -16,7 +16,7 @@ export function checkTags({ plays }: Playbook, { tags, skipTags }: TagSelection)
   if (unknown === undefined) return;
   const guess = suggestName(unknown, known);
   throw new Failure(5, `no task has the tag '${unknown}'${guess === null ? '' : `; did you mean '${guess}'?`}`, [
-    `there are ${known.join(', ')}`,
+    `known tags: ${known.join(', ')}`,
   ]);
 }
 

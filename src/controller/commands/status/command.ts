@@ -38,18 +38,18 @@ Examples:
   lvsctl status topology.yaml --json | jq '.directors[].state.vrrp.instances'
   lvsctl status topology.yaml --watch
 
-\`lvsctl schema status\` prints the JSON Schema of --json.
-Exit codes: 0; 4 no director can be reached; 130 --watch was ended by ^C.`;
+\`lvsctl schema status\` prints the JSON Schema of the --json output.
+Exit codes: 0 success; 4 no director is reachable; 130 --watch was stopped with Ctrl-C.`;
 
 const WATCH_INTERVAL_MS = 1_000;
 
 export function statusCommand(): Command {
   return new Command('status')
-    .description('Prints VRRP states and IPVS tables of all directors. Exit code 4 if none of them can be reached.')
-    .argument('[topology]', 'short for -t')
-    .option('-w, --watch', 'again every second, until ^C')
-    .option('--service <name>', 'only the table of this service (may be repeated)', collectRepeated)
-    .option('--rates', 'connections, packets and bytes per second, as `ipvsadm -Ln --rate`')
+    .description('Shows the VRRP states and IPVS tables of all directors.')
+    .argument('[topology]', 'topology file (same as -t)')
+    .option('-w, --watch', 'refresh every second until Ctrl-C')
+    .option('--service <name>', 'show only this service (may be repeated)', collectRepeated)
+    .option('--rates', 'show connections, packets and bytes per second, like `ipvsadm -Ln --rate`')
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, command: Command) => {
       const globals = command.optsWithGlobals<StatusOptions>();
@@ -63,7 +63,7 @@ async function status(options: StatusOptions): Promise<number> {
   const unknown = options.service?.filter((name) => !config.services.some((service) => service.name === name)) ?? [];
   if (unknown.length > 0) {
     const known = config.services.map(({ name }) => name).join(', ');
-    throw new Failure(5, `the topology has no service ${unknown.join(', ')}`, [`it has ${known}`]);
+    throw new Failure(5, `the topology has no service ${unknown.join(', ')}`, [`known services: ${known}`]);
   }
   const watched = await openDirectors(
     targets.filter(({ wanted }) => wanted.director !== null),

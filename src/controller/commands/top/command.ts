@@ -22,21 +22,21 @@ interface TopOptions extends ClusterOptions {
 }
 
 const EXAMPLES = `
-Views: 1 services, 2 rates, 3 realservers, 4 vrrp, 5 connections, 6 events, 7 runs. ? shows the keys of the one in front.
+Views: 1 services, 2 rates, 3 realservers, 4 vrrp, 5 connections, 6 events, 7 runs. Press ? to list the keys.
 
 Examples:
   lvsctl top topology.yaml
-  lvsctl top --readonly              nothing can be changed from there
+  lvsctl top --readonly              monitor only
   lvsctl top --ascii --no-color      for a serial console
-  lvsctl status --watch              the same for a pipe`;
+  lvsctl status --watch              plain-text alternative, for pipes`;
 
 export function topCommand(): Command {
   return new Command('top')
-    .description('Shows services, rates, checks, VRRP, connections, events and runs of a cluster, live.')
-    .argument('[topology]', 'short for -t')
-    .option('--readonly', 'no drain, undrain, weight or failover from the screen')
-    .option('--ascii', 'no signs beyond ASCII')
-    .option('--screen-reader', 'lines to be read aloud in the place of a screen (also INK_SCREEN_READER=true)')
+    .description('Shows the services, rates, checks, VRRP, connections, events and runs of a cluster in a live view.')
+    .argument('[topology]', 'topology file (same as -t)')
+    .option('--readonly', 'disable the keys for drain, undrain, weight and failover')
+    .option('--ascii', 'use only ASCII characters')
+    .option('--screen-reader', 'print plain lines for a screen reader (same as INK_SCREEN_READER=true)')
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, command: Command) => {
       const globals = command.optsWithGlobals<TopOptions>();
@@ -123,6 +123,6 @@ async function top(options: TopOptions): Promise<number> {
 function checkTerminal(): void {
   const isDumb = process.env['TERM'] === 'dumb';
   if (process.stdout.isTTY && process.stdin.isTTY && !isDumb) return;
-  const reason = isDumb ? 'TERM is dumb, which cannot be drawn on' : 'this is no terminal';
-  throw new Failure(5, `lvsctl top needs a terminal: ${reason}`, ['`lvsctl status --watch` tells the same in lines']);
+  const reason = isDumb ? 'TERM=dumb does not support full-screen output' : 'stdin or stdout is not a terminal';
+  throw new Failure(5, `lvsctl top needs a terminal: ${reason}`, ['use `lvsctl status --watch` for plain-text output']);
 }

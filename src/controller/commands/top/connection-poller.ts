@@ -32,9 +32,8 @@ export function startConnectionPoller(store: Store, directors: readonly LiveDire
 }
 
 async function fetchConnectionReport({ name, connection }: LiveDirector): Promise<ConnectionReport> {
-  if (connection === null) throw new Error('not reached');
+  if (connection === null) throw new Error('unreachable');
   const { status, json } = await createAgentClient(name, createDialer(connection)).request('GET', '/v1/connections');
-  if (status === 404)
-    throw new Error('its agent is of an earlier release, which does not tell; lvsctl apply renews it');
+  if (status === 404) throw new Error('the agent is too old to report connections; run lvsctl apply to upgrade it');
   return connectionReport.parse(json);
 }

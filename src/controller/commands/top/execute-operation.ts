@@ -43,10 +43,10 @@ async function setWeight(
   const body = { realservers, services: [service], weight, owner: getOperatorId() };
   const results = await Promise.all(
     directors.map(async ({ name, connection }) => {
-      if (connection === null) return `${name} is not reached, and learns it from the others`;
+      if (connection === null) return `${name} is unreachable and will get the weight from its peers`;
       return await createDirectorAgent(name, connection)
         .post('/v1/weight', body)
-        .then(() => `${name} does it`)
+        .then(() => `applied on ${name}`)
         .catch((error: Error) => error.message);
     }),
   );

@@ -29,24 +29,26 @@ export class AgentFailure extends Error {
 function formatReason(reason: AgentFailureReason): string {
   switch (reason.kind) {
     case 'not-running':
-      return `the agent does not run${reason.why ? ` (${reason.why})` : ''}`;
+      return `the agent is not running${reason.why ? ` (${reason.why})` : ''}`;
     case 'not-installed':
-      return 'there is no agent on it';
+      return 'the agent is not installed';
     case 'timeout':
-      return `the agent did not answer within ${reason.afterMs / 1000} s`;
+      return `the agent did not respond within ${reason.afterMs / 1000} s`;
     case 'aborted':
       return 'interrupted';
     case 'malformed':
-      return `the agent's answer cannot be understood: ${reason.why}`;
+      return `invalid response from the agent: ${reason.why}`;
     case 'too-large':
-      return `the agent's answer is longer than ${reason.limitBytes} bytes`;
+      return `the agent's response is larger than ${reason.limitBytes} bytes`;
     case 'refused':
-      return `the agent refused (${reason.status})${reason.why ? `: ${reason.why}` : ''}`;
+      return `the agent rejected the request (HTTP ${reason.status})${reason.why ? `: ${reason.why}` : ''}`;
   }
 }
 
 function getHints(director: string, { kind }: AgentFailureReason): readonly string[] {
-  if (kind === 'not-installed') return ['Run `lvsctl apply`.'];
-  if (kind === 'not-running') return [`On ${director}: systemctl status lvs-agent; journalctl -u lvs-agent`];
-  return kind === 'malformed' ? ['Agent and lvsctl may be of different versions: run `lvsctl apply`.'] : [];
+  if (kind === 'not-installed') return ['Run `lvsctl apply` to install it.'];
+  if (kind === 'not-running') return [`On ${director}, run: systemctl status lvs-agent; journalctl -u lvs-agent`];
+  return kind === 'malformed'
+    ? ['The agent and lvsctl may have different versions. Run `lvsctl apply` to update the agent.']
+    : [];
 }

@@ -94,7 +94,7 @@ export function createAgentClient(director: string, dial: Dial): AgentClient {
       const state = agentState.safeParse(response.json);
       if (state.success) return state.data;
       const [issue] = state.error.issues;
-      const why = issue ? `${issue.path.join('.')}: ${issue.message}` : 'not a state';
+      const why = issue ? `${issue.path.join('.')}: ${issue.message}` : 'not an agent state';
       throw new AgentFailure(director, { kind: 'malformed', why });
     },
     async *stream(path, { signal = new AbortController().signal } = {}) {
@@ -129,6 +129,6 @@ function parseJsonBody(director: string, bytes: Buffer): unknown {
   try {
     return JSON.parse(bytes.toString('utf8'));
   } catch (error) {
-    throw new AgentFailure(director, { kind: 'malformed', why: 'not JSON' }, { cause: error });
+    throw new AgentFailure(director, { kind: 'malformed', why: 'not valid JSON' }, { cause: error });
   }
 }

@@ -76,7 +76,7 @@ export function toAgentFailure(director: string, error: unknown): Error {
   if (stderr === undefined) {
     const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
     if ('hints' in error) return error;
-    const why = code === 'ECONNRESET' ? 'it ended in the middle' : error.message;
+    const why = code === 'ECONNRESET' ? 'the connection closed before the response was complete' : error.message;
     return new AgentFailure(director, { kind: 'malformed', why }, { cause: error });
   }
   const isNotInstalled = /(stdio|lvs-agent).*(not found|no such file)/i.test(stderr) && !/stdio: connect/.test(stderr);

@@ -26,7 +26,7 @@ export function App({ store, isAscii, runEffect }: AppProps) {
   useKeys(store, screen, (effect) => runEffect(effect, app));
   if (isScreenReader) return <Lines lines={renderForScreenReader(model)} />;
   if (screen === null) {
-    const message = `${MIN_SCREEN_SIZE.columns}x${MIN_SCREEN_SIZE.rows} needed, this is ${size.columns}x${size.rows}`;
+    const message = `Terminal too small: need ${MIN_SCREEN_SIZE.columns}x${MIN_SCREEN_SIZE.rows}, have ${size.columns}x${size.rows}`;
     return <Text wrap="truncate-end">{message}</Text>;
   }
   const { dialog } = model.ui;

@@ -21,8 +21,8 @@ export function nextPerspective(current: Perspective, directors: number): Perspe
 }
 
 export function formatPerspective({ directors }: LiveCluster, current: Perspective): string {
-  if (current === SERVING_DIRECTOR) return 'of whoever serves';
-  return directors[current] === undefined ? 'side by side' : `of ${directors[current].name}`;
+  if (current === SERVING_DIRECTOR) return 'serving director';
+  return directors[current] === undefined ? 'side by side' : directors[current].name;
 }
 
 /** One IPVS service on one director. */

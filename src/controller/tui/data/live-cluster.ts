@@ -104,7 +104,7 @@ export function toDirectorViews({ directors }: LiveCluster, nowMs: number, every
     if (foreign !== undefined) return { director, state: null, silence: null, foreign };
     const age = getStaleAge(liveDirector, nowMs, everyMs);
     if (age === null) return { director, state, silence: null };
-    return { director, state: null, silence: silence ?? (state === null ? 'connecting' : 'no answer') };
+    return { director, state: null, silence: silence ?? (state === null ? 'connecting' : 'no response') };
   });
 }
 

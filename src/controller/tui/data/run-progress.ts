@@ -24,5 +24,5 @@ export function getLatestHostActivity(events: readonly RunEvent[]): HostActivity
 export function getHostStateCell(finish: string | null, isRunning: boolean, sign: Symbols): Omit<Cell, 'span'> {
   if (finish === 'bad') return { text: `${sign.fault} failed`, tone: 'bad' };
   if (finish !== null) return { text: `${sign.master} ${finish === 'changed' ? 'changed' : 'ok'}`, tone: 'plain' };
-  return { text: isRunning ? `${sign.selected} busy` : `${sign.unknown} broken off`, tone: 'plain' };
+  return { text: isRunning ? `${sign.selected} busy` : `${sign.unknown} aborted`, tone: 'plain' };
 }

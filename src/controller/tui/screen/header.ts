@@ -23,12 +23,12 @@ export function renderHeader(model: Model, width: number, rows: number): string[
   const instances = buildInstanceLines(context, width);
   const lines = [
     buildTitleLine(model, context),
-    ...truncateLines(instances, maxLines, (left) => [{ text: `${left} more instances (4)`, tone: 'dim' }]),
+    ...truncateLines(instances, maxLines, (left) => [{ text: `${left} more instances (press 4)`, tone: 'dim' }]),
     ...buildSyncLine(context),
     ...truncateLines(
       alarms.map((alarm) => [{ text: `${context.sign.alarm} ${alarm}`, tone: 'bad' } as Segment]),
       maxLines,
-      (left) => [{ text: `${context.sign.alarm} ${left} more alarms (a shows all)`, tone: 'bad' }],
+      (left) => [{ text: `${context.sign.alarm} ${left} more alarms (press a to see all)`, tone: 'bad' }],
     ),
   ];
   return lines.map((segments) => renderSegments(segments, width, model));
@@ -39,7 +39,7 @@ function buildTitleLine({ ui, isReadonly }: Model, context: ViewContext): Segmen
   const newest = Math.max(0, ...cluster.directors.map(({ state }) => state?.at ?? 0));
   return [
     { text: cluster.name, tone: 'strong' },
-    ...(ui.frozen === null ? [] : [{ text: 'PAUSED (p goes on)', tone: 'attention' } as const]),
+    ...(ui.frozen === null ? [] : [{ text: 'PAUSED (p resumes)', tone: 'attention' } as const]),
     ...cluster.directors.map((director) => buildDirectorSegment(director, context)),
     { text: newest === 0 ? '' : `${formatTime(newest)} UTC`, tone: 'plain' },
     { text: `every ${everyMs / 1000}s`, tone: 'dim' },
@@ -57,7 +57,7 @@ function buildDirectorSegment(liveDirector: LiveDirector, { nowMs, everyMs, sign
     return { text: `${liveDirector.name} ${sign.fault} data ${formatAge(age)} old`, tone: 'bad' };
   return liveDirector.silence === null
     ? { text: `${liveDirector.name} ${sign.unknown} connecting`, tone: 'attention' }
-    : { text: `${liveDirector.name} ${sign.fault} not reached`, tone: 'bad' };
+    : { text: `${liveDirector.name} ${sign.fault} unreachable`, tone: 'bad' };
 }
 
 /**
@@ -107,7 +107,7 @@ function buildSyncLine({ cluster: { directors }, nowMs, everyMs, sign }: ViewCon
 
 function formatSyncState({ sends, hears }: NonNullable<AgentState['sync']>): string {
   if (sends && hears) return 'both ways';
-  return sends ? 'only sends' : hears ? 'only hears' : 'off';
+  return sends ? 'only sends' : hears ? 'only receives' : 'off';
 }
 
 function truncateLines(lines: readonly Segment[][], maxLines: number, rest: (left: number) => Segment[]): Segment[][] {

@@ -5,27 +5,27 @@ import type { Model } from '../state/model.ts';
 import { getView, VIEWS } from '../views/registry.ts';
 
 const NAVIGATION_KEYS: readonly (readonly [string, string])[] = [
-  ['arrows, j k, g G', 'move; first and last row'],
-  ['PgUp PgDn', 'a screen up or down'],
-  ['Enter, Esc', 'into what the row stands for, and back'],
-  ['d', 'describe the row'],
-  ['a', 'all alarms, in full'],
-  ['/', 'filter: a regular expression; !text for what does not fit; column:text for one column'],
-  ['< > r', 'sort by the column before or after; turn the order'],
-  ['Tab', 'whose figures: of whoever serves, of one director, side by side'],
-  ['p', 'pause, and go on'],
-  ['+ -', 'less or more often'],
-  ['Ctrl-R', 'ask for connections again'],
-  [':', 'a view by its name or number, or q'],
-  ['q, Ctrl-C, Ctrl-Z', 'quit; stop until fg'],
+  ['arrows, j k, g G', 'move the selection; go to the first or last row'],
+  ['PgUp PgDn', 'scroll by one page'],
+  ['Enter, Esc', 'open the selected row; go back'],
+  ['d', 'show details of the selected row'],
+  ['a', 'show all alarms'],
+  ['/', 'filter by regular expression; !text inverts the match; column:text searches one column'],
+  ['< > r', 'sort by the previous or next column; reverse the order'],
+  ['Tab', 'switch counters: serving director, each director, side by side'],
+  ['p', 'pause or resume'],
+  ['+ -', 'increase or decrease the refresh interval'],
+  ['Ctrl-R', 'refresh the connections view'],
+  [':', 'open a view by name or number; :q quits'],
+  ['q, Ctrl-C, Ctrl-Z', 'quit; Ctrl-Z suspends until fg'],
 ];
 
 const OPERATION_KEYS: readonly (readonly [string, string])[] = [
-  ['space', 'mark a row; Esc unmarks all'],
-  ['D U', 'drain, undrain the marked realservers or the one selected'],
-  ['W', 'give them another weight in this service'],
-  ['F', 'hand a VRRP instance over'],
-  ['', 'each asks first, and says what will happen'],
+  ['space', 'mark a row; Esc clears all marks'],
+  ['D U', 'drain or undrain the marked or selected realservers'],
+  ['W', 'set their weight in this service'],
+  ['F', 'fail over a VRRP instance'],
+  ['', 'each operation shows its impact and asks for confirmation'],
 ];
 
 export function renderHelp({ ui, isReadonly }: Model, width: number): string[] {

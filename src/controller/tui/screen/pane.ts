@@ -9,7 +9,7 @@ import { renderHelp } from './help.ts';
 export function renderPane(model: Model, width: number): string[] {
   if (model.ui.pane === 'help') return renderHelp(model, width);
   if (model.ui.pane === 'detail')
-    return formatLabelledLines(getSelectedRowDetails(model)?.facts ?? [['', 'it is gone']], width);
+    return formatLabelledLines(getSelectedRowDetails(model)?.facts ?? [['', 'this row no longer exists']], width);
   const { cluster, nowMs, everyMs, sign } = getViewContext(model);
   const alarms = listClusterAlarms(cluster, nowMs, everyMs).map((alarm) => [sign.alarm, alarm] as const);
   return alarms.length === 0 ? ['no alarms'] : formatLabelledLines(alarms, width);

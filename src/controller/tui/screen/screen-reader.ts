@@ -12,7 +12,7 @@ export function renderForScreenReader(model: Model): string[] {
     return [
       title,
       ...lines.filter((line) => line !== ''),
-      `Answer ${chosen + 1} of ${choices.length}: ${choices[chosen]?.label}`,
+      `Choice ${chosen + 1} of ${choices.length}: ${choices[chosen]?.label}`,
     ];
   }
   if (ui.prompt !== null) return [`${ui.prompt.kind}: ${ui.prompt.text}`];

@@ -42,7 +42,7 @@ export function renderScreen(model: Model, { columns, rows }: Size): Screen {
 
 /** The header shrinks to as little as one line to make space for the dialog. */
 function renderDialogScreen(model: Model, dialog: Dialog, { columns, rows }: Size): Screen {
-  const footer = [model.theme.paint('dim', 'arrows choose, Enter answers, Esc cancels')];
+  const footer = [model.theme.paint('dim', 'arrows select, Enter confirms, Esc cancels')];
   const room = rows - footer.length - 1 - FRAME.rows;
   const body = renderDialog(dialog, model.theme, columns - FRAME.columns, room - 1);
   const header = renderHeader(model, columns, rows).slice(0, room - body.length);
@@ -87,7 +87,7 @@ function renderList(model: Model, width: number, room: number): string[] {
   const { head, rows } = renderGrid(listing, options);
   const caption =
     listing.caption === undefined ? [] : [theme.paint('dim', truncate(`  ${listing.caption}`, width, theme.sign.more))];
-  const emptyMessage = listing.total > 0 ? 'nothing fits the filter (Esc clears it)' : listing.empty;
+  const emptyMessage = listing.total > 0 ? 'no rows match the filter (Esc clears it)' : listing.empty;
   return [...caption, head, ...(rows.length > 0 ? rows : [truncate(`  ${emptyMessage}`, width, theme.sign.more)])];
 }
 
@@ -136,9 +136,9 @@ function renderStatusLine(model: Model, width: number): string {
   const keys = [
     '/ filter',
     '< > sort',
-    'Tab figures',
-    'Enter in',
-    'd describe',
+    'Tab director',
+    'Enter open',
+    'd details',
     ...(model.isReadonly ? [] : ['D drain']),
   ];
   const line = (): string => [found, '? help', ...keys, 'q quit'].join('  ');

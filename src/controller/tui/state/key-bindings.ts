@@ -57,7 +57,7 @@ function handleDialogKey({ ui: { dialog } }: Model, key: Key): KeyResult[] {
   if (order === null) return [closed];
   const progressNote: KeyResult = {
     type: 'tell',
-    note: `${dialog.title.replace(/\?$/, '')}: under way, what comes of it is told here`,
+    note: `${dialog.title.replace(/\?$/, '')}: in progress; the result will appear here`,
   };
   return [closed, { type: 'unmark-all' }, progressNote, { type: 'carry-out', order }];
 }
@@ -89,13 +89,13 @@ function runPromptCommand(text: string): KeyResult[] {
   if (word === 'q' || word === 'quit') return [{ type: 'quit' }];
   const found = VIEWS.find(({ name }, index) => name.startsWith(word) || String(index + 1) === word);
   if (found !== undefined) return [{ type: 'go', place: { view: found.name, scope: null } }];
-  return [{ type: 'tell', note: `there is no view ${word}; there are ${VIEWS.map(({ name }) => name).join(', ')}` }];
+  return [{ type: 'tell', note: `unknown view ${word}; available views: ${VIEWS.map(({ name }) => name).join(', ')}` }];
 }
 
 function submitWeight(model: Model, text: string): KeyResult[] {
   const weight = Number(text);
   if (text.trim() === '' || !Number.isInteger(weight) || weight < 0 || weight > 65_535)
-    return [{ type: 'tell', note: `a weight is a number from 0 to 65535, not "${text}"` }];
+    return [{ type: 'tell', note: `invalid weight "${text}": expected a number from 0 to 65535` }];
   const dialog = createWeightDialog(model.cluster, getSelectedRealservers(model), weight);
   return dialog === null ? ONE_SERVICE_NOTE : [{ type: 'dialog', dialog }];
 }
@@ -204,7 +204,7 @@ function goBack({ ui }: Model): KeyResult[] {
   return [{ type: 'go-back' }];
 }
 
-const READONLY_NOTE: KeyResult[] = [{ type: 'tell', note: 'nothing can be done here with --readonly' }];
+const READONLY_NOTE: KeyResult[] = [{ type: 'tell', note: 'operations are disabled by --readonly' }];
 
 function getSelectedRealservers(model: Model): RealserverSelection {
   const subjects = getTargetKeys(model).flatMap((key) => getRowDetails(model, key) ?? []);
@@ -217,11 +217,11 @@ function openDrainDialog(model: Model, deed: 'drain' | 'undrain'): KeyResult[] {
   if (model.isReadonly) return READONLY_NOTE;
   const selection = getSelectedRealservers(model);
   if (selection.realservers.length === 0)
-    return [{ type: 'tell', note: 'choose a realserver, or mark several with space' }];
+    return [{ type: 'tell', note: 'select a realserver, or mark several with space' }];
   return [{ type: 'dialog', dialog: createDrainDialog(model.cluster, deed, selection) }];
 }
 
-const ONE_SERVICE_NOTE: KeyResult[] = [{ type: 'tell', note: 'choose realservers of one service' }];
+const ONE_SERVICE_NOTE: KeyResult[] = [{ type: 'tell', note: 'select realservers that belong to one service' }];
 
 function openWeightPrompt(model: Model): KeyResult[] {
   if (model.isReadonly) return READONLY_NOTE;
@@ -235,6 +235,6 @@ function openFailoverDialog(model: Model): KeyResult[] {
   const known = model.cluster.directors.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []);
   const only = new Set(known).size === 1 ? known[0] : undefined;
   const instance = getRowDetails(model, getTargetKeys(model)[0])?.instance ?? only;
-  if (instance === undefined) return [{ type: 'tell', note: 'choose an instance in the view of VRRP (4)' }];
+  if (instance === undefined) return [{ type: 'tell', note: 'select an instance in the vrrp view (press 4)' }];
   return [{ type: 'dialog', dialog: createFailoverDialog(model.cluster, instance) }];
 }

@@ -52,8 +52,8 @@ export function createDrainDialog(
   const only = service === null ? [] : [{ label: `${verb} in ${service} only`, order: { deed, realservers, service } }];
   const explanation =
     deed === 'drain'
-      ? 'Weight 0 at every director, until it is taken back. What is connected stays connected; nothing new arrives.'
-      : 'They get their weight back at every director; checks decide whether they are served to.';
+      ? 'Sets weight 0 on every director until undrain. Existing connections continue; no new ones are sent.'
+      : 'Restores the weight on every director. Traffic resumes if the health checks pass.';
   const quorum = deed === 'drain' ? formatQuorumLines(cluster, { realservers, service: null }, 0) : [];
   return {
     title: `${verb} ${names}?`,
@@ -74,12 +74,12 @@ export function createWeightDialog(
   const order: ClusterOperation =
     weight === 0 ? { deed: 'drain', realservers, service } : { deed: 'weight', realservers, service, weight };
   return {
-    title: `Give ${names} weight ${weight} in ${service}?`,
+    title: `Set the weight of ${names} to ${weight} in ${service}?`,
     lines: [
       ...formatQuorumLines(cluster, { realservers, service }, weight),
       ...formatConnectionLines(cluster, realservers),
       '',
-      'At every director, in the place of the configured weight, until undrain takes it back.',
+      'Overrides the configured weight on every director until undrain.',
     ],
     choices: [CANCEL, { label: `Set weight ${weight}`, order }],
     chosen: 0,
@@ -90,18 +90,18 @@ export function createFailoverDialog({ directors }: LiveCluster, instance: strin
   const directorLines = directors.flatMap(({ name, state }) => {
     const one = state?.vrrp.instances.find((each) => each.name === instance);
     if (state === null || one === undefined) return [];
-    const waits = one.waitingFor === null ? '' : `, waits for ${one.waitingFor}`;
+    const waits = one.waitingFor === null ? '' : `, waiting for ${one.waitingFor}`;
     return [`${name}: ${one.state}, priority ${one.priority}${waits}${formatVipConnections(state, one.vips)}`];
   });
   return {
-    title: `Hand ${instance} over to another director?`,
+    title: `Fail over ${instance} to another director?`,
     lines: [
       ...directorLines,
       '',
-      'The BACKUP with the highest priority takes the addresses, make before break: in DR and TUN no connection is lost; ' +
-        'in NAT it is refused when some would be. Its sync group moves with it.',
+      'The BACKUP with the highest priority takes over the VIPs, with the whole sync group. ' +
+        'In DR and TUN mode no connection is lost. In NAT mode the failover is refused if any would be lost.',
     ],
-    choices: [CANCEL, { label: 'Hand over', order: { deed: 'failover', instance } }],
+    choices: [CANCEL, { label: 'Fail over', order: { deed: 'failover', instance } }],
     chosen: 0,
   };
 }
@@ -125,7 +125,7 @@ function formatConnectionLines({ directors }: LiveCluster, realservers: readonly
       const services = state.ipvs.services.flatMap((service) => service.name ?? []);
       return [`${name} ${formatConnectionCounts(countConnections(state, realserver, services))}`];
     });
-    return `${realserver}: ${at.join('; ') || 'nothing is known of it'}`;
+    return `${realserver}: ${at.join('; ') || 'no data'}`;
   });
 }
 
@@ -138,7 +138,7 @@ function formatQuorumLines(
   { realservers, service }: RealserverSelection,
   newWeight: number,
 ): string[] {
-  const below = `BELOW its quorum: ${newWeight === 0 ? 'it will be refused' : 'the service may stop serving'}`;
+  const below = `BELOW quorum: ${newWeight === 0 ? 'the drain will be refused' : 'the service may stop serving'}`;
   const lines = directors.flatMap(({ state }) =>
     (state?.policies ?? []).flatMap(({ name, quorum }) => {
       if (service !== null && service !== name) return [];
@@ -148,7 +148,7 @@ function formatQuorumLines(
       if (lost <= 0) return [];
       const left = quorum.alive - lost;
       const verdict = left < quorum.needed ? below : 'enough';
-      return [`${name}: weight ${left} of ${quorum.alive} stays, ${quorum.needed} needed: ${verdict}`];
+      return [`${name}: weight ${left} of ${quorum.alive} remains, ${quorum.needed} needed: ${verdict}`];
     }),
   );
   const [few, enough] = [true, false].map((isFew) => lines.filter((line) => line.includes(': BELOW') === isFew));

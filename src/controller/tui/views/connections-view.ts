@@ -14,7 +14,7 @@ interface Row extends ConnectionGroup {
 
 export const connectionsView: TopView = {
   name: 'connections',
-  about: 'clients by their connections, and in which states these are; asked for while it is open',
+  about: 'connection counts and states per client; fetched while this view is open',
   list: (context, look) => createListing(buildTable(context), look),
   subject: (context, key) => {
     const row = buildRows(context).find((candidate) => candidate.key === key);
@@ -22,9 +22,9 @@ export const connectionsView: TopView = {
     const states = Object.entries(row.states).map(([state, count]): [string, string] => [state, String(count)]);
     const facts: [string, string][] = [
       ['Client', row.client],
-      ['Asked for', `${row.protocol} ${row.listener}`],
-      ['Served by', row.realserver],
-      ['Told by', row.director],
+      ['Listener', `${row.protocol} ${row.listener}`],
+      ['Realserver', row.realserver],
+      ['Director', row.director],
       ...states,
     ];
     return { ...NO_TARGET, director: row.director, facts };
@@ -92,6 +92,6 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
     rows: buildRows(context),
     keyOf: ({ key }) => key,
     caption: [scope === null ? 'Connections' : `Connections of ${scope} (Esc: all)`, ...totals, ...silent].join('   '),
-    empty: connections === null ? 'the directors are being asked' : 'nobody is connected',
+    empty: connections === null ? 'loading connections from the directors' : 'no connections',
   };
 }

@@ -7,7 +7,7 @@ import { getEmptyMessage, NO_TARGET, type TopView, type ViewContext } from './vi
 
 export const eventsView: TopView = {
   name: 'events',
-  about: 'what happened on the directors, the newest first',
+  about: "the directors' events, newest first",
   list: (context, look) => createListing(buildTable(context), look),
   subject: ({ cluster, sign }, key) => {
     const event = cluster.events.find((candidate) => getEventKey(candidate) === key);
@@ -55,7 +55,7 @@ function buildTable({ cluster, scope, sign }: ViewContext): TableDefinition<Agen
     ],
     rows: cluster.events.filter(isInScope).toReversed(),
     keyOf: getEventKey,
-    caption: scope === null ? 'Events' : `Events that name ${scope}   (Esc: all)`,
-    empty: getEmptyMessage(cluster, 'nothing has happened since the agents started'),
+    caption: scope === null ? 'Events' : `Events about ${scope}   (Esc: all)`,
+    empty: getEmptyMessage(cluster, 'no events since the agents started'),
   };
 }

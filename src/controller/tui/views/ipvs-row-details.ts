@@ -19,11 +19,11 @@ export function getIpvsRowDetails(context: ViewContext, key: string): RowDetails
 function describeService(row: TableRow): [string, string][] {
   const { service } = row.shown;
   return [
-    ['Service', service.name ?? 'not of this topology'],
+    ['Service', service.name ?? 'not in the topology'],
     ['Listener', formatServiceLine(service)],
     ...(row.kind === 'destination'
       ? [
-          ['Realserver', row.destination.name ?? 'not of this topology'] as [string, string],
+          ['Realserver', row.destination.name ?? 'not in the topology'] as [string, string],
           [
             'Address',
             `${row.destination.address} port ${row.destination.port}, ${FORWARD_LABELS[row.destination.forward]}`,
@@ -38,23 +38,26 @@ function describeOnDirector({ director, service }: DirectorService, row: TableRo
   if (state === null) return [];
   if (row.kind === 'service') {
     const policy = state.policies?.find((candidate) => candidate.name === service.name);
-    const quorum = policy && `quorum ${policy.quorum.state}: ${policy.quorum.alive} of ${policy.quorum.needed} needed`;
+    const quorum =
+      policy && `quorum ${policy.quorum.state}: weight ${policy.quorum.alive}, ${policy.quorum.needed} needed`;
     const served = service.destinations.filter(({ weight }) => weight > 0).length;
     return [
       [
         name,
-        [`${served} of ${service.destinations.length} realservers have a weight`, quorum].filter(Boolean).join('; '),
+        [`${served} of ${service.destinations.length} realservers have a weight above 0`, quorum]
+          .filter(Boolean)
+          .join('; '),
       ],
     ];
   }
   const { address, port, name: realserver } = row.destination;
   const one = service.destinations.find((each) => each.address === address && each.port === port);
-  if (one === undefined) return [[name, 'does not have it']];
+  if (one === undefined) return [[name, 'not in the IPVS table']];
   const drained = findActiveDrain(state, service.name, realserver);
   return [
     [
       name,
-      `weight ${one.weight}, ${one.active} active, ${one.inactive} inactive, ${one.persistent} persistent, ${one.connections} in all`,
+      `weight ${one.weight}, ${one.active} active, ${one.inactive} inactive, ${one.persistent} persistent, ${one.connections} total`,
     ],
     ['', `InPkts ${one.inPackets}, OutPkts ${one.outPackets}, InBytes ${one.inBytes}, OutBytes ${one.outBytes}`],
     ...(drained === undefined

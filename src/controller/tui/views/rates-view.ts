@@ -19,7 +19,7 @@ import { getEmptyMessage, type TopView, type ViewContext } from './view.ts';
 
 export const ratesView: TopView = {
   name: 'rates',
-  about: 'connections, packets and bytes a second, as ipvsadm -Ln --rate shows them',
+  about: 'connections, packets and bytes per second, like ipvsadm -Ln --rate',
   list: (context, look) => createListing(buildTable(context), look),
   subject: getIpvsRowDetails,
   below: 'realservers',
@@ -41,7 +41,7 @@ function buildTable(context: ViewContext): TableDefinition<TableRow> {
       createRateColumn('InBPS', 'inBytes'),
       createRateColumn('OutBPS', 'outBytes'),
       {
-        title: 'CPS, lately',
+        title: 'CPS trend',
         spare: 2,
         text: (row) => renderSparkline(getRowTrend(row), sign.bars),
         value: (row) => getRowTrend(row).at(-1) ?? 0,
@@ -56,7 +56,7 @@ function buildTable(context: ViewContext): TableDefinition<TableRow> {
     keyOf: getRowKey,
     isSummed: true,
     isBelow: ({ kind }) => kind === 'destination',
-    caption: `Prot LocalAddress:Port   (figures ${source}; bytes and packets a second)`,
+    caption: `Prot LocalAddress:Port   (counters: ${source}; rates per second)`,
     empty: getEmptyMessage(cluster, 'no director has a service in its IPVS table'),
   };
 }

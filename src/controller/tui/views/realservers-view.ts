@@ -21,7 +21,7 @@ interface Row {
 
 export const realserversView: TopView = {
   name: 'realservers',
-  about: 'every check of every realserver: verdict, latency, last error; what is left on those that drain',
+  about: 'health checks (status, latency, last error) and remaining connections of each realserver',
   list: (context, look) => createListing(buildTable(context), look),
   subject: (context, key) => {
     const row = buildRows(context).find((candidate) => candidate.key === key);
@@ -37,10 +37,10 @@ function describeCheck({ director, check }: Row): [string, string][] {
   if (check === null) return [['Check', 'none']];
   const { verdict, since, lastError, latencyMs } = check;
   return [
-    ['Asked by', director.name],
+    ['Checked by', director.name],
     ['Check', check.check],
-    ['Verdict', `${verdict} since ${formatDateTime(since)} UTC`],
-    ['Latency', latencyMs === null ? 'never answered' : `${latencyMs.toFixed(1)} ms`],
+    ['Status', `${verdict} since ${formatDateTime(since)} UTC`],
+    ['Latency', latencyMs === null ? 'no response yet' : `${latencyMs.toFixed(1)} ms`],
     ['Last error', lastError ?? 'none'],
   ];
 }
@@ -91,8 +91,8 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
     ],
     rows,
     keyOf: ({ key }) => key,
-    caption: context.scope === null ? 'Checks of realservers' : `Checks of ${context.scope}   (Esc: all)`,
-    empty: getEmptyMessage(context.cluster, 'there is no realserver'),
+    caption: context.scope === null ? 'Realserver checks' : `Checks of ${context.scope}   (Esc: all)`,
+    empty: getEmptyMessage(context.cluster, 'no realservers'),
   };
 }
 

@@ -14,7 +14,7 @@ interface Row {
 
 export const runsView: TopView = {
   name: 'runs',
-  about: 'what apply, maintain, play and others that take a while are doing on this machine, host by host',
+  about: 'per-host progress of apply, maintain, play and similar commands on this machine',
   list: (context, look) => createListing(buildTable(context), look),
   subject: (context, key) => {
     const row = buildRows(context).find((candidate) => candidate.key === key);
@@ -38,7 +38,7 @@ function buildRows({ runs }: ViewContext): Row[] {
 function buildTable(context: ViewContext): TableDefinition<Row> {
   const { sign } = context;
   const formatState = ({ run, host }: Row): string => {
-    if (host === null) return run.isRunning ? 'running' : 'over';
+    if (host === null) return run.isRunning ? 'running' : 'ended';
     return getHostStateCell(host.finish, run.isRunning, sign).text;
   };
   const getStartTime = ({ run }: Row): number => Number(run.id.split('-')[0]);
@@ -57,7 +57,7 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
         value: getStartTime,
       },
       {
-        title: 'What',
+        title: 'Activity',
         isWide: true,
         text: ({ run, host }) => host?.what ?? run.events.findLast((event) => event.host === null)?.what ?? '',
       },
@@ -66,6 +66,6 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
     keyOf: ({ key }) => key,
     isBelow: ({ host }) => host !== null,
     caption: 'Runs on this machine',
-    empty: 'nothing was run on this machine yet',
+    empty: 'no runs on this machine yet',
   };
 }

@@ -22,7 +22,7 @@ const DROP_ORDER: Readonly<Record<Count, number>> = { weight: 0, active: 1, inac
 
 export const servicesView: TopView = {
   name: 'services',
-  about: 'virtual services and their realservers, as ipvsadm -Ln shows them',
+  about: 'virtual services and their realservers, like ipvsadm -Ln',
   list: (context, look) => createListing(buildTable(context), look),
   subject: getIpvsRowDetails,
   below: 'realservers',
@@ -62,13 +62,13 @@ function buildTable(context: ViewContext): TableDefinition<TableRow> {
     isSummed: true,
     isBelow: ({ kind }) => kind === 'destination',
     title: (row) => (row.kind === 'service' ? { text: formatServiceTitle(row), columns: 2 } : null),
-    caption: `Prot LocalAddress:Port Scheduler Flags   (figures ${formatPerspective(cluster, perspective)})`,
+    caption: `Prot LocalAddress:Port Scheduler Flags   (counters: ${formatPerspective(cluster, perspective)})`,
     empty: getEmptyMessage(cluster, 'no director has a service in its IPVS table'),
   };
 }
 
 export function formatServiceTitle({ shown: { service } }: TableRow): string {
-  return `${formatServiceLine(service)}${service.name === null ? '  not of this topology' : `  ${service.name}`}`;
+  return `${formatServiceLine(service)}${service.name === null ? '  not in the topology' : `  ${service.name}`}`;
 }
 
 export function getRowHealth(row: TableRow, sign: ViewContext['sign']) {

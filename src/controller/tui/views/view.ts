@@ -46,5 +46,5 @@ export interface TopView {
 
 /** An empty table means "none" only after at least one director has responded. */
 export function getEmptyMessage({ directors }: LiveCluster, message: string): string {
-  return directors.some(({ state }) => state !== null) ? message : 'no director has answered yet';
+  return directors.some(({ state }) => state !== null) ? message : 'no director has responded yet';
 }

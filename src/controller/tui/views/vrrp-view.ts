@@ -17,7 +17,7 @@ interface Row {
 
 export const vrrpView: TopView = {
   name: 'vrrp',
-  about: 'VRRP instances: states, priorities and why, advertisements, lateness, last transitions',
+  about: 'VRRP instances: state and cause, priority, advertisements, timer lag, last transitions',
   list: (context, look) => createListing(buildTable(context), look),
   subject: (context, key) => {
     const row = buildRows(context).find((candidate) => candidate.key === key);
@@ -73,14 +73,14 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
         value: ({ instance }) => instance?.advertsSent ?? 0,
       },
       {
-        title: 'Heard',
+        title: 'Received',
         spare: 3,
         align: 'right',
         text: ({ instance }) => String(instance?.advertsReceived ?? ''),
         value: ({ instance }) => instance?.advertsReceived ?? 0,
       },
       {
-        title: 'Late',
+        title: 'Lag',
         spare: 4,
         align: 'right',
         text: (row) => (row.instance === undefined ? '' : `${getTimerLag(row).toFixed(1)}ms`),
@@ -96,7 +96,7 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
     rows: buildRows(context),
     keyOf: ({ key }) => key,
     caption: 'VRRP instances',
-    empty: getEmptyMessage(context.cluster, 'no VRRP instance is known yet'),
+    empty: getEmptyMessage(context.cluster, 'no VRRP instances reported yet'),
   };
 }
 
@@ -110,7 +110,7 @@ export function getVrrpStateCell(state: string | undefined, isStale: boolean, si
 
 function getRowState({ director, instance }: Row, { nowMs, everyMs, sign }: ViewContext): Omit<Cell, 'span'> {
   if (director.foreign !== undefined) return { text: director.foreign.program, tone: 'attention' };
-  if (director.state !== null && instance === undefined) return { text: 'takes no part', tone: 'dim' };
+  if (director.state !== null && instance === undefined) return { text: 'not a member', tone: 'dim' };
   const shown = getVrrpStateCell(instance?.state, getStaleAge(director, nowMs, everyMs) !== null, sign);
   return instance?.handingOver === undefined ? shown : { ...shown, text: `${shown.text} (handing over)` };
 }
@@ -119,7 +119,7 @@ function formatCause(instance: InstanceState | undefined): string {
   if (instance === undefined) return '';
   const isWaiting = instance.waitingFor !== null && instance.state !== 'FAULT';
   return [
-    isWaiting ? `waits for ${instance.waitingFor}` : instance.cause,
+    isWaiting ? `waiting for ${instance.waitingFor}` : instance.cause,
     ...describePriorityAdjustments(instance.trackers),
   ].join('; ');
 }
@@ -142,7 +142,7 @@ function describeInstance({ name, director, instance }: Row): [string, string][]
   if (instance === undefined)
     return [
       ['Instance', name],
-      ['Director', `${director.name} tells nothing of it`],
+      ['Director', `${director.name} does not report this instance`],
     ];
   const { lastAdvert, dropped, trackers } = instance;
   const droppedCounts = Object.entries(dropped).map(([reason, count]) => `${count} ${reason}`);
@@ -151,7 +151,7 @@ function describeInstance({ name, director, instance }: Row): [string, string][]
     ['Director', director.name],
     [
       'State',
-      `${instance.state} since ${formatDateTime(instance.since)} UTC, ${instance.transitions} changes since it started`,
+      `${instance.state} since ${formatDateTime(instance.since)} UTC, ${instance.transitions} transitions since start`,
     ],
     ['Cause', instance.cause],
     ['Priority', `${instance.priority}, configured ${instance.basePriority}`],
@@ -162,15 +162,15 @@ function describeInstance({ name, director, instance }: Row): [string, string][]
     ['VIPs', instance.vips.join(' ')],
     [
       'Advertisements',
-      `every ${instance.advertIntervalMs} ms; ${instance.advertsSent} sent, ${instance.advertsReceived} heard`,
+      `every ${instance.advertIntervalMs} ms; ${instance.advertsSent} sent, ${instance.advertsReceived} received`,
     ],
     [
-      'Heard last',
+      'Last received',
       lastAdvert == null
-        ? 'nobody'
+        ? 'none'
         : `${lastAdvert.source}, priority ${lastAdvert.priority}, ${formatDateTime(lastAdvert.at)} UTC`,
     ],
-    ['Not believed', droppedCounts.length === 0 ? 'none' : droppedCounts.join(', ')],
-    ['Lateness', `at worst ${director.state?.vrrp.latenessMs.worst.toFixed(1)} ms`],
+    ['Dropped', droppedCounts.length === 0 ? 'none' : droppedCounts.join(', ')],
+    ['Timer lag', `worst ${director.state?.vrrp.latenessMs.worst.toFixed(1)} ms`],
   ];
 }

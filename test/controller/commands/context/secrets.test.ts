@@ -19,7 +19,9 @@ function configWithKeyFile(text: string) {
 it('reports a missing secret file', async () => {
   const key = { source: 'file', value: join(folder, 'none') } as const;
   const config = configuration([instance({ hmac: { key, mode: 'enforce' } })]);
-  await expect(resolveSecrets(config)).rejects.toThrow(`\${file:${folder}/none} cannot be had: there is no such file`);
+  await expect(resolveSecrets(config)).rejects.toThrow(
+    `cannot read the secret \${file:${folder}/none}: no such file or directory`,
+  );
 });
 
 describe('the VRRP HMAC key', () => {
@@ -40,10 +42,10 @@ describe('the VRRP HMAC key', () => {
     ['x'.repeat(65), 'has 65 bytes'],
   ])('is rejected if invalid, naming the file but not the key: %j', async (text, reason) => {
     const refused = await resolveSecrets(configWithKeyFile(text)).catch((error: unknown) => error);
-    if (!(refused instanceof Failure)) throw new Error('it was not refused');
+    if (!(refused instanceof Failure)) throw new Error('expected the key to be rejected');
     const { code, message } = refused;
     expect(code).toBe(5);
-    const prefix = `vrrp.public.hmac: the key of \${file:${folder}/vrrp.key}`;
+    const prefix = `vrrp.public.hmac: the key from \${file:${folder}/vrrp.key}`;
     expect(message).toContain(`${prefix} ${reason}; expected 32 to 64 bytes`);
     expect(message).not.toMatch(/s3cret|0f0f|xxx/);
   });

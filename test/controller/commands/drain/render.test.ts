@@ -33,16 +33,24 @@ const createDrainResult = (outcome: RealserverDrainResult['outcome']): Realserve
 
 describe('drain output', () => {
   it.each<[RealserverDrainResult['outcome'], 'out' | 'err', string]>([
-    ['drained', 'out', 'web1 is drained: nothing new arrives; 2 active, 3 inactive at lb1; nothing at lb2\n'],
+    [
+      'drained',
+      'out',
+      'web1 is drained and gets no new connections; remaining connections: 2 active, 3 inactive at lb1; nothing at lb2\n',
+    ],
     ['empty', 'out', 'web1 is drained and empty after 12.3 s\n'],
     [
       'timeout',
       'err',
-      'error: web1 is not empty after 10 min, and stays drained: 2 active, 3 inactive at lb1; nothing at lb2\n',
+      'error: web1 is not empty after 10 min and stays drained; remaining connections: 2 active, 3 inactive at lb1; nothing at lb2\n',
     ],
-    ['interrupted', 'err', 'warning: web1 stays drained: 2 active, 3 inactive at lb1; nothing at lb2\n'],
-    ['ended', 'err', 'error: web1 is drained no longer: somebody took that back, or its time was over; '],
-    ['unknown', 'err', 'error: web1: no director can be asked any more whether it is empty\n'],
+    [
+      'interrupted',
+      'err',
+      'warning: web1 stays drained; remaining connections: 2 active, 3 inactive at lb1; nothing at lb2\n',
+    ],
+    ['ended', 'err', 'error: web1 is no longer drained: the drain was removed or has expired; '],
+    ['unknown', 'err', 'error: cannot check whether web1 is empty: all directors have stopped responding\n'],
   ])('reports the outcome %s', (outcome, stream, text) => {
     expect(
       captureOutput((output) => printDrainResult(output, createDrainResult(outcome), 600_000, []))[stream],
@@ -53,7 +61,9 @@ describe('drain output', () => {
     'suggests how to wait or undrain after the outcome %s',
     (outcome) => {
       const { err } = captureOutput((output) => printDrainResult(output, createDrainResult(outcome), 600_000, []));
-      expect(err).toMatch(/hint: lvsctl drain web1 --wait .*; lvsctl undrain web1 gives its weight back\n$/);
+      expect(err).toMatch(
+        /hint: to .*, run lvsctl drain web1 --wait; to return it to service, run lvsctl undrain web1\n$/,
+      );
     },
   );
 });
@@ -61,21 +71,21 @@ describe('drain output', () => {
 it('repeats --service and -t in the suggested commands', () => {
   const where = ['--service', 'http', '-t', 'my shop.yaml'];
   const { err } = captureOutput((output) => printDrainResult(output, createDrainResult('timeout'), 600_000, [], where));
-  expect(err).toContain("hint: lvsctl drain web1 --service http -t 'my shop.yaml' --wait goes on");
-  expect(err).toContain("lvsctl undrain web1 --service http -t 'my shop.yaml' gives");
+  expect(err).toContain("hint: to keep waiting, run lvsctl drain web1 --service http -t 'my shop.yaml' --wait;");
+  expect(err).toContain("lvsctl undrain web1 --service http -t 'my shop.yaml'\n");
 });
 
 it('reports that the connections of an unreachable director are unknown', () => {
   const empty = { ...createDrainResult('empty'), left: LEFT.slice(1) };
   expect(captureOutput((output) => printDrainResult(output, empty, 600_000, ['lb1'])).out).toBe(
-    'web1 is drained and empty after 12.3 s at lb2; what lb1 may have is not known\n',
+    'web1 is drained and empty after 12.3 s on lb2; its connections on lb1 are unknown\n',
   );
 });
 
 it('warns that a director that missed the drain may still send traffic', () => {
   const drained = { ...createDrainResult('drained'), left: LEFT.slice(1) };
   expect(captureOutput((output) => printDrainResult(output, drained, null, ['lb1'])).out).toBe(
-    'web1 is drained at lb2: nothing new arrives there; what lb1 sends it is not known; nothing at lb2\n',
+    'web1 is drained on lb2, but may still get new connections from lb1; remaining connections: nothing at lb2\n',
   );
 });
 
@@ -89,18 +99,18 @@ describe('a failed director', () => {
 
   it.each<[string, string | null, boolean, string]>([
     [
-      'is told by another',
+      'gets the drain from a peer',
       'ab',
       false,
-      'error: lb2 was not told: lb2: no route\nhint: lb1 tells it as soon as it is back, before it can be MASTER\n',
+      'error: lb2 has NOT confirmed the drain: lb2: no route\nhint: if lb2 is down, it will get the drain from lb1 before it can become MASTER; otherwise fix the error and run this command again\n',
     ],
     [
-      'must be told again where they have no key',
+      'needs the command repeated if there is no peer sync key',
       null,
       false,
-      'error: lb2 was not told: lb2: no route\nhint: run this again when lb2 is back, or on it: lvs-agent ctl drain REALSERVER\n',
+      'error: lb2 has NOT confirmed the drain: lb2: no route\nhint: run this command again when lb2 is available, or run on lb2: lvs-agent ctl drain REALSERVER\n',
     ],
-    ['that was lost later knows it', 'ab', true, 'error: lb2: no route\n'],
+    ['gets no hint if it confirmed the drain before it failed', 'ab', true, 'error: lb2: no route\n'],
   ])('%s', (_what, key, knows, text) => {
     expect(captureOutput((output) => printDirectorFailures(output, [failure(knows)], [lb1(key)])).err).toBe(text);
   });
@@ -128,8 +138,8 @@ describe('undrain output', () => {
     const { out, err } = captureOutput((output) =>
       printUndrainResult(output, { realserver: 'web1', weights: { http: 3, https: 0 } }),
     );
-    expect(out).toBe('web1 is drained no longer: weight 3 in http\n');
-    expect(err).toBe('warning: web1 has no weight in https yet: see its checks in lvsctl status\n');
+    expect(out).toBe('web1 is no longer drained: weight 3 in http\n');
+    expect(err).toBe('warning: web1 still has weight 0 in https: see its health checks in lvsctl status\n');
   });
 
   it('lists every requested realserver in the JSON document', () => {

@@ -91,23 +91,23 @@ describe('agent requests', () => {
     expect(await createAgentClient('lb1', good).state()).toEqual(STATE);
     const bad = await startHttpAgent((_request, response) => response.end(JSON.stringify({ ...STATE, at: 'noon' })));
     expect((await expectAgentFailure(createAgentClient('lb1', bad).state())).message).toMatch(
-      /^lb1: the agent's answer cannot be understood: at: /,
+      /^lb1: invalid response from the agent: at: /,
     );
     const refused = await startHttpAgent((_request, response) => response.writeHead(503).end('{"error":"starting"}'));
     expect((await expectAgentFailure(createAgentClient('lb1', refused).state())).message).toBe(
-      'lb1: the agent refused (503): starting',
+      'lb1: the agent rejected the request (HTTP 503): starting',
     );
   });
 
   it.each([
-    ['no HTTP', 'hello there\r\n\r\n'],
-    ['nothing', ''],
-    ['half a head', 'HTTP/1.1 200 OK\r\nContent-'],
-    ['half a body', 'HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{"a"'],
-    ['no JSON', 'HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello'],
-    ['a head without end', `HTTP/1.1 200 OK\r\nX: ${'a'.repeat(100_000)}\r\n\r\n`],
-    ['two lengths', 'HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nxx'],
-    ['a chunk of nonsense', 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nZZ\r\n'],
+    ['not HTTP', 'hello there\r\n\r\n'],
+    ['empty', ''],
+    ['truncated in the headers', 'HTTP/1.1 200 OK\r\nContent-'],
+    ['truncated in the body', 'HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{"a"'],
+    ['not JSON', 'HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello'],
+    ['over the header size limit', `HTTP/1.1 200 OK\r\nX: ${'a'.repeat(100_000)}\r\n\r\n`],
+    ['sent with two Content-Length headers', 'HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nxx'],
+    ['chunked incorrectly', 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nZZ\r\n'],
   ])('fails with a one-line message if the response is %s', async (_what, text) => {
     const error = await expectAgentFailure(createAgentClient('lb1', await startRawAgent(text)).request('GET', '/'));
     expect(error.reason.kind).toBe('malformed');
@@ -132,7 +132,7 @@ describe('agent requests', () => {
     const silent = await startRawAgent('HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n', false);
     const client = createAgentClient('lb1', silent);
     expect((await expectAgentFailure(client.request('GET', '/', undefined, { timeoutMs: 100 }))).message).toBe(
-      'lb1: the agent did not answer within 0.1 s',
+      'lb1: the agent did not respond within 0.1 s',
     );
     const abort = new AbortController();
     const waiting = expectAgentFailure(client.request('GET', '/', undefined, { signal: abort.signal }));
@@ -150,19 +150,19 @@ describe('agent requests', () => {
       createAgentClient('lb1', carrier('lvs-agent stdio: connect /run/x: No such file or directory')).state(),
     );
     expect(stopped.message).toBe(
-      'lb1: the agent does not run (lvs-agent stdio: connect /run/x: No such file or directory)',
+      'lb1: the agent is not running (lvs-agent stdio: connect /run/x: No such file or directory)',
     );
     const absent = await expectAgentFailure(
       createAgentClient('lb1', carrier('sh: 1: exec: /opt/lvs-agent/current/stdio: not found')).state(),
     );
-    expect(absent.message).toBe('lb1: there is no agent on it');
+    expect(absent.message).toBe('lb1: the agent is not installed');
   });
 
   it('uses the error of a stream that failed before the request was sent', async () => {
     const reason = { kind: 'shell-ended', stderr: 'stdio: connect: refused' };
     const dial: Dial = async () => new PassThrough().destroy(Object.assign(new Error('x'), { facts: { reason } }));
     expect((await expectAgentFailure(createAgentClient('lb1', dial).state())).message).toContain(
-      'the agent does not run',
+      'the agent is not running',
     );
   });
 
@@ -225,6 +225,8 @@ describe('event streams', () => {
     const refused = await startHttpAgent((_request, response) =>
       response.writeHead(404).end('{"error":"no such thing"}'),
     );
-    expect((await expectAgentFailure(read(refused))).message).toBe('lb1: the agent refused (404): no such thing');
+    expect((await expectAgentFailure(read(refused))).message).toBe(
+      'lb1: the agent rejected the request (HTTP 404): no such thing',
+    );
   });
 });

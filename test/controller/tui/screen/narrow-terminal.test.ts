@@ -36,5 +36,5 @@ it('shows the date of an event from another day', () => {
 });
 
 it('labels the rates view with the serving director in side-by-side mode', () => {
-  expect(renderText(pressKeys(cluster, 'tab', 'tab', 'tab', '2'))).toContain('figures of whoever serves');
+  expect(renderText(pressKeys(cluster, 'tab', 'tab', 'tab', '2'))).toContain('counters: serving director');
 });

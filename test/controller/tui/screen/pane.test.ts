@@ -5,17 +5,17 @@ import { renderForScreenReader } from '../../../../src/controller/tui/screen/scr
 import { createStore } from '../cluster-fixture.ts';
 import { createClusterWith, pressKeys, renderText, renderUnwrapped } from '../screen-fixture.ts';
 
-const LONG = `${'it is told at length and '.repeat(4)}the reason comes last`;
+const LONG = `${'this is a long alarm and '.repeat(4)}the reason comes last`;
 const cluster = createClusterWith(() => ({ alarms: ['one', 'two', LONG] }));
 
 it('shows every alarm in full when the header shows only some', () => {
-  expect(renderText(pressKeys(cluster), 80)).toContain('3 more alarms (a shows all)');
+  expect(renderText(pressKeys(cluster), 80)).toContain('3 more alarms (press a to see all)');
   expect(renderUnwrapped(pressKeys(cluster, 'a'), 80, 24)).toContain(`lb2: ${LONG}`);
   expect(pressKeys(cluster, 'a', 'a').ui.pane).toBe('list');
 });
 
 it('shows the help text untruncated at 80 columns', () => {
-  expect(renderUnwrapped(pressKeys(cluster, '?'), 80, 24)).toContain('column:text for one column');
+  expect(renderUnwrapped(pressKeys(cluster, '?'), 80, 24)).toContain('column:text searches one column');
 });
 
 it('scrolls up immediately after an attempt to scroll past the end', () => {
@@ -32,7 +32,7 @@ it('scrolls up immediately after an attempt to scroll past the end', () => {
 
 it('describes the selected row, ignoring marks, with the counters of ipvsadm --stats', () => {
   expect(renderText(pressKeys(cluster, ...'j d'))).toMatch(
-    /Realserver +web2[\s\S]* 4 in all\n +InPkts 28, OutPkts 0, InBytes 3600, OutBytes 0/,
+    /Realserver +web2[\s\S]* 4 total\n +InPkts 28, OutPkts 0, InBytes 3600, OutBytes 0/,
   );
 });
 

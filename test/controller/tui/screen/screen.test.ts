@@ -20,7 +20,7 @@ describe('the screen', () => {
     expect(renderText(createModel(cluster))).toBe(`shop  lb1 ● live  lb2 ● live  09:39:26 UTC  every 1s
 public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
 [1 services]  2 rates  3 realservers  4 vrrp  5 connections  6 events  7 runs
-  Prot LocalAddress:Port Scheduler Flags   (figures of whoever serves)
+  Prot LocalAddress:Port Scheduler Flags   (counters: serving director)
     -> RemoteAddress:Port  Forward  Weight  ActiveConn  InActConn  Realserver  Health
 ▶ TCP  10.77.1.100:80 wrr  http                      3         30              3 of 3 up
     -> 10.77.2.1:80        Route         1           0          0  web1        ● up
@@ -30,7 +30,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
     -> 10.77.2.1:80        Route         1           0          0  web1        ● up
     -> 10.77.2.2:80        Route         1           1         10  web2        ● up
     -> 10.77.2.3:80        Route         1           2         20  web3        ● up
-1/8  ? help  / filter  < > sort  Tab figures  Enter in  d describe  D drain  q quit`);
+1/8  ? help  / filter  < > sort  Tab director  Enter open  d details  D drain  q quit`);
   });
 
   it('shows rates per second', () => {
@@ -66,7 +66,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
     const text = renderText({ ...late, cluster: alive });
     expect(text).toContain('lb1 ✗ data 5s old  lb2 ● live');
     expect(text).toContain('lb1 ? MASTER? 110  lb2 ○ BACKUP 100');
-    expect(text).toContain('▲ lb1: no answer');
+    expect(text).toContain('▲ lb1: no response');
     expect(text).toContain('▲ public has no MASTER among the directors that answer');
   });
 
@@ -81,7 +81,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
     );
     expect(renderText(createModel(synced)).split('\n')[2]).toBe('sync  eth2  lb1 ● both ways  lb2 ● both ways');
     const half = updateCluster(synced, createUpdate('lb2', { ...both, sends: false }), 9_000);
-    expect(renderText(createModel(half)).split('\n')[2]).toBe('sync  eth2  lb1 ? both ways?  lb2 ✗ only hears');
+    expect(renderText(createModel(half)).split('\n')[2]).toBe('sync  eth2  lb1 ? both ways?  lb2 ✗ only receives');
     expect(renderText(createModel(cluster))).not.toContain('sync');
   });
 
@@ -99,9 +99,9 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
         ?.every((line) => line.endsWith('web2')),
     ).toBe(true);
     press(store, 'ctrl-u', ...'weight:7');
-    expect(renderText(store.model())).toContain('nothing fits the filter');
+    expect(renderText(store.model())).toContain('no rows match the filter');
     press(store, 'ctrl-u', ...'(');
-    expect(renderText(store.model())).toContain('nothing fits the filter');
+    expect(renderText(store.model())).toContain('no rows match the filter');
   });
 
   it('sorts realservers within their service, and keeps the row selected', () => {
@@ -130,7 +130,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
   it('shows the counters of one director, or of both side by side', () => {
     const store = createStore(cluster);
     press(store, 'tab', 'tab');
-    expect(renderText(store.model())).toContain('figures of lb2');
+    expect(renderText(store.model())).toContain('counters: lb2');
     press(store, 'tab');
     expect(renderText(store.model(), 140)).toContain(
       'lb1:Weight  lb1:Active  lb1:InAct  lb2:Weight  lb2:Active  lb2:InAct',
@@ -156,7 +156,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
 });
 
 describe('long text', () => {
-  const reason = `${'it is told at length and '.repeat(8)}the reason comes last`;
+  const reason = `${'this is a long error and '.repeat(8)}the reason comes last`;
 
   it('wraps in the details pane and in footer notes', () => {
     const store = createStore(createCluster(SMALL));
@@ -214,7 +214,7 @@ describe('operations', () => {
       { type: 'carry-out', order: { deed: 'failover', instance: 'public' } },
     ]);
     press(store, '1', 'j', 'W', 'x', 'enter');
-    expect(renderText(store.model())).toContain('a weight is a number from 0 to 65535, not "x"');
+    expect(renderText(store.model())).toContain('invalid weight "x": expected a number from 0 to 65535');
     const order = { deed: 'weight', realservers: ['web1'], service: 'http', weight: 12 };
     expect(press(store, 'W', '1', '2', 'enter', 'right', 'enter')).toEqual([{ type: 'carry-out', order }]);
   });
@@ -226,7 +226,7 @@ describe('operations', () => {
       expect(store.model().ui).toMatchObject({
         dialog: null,
         prompt: null,
-        note: 'nothing can be done here with --readonly',
+        note: 'operations are disabled by --readonly',
       });
     }
   });

@@ -23,5 +23,5 @@ it('marks stale health with question marks and hides stale rates', () => {
 });
 
 it.each([...'12346'])('shows in view %s that no director has responded, instead of an empty table', (view) => {
-  expect(renderText(pressKeys(createLiveCluster('shop', ['lb1']), view))).toContain('no director has answered yet');
+  expect(renderText(pressKeys(createLiveCluster('shop', ['lb1']), view))).toContain('no director has responded yet');
 });

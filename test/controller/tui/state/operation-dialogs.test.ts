@@ -19,15 +19,18 @@ it('treats weight 0 as a drain, so that the drain checks apply', () => {
 
 it('shows the effect of a new weight on the quorum', () => {
   expect(pressKeys(cluster, ...'jW5', 'enter').ui.dialog?.lines).toContain(
-    'http: weight 25 of 30 stays, 25 needed: enough',
+    'http: weight 25 of 30 remains, 25 needed: enough',
   );
   expect(pressKeys(cluster, ...'jW4', 'enter').ui.dialog?.lines).toContain(
-    'http: weight 24 of 30 stays, 25 needed: BELOW its quorum: the service may stop serving',
+    'http: weight 24 of 30 remains, 25 needed: BELOW quorum: the service may stop serving',
   );
 });
 
 it('does not prompt for a weight if no realserver is selected', () => {
-  expect(pressKeys(cluster, 'W').ui).toMatchObject({ prompt: null, note: 'choose realservers of one service' });
+  expect(pressKeys(cluster, 'W').ui).toMatchObject({
+    prompt: null,
+    note: 'select realservers that belong to one service',
+  });
 });
 
 it('shows the connections that a failover affects', () => {
@@ -46,7 +49,7 @@ it('shows the whole dialog on an 80×24 terminal', () => {
 it('shows the title, the quorum and every choice on the smallest screen, even with alarms', () => {
   const model = pressKeys(cluster, ...'j   D');
   expect(renderUnwrapped(model, 60, 15)).toMatch(
-    /Drain web1, web2, web3\? .*BELOW its quorum: it will be refused .*\[▶ Cancel\] \[ Drain in all services\] \[ Drain in http only\]/,
+    /Drain web1, web2, web3\? .*BELOW quorum: the drain will be refused .*\[▶ Cancel\] \[ Drain in all services\] \[ Drain in http only\]/,
   );
   // The dialog border takes two of the 15 rows.
   expect(renderText(model, 60, 15).split('\n').length).toBeLessThanOrEqual(13);
