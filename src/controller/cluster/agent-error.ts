@@ -1,7 +1,7 @@
-/** Why an agent did not do as it was told. */
+/** Extracts the error from an agent's HTTP response. */
 import { parseRawHttpResponse } from '../host/facts/http-response.ts';
 
-/** From what the step of an agentRequest printed; null: it did as told. */
+/** Parses the output of an agent request step. Returns null if the request succeeded. */
 export function parseAgentError(output: string): string | null {
   const response = parseRawHttpResponse(output);
   if (response === null) return 'it did not answer';
@@ -14,7 +14,7 @@ function extractErrorMessage(body: string): string {
     const value: unknown = JSON.parse(body);
     if (typeof value === 'object' && value !== null && 'error' in value) return String(value.error);
   } catch {
-    // Not JSON: shown as it is.
+    // The body is not JSON, so show it as text.
   }
   return body.trim().slice(0, 300);
 }

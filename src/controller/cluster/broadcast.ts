@@ -1,19 +1,19 @@
-/** Directors that are told the same at once, and asked for their states until it has come true; whoever fails is left behind. */
+/** Sends the same request to all directors and polls their states. A director that fails is recorded and dropped. */
 import type { AgentState } from '../../model/status/agent-state.ts';
 import type { DirectorAgent } from './director-agent.ts';
 import type { PollClock } from './failover/failover.ts';
 import { HostError, type HostFailure, toHostFailure } from './failure.ts';
 
-/** An agent that restarts is back long before. */
+/** How long an agent may be unresponsive before it is dropped. An agent restart takes much less. */
 const AGENT_TIMEOUT_MS = 30_000;
 
-/** A director that did not do as told, or could not be asked to the end. */
+/** A director that rejected the request or stopped responding later. */
 export interface DirectorFailure extends HostFailure {
-  /** It has been told, and keeps that. */
+  /** Whether the director acknowledged the request, so that it stays in effect there. */
   readonly knows: boolean;
 }
 
-/** Those that take part, and what each said last. */
+/** Tracks the remaining directors and the latest state of each. */
 export class DirectorBroadcast {
   readonly failures: DirectorFailure[] = [];
   readonly #agents: Map<string, DirectorAgent>;
@@ -26,7 +26,7 @@ export class DirectorBroadcast {
     this.#time = time;
   }
 
-  /** Of those that answered at the last look, in the order of the topology, whoever was first. */
+  /** Returns the states from the last poll, in topology order. */
   states(): AgentState[] {
     return [...this.#agents.keys()].flatMap((director) => this.#states.get(director) ?? []);
   }
@@ -35,17 +35,17 @@ export class DirectorBroadcast {
     return [...this.#unresponsiveSince.keys()];
   }
 
-  /** Every director that takes part has answered. */
+  /** Whether every remaining director responded to the last poll. */
   get isComplete(): boolean {
     return this.#unresponsiveSince.size === 0;
   }
 
-  /** None takes part any more. */
+  /** Whether all directors have been dropped. */
   get isEmpty(): boolean {
     return this.#agents.size === 0;
   }
 
-  /** All at once. Whoever refuses takes part no longer. */
+  /** Sends the requests to all directors in parallel, then polls. A director whose request fails is dropped. */
   async send(path: string, bodies: readonly object[]): Promise<void> {
     await Promise.all(
       [...this.#agents].map(async ([director, agent]) => {
@@ -73,7 +73,7 @@ export class DirectorBroadcast {
     );
   }
 
-  /** What fails again is one failure, with all that there is to say of it. */
+  /** Records a failure. Several failures of one director are merged into one entry. */
   fail(director: string, error: unknown, knows = true): void {
     const failure = toHostFailure(director, error);
     const index = this.failures.findIndex(({ host }) => host === director);
@@ -97,7 +97,10 @@ export class DirectorBroadcast {
     this.fail(director, error, knows);
   }
 
-  /** An agent may restart; a connection that broke stays broken. */
+  /**
+   * Tolerates an agent error for a while, since the agent may be restarting. A broken connection drops the director
+   * immediately.
+   */
   #handlePollError(director: string, error: unknown): void {
     const nowMs = this.#time.now();
     const since = this.#unresponsiveSince.get(director) ?? nowMs;

@@ -1,13 +1,13 @@
 /**
- * Connections for what does not wait: the first host that answers gives the others a little time, no more. One that has lost its
- * power would else keep the rest waiting for as long as a handshake may take.
+ * Limits the connect time for urgent commands: once the first host has connected, the others get only a short grace
+ * period. Otherwise a powered-off host would delay the command for the full handshake timeout.
  */
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
 
-/** A handshake with a host that is well takes a second at the most, also far away. */
+/** A handshake with a healthy host takes at most a second, even over a long distance. */
 const GRACE_MS = 5_000;
 
-/** @param graceMs - what is left to the others from the moment on at which the first has answered */
+/** @param graceMs - how long the other hosts may take after the first one has connected */
 export function withConnectDeadline(connect: Connect, graceMs = GRACE_MS): Connect {
   const first = Promise.withResolvers<void>();
   return async (host, options = {}) => {
@@ -25,7 +25,7 @@ export function withConnectDeadline(connect: Connect, graceMs = GRACE_MS): Conne
     );
     try {
       const connecting = connect(host, { ...options, signal });
-      // Should it come after all, nobody is there for it.
+      // Close a connection that succeeds after the deadline, since no caller will use it.
       const connection = await Promise.race([connecting, deadline]).catch((error: unknown) => {
         if (error instanceof ConnectDeadlineError) void connecting.then(close, () => undefined);
         throw error;
@@ -48,7 +48,7 @@ async function close(connection: Connection): Promise<void> {
 
 class ConnectDeadlineError extends Error {
   override name = 'TooLate';
-  /** As for a host that is not reachable. */
+  /** The exit code for an unreachable host. */
   readonly code = 4;
 
   constructor(host: string, graceMs: number) {

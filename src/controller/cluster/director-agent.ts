@@ -1,4 +1,4 @@
-/** One director's agent as a hand-over needs it, over the connection that is there. */
+/** A client for one director's agent that works over an existing SSH connection. */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { agentFact } from '../host/facts/agent-status.ts';
@@ -10,7 +10,7 @@ import type { Connection } from '../transport/ssh/connection.ts';
 import { parseAgentError } from './agent-error.ts';
 import { HostError } from './failure.ts';
 
-/** Every method throws HostError, or the transport's own failure. */
+/** Every method can throw HostError or a transport error. */
 export interface DirectorAgent {
   readonly name: string;
   state(): Promise<AgentState>;

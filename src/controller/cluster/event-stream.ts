@@ -1,4 +1,7 @@
-/** Events of one director over its own connection; when that is lost, another is made and the rest is asked for. */
+/**
+ * Streams one director's events over a dedicated connection. After a disconnect it reconnects and resumes from the last
+ * event.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type AgentEvent, agentEvent } from '../../model/status/event.ts';
 import { createAgentClient, createDialer } from '../transport/agent-client/client.ts';
@@ -11,12 +14,15 @@ const MAX_RETRY_DELAY_MS = 15_000;
 
 export interface EventListener {
   readonly onEvent: (event: AgentEvent) => void;
-  /** The director cannot be heard just now; told once until it is heard again. */
+  /** Called once when the stream is lost, and not again until it has been restored. */
   readonly onLost: (failure: HostFailure) => void;
   readonly onBack: () => void;
 }
 
-/** All that a director has kept. @throws what the connection or the agent says */
+/**
+ * Fetches all events that a director has stored.
+ * @throws a connection or agent error
+ */
 export async function fetchStoredEvents(target: Target, connect: Connect, signal: AbortSignal): Promise<AgentEvent[]> {
   const connection = await connect(target.connection, { signal });
   try {
@@ -28,7 +34,7 @@ export async function fetchStoredEvents(target: Target, connect: Connect, signal
   }
 }
 
-/** Those that are kept, then each as it comes, until the signal fires. Never throws. */
+/** Delivers the stored events and then new ones, until the signal is aborted. Never throws. */
 export async function followEvents(
   target: Target,
   connect: Connect,
@@ -63,7 +69,7 @@ export async function followEvents(
   }
 }
 
-/** What is no event of this version is passed over: a newer agent may tell more. */
+/** Skips lines that do not match the event schema, since a newer agent may send unknown events. */
 async function* streamEvents(
   connection: Connection,
   { wanted }: Target,

@@ -1,15 +1,15 @@
-/** Why a host is out of the run, in the form in which it is shown and counted. */
+/** Errors and failure records for hosts that drop out of a run. */
 
 export interface HostFailure {
   readonly host: string;
-  /** unreachable: never entered; refused: host key or authentication; failed: something on it did not work. */
+  /** unreachable: no connection; refused: host key or authentication error; failed: an operation on the host failed. */
   readonly kind: 'unreachable' | 'refused' | 'failed' | 'interrupted';
-  /** One sentence with host and cause. */
+  /** One sentence that names the host and the cause. */
   readonly message: string;
   readonly hints: readonly string[];
 }
 
-/** Something on a host that did not work: one sentence, and what to do about it. `code` is the exit code it stands for. */
+/** An operation failed on a host. `hints` suggest fixes, and `code` is the exit code. */
 export class HostError extends Error {
   readonly code = 2;
   readonly hints: readonly string[];
@@ -23,7 +23,7 @@ export class HostError extends Error {
 
 const EXIT_CODES = { unreachable: 4, refused: 7, failed: 2, interrupted: 130 } as const;
 
-/** A host's failure that ends the whole run. */
+/** A host failure that ends the whole run. */
 export class FatalHostError extends Error {
   readonly code: 2 | 4 | 7 | 130;
   readonly hints: readonly string[];
@@ -36,7 +36,10 @@ export class FatalHostError extends Error {
   }
 }
 
-/** The transport's failures say their exit code; anything else is a failure of the host's own. */
+/**
+ * Converts an error to a failure. Transport errors are classified by their exit code; any other error has the kind
+ * `failed`.
+ */
 export function toHostFailure(host: string, error: unknown): HostFailure {
   const { code, hints } = error as { readonly code?: unknown; readonly hints?: unknown };
   const message = error instanceof Error ? error.message : String(error);

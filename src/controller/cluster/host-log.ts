@@ -1,6 +1,7 @@
 /**
- * One line a change on the host itself, for whoever looks there and knows nothing of lvsctl. Written before the changes are made:
- * after a power cut it tells what was going on. A host that cannot write it changes all the same. Pure.
+ * Logs each change on the host itself, for administrators who do not use lvsctl. Lines are written before the changes
+ * are made, so the log shows what was in progress after a power failure. A failure to write the log does not stop the
+ * changes. Pure.
  */
 import type { Change } from '../host/operations/operation.ts';
 import { quote } from '../transport/shell/quote.ts';
@@ -8,10 +9,10 @@ import type { Step } from '../transport/shell/step.ts';
 
 export const HOST_LOG = '/var/log/lvsctl.log';
 
-/** Then it becomes the one before, and a new one begins. */
+/** The log is rotated when it exceeds this size. One old file is kept. */
 const MAX_LOG_BYTES = 1_048_576;
 
-/** @param signature who and what for: `ops@desk: apply of shop` */
+/** @param signature - the user and the operation, such as `ops@desk: apply of shop` */
 export function buildLogSteps(signature: string, changes: readonly Change[], now = new Date()): Step[] {
   if (changes.length === 0) return [];
   const at = `${now.toISOString().slice(0, 19)}Z`;

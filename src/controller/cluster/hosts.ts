@@ -1,4 +1,4 @@
-/** The hosts of one run: who they are, how they are reached, and what was read of them. */
+/** Connects to the hosts of a run and reads their facts. */
 import type { DesiredHost } from '../host/desired/desired-host.ts';
 import { buildFactSteps, type HostFacts, parseFacts } from '../host/facts/host-facts.ts';
 import { buildHostQuery } from '../host/operations/facts-query.ts';
@@ -12,13 +12,13 @@ export interface Target {
   readonly connection: HostConnection;
 }
 
-/** What is known of one host after a look at it: facts, or why there are none. */
+/** The result of reading one host: its facts, or the failure. */
 export type HostSnapshot =
   | {
       readonly target: Target;
       readonly connection: Connection;
       readonly facts: HostFacts;
-      /** When the host was asked, and when it had answered, by our own clock, epoch ms. */
+      /** When the query was sent and when the response arrived, in epoch ms by the local clock. */
       readonly queriedMs?: { readonly from: number; readonly until: number };
     }
   | { readonly target: Target; readonly failure: HostFailure };
@@ -26,11 +26,17 @@ export type HostSnapshot =
 export interface ReadOptions {
   readonly connect: Connect;
   readonly signal?: AbortSignal;
-  /** Release that a director would get if it is like this machine: lets the facts leave out what only a first upload needs. */
+  /**
+   * Hash of the release for the local architecture. If a director already has it, facts needed only for an upload are
+   * skipped.
+   */
   readonly release: Promise<string | null>;
 }
 
-/** Connects to all hosts at once (the transport caps handshakes) and reads their facts. Never throws for a host. */
+/**
+ * Connects to all hosts in parallel (the transport limits concurrent handshakes) and reads their facts. Host errors are
+ * returned, not thrown.
+ */
 export async function readHosts(targets: readonly Target[], options: ReadOptions): Promise<HostSnapshot[]> {
   return Promise.all(targets.map((target) => readHost(target, options)));
 }
@@ -49,7 +55,7 @@ async function readHost(target: Target, { connect, signal, release }: ReadOption
   }
 }
 
-/** The same hosts again: what was read before may have changed since. Those that could not be read stay as they are. */
+/** Reads the facts again, since they may have changed. Hosts that failed the first time are not retried. */
 export async function rereadHosts(snapshots: readonly HostSnapshot[], release: string | null): Promise<HostSnapshot[]> {
   return Promise.all(
     snapshots.map(async (snapshot) => {
@@ -66,7 +72,7 @@ export function buildReadSteps(wanted: DesiredHost, release: string | null): Ste
   return buildFactSteps(buildHostQuery(wanted, release));
 }
 
-/** @throws HostError when a fact could not be read, which the shell of a sane host does not do. */
+/** @throws HostError if a fact script failed, which does not happen on a healthy host */
 export function parseHostFacts({ wanted }: Target, { steps, failed }: ScriptResult): HostFacts {
   if (failed)
     throw new HostError(

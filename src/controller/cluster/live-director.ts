@@ -1,6 +1,6 @@
 /**
- * Directors as they are watched for hours: one connection each, over which the agent tells what changes; when it breaks, or nothing
- * is heard, another is made, for as long as it takes.
+ * Follows a director for long periods over one connection on which the agent streams its state. Reconnects indefinitely
+ * when the connection breaks or times out.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { AgentState } from '../../model/status/agent-state.ts';
@@ -14,7 +14,7 @@ import { pollDirectors } from './poll-directors.ts';
 
 export type LiveUpdate =
   | { readonly type: 'state'; readonly director: string; readonly state: AgentState }
-  /** Nothing is known of it just now; `silence` of the view says why, unless something else speaks there. */
+  /** No state is available. `view.silence` gives the reason, unless the director runs keepalived. */
   | { readonly type: 'silent'; readonly view: DirectorView }
   | { readonly type: 'event'; readonly event: AgentEvent };
 
@@ -23,7 +23,7 @@ export interface LiveOptions {
   readonly onUpdate: (update: LiveUpdate) => void;
 }
 
-/** Beyond the interval: an agent that tells nothing for longer is not reached any more. */
+/** Added to the update interval. An agent that sends nothing for longer is considered unreachable. */
 const STREAM_TIMEOUT_MS = 5_000;
 const CONNECT_TIMEOUT_MS = 8_000;
 const RETRY_MS = { first: 500, most: 5_000 } as const;
@@ -37,7 +37,7 @@ export class LiveDirector {
   #everyMs: number;
   #connection: Connection | null = null;
   #streaming = new AbortController();
-  /** Of the last event that was told. */
+  /** Sequence number of the last delivered event. */
   #seq = 0;
   #retryMs: number = RETRY_MS.first;
 
@@ -49,7 +49,7 @@ export class LiveDirector {
     this.#everyMs = options.everyMs;
   }
 
-  /** For what else there is to ask or to tell; null: it is not reached. */
+  /** The connection for other requests, or null while the director is unreachable. */
   get connection(): Connection | null {
     return this.#connection;
   }
@@ -60,7 +60,7 @@ export class LiveDirector {
     this.#streaming.abort();
   }
 
-  /** Until {@link end}. Never rejects. */
+  /** Follows the director until {@link end} is called. Never rejects. */
   async follow(): Promise<void> {
     const { signal } = this.#ended;
     while (!signal.aborted) {
@@ -90,7 +90,7 @@ export class LiveDirector {
     await connection?.close().catch(() => undefined);
   }
 
-  /** As long as the agent speaks; another pace begins anew. */
+  /** Streams the state until the agent stops sending. A change of interval restarts the stream. */
   async #streamState(connection: Connection): Promise<void> {
     const client = createAgentClient(this.name, createDialer(connection));
     while (!this.#ended.signal.aborted) {
@@ -116,7 +116,7 @@ export class LiveDirector {
     }
   }
 
-  /** They come beside the state; when they end, the state's end says why. */
+  /** Streams events in parallel with the state. */
   async #streamEvents(client: ReturnType<typeof createAgentClient>, signal: AbortSignal): Promise<void> {
     try {
       for await (const line of client.stream(`/v1/events?follow&since=${this.#seq}`, { signal })) {
@@ -126,11 +126,14 @@ export class LiveDirector {
         this.#options.onUpdate({ type: 'event', event: event.data });
       }
     } catch {
-      // told by the state's stream
+      // The state stream reports the failure.
     }
   }
 
-  /** A connection that still works tells what is there instead of an agent, and also the state of an agent that has no stream yet. */
+  /**
+   * Falls back to a poll if the connection still works. The poll detects keepalived and reads older agents that have no
+   * state stream.
+   */
   async #reportStreamFailure(error: unknown): Promise<void> {
     const failure = { director: this.name, state: null, silence: (error as Error).message };
     const connection = this.#connection;

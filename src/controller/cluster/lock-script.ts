@@ -1,12 +1,15 @@
-/** The lock's scripts for POSIX sh: taking it, looking at it and giving it back. */
+/** POSIX sh scripts that acquire, inspect and release the cluster lock. */
 
 /**
- * ms without a word from the client after which a connection is given up: ours asks for an answer when it has heard nothing for
- * 5 s, and gives up after four unanswered questions.
+ * A connection that has received nothing for this long is considered dead. lvsctl sends a keepalive after 5 idle
+ * seconds and disconnects after four unanswered ones.
  */
 const IDLE_TIMEOUT_MS = 30_000;
 
-/** Field 22 of /proc/PID/stat is the start time (proc(5)); the name of a shell has no blanks that would shift it. */
+/**
+ * `born PID` sets `at` to the process start time, field 22 of /proc/PID/stat (proc(5)). A shell's name has no spaces
+ * that would shift the fields.
+ */
 const START_TIME_FUNCTION = `born() {
   at=
   [ -r "/proc/$1/stat" ] && read -r v <"/proc/$1/stat" || return 0
@@ -15,9 +18,9 @@ const START_TIME_FUNCTION = `born() {
 }`;
 
 /**
- * deaf PID: prints the processes that hold the SSH connection above a shell, if nothing has come over it for long: its client
- * is gone, and only the kernel does not know yet (it would ask after two hours). By ss(8): milliseconds since data and since
- * acknowledgements came.
+ * `deaf PID` prints the ancestor processes that hold the shell's SSH connection, if that connection is dead. The kernel
+ * would detect this only after two hours (TCP keepalive). ss(8) gives the milliseconds since the last data and the last
+ * ACK.
  */
 const DEAD_CONNECTION_FUNCTION = `deaf() {
   above=
@@ -53,8 +56,8 @@ const DEAD_CONNECTION_FUNCTION = `deaf() {
 }`;
 
 /**
- * Removes a lock whose shell is gone, or whose connection is deaf; what still runs there is ended first. Of several that find it
- * so, the one that leaves its mark there removes it, if it is still the same lock.
+ * Removes a lock whose shell has exited or whose connection is dead, after killing the remaining processes. If several
+ * runs find the stale lock, only the one that creates the marker folder removes it, and only if the lock is unchanged.
  */
 export function buildSweepScript(folder: string): string {
   return `${START_TIME_FUNCTION}
@@ -73,8 +76,8 @@ fi`;
 }
 
 /**
- * Prints nothing when it has taken the lock, also one that {@link sweepText} removes; else \`held\` and what its holder wrote.
- * @param line what is written down of the holder; no single quote in it.
+ * Acquires the lock after removing a stale one. Prints nothing on success, otherwise `held` and the holder record.
+ * @param line - the holder record; must not contain a single quote
  */
 export function buildAcquireScript(folder: string, line: string): string {
   return `${buildSweepScript(folder)}
@@ -89,10 +92,13 @@ elif [ -d ${folder} ]; then
 else mkdir ${folder}; fi`;
 }
 
-/** Of the shell that holds a lock. `deaf`: it lives, and its client has been silent for too long: the next run takes over. */
+/**
+ * States of the shell that holds a lock. `deaf` means that the shell is running but its connection is dead, so the next
+ * run takes over the lock.
+ */
 export const HOLDER_STATES = ['lives', 'deaf', 'gone'] as const;
 
-/** Prints nothing when there is no lock, else what has become of its shell, and what its holder wrote. */
+/** Prints the holder's state and record, or nothing if there is no lock. */
 export function buildInspectScript(folder: string): string {
   return `${START_TIME_FUNCTION}
 ${DEAD_CONNECTION_FUNCTION}
@@ -112,7 +118,7 @@ fi
 :`;
 }
 
-/** Ends the shell that holds the lock, so that its run does nothing more here, and removes the lock. */
+/** Kills the shell that holds the lock, so that its run can make no more changes on this host, and removes the lock. */
 export function buildBreakScript(folder: string): string {
   return `${START_TIME_FUNCTION}
 if [ -r ${folder}/shell ]; then
@@ -123,7 +129,7 @@ fi
 rm -rf ${folder}`;
 }
 
-/** Removes the lock if it is this run's. */
+/** Removes the lock if it belongs to the run with this token. */
 export function buildReleaseScript(folder: string, token: string): string {
   return `v=
 [ ! -r ${folder}/holder ] || read -r v <${folder}/holder

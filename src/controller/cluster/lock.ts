@@ -1,8 +1,8 @@
 /**
- * The cluster lock: a folder on each director, made in the order of their names, so that two applies cannot wait for each
- * other. It belongs to the shell that took it (its process id and start time are written down), and lies in /run: when the
- * run, the connection or the host dies, the shell does too, and the next run takes the lock over. It waits a while for that:
- * a run that was just killed, or whose connection was just cut, may still be ending on the host.
+ * The cluster lock is a folder in /run on each director. Directors are locked in name order, so that two runs cannot
+ * deadlock. The lock records the process ID and start time of the shell that acquired it. If the run, the connection or
+ * the host dies, that shell dies too and the next run takes over the lock. The next run waits briefly, because the
+ * shell of a killed or disconnected run may still be exiting.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { LOCK_FOLDER as FOLDER } from '../host/facts/lock-paths.ts';
@@ -23,9 +23,9 @@ const DEFAULT_WAIT_MS = 20_000;
 const POLL_MS = 1_000;
 
 export interface LockHolder {
-  /** Tells one run's lock from another's. */
+  /** Uniquely identifies the run. */
   readonly token: string;
-  /** user@machine. */
+  /** The user, as user@machine. */
   readonly who: string;
   /** ISO 8601. */
   readonly since: string;
@@ -47,21 +47,21 @@ export class LockHeldError extends Error {
 }
 
 export interface Lock {
-  /** Frees what was taken; a host that is gone keeps its own until it is rebooted. */
+  /** Releases the acquired locks. An unreachable host keeps its lock until it reboots or a later run finds it stale. */
   release(): Promise<void>;
 }
 
 export interface LockOptions {
-  /** How long another run may take to let go. @default 20000 */
+  /** How long to wait for another run to release the lock. @default 20000 */
   readonly waitMs?: number;
   readonly signal?: AbortSignal;
-  /** Called once for each director whose lock is waited for, with one clause. */
+  /** Called with a progress message, once for each director whose lock is busy. */
   readonly onWait?: (host: string, why: string) => void;
 }
 
 /**
- * Takes the lock on every director, one after another.
- * @throws LockHeldError, HostError, ConnectionFailure, after freeing what was taken.
+ * Acquires the lock on every director, one after another.
+ * @throws LockHeldError, HostError or ConnectionFailure, after releasing the locks acquired so far
  */
 export async function acquireLock(
   directors: readonly Connection[],
@@ -98,7 +98,7 @@ async function acquireOnHost(connection: Connection, holder: LockHolder, options
   }
 }
 
-/** Null: taken; else who has it. */
+/** Returns null if the lock was acquired, otherwise its holder. */
 async function tryAcquire(
   connection: Connection,
   holder: LockHolder,
@@ -117,13 +117,16 @@ async function tryAcquire(
   return status === 'held' ? parseHolder(found) : null;
 }
 
-/** The lock of one director, as it is found. */
+/** The lock on one director. */
 export interface LockStatus {
   readonly holder: Partial<LockHolder>;
   readonly shell: (typeof HOLDER_STATES)[number];
 }
 
-/** null: nobody has it. @throws HostError, ConnectionFailure */
+/**
+ * Returns null if the director is not locked.
+ * @throws HostError, ConnectionFailure
+ */
 export async function inspectLock(connection: Connection): Promise<LockStatus | null> {
   const { steps, failed } = await connection.runScript([{ name: 'lock', text: buildInspectScript(FOLDER) }]);
   if (failed) throw new HostError(connection.host.name, `the lock cannot be read: ${extractErrorCause(failed.stderr)}`);
@@ -132,14 +135,17 @@ export async function inspectLock(connection: Connection): Promise<LockStatus | 
   return shell === undefined ? null : { shell, holder: parseHolder(line) };
 }
 
-/** Whoever has it: a run that lives loses its connection to this director. @throws HostError, ConnectionFailure */
+/**
+ * Removes the lock regardless of its holder. A run that is still active loses its connection to this director.
+ * @throws HostError, ConnectionFailure
+ */
 export async function breakLock(connection: Connection): Promise<void> {
   const { failed } = await connection.runScript([{ name: 'lock', text: buildBreakScript(FOLDER) }]);
   if (failed)
     throw new HostError(connection.host.name, `the lock cannot be removed: ${extractErrorCause(failed.stderr)}`);
 }
 
-/** Removes locks that were found with the facts and whose runs have died. Never throws: the next to take one removes it, too. */
+/** Removes stale locks that the facts revealed. Errors are ignored, since acquiring a lock also removes a stale one. */
 export async function removeStaleLocks(snapshots: readonly HostSnapshot[]): Promise<void> {
   const locked = snapshots.flatMap((reading) =>
     'facts' in reading && reading.facts.isLocked ? [reading.connection] : [],

@@ -1,4 +1,4 @@
-/** Directors as they are watched: a connection each, asked for the agent's state again and again. */
+/** Polls the agent state of directors, over one connection each. */
 
 import type { DirectorView } from '../../model/status/status-tables.ts';
 import { agentFact } from '../host/facts/agent-status.ts';
@@ -16,7 +16,7 @@ export interface PolledDirector {
   isConnecting?: boolean;
 }
 
-/** Never throws for a director that is not there. */
+/** Connection failures are recorded in the result, not thrown. */
 export async function openDirectors(targets: readonly Target[], connect: Connect): Promise<PolledDirector[]> {
   return Promise.all(
     targets.map(async (target): Promise<PolledDirector> => {
@@ -29,7 +29,7 @@ export async function openDirectors(targets: readonly Target[], connect: Connect
   );
 }
 
-/** Dials those that are lost anew, aside; the next look finds them, or says why not. */
+/** Reconnects lost directors in the background. A later poll uses the new connection or reports the failure. */
 export function reconnectDirectors(directors: readonly PolledDirector[], connect: Connect, signal: AbortSignal): void {
   for (const polled of directors.filter(({ connection, isConnecting }) => connection === null && !isConnecting)) {
     polled.isConnecting = true;
@@ -49,7 +49,7 @@ export function reconnectDirectors(directors: readonly PolledDirector[], connect
   }
 }
 
-/** One look at all of them. A connection that broke stays broken until it is made anew: the view says so. */
+/** Polls all directors once. A broken connection is reported in the view and is not reopened here. */
 export async function pollDirectors(directors: readonly PolledDirector[]): Promise<DirectorView[]> {
   return Promise.all(directors.map(pollDirector));
 }
@@ -81,7 +81,7 @@ async function pollDirector(polled: PolledDirector): Promise<DirectorView> {
   }
 }
 
-/** Cause and next step in one sentence. */
+/** Joins the failure message and its first hint into one sentence. */
 function formatFailure({ message, hints }: HostFailure): string {
   return [
     message,

@@ -1,12 +1,12 @@
-/** Secrets of a topology in texts that others wrote: what an agent or a program says may repeat what it was told. Pure. */
+/** Redacts topology secrets in the output of agents and other programs, which may echo their input. Pure. */
 import type { SecretSource } from '../../model/config/config.ts';
 
 const MASK = '***';
 
-/** Shorter ones are parts of ordinary words. */
+/** Shorter secrets are not redacted, because they would match parts of ordinary words. */
 const MIN_SECRET_LENGTH = 3;
 
-/** Whether a value of a Config is a secret: exactly these two members. */
+/** Whether a Config value is a secret: an object with only the members `source` and `value`. */
 export function isSecret(value: unknown): value is SecretSource {
   if (typeof value !== 'object' || value === null) return false;
   const { source, value: text, ...rest } = value as Partial<SecretSource>;
@@ -14,14 +14,17 @@ export function isSecret(value: unknown): value is SecretSource {
   return isSource && typeof text === 'string' && Object.keys(rest).length === 0;
 }
 
-/** The literal secrets in a value, wherever they are. */
+/** Collects all literal secrets in a value, at any depth. */
 export function findSecrets(value: unknown): string[] {
   if (typeof value !== 'object' || value === null) return [];
   if (isSecret(value)) return value.source === 'literal' ? [value.value] : [];
   return Object.values(value).flatMap(findSecrets);
 }
 
-/** Masks them in a text, also as JSON writes them. @param value what has the secrets, such as a Config */
+/**
+ * Returns a function that redacts the secrets in a text, including their JSON-escaped forms.
+ * @param value - the object that contains the secrets, such as a Config
+ */
 export function createRedactor(value: unknown): (text: string) => string {
   const found = findSecrets(value).filter((secret) => secret.length >= MIN_SECRET_LENGTH);
   const variants = found.flatMap((secret) => [

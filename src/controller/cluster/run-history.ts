@@ -1,6 +1,6 @@
 /**
- * What runs did, on the machine that they were started from: a file a run, a JSON value a line, the newest two hundred. Written as
- * it happens, so that a run that was killed can be read up to its last word. Nobody's run fails because it cannot be written.
+ * The run history on the controller: one NDJSON file per run, for the last 200 runs. Events are written immediately, so
+ * the file of a killed run is complete up to that point. A write error never fails the run.
  */
 import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
@@ -9,16 +9,16 @@ import { join } from 'node:path';
 import type { RunEvent } from './apply/run.ts';
 
 const MAX_HISTORY_FILES = 200;
-/** File systems take 255 bytes. */
+/** File names are limited to 255 bytes. */
 const MAX_NAME_LENGTH = 100;
 const HISTORY_FILE_PATTERN = /^\d{8}T\d{9}Z-.*\.ndjson$/;
 
 export interface RunHeader {
-  /** Or what else it is about: a playbook. */
+  /** The cluster name, or the playbook for a playbook run. */
   readonly cluster: string;
-  /** `apply of shop`. */
+  /** The operation, such as `apply of shop`. */
   readonly why: string;
-  /** user@machine. */
+  /** The user, as user@machine. */
   readonly who: string;
   readonly hosts: readonly string[];
 }
@@ -28,7 +28,7 @@ export interface RunHistoryWriter {
   close(): void;
 }
 
-/** XDG Base Directory Specification: state that is worth keeping, and no more than that. */
+/** Returns the history folder, under the state directory of the XDG Base Directory Specification. */
 export function getRunHistoryFolder(env: Readonly<Record<string, string | undefined>> = process.env): string {
   const state = env['XDG_STATE_HOME'];
   return join(state?.startsWith('/') ? state : join(homedir(), '.local/state'), 'lvsctl/runs');
@@ -45,7 +45,7 @@ export function openRunHistory(
     try {
       writeSync(file, `${JSON.stringify({ at: now().toISOString(), ...entry })}\n`);
     } catch {
-      file = null; // A full disk: what was written stands.
+      file = null; // The disk may be full. Keep what was written and stop.
     }
   };
   try {
@@ -58,7 +58,7 @@ export function openRunHistory(
       0o600,
     );
   } catch {
-    // A home that is read-only, or none at all.
+    // The home directory may be read-only or missing. Run without a history file.
   }
   write({ type: 'begin', schema: 1, ...header });
   return {
@@ -76,7 +76,10 @@ function prune(folder: string): void {
     rmSync(join(folder, name), { force: true });
 }
 
-/** Hosts that failed in the newest run of a cluster, or were at work when it was killed; null: no run is known. */
+/**
+ * Returns the hosts that failed in the cluster's latest run or were in progress when it was killed. Returns null if
+ * there is no run.
+ */
 export async function findLastFailedHosts(cluster: string, folder = getRunHistoryFolder()): Promise<string[] | null> {
   const files = (await readdir(folder).catch(() => [])).filter((name) => HISTORY_FILE_PATTERN.test(name)).sort();
   for (const name of files.reverse()) {
@@ -92,7 +95,7 @@ interface Entry {
   readonly host?: unknown;
 }
 
-/** A line that was cut off is none. */
+/** Ignores a truncated line. */
 function parseEntry(line: string): Entry[] {
   try {
     const value: unknown = JSON.parse(line);

@@ -1,6 +1,6 @@
 /**
- * A playbook as the work of a maintenance: run for the hosts that are out. A run that was cut off in its middle is repeated there from
- * its first task, which is what playbooks are written for.
+ * Runs a playbook as maintenance work on the drained hosts. An interrupted playbook is run again from its first task,
+ * since playbooks are expected to be idempotent.
  */
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';

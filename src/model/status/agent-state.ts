@@ -1,7 +1,7 @@
 /**
- * What one agent tells of itself: `GET /v1/state`. The schema is the contract between agent and lvsctl, and between lvsctl
- * and whatever reads `status --json`; what an agent sends is parsed with it before it is believed. Times are epoch
- * milliseconds, durations milliseconds. A field may be added; none changes its meaning without a new `schema` number.
+ * The schema of an agent's state, `GET /v1/state`. It is the contract between the agent, lvsctl and consumers of
+ * `status --json`. lvsctl validates every state against it. Times are in epoch ms and durations in ms. Fields may be
+ * added, but a change in meaning requires a new `schema` number.
  */
 import { z } from 'zod';
 import { checkState, policyState } from './health-state.ts';
@@ -10,7 +10,7 @@ import { type destinationState, serviceState } from './ipvs-state.ts';
 
 const overrideState = z.object({
   realserver: z.string(),
-  /** null: every service. */
+  /** null means all services. */
   service: z.string().nullable(),
   weight: z.number().int(),
   owner: z.string(),
@@ -20,29 +20,29 @@ const overrideState = z.object({
 });
 
 const holdState = z.object({
-  /** null: every instance. */
+  /** null means all instances. */
   instance: z.string().nullable(),
   owner: z.string(),
   reason: z.string().nullable(),
   since: z.number(),
-  /** null: as long as its reason is true. */
+  /** null means that the hold lasts as long as its condition is true. */
   until: z.number().nullable(),
-  /** VIPs: as long as another director says that it is MASTER of one of them. */
+  /** The hold lasts as long as another director reports that it is MASTER of one of these VIPs. */
   whileServed: z.array(z.string()).optional(),
 });
 
 const exchangeState = z.object({
-  /** Fingerprint of the key that all directors share, or null: there is none. */
+  /** Fingerprint of the peer sync key that all directors share, or null if there is none. */
   key: z.string().nullable(),
   peers: z.array(
     z.object({
       director: z.string(),
       address: z.string(),
-      /** When it was last believed, or null: never. */
+      /** When the last valid message from this peer arrived, or null if never. */
       heardAt: z.number().nullable(),
-      /** Of the configuration that it has. */
+      /** Generation of the peer's configuration. */
       generation: z.number().int().nullable(),
-      /** It is heard, and knows the same of configuration and realservers. */
+      /** Whether the peer is reachable and in sync: it has the same configuration and overrides. */
       agrees: z.boolean(),
     }),
   ),
@@ -53,72 +53,74 @@ export const agentState = z.object({
   cluster: z.string(),
   director: z.string(),
   at: z.number(),
-  /** Content hash of the release that runs, and the version in it. */
+  /** Content hash of the running release. `version` is its package version. */
   release: z.string(),
   version: z.string(),
   startedAt: z.number(),
   config: z.object({
-    /** SHA-256 of the configuration in force. */
+    /** SHA-256 of the active configuration. */
     hash: z.string(),
     generation: z.number().int(),
-    /** Why the last one sent was refused or rolled back, or null. */
+    /** Why the last configuration was rejected or rolled back, or null. */
     error: z.string().nullable(),
   }),
   vrrp: z.object({
-    /** Whether the VRRP process answers. */
+    /** Whether the VRRP process responds. */
     alive: z.boolean(),
-    /** The release that it runs from: after an upgrade it follows the agent by a moment. */
+    /** The release of the VRRP process. After an upgrade it changes shortly after the agent's. */
     release: z.string().optional(),
     latenessMs: z.object({ last: z.number(), worst: z.number() }),
     instances: z.array(instanceState),
   }),
   ipvs: z.object({
-    /** The kernel has what is desired. */
+    /** Whether the kernel's table matches the desired one. */
     inSync: z.boolean(),
     error: z.string().nullable(),
-    /** Realservers removed from the configuration that still drain. */
+    /** Realservers that were removed from the configuration and are still draining. */
     leaving: z.array(z.string()),
     services: z.array(serviceState),
   }),
-  /** Planned hand-overs of which connections are still relayed to the director that was MASTER before. */
+  /** Planned hand-overs whose connections are still being relayed to the previous MASTER. */
   relays: z
     .array(
       z.object({
         instance: z.string(),
         director: z.string(),
-        /** The address that it advertises from. */
+        /** The previous MASTER's advertisement source address. */
         to: z.string(),
         since: z.number(),
         connections: z.number().int(),
       }),
     )
     .optional(),
-  /** Kernel settings that the agent has changed for a hand-over or a drain and puts back when that is over, or has just put back. */
+  /** Sysctls that the agent has temporarily set for a hand-over or a drain, or has just restored. */
   lent: z.record(z.string(), z.object({ before: z.string(), now: z.string() })).optional(),
   /**
-   * The kernel's connection sync (ipvsadm --daemon) as last looked at. Absent: this director has nobody to tell, or an agent of an
-   * earlier release.
+   * The last known state of IPVS connection sync (`ipvsadm --daemon`). Absent if the director has no peer or runs an
+   * older agent.
    */
   sync: z
     .object({
       interface: z.string(),
       id: z.number().int(),
-      /** The daemon that tells of connections here runs, and the one that hears of those elsewhere. */
+      /** Whether the sending sync daemon is running. `hears` is the same for the receiving daemon. */
       sends: z.boolean(),
       hears: z.boolean(),
     })
     .optional(),
   checks: z.array(checkState),
-  /** Of services as a whole; an earlier release tells none. */
+  /** Quorum, fail-open and slow start state of each service. Older agents do not report it. */
   policies: z.array(policyState).optional(),
-  /** Services that are neither checked nor in the table here, because this director is not MASTER (`only_when_master`). */
+  /**
+   * Services that are neither checked nor in the IPVS table because this director is not MASTER (`only_when_master`).
+   */
   waiting: z.array(z.string()).optional(),
   overrides: z.array(overrideState),
-  /** What keeps instances of this director from becoming MASTER; an earlier release tells none. */
+  /** Holds that keep this director's instances from becoming MASTER. Older agents do not report them. */
   holds: z.array(holdState).optional(),
-  /** What this director hears of the others; an earlier release does not listen. */
+  /** The state of peer sync with the other directors. Older agents do not have peer sync. */
   exchange: exchangeState.optional(),
-  /** One sentence each. */
+  /** One sentence per alarm. */
   alarms: z.array(z.string()),
 });
 

@@ -1,32 +1,32 @@
 /**
- * One alert: the body of a webhook's POST, a line of a mail, a file of the agent's spool. A field may be added; none changes its
- * meaning without a new `schema` number.
+ * The schema of an alert, used for webhook bodies, mail and the agent's spool files. Fields may be added, but a change
+ * in meaning requires a new `schema` number.
  */
 import { z } from 'zod';
 
 export const alert = z.object({
   schema: z.literal(1),
-  /** The same however often it is sent: a receiver knows by it what it has had already. */
+  /** Stays the same across retries, so that receivers can drop duplicates. */
   id: z.string(),
   /** When it happened, epoch ms. */
   at: z.number(),
   cluster: z.string(),
-  /** Who tells. */
+  /** The director that sent the alert. */
   director: z.string(),
-  /** What it speaks of: a VRRP instance, a sync group, a realserver in a service, or a service as a whole. */
+  /** The kind of object that changed: a VRRP instance, a sync group, a realserver in a service, or a whole service. */
   kind: z.enum(['instance', 'group', 'realserver', 'service']),
   name: z.string(),
-  /** Of a realserver. */
+  /** The service, if the alert is about a realserver. */
   service: z.string().nullable(),
-  /** null: not known, or new. */
+  /** The previous state, or null if it is unknown or the object is new. */
   from: z.string().nullable(),
-  /** MASTER, BACKUP, FAULT or STOP; up or down. */
+  /** The new state: MASTER, BACKUP, FAULT or STOP, or else up or down. */
   to: z.string(),
-  /** One sentence. */
+  /** The cause, in one sentence. */
   cause: z.string(),
-  /** It came about while no supervisor ran, and was found afterwards. */
+  /** Whether the change happened while the supervisor was not running and was detected later. */
   late: z.boolean(),
-  /** All of it in one sentence. */
+  /** A one-sentence summary of the alert. */
   message: z.string(),
 });
 

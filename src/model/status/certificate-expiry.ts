@@ -1,10 +1,13 @@
-/** Certificates that end soon, in words. */
+/** Formats the alarm for realserver certificates that expire soon. */
 import type { CheckState } from './agent-state.ts';
 
-/** Time enough to get another one, and later than any renewal that runs by itself. */
+/** Leaves time to renew, and comes after any automatic renewal should have run. */
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
-/** One sentence, the same for all services that use the check; none while there is time. @param nowMs - epoch ms */
+/**
+ * Returns at most one alarm. It omits the service, so that services sharing a check give the same text.
+ * @param nowMs - epoch ms
+ */
 export function formatCertificateAlarm({ realserver, check, certificateUntil }: CheckState, nowMs: number): string[] {
   if (certificateUntil === undefined || certificateUntil - nowMs > EXPIRY_WARNING_MS) return [];
   return [

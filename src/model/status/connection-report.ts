@@ -1,15 +1,18 @@
-/** `GET /v1/connections`: who is connected by way of a director, the busiest first; made from a part of the table when it is huge. */
+/**
+ * The response of `GET /v1/connections`: a director's connections, grouped, with the busiest first. A very large table
+ * is only sampled.
+ */
 import { z } from 'zod';
 
 const connectionGroup = z.object({
   protocol: z.string(),
   client: z.string(),
-  /** Address and port that the client asked for. */
+  /** The address and port that the client connected to. */
   listener: z.string(),
   /** Address and port of the realserver. */
   realserver: z.string(),
   connections: z.number().int(),
-  /** How many of them are in which state, as the kernel calls it. */
+  /** Number of connections by state, using the kernel's state names. */
   states: z.record(z.string(), z.number().int()),
 });
 
@@ -17,9 +20,9 @@ export const connectionReport = z.object({
   schema: z.literal(1),
   /** Epoch ms. */
   at: z.number(),
-  /** Entries that were read. */
+  /** Number of table entries that were read. */
   read: z.number().int(),
-  /** Whether that was all of them. */
+  /** Whether the whole table was read. */
   isWhole: z.boolean(),
   states: z.record(z.string(), z.number().int()),
   groups: z.array(connectionGroup),

@@ -1,10 +1,13 @@
-/** Services of which few realservers are left, in words: they serve, and each has more to do than it is made for. */
+/** Formats alarms for services that have lost most of their realservers, which may overload the remaining ones. */
 import type { CheckState } from './agent-state.ts';
 
-/** Of the realservers that are checked. */
+/** A fraction of the realservers that have checks. */
 const MIN_HEALTHY_FRACTION = 0.5;
 
-/** One sentence a service of which less than half lives; none where nobody does, which its quorum tells. */
+/**
+ * Returns an alarm for each service with less than half of its realservers healthy. If none is healthy, the quorum
+ * alarm reports it instead.
+ */
 export function formatDegradedServiceAlarms(checks: readonly CheckState[]): string[] {
   const services = Map.groupBy(checks, ({ service }) => service);
   return [...services].flatMap(([service, serviceChecks]) => {

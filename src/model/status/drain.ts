@@ -1,14 +1,20 @@
-/** Drained realservers as a director tells of them: what holds, what is left on them, and how `status` shows it. */
+/** Reads drains and remaining connections from an agent's state, and formats them for `lvsctl status`. */
 import type { AgentState, DestinationState, OverrideState } from './agent-state.ts';
 
-/** Entries of the connection table; persistent ones are templates, each for a client that is to come back. */
+/**
+ * Entries in the connection table. `persistent` counts persistence templates, one for each client that is bound to the
+ * realserver.
+ */
 export interface ConnectionCounts {
   readonly active: number;
   readonly inactive: number;
   readonly persistent: number;
 }
 
-/** What is left of a realserver in some services at one director, all listeners together, and its highest weight there. */
+/**
+ * Returns a realserver's connection counts on one director, summed over all listeners of the services, and its highest
+ * weight.
+ */
 export function countConnections(
   { ipvs }: AgentState,
   realserver: string,
@@ -26,13 +32,16 @@ export function countConnections(
   };
 }
 
-/** Names of the realservers that have a weight in a service at one director. */
+/** Returns the realservers that have a non-zero weight in a service on one director. */
 export function findServingRealservers({ ipvs }: AgentState, service: string): Set<string> {
   const found = ipvs.services.filter(({ name }) => name === service).flatMap(({ destinations }) => destinations);
   return new Set(found.flatMap(({ name, weight }) => (name !== null && weight > 0 ? [name] : [])));
 }
 
-/** The drain that holds for a realserver in a service: one for this service goes before one for all. */
+/**
+ * Returns the active drain of a realserver in a service. A drain for this service takes precedence over one for all
+ * services.
+ */
 export function findActiveDrain(
   { overrides, at }: AgentState,
   realserver: string,
@@ -52,7 +61,7 @@ interface View {
   readonly state: AgentState | null;
 }
 
-/** Rows of cells, the head first: every drain that some director knows of, and at which, if not at all that answer. */
+/** Builds the drain table, header first. Each row lists the directors that have that drain. */
 export function buildDrainRows(views: readonly View[]): string[][] {
   const states = views.flatMap(({ state }) => (state === null ? [] : [state]));
   const known = states.flatMap(({ director, overrides }) => overrides.map((override) => ({ director, override })));
@@ -70,14 +79,13 @@ function buildRow({ realserver, service, weight, since, until, owner, reason }: 
   return [realserver, service ?? 'all', String(weight), at, formatUtcTime(since), end, owner, reason ?? ''];
 }
 
-/** UTC. */
 export function formatUtcTime(ms: number): string {
   return new Date(ms).toISOString().slice(0, 19).replace('T', ' ');
 }
 
 const STALE_DRAIN_MS = 86_400_000;
 
-/** A sentence for the operator, or none: a drain without an end that is older than a day has perhaps been forgotten. */
+/** Returns an alarm for a drain that is older than a day and has no end time, since it may have been forgotten. */
 export function formatStaleDrainAlarm(
   { realserver, service, since, until, owner, reason }: OverrideState,
   at: number,

@@ -1,13 +1,13 @@
-/** Events of several directors as one sequence, by time: those that a person asked for, each as a line. Pure. */
+/** Filters the events of several directors and merges them in time order. Pure. */
 import type { AgentEvent } from './event.ts';
 
 export interface EventFilter {
   readonly instance: string | null;
   readonly service: string | null;
   readonly realserver: string | null;
-  /** The least that counts. */
+  /** The lowest severity to include. */
   readonly level: AgentEvent['level'];
-  /** Epoch ms. */
+  /** The earliest time to include, in epoch ms. */
   readonly from: number;
 }
 
@@ -22,7 +22,9 @@ export function matchesEventFilter({ at, level, fields }: AgentEvent, filter: Ev
   );
 }
 
-/** Holds what comes in for a moment, so that what happened at once in several places is told in its order. */
+/**
+ * Buffers incoming events briefly, so that near-simultaneous events from different directors come out in time order.
+ */
 export class EventQueue {
   readonly #holdMs: number;
   #held: { readonly event: AgentEvent; readonly since: number }[] = [];
@@ -35,7 +37,7 @@ export class EventQueue {
     this.#held.push({ event, since: nowMs });
   }
 
-  /** What has waited long enough, and all that is older than it. */
+  /** Removes and returns the events that have been buffered long enough, together with all older events. */
   take(nowMs: number): AgentEvent[] {
     const due = this.#held.filter(({ since }) => nowMs - since >= this.#holdMs).map(({ event }) => event.at);
     const last = Math.max(-1, ...due);
@@ -45,7 +47,7 @@ export class EventQueue {
   }
 }
 
-/** Merges the sequences of directors: each one's own order holds, and the earliest head comes next. */
+/** Merges the events by time, while preserving each director's own sequence order. */
 export function sortEvents(events: readonly AgentEvent[]): AgentEvent[] {
   const queues = [...Map.groupBy(events, ({ director }) => director).values()].map((own) =>
     own.toSorted((a, b) => a.seq - b.seq),

@@ -1,11 +1,11 @@
 /**
- * One thing that happened on a director: `GET /v1/events`, a line each (NDJSON), and so `lvsctl events --json`. A field or a kind may
- * be added; none changes its meaning without a new `schema` number.
+ * The schema of an agent event: one NDJSON line of `GET /v1/events` and `lvsctl events --json`. Fields and kinds may be
+ * added, but a change in meaning requires a new `schema` number.
  */
 import { z } from 'zod';
 
 export const agentEvent = z.object({
-  /** Counts up by one, also over restarts of the agent; `?since=` takes it. */
+  /** Increases by one per event, also across agent restarts. Used by `?since=`. */
   seq: z.number().int(),
   /** Epoch ms. */
   at: z.number(),
@@ -16,7 +16,7 @@ export const agentEvent = z.object({
   code: z.string().optional(),
   /** One sentence, with the cause. */
   message: z.string(),
-  /** What it is about, by name. */
+  /** Names and values of the objects involved, such as the instance or realserver. */
   fields: z.record(z.string(), z.union([z.string(), z.number()])),
 });
 

@@ -1,4 +1,4 @@
-/** Checks that fail, as `status` shows them: why a realserver has no weight. Pure. */
+/** Builds the table of failing checks for `lvsctl status`, which explains why a realserver has no weight. Pure. */
 
 import type { AgentState } from './agent-state.ts';
 import { formatUtcTime } from './drain.ts';
@@ -8,7 +8,7 @@ interface View {
   readonly state: AgentState | null;
 }
 
-/** Rows of cells, the head first: each check that fails somewhere, where it does, and since when. */
+/** Builds the table, header first: each failing check, the directors on which it fails, and since when. */
 export function buildFailingCheckRows(views: readonly View[]): string[][] {
   const responding = views.flatMap(({ director, state }) =>
     state === null ? [] : [{ director, checks: state.checks }],

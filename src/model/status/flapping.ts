@@ -1,7 +1,7 @@
-/** Checks that flap, in words. */
+/** Formats the alarm for a flapping check. */
 import type { CheckState } from './agent-state.ts';
 
-/** One sentence, the same for all services that use the check of a realserver; none while it does not flap. */
+/** Returns at most one alarm. It omits the service, so that services sharing a check give the same text. */
 export function formatFlappingAlarm({ realserver, check, flapping }: CheckState): string[] {
   if (flapping === undefined) return [];
   const { falls, rise } = flapping;

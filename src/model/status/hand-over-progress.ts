@@ -1,18 +1,18 @@
-/** Where a hand-over that was asked for stands, from one look at the old MASTER's state to the next. Pure. */
+/** Tracks the progress of a requested hand-over from successive states of the old MASTER. Pure. */
 import type { InstanceState } from './agent-state.ts';
 
 export interface HandOverProgress {
-  /** It has been seen to hand over. */
+  /** Whether the MASTER has been seen handing over. */
   readonly hasBegun: boolean;
   readonly outcome: 'waiting' | 'given' | 'kept';
 }
 
-/** An agent that has not begun by then never will. */
+/** An agent that has not started the hand-over by this time is not going to. */
 const START_TIMEOUT_MS = 3_000;
 
 export const NEW_HAND_OVER: HandOverProgress = { hasBegun: false, outcome: 'waiting' };
 
-/** @param sinceMs - how long ago it was asked for */
+/** @param elapsedMs - time since the hand-over was requested */
 export function updateHandOverProgress(
   before: HandOverProgress,
   instance: InstanceState,

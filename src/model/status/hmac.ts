@@ -1,7 +1,7 @@
-/** Signed advertisements in words: how an instance signs, and what was not believed of late. */
+/** Describes the HMAC state of VRRP instances and formats alarms for recently rejected advertisements. */
 import type { InstanceState } from './agent-state.ts';
 
-/** What was dropped is an alarm for so long. */
+/** How long an alarm stays after the last dropped advertisement. */
 const ALARM_DURATION_MS = 60_000;
 
 const DROP_DESCRIPTIONS: Readonly<Record<string, string>> = {
@@ -13,7 +13,7 @@ const DROP_DESCRIPTIONS: Readonly<Record<string, string>> = {
   'hmac-replayed': 'that were heard before',
 };
 
-/** How it signs; while that changes, what it still waits for. Empty: nothing is signed. */
+/** Describes the HMAC settings and any key rotation in progress. Empty if the instance does not use HMAC. */
 export function describeHmacState({ hmac }: Pick<InstanceState, 'hmac'>): string[] {
   if (!hmac) return [];
   const { mode, keyId, signsWith, agreed, settled } = hmac;
@@ -23,7 +23,10 @@ export function describeHmacState({ hmac }: Pick<InstanceState, 'hmac'>): string
   return [settled ? wanted : `${wanted}: the former is believed, too, for a while`];
 }
 
-/** What is not believed, one sentence a reason. @param at now, epoch ms */
+/**
+ * Returns one alarm for each instance and drop reason.
+ * @param at - the current time in epoch ms
+ */
 export function formatHmacAlarms(
   instances: readonly Pick<InstanceState, 'name' | 'dropped' | 'lastDropped'>[],
   at: number,

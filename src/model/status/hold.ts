@@ -1,10 +1,10 @@
-/** What keeps a director from becoming MASTER because somebody has asked for it, in words. */
+/** Formats the alarm for a hold, which keeps a director from becoming MASTER. */
 import type { HoldState } from './agent-state.ts';
 
-/** As whom an agent holds its instances itself, for an old configuration. */
+/** The owner of the holds that an agent places itself when its configuration is out of date. */
 export const AGENT_HOLD_OWNER = 'lvs-agent';
 
-/** A sentence for the operator. What an agent holds itself for is among its own alarms. */
+/** Skips the agent's own holds, because the agent reports those in its own alarms. */
 export function formatHoldAlarm({ instance, owner, reason, until, whileServed }: HoldState): string[] {
   if (owner === AGENT_HOLD_OWNER) return [];
   const summary = `${instance ?? 'every instance'} is held as BACKUP by ${owner}${reason === null ? '' : ` (${reason})`}`;

@@ -1,22 +1,25 @@
-/** What an agent tells of one VRRP instance on its director, in `GET /v1/state`. Times are epoch milliseconds. */
+/** The schema of one VRRP instance in `GET /v1/state`. Times are in epoch ms. */
 import { z } from 'zod';
 import { VRRP_STATES } from './vrrp-state.ts';
 
 export const trackerState = z.object({
   kind: z.enum(['interface', 'script', 'service', 'file']),
-  /** Of a file, its path. */
+  /** For a file tracker, the path. */
   name: z.string(),
-  /** 0: down means FAULT. */
+  /** With weight 0, a down tracker puts the instance into FAULT. */
   weight: z.number().int(),
-  /** Of a file: down while it exists. */
+  /** A file tracker is down while the file exists. */
   state: z.enum(['up', 'down', 'unknown']),
-  /** Whether it counts as down: a reversed script does so while it is up. */
+  /** Whether the tracker counts as down. A reversed script counts as down while it succeeds. */
   isDown: z.boolean(),
-  /** Why a script failed last, or why a file cannot be looked at. */
+  /** The script's last error, or why the file cannot be checked. */
   error: z.string().nullable(),
 });
 
-/** What directors must agree on to understand each other; src/model/config/vrrp-compatibility.ts says what each field means. */
+/**
+ * The VRRP parameters that must match between directors. `speakers` lists the VRRP routers. See the VRRP compatibility
+ * rules in the config folder.
+ */
 const protocolParameters = z.object({
   vrid: z.number().int(),
   version: z.literal([2, 3]),
@@ -30,17 +33,17 @@ const protocolParameters = z.object({
 });
 
 const hmacState = z.object({
-  /** As configured; off: signing ends, and others may still sign. */
+  /** The configured mode. `off` means that signing is being disabled, while other directors may still sign. */
   mode: z.enum(['receive', 'permissive', 'enforce', 'off']),
-  /** The configured key's. */
+  /** ID of the configured key. */
   keyId: z.number().int().nullable(),
-  /** That of the key in use; null: it does not sign. */
+  /** ID of the key in use, or null if advertisements are sent unsigned. */
   signsWith: z.number().int().nullable(),
-  /** All directors have this configuration, so what it says is sent. */
+  /** Whether all directors have this configuration, so that it is used for sending. */
   agreed: z.boolean(),
-  /** Nothing that was sent before it is believed any more. */
+  /** Whether the rotation is complete: the previous settings are no longer accepted. */
   settled: z.boolean(),
-  /** When such a thing was believed last, or null: never. */
+  /** When an advertisement with the previous settings was last accepted, or null if never. */
   formerAt: z.number().nullable(),
 });
 
@@ -50,44 +53,50 @@ export const instanceState = z.object({
   version: z.literal([2, 3]),
   interface: z.string(),
   state: z.enum(VRRP_STATES),
-  /** When it came into this state. */
+  /** When the instance entered this state. */
   since: z.number(),
   /** The cause of the last transition, one sentence. */
   cause: z.string(),
-  /** Priority as sent now, and as configured. */
+  /** The effective priority. `basePriority` is the configured one. */
   priority: z.number().int(),
   basePriority: z.number().int(),
-  /** Addresses that this instance moves. */
+  /** The instance's virtual addresses. */
   vips: z.array(z.string()),
   /** Source of the last accepted advertisement of another MASTER, or null. */
   master: z.string().nullable(),
   advertIntervalMs: z.number(),
   advertsSent: z.number().int(),
   advertsReceived: z.number().int(),
-  /** Packets that were not believed, by reason. */
+  /** Number of rejected packets, by reason. */
   dropped: z.record(z.string(), z.number().int()),
-  /** Why it is not eligible for MASTER yet (start gate), or null. */
+  /** What the start gate is waiting for before the instance may become MASTER, or null. */
   waitingFor: z.string().nullable(),
-  /** Changes of state since the VRRP process started. An agent of an earlier release tells neither these nor trackers. */
+  /** Number of state changes since the VRRP process started. Older agents report neither this nor `trackers`. */
   transitions: z.number().int().default(0),
-  /** What it tracks besides its own interface. */
+  /** Trackers other than the instance's own interface. */
   trackers: z.array(trackerState).default([]),
-  /** The interface that its addresses are on, with the virtual router's own MAC; absent: none. */
+  /** The interface that carries the VIPs with the virtual router MAC address. Absent if no virtual MAC is used. */
   virtualMac: z.object({ interface: z.string(), mac: z.string() }).optional(),
-  /** Source of its own advertisements. This and the two below are absent where an older VRRP process runs. */
+  /**
+   * Source address of its own advertisements. This and the next two fields are absent if an older VRRP process is
+   * running.
+   */
   source: z.string().optional(),
-  /** The last advertisement of another that counted, or null: nobody was heard. */
+  /** The last accepted advertisement from another router, or null if none was received. */
   lastAdvert: z.object({ source: z.string(), priority: z.number().int(), at: z.number() }).nullable().optional(),
-  /** The last packet that was not believed, by reason: who sent it, and when. */
+  /** Source and time of the last rejected packet, by reason. */
   lastDropped: z.record(z.string(), z.object({ source: z.string(), at: z.number() })).optional(),
-  /** Who else has its addresses, found before it served for the first time; the cause of its FAULT. Absent as those above. */
+  /**
+   * Conflicting hosts that were using its VIPs before it first became MASTER, which causes FAULT. Absent with an older
+   * VRRP process.
+   */
   owners: z.array(z.object({ address: z.string(), interface: z.string(), mac: z.string().nullable() })).optional(),
-  /** Who was heard in the last minute to speak for its VRID and is none of us, or is and says something else. */
+  /** Unknown or mismatched VRRP routers that advertised this VRID in the last minute. */
   strangers: z
     .array(
       z.object({
         source: z.string(),
-        /** A director of the topology, or a peer. */
+        /** Whether the source is a director in the topology or a configured peer. */
         isKnown: z.boolean(),
         version: z.literal([2, 3]),
         priority: z.number().int(),
@@ -97,12 +106,15 @@ export const instanceState = z.object({
       }),
     )
     .optional(),
-  /** As it is configured; an agent of an earlier release does not tell. */
+  /** The configured VRRP protocol parameters. Older agents do not report them. */
   speech: protocolParameters.optional(),
-  /** How its advertisements are signed, or null: they are not. Of keys only the numbers, which stand in every advertisement. */
+  /**
+   * The HMAC state, or null if advertisements are not signed. Contains only key IDs, which every advertisement shows
+   * anyway.
+   */
   hmac: hmacState.nullable().optional(),
-  /** A MASTER that serves on until another has taken the role, or until the deadline. */
+  /** Present during a hand-over: the MASTER keeps serving until a successor takes over or the deadline passes. */
   handingOver: z.object({ since: z.number(), deadline: z.number(), cause: z.string() }).optional(),
-  /** It has given the role away, and still serves connections that its successor relays to it. */
+  /** Present after a hand-over: until this time, the old MASTER serves connections that its successor relays to it. */
   lameDuckUntil: z.number().optional(),
 });

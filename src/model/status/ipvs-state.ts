@@ -1,7 +1,7 @@
-/** What an agent tells of its kernel's IPVS table, in `GET /v1/state`: the counters are those of `ipvsadm -Ln --stats`. */
+/** The schema of the kernel's IPVS table in `GET /v1/state`. The counters are those of `ipvsadm -Ln --stats`. */
 import { z } from 'zod';
 
-/** A second, as `ipvsadm -Ln --rate` has them. */
+/** Rates per second, as in `ipvsadm -Ln --rate`. */
 export const rates = z.object({
   connections: z.number(),
   inPackets: z.number(),
@@ -11,7 +11,7 @@ export const rates = z.object({
 });
 
 export const destinationState = z.object({
-  /** The realserver's name, or null for an entry that the topology does not know. */
+  /** The realserver's name, or null for an entry that is not in the topology. */
   name: z.string().nullable(),
   address: z.string(),
   port: z.number().int(),
@@ -25,12 +25,12 @@ export const destinationState = z.object({
   outPackets: z.number(),
   inBytes: z.number(),
   outBytes: z.number(),
-  /** Absent: all are 0. */
+  /** Absent if all rates are 0. */
   rates: rates.optional(),
 });
 
 export const serviceState = z.object({
-  /** The topology's service, or null for a foreign one. */
+  /** The service name, or null for an entry that is not in the topology. */
   name: z.string().nullable(),
   protocol: z.enum(['tcp', 'udp', 'sctp', 'fwm']),
   /** Empty for a firewall mark. */
@@ -39,7 +39,7 @@ export const serviceState = z.object({
   mark: z.number().int().nullable(),
   scheduler: z.string(),
   flags: z.array(z.string()),
-  /** 0: not persistent. */
+  /** 0 if the service is not persistent. */
   persistenceMs: z.number(),
   destinations: z.array(destinationState),
 });

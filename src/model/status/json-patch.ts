@@ -1,9 +1,14 @@
 /**
- * What has changed between two JSON values, as JSON: the state stream sends it instead of the whole.
+ * Computes and applies differences between JSON values. The state stream sends these patches instead of the full state.
  *
- * A patch is a scalar (it takes the place of what was there), `[value]` (so does any value), `[]` (it is gone), or an object of
- * patches by key; of an array the keys are its indexes, and `length` cuts it. What is the same object on both sides is not looked
- * into, and what a patch does not name stays the same object: whoever makes states and whoever reads them can rely on that.
+ * A patch is one of:
+ * - a scalar, which replaces the old value
+ * - `[value]`, which replaces the old value with any value
+ * - `[]`, which deletes the field
+ * - an object of patches by key; for an array the keys are indexes, and `length` truncates it
+ *
+ * Identical objects are not compared deeply, and applying a patch preserves the identity of unchanged objects.
+ * Producers and consumers of states rely on both.
  */
 
 export type Patch = string | number | boolean | null | readonly unknown[] | { readonly [key: string]: Patch };
@@ -14,7 +19,10 @@ function isTree(value: unknown): value is Tree {
   return typeof value === 'object' && value !== null;
 }
 
-/** @returns undefined when nothing has changed; both must be what JSON can say, and `undefined` fields count as absent */
+/**
+ * Both values must be representable as JSON. Fields that are `undefined` count as absent.
+ * @returns undefined if nothing has changed
+ */
 export function createPatch(before: unknown, after: unknown): Patch | undefined {
   if (before === after) return undefined;
   if (!isTree(after)) return after as Patch;
@@ -23,7 +31,7 @@ export function createPatch(before: unknown, after: unknown): Patch | undefined 
   return diffObjects(before, after);
 }
 
-/** Lists by number: thousands of indexes as words are what would cost most. */
+/** Iterates by numeric index, because converting thousands of indexes to strings would dominate the cost. */
 function diffArrays(before: readonly unknown[], after: readonly unknown[]): Patch | undefined {
   let patch: Record<string, Patch> | undefined;
   for (let index = 0; index < after.length; index++) {
@@ -57,12 +65,12 @@ function diffField(before: unknown, after: unknown): Patch | undefined {
   return before === undefined ? [after] : createPatch(before, after);
 }
 
-/** What a patch of the wrong shape, or for another value, is answered with. */
+/** Thrown for a patch that is malformed or does not match the value. */
 export class PatchError extends Error {
   override name = 'PatchError';
 }
 
-/** @throws PatchError when it does not fit */
+/** @throws PatchError if the patch does not match the value */
 export function applyPatch(before: unknown, patch: unknown): unknown {
   if (Array.isArray(patch)) {
     if (patch.length !== 1) throw new PatchError('a patch takes away what nothing holds');
@@ -91,7 +99,7 @@ function applyArrayPatch(before: readonly unknown[], patch: Tree): readonly unkn
   for (const key in patch) {
     if (key === 'length') continue;
     const index = Number(key);
-    // Those that are new come in their order.
+    // New elements must be appended in order, without gaps.
     if (!Number.isInteger(index) || index < 0 || index > copy.length) throw new PatchError(`a patch names ${key}`);
     copy[index] = applyPatch(copy[index], patch[key]);
   }

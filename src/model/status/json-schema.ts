@@ -1,4 +1,4 @@
-/** JSON Schemas of what lvsctl and its agents print, made from what lvsctl reads it with. */
+/** Generates JSON Schemas for the output of lvsctl and its agents from the zod schemas that lvsctl parses it with. */
 import { z } from 'zod';
 import { agentState } from './agent-state.ts';
 import { alert } from './alert.ts';
@@ -14,7 +14,7 @@ const SOURCES = {
   alert: [alert, 'one alert'],
 } as const satisfies Record<(typeof SCHEMAS)[number], readonly [z.ZodType, string]>;
 
-/** As input: fields that are unknown are allowed, for a later version may add some. */
+/** Uses zod's input mode, which allows unknown fields, because later versions may add some. */
 export function buildDocumentSchema(name: (typeof SCHEMAS)[number]): unknown {
   const [source, title] = SOURCES[name];
   return { title, ...z.toJSONSchema(source, { io: 'input' }) };

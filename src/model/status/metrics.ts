@@ -1,4 +1,4 @@
-/** `GET /v1/metrics`: an agent's state as Prometheus wants it. Pure. */
+/** Converts an agent's state to Prometheus metrics for `GET /v1/metrics`. Pure. */
 
 import type {
   AgentState,
@@ -11,7 +11,10 @@ import type {
 import { formatExposition, type MetricFamily, type Sample } from './prometheus-format.ts';
 import { VRRP_STATES } from './vrrp-state.ts';
 
-/** Of the process that tells. Not under the usual names (process_…): node_exporter, which may read the file, has those itself. */
+/**
+ * Resource usage of the agent. The metrics avoid the usual `process_` names, which would collide with node_exporter's
+ * own when it reads them from a text file.
+ */
 export interface ProcessUsage {
   readonly cpuSeconds: number;
   readonly residentBytes: number;
@@ -19,8 +22,8 @@ export interface ProcessUsage {
 }
 
 /**
- * Series grow with what the topology names, never with clients. Beyond so many realservers in services the table is told a service
- * at a time, with an empty `destination`.
+ * The number of series depends on the topology, never on clients. Above this many destinations, IPVS metrics are summed
+ * per service and `destination` is empty.
  */
 export const MAX_DESTINATIONS = 2_000;
 
@@ -28,7 +31,10 @@ export function formatMetrics(state: AgentState, usage?: ProcessUsage): string {
   return formatExposition(buildFamilies(state, usage));
 }
 
-/** Of several directors: each series has its `director`, and `lvs_director_up` tells of those that did not answer. */
+/**
+ * Formats the metrics of several directors. Each series gets a `director` label, and `lvs_director_up` is 0 for those
+ * that did not respond.
+ */
 export function formatClusterMetrics(
   views: readonly { readonly director: string; readonly state: AgentState | null }[],
 ): string {
@@ -152,7 +158,7 @@ function gauge(name: string, help: string, samples: readonly Sample[]): MetricFa
   return { type: 'gauge', name, help, samples };
 }
 
-/** One series a state, 1 for the one that holds: what holds now is then a matter of one query. */
+/** Returns one series per state, with value 1 for the current state, so that a single query finds it. */
 function buildStateSamples<State extends string>(
   all: readonly State[],
   now: State,
@@ -243,7 +249,7 @@ function buildCheckFamilies(checks: readonly CheckState[]): MetricFamily[] {
   ];
 }
 
-/** As src/agent/checks/health has it: one down is down, else one unknown is unknown. */
+/** Uses the agent's rule: down if any check is down, otherwise unknown if any is unknown. */
 function combineVerdicts(checks: readonly CheckState[]): CheckState['verdict'] {
   const has = (verdict: CheckState['verdict']): boolean => checks.some((check) => check.verdict === verdict);
   if (has('down')) return 'down';

@@ -8,15 +8,17 @@ export interface Sample {
 }
 
 export interface MetricFamily {
-  /** Of a counter it ends with `_total`; units are base units (seconds, bytes). */
+  /** A counter's name ends with `_total`. Units are base units (seconds, bytes). */
   readonly name: string;
   readonly type: 'counter' | 'gauge';
-  /** One sentence. */
   readonly help: string;
   readonly samples: readonly Sample[];
 }
 
-/** Families without samples are left out; of samples with the same labels the first stands, for a second would spoil the scrape. */
+/**
+ * Omits families without samples. Of samples with identical labels only the first is kept, because a duplicate would
+ * fail the scrape.
+ */
 export function formatExposition(families: readonly MetricFamily[]): string {
   return families
     .filter(({ samples }) => samples.length > 0)

@@ -1,10 +1,10 @@
 /**
- * What a table forwards per second: the kernel's own estimates, as in `ipvsadm -Ln --rate`. Differences of its counters would not do:
- * it adds them up every two seconds, so that one second has nothing and the next twice as much. Pure.
+ * Traffic rates from the kernel's estimator, as in `ipvsadm -Ln --rate`. Rates are not derived from counters: the
+ * kernel updates those every two seconds, so one-second differences would alternate between zero and double. Pure.
  */
 import type { DestinationState, ServiceState } from './agent-state.ts';
 
-/** Per second. */
+/** All values are per second. */
 export interface Rates {
   readonly connections: number;
   readonly inPackets: number;
@@ -21,7 +21,7 @@ export interface RatedService {
 
 const COUNTERS = ['connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const;
 
-/** Of each destination, and their sum for each service. */
+/** Returns the rates of each destination and their sum for each service. */
 export function collectRates(services: readonly ServiceState[]): RatedService[] {
   return services.map((service) => {
     const destinations = service.destinations.map((destination) => ({
@@ -45,7 +45,7 @@ function buildRates(of: (counter: (typeof COUNTERS)[number]) => number): Rates {
   return { connections, inPackets, outPackets, inBytes, outBytes };
 }
 
-/** The columns of ipvsadm(8), in its widths. */
+/** Uses the columns and widths of ipvsadm(8). */
 export function formatRates(services: readonly RatedService[]): string {
   const line = (name: string, { connections, inPackets, outPackets, inBytes, outBytes }: Rates): string =>
     `${name.padEnd(33)} ${[connections, inPackets, outPackets, inBytes, outBytes].map((item) => String(item).padStart(8)).join(' ')}`;

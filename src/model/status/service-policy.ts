@@ -1,7 +1,10 @@
-/** What services as a whole make of the verdicts on their realservers, in words: why a table is as it is. */
+/**
+ * Formats alarms and notes about quorum, sorry servers, fail-open and slow start, which explain the weights in the IPVS
+ * table.
+ */
 import type { AgentState, PolicyState } from './agent-state.ts';
 
-/** What is wrong; one sentence each. */
+/** Returns one alarm for each problem of the service. */
 export function formatPolicyAlarms({ name, quorum, sorry, failOpen }: PolicyState): string[] {
   const alarms: string[] = [];
   if (quorum.state === 'down') {
@@ -27,7 +30,7 @@ const SORRY_SERVER_SUFFIXES = {
   down: '; the sorry server is down, too',
 } as const;
 
-/** What is as it should be, and worth knowing; one sentence each. */
+/** Returns notes about states that are normal but affect the table. */
 export function formatPolicyNotes({ policies = [], waiting = [] }: AgentState): string[] {
   return [
     ...policies.flatMap(formatSlowStartNotes),
@@ -42,7 +45,7 @@ function formatSlowStartNotes({ name, rising }: PolicyState): string[] {
   );
 }
 
-/** UTC. */
+/** Formats the time in UTC. */
 function formatTime(epochMs: number): string {
   return new Date(epochMs).toISOString().slice(0, 19).replace('T', ' ');
 }

@@ -1,10 +1,13 @@
-/** Two MASTERs of one instance, seen from outside: which of them hears which, and what to look at. */
+/**
+ * Explains a split brain (several MASTERs of one instance): which director receives whose advertisements, and what to
+ * check.
+ */
 import type { AgentState, InstanceState } from './agent-state.ts';
 
 /** A director that is MASTER. */
 export interface Master {
   readonly director: string;
-  /** When it said so, on its own clock. */
+  /** When it reported this state, by its own clock. */
   readonly at: number;
   readonly instance: InstanceState;
 }
@@ -14,10 +17,10 @@ export function findMasterInstance(name: string, director: string, state: AgentS
   return state === null || instance === undefined ? [] : [{ director, at: state.at, instance }];
 }
 
-/** Who was MASTER for less than this may have taken over between two answers of one look. */
+/** A director that became MASTER this recently may have taken over between two responses of the same poll. */
 const RECENT_TAKEOVER_MS = 3_000;
 
-/** One sentence. @param masters - two at least */
+/** @param masters - at least two directors */
 export function formatSplitBrainAlarm(name: string, masters: readonly Master[]): string {
   const names = masters.map(({ director }) => director).join(' and ');
   const pairs = masters.flatMap((master) =>
@@ -48,12 +51,15 @@ interface AdvertReception {
   readonly text: string;
 }
 
-/** What `one` makes of the advertisements of `other`; undefined where an older agent does not tell. */
+/**
+ * Describes how `receiver` handles the advertisements of `sender`. Returns undefined if an older agent does not report
+ * this.
+ */
 function describeReception(receiver: Master, sender: Master): AdvertReception | undefined {
   const { lastAdvert, lastDropped = {}, advertIntervalMs } = receiver.instance;
   const { source } = sender.instance;
   if (source === undefined || lastAdvert === undefined) return undefined;
-  // As long as a MASTER is waited for, and a second for clocks that count differently.
+  // Allow the master-down interval, plus a second for clock differences.
   const isFresh = ({ at }: { readonly at: number }): boolean => receiver.at - at <= 4 * advertIntervalMs + 1_000;
   if (lastAdvert?.source === source && isFresh(lastAdvert)) {
     return { kind: 'heard', text: `${receiver.director} hears ${sender.director} (priority ${lastAdvert.priority})` };

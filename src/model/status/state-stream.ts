@@ -1,6 +1,7 @@
 /**
- * The lines of `GET /v1/state/stream?every=MS` (NDJSON): the whole state first, then a patch (patch.ts) a line, also when only the
- * time has changed, so that silence means something. Pure.
+ * Decodes `GET /v1/state/stream?every=MS` (NDJSON). The first line is the full state and each later line is a patch
+ * (json-patch.ts). A patch is sent even if only the time has changed, so a pause in the stream indicates a failure.
+ * Pure.
  */
 
 import { type AgentState, agentState } from './agent-state.ts';
@@ -10,12 +11,15 @@ export type StreamLine =
   | { readonly schema: 1; readonly everyMs: number; readonly state: AgentState }
   | { readonly patch: Patch };
 
-/** @param before - what this made of the line before it. @throws Error in words when the line does not fit or makes no state */
+/**
+ * @param before - the state after the previous line
+ * @throws Error if the line does not apply or the result is not a valid state
+ */
 export function applyStreamLine(before: AgentState | null, line: unknown): AgentState {
   if (typeof line !== 'object' || line === null) throw new Error('a line that is no object');
   const value =
     'state' in line ? line.state : 'patch' in line && before !== null ? applyPatch(before, line.patch) : null;
-  // What the schema does not know is left out of its result, and what has not changed would be another object.
+  // Return `value` itself: the parsed result would lose unknown fields and the identity of unchanged objects.
   if (agentState.safeParse(omitValidatedItems(before, value)).success) return value as AgentState;
   const [issue] = agentState.safeParse(value).error?.issues ?? [];
   throw new Error(issue === undefined ? 'not a state' : `${issue.path.join('.')}: ${issue.message}`);
@@ -28,8 +32,8 @@ function isFields(value: unknown): value is Fields {
 }
 
 /**
- * The same without those members of long lists that the schema has found right before: of ten thousand realservers it looks at few.
- * What has another shape stays as it is, for the schema to refuse.
+ * Removes list items that were already validated in the previous state, so that few of ten thousand realservers need
+ * validation. A value with an unexpected structure is kept, so that the schema rejects it.
  */
 function omitValidatedItems(before: AgentState | null, value: unknown): unknown {
   if (before === null || !isFields(value) || !isFields(value['ipvs'])) return value;
@@ -57,7 +61,10 @@ function filterChangedItems(
   return found;
 }
 
-/** Nothing but numbers has changed, each into one of its kind: a schema that had nothing against the one has nothing against the other. */
+/**
+ * Whether only numbers have changed and integers are still integers. If so, a value that was valid before is still
+ * valid.
+ */
 function hasSameStructure(before: unknown, after: unknown): boolean {
   if (before === after) return true;
   if (typeof before === 'number' && typeof after === 'number')

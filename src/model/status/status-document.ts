@@ -1,6 +1,6 @@
 /**
- * What `lvsctl status --json` prints: one document, or one a line with --watch. A field may be added; none changes its meaning
- * without a new `schema` number.
+ * The output of `lvsctl status --json`: one document, or one per line with `--watch`. Fields may be added, but a change
+ * in meaning requires a new `schema` number.
  */
 import { z } from 'zod';
 import { agentState } from './agent-state.ts';
@@ -12,17 +12,17 @@ export const statusDocument = z.object({
   directors: z.array(
     z.object({
       director: z.string(),
-      /** What its agent tells, or null. */
+      /** The state that the agent reported, or null. */
       state: agentState.nullable(),
       /** Why there is no state, or null. */
       unreadable: z.string().nullable(),
-      /** What speaks VRRP there; null: nothing is known of. */
+      /** The daemon that runs VRRP on this director, or null if unknown. */
       speaks: z.string().nullable(),
-      /** With --rates: per second, for each realserver in the order of `state.ipvs.services`. */
+      /** With `--rates`: rates per second for each service and realserver, in the order of `state.ipvs.services`. */
       rates: z.array(z.object({ total: rates, destinations: z.array(rates) })).optional(),
     }),
   ),
-  /** One sentence each. */
+  /** One sentence per alarm. */
   alarms: z.array(z.string()),
 });
 

@@ -1,4 +1,4 @@
-/** Tables of text for `status`: IPVS as `ipvsadm -Ln` prints it (people know it by heart), VRRP instance by instance. */
+/** Builds the tables and alarms of `lvsctl status`. The IPVS table uses the familiar format of `ipvsadm -Ln`. */
 
 import type { AgentState, DestinationState, InstanceState, ServiceState } from './agent-state.ts';
 import { formatStaleDrainAlarm } from './drain.ts';
@@ -10,7 +10,7 @@ import { buildUnmanagedRow, findAdvertReceiver, type UnmanagedDirector } from '.
 
 export const FORWARD_LABELS = { dr: 'Route', nat: 'Masq', tun: 'Tunnel', local: 'Local' } as const;
 
-/** The same columns, in the same order and widths, as ipvsadm(8). */
+/** Uses the same columns, order and widths as ipvsadm(8). */
 export function formatIpvsTable(services: readonly ServiceState[]): string {
   return [
     'Prot LocalAddress:Port Scheduler Flags',
@@ -30,7 +30,7 @@ export function formatServiceLine({
 }: ServiceState): string {
   const listener = protocol === 'fwm' ? String(mark ?? 0) : endpoint(address, port);
   const persistent = persistenceMs > 0 ? [`persistent ${Math.round(persistenceMs / 1000)}`] : [];
-  // ipvsadm shows flags of the scheduler in brackets, one-packet scheduling as a word of its own.
+  // ipvsadm shows scheduler flags in parentheses, and one-packet scheduling as the separate word `ops`.
   const ofScheduler = flags.filter((flag) => flag !== 'ops');
   const brackets = ofScheduler.length > 0 ? [`(${ofScheduler.join(',')})`] : [];
   const onePacket = flags.includes('ops') ? ['ops'] : [];
@@ -48,17 +48,17 @@ function endpoint(address: string, port: number): string {
   return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
 }
 
-/** One agent's answer, or why there is none. */
+/** The result of polling one director. */
 export interface DirectorView {
   readonly director: string;
   readonly state: AgentState | null;
-  /** Why there is no state. */
+  /** The reason why there is no state, or null. */
   readonly silence: string | null;
-  /** What speaks VRRP there instead of an agent. */
+  /** Set if the director runs keepalived instead of an agent. */
   readonly foreign?: UnmanagedDirector;
 }
 
-/** Rows of cells, the head first: every instance on every director. */
+/** Builds the VRRP table, header first, with one row for each instance and director. */
 export function buildVrrpRows(views: readonly DirectorView[]): string[][] {
   const names = [...new Set(views.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []))];
   const rows = names.flatMap((name) => views.map((view) => buildVrrpRow(name, view, views)));
@@ -90,7 +90,10 @@ function formatHeldVips({ vips, virtualMac }: InstanceState): string {
   return [...vips, ...(virtualMac === undefined ? [] : [`(${virtualMac.interface}, ${virtualMac.mac})`])].join(' ');
 }
 
-/** `MASTER (handing over)`, `BACKUP (lame duck, 12 connections)`: how many its successor relays to it. */
+/**
+ * Returns text such as `MASTER (handing over)` or `BACKUP (lame duck, 12 connections)`. The count is of relayed
+ * connections.
+ */
 function formatRole(
   { name, state, handingOver, lameDuckUntil }: InstanceState,
   views: readonly DirectorView[],
@@ -102,14 +105,14 @@ function formatRole(
   return `${state} (lame duck${relays.length === 0 ? '' : `, ${count} connection${count === 1 ? '' : 's'}`})`;
 }
 
-/** What is wrong with the cluster as a whole, and what each agent complains of; one sentence each. */
+/** Returns the cluster-wide alarms and the alarms of each agent. */
 export function collectClusterAlarms(views: readonly DirectorView[]): string[] {
   const unresponsive = views.flatMap(({ director, silence }) =>
     silence === null ? [] : [prefixWithHost(director, silence)],
   );
   const names = [...new Set(views.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []))];
   const instances = names.flatMap((name) => findMasterAlarm(name, views));
-  // That no agent is heard of where none runs is no news.
+  // A director that runs keepalived sends no peer messages, so suppress the alarms about that.
   const silences = views.flatMap(({ director, foreign }) => (foreign ? [`: ${director} was not heard from `] : []));
   const own = views
     .flatMap(({ director, state }) => (state ? collectDirectorAlarms(director, state) : []))
@@ -119,7 +122,7 @@ export function collectClusterAlarms(views: readonly DirectorView[]): string[] {
 
 function findMasterAlarm(name: string, views: readonly DirectorView[]): string[] {
   const all = views.flatMap(({ director, state }) => findMasterInstance(name, director, state));
-  // one that hands over serves on until it has heard its successor
+  // A MASTER that is handing over keeps serving until its successor advertises. That is not a split brain.
   const staying = all.filter(({ instance }) => instance.handingOver === undefined);
   const masters = staying.length > 0 ? staying : all;
   if (masters.length > 1) return [formatSplitBrainAlarm(name, masters)];
@@ -145,7 +148,7 @@ function collectDirectorAlarms(
   return [...new Set(found)].map((alarm) => `${director}: ${alarm}`);
 }
 
-/** A failure of the transport names its host already. */
+/** Transport errors already start with the host name. */
 function prefixWithHost(host: string, sentence: string): string {
   return sentence.startsWith(`${host}:`) || sentence.startsWith(`${host} (`) ? sentence : `${host}: ${sentence}`;
 }

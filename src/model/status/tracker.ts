@@ -1,7 +1,7 @@
-/** What an instance tracks, in words. */
+/** Describes the state of VRRP trackers for status output and alarms. */
 import type { TrackerState } from './agent-state.ts';
 
-/** Why the priority is lower than it could be: `script nginx is down (weight −20)`. */
+/** Lists the trackers that lower the priority, such as `script nginx is down (weight −20)`. */
 export function describePriorityAdjustments(trackers: readonly TrackerState[]): string[] {
   return trackers
     .filter(({ isDown, weight }) => isDown && weight !== 0)
@@ -16,7 +16,7 @@ function describeTrackerState(kind: TrackerState['kind'], state: TrackerState['s
   return state === 'down' ? 'exists' : 'does not exist';
 }
 
-/** Of one that counts as down: a sentence for the operator. */
+/** Returns an alarm if the tracker counts as down. */
 export function formatTrackerAlarm(tracker: TrackerState): string[] {
   const { kind, name, state, isDown, error } = tracker;
   if (!isDown) return [];

@@ -1,14 +1,17 @@
-/** A director whose VRRP another program speaks, as the agents of the others hear it. */
+/** Infers the VRRP state of a director that runs keepalived from the advertisements that other agents receive. */
 import type { AgentState, InstanceState } from './agent-state.ts';
 
-/** What runs there instead of an agent. */
+/** The daemon that runs instead of an agent. */
 export interface UnmanagedDirector {
   readonly program: 'keepalived';
-  /** Its own addresses: what its advertisements come from. */
+  /** The director's own addresses, which are the sources of its advertisements. */
   readonly addresses: readonly string[];
 }
 
-/** The instance of an agent that hears it as MASTER now; undefined: none does. */
+/**
+ * Returns the instance state of an agent that currently receives this director's advertisements, or undefined if there
+ * is none.
+ */
 export function findAdvertReceiver(
   name: string,
   { addresses }: UnmanagedDirector,
@@ -18,14 +21,14 @@ export function findAdvertReceiver(
     const instance = state?.vrrp.instances.find((candidate) => candidate.name === name);
     const { lastAdvert } = instance ?? {};
     if (state == null || instance === undefined || lastAdvert == null) continue;
-    // As long as a MASTER is waited for, and a second for clocks that count differently.
+    // Allow the master-down interval, plus a second for clock differences.
     const isFresh = state.at - lastAdvert.at <= 4 * instance.advertIntervalMs + 1_000;
     if (isFresh && lastAdvert.priority > 0 && addresses.includes(lastAdvert.source)) return { ...instance, lastAdvert };
   }
   return undefined;
 }
 
-/** Its row in the table of instances. */
+/** Builds the director's row in the VRRP table. */
 export function buildUnmanagedRow(
   name: string,
   director: string,

@@ -1,4 +1,4 @@
-/** Who is not of us and touches what is ours, in words: owners of our addresses, and speakers of our VRID. */
+/** Formats alarms for conflicts on the network: other hosts that use our VIPs, and other routers that use our VRID. */
 import type { InstanceState } from './agent-state.ts';
 
 type InstanceIdentity = Pick<InstanceState, 'name' | 'vrid' | 'interface' | 'version'> & {
@@ -8,10 +8,10 @@ type ConflictingRouter = Omit<NonNullable<InstanceState['strangers']>[number], '
   readonly addresses: readonly string[];
 };
 
-/** Of a list that anybody may have sent. */
+/** The address list comes from an untrusted packet, so its length is limited. */
 const MAX_LISTED_ADDRESSES = 4;
 
-/** `foreign VRID 51 on eth1: 10.77.1.99 advertises it with 10.77.1.200 (version 3, priority 250); here it is public` */
+/** Formats the alarm for an unknown router that uses our VRID, or a known one whose settings differ. */
 export function formatVridConflictAlarm(
   { name, vrid, interface: on, version, vips }: InstanceIdentity,
   router: ConflictingRouter,
@@ -25,7 +25,7 @@ export function formatVridConflictAlarm(
   return `VRID ${vrid} on ${on} is not the same everywhere: ${what}; ${ours}`;
 }
 
-/** Where it is looked for first, and who asks again. */
+/** Formats the alarm for another host that answers for a VIP. */
 function formatAddressConflictAlarm(
   { name, vips }: InstanceIdentity,
   owner: NonNullable<InstanceState['owners']>[number],
@@ -36,7 +36,7 @@ function formatAddressConflictAlarm(
   return `${address} on ${on} is in use by ${who}: ${name} takes it${others} only when nobody answers for it any more`;
 }
 
-/** Of an instance, one sentence each. */
+/** Returns all conflict alarms of an instance. */
 export function formatConflictAlarms(instance: InstanceState): string[] {
   const { owners = [], strangers = [] } = instance;
   return [

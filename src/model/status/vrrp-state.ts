@@ -1,2 +1,2 @@
-/** The states of a virtual router on a director. Apart from the schema, whose library the agent does not load. */
+/** The VRRP states of an instance. They are kept apart from the schema so that the agent does not load zod. */
 export const VRRP_STATES = ['INIT', 'BACKUP', 'MASTER', 'FAULT'] as const;

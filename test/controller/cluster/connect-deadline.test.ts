@@ -19,8 +19,8 @@ function transport() {
   return { connect, answer, fail: (name: string) => waiting.get(name)?.reject(new Error('refused')), closed, aborted };
 }
 
-describe('connecting promptly', () => {
-  it('gives up whoever answers much later than the first, and closes what comes too late', async () => {
+describe('withConnectDeadline', () => {
+  it('times out a host that connects much later than the first, and closes its late connection', async () => {
     const { connect, answer, closed, aborted } = transport();
     const prompt = withConnectDeadline(connect, 20);
     const [one, other] = [
@@ -38,7 +38,7 @@ describe('connecting promptly', () => {
     await expect.poll(() => closed).toEqual(['lb2']);
   });
 
-  it('waits for the first as long as that takes, and heeds no failure', async () => {
+  it('starts the deadline only after a successful connection', async () => {
     const { connect, answer, fail, aborted } = transport();
     const prompt = withConnectDeadline(connect, 1);
     const [one, other] = [prompt(host('lb1')), prompt(host('lb2'))];

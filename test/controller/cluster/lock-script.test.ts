@@ -1,4 +1,4 @@
-/** The lock's scripts, run for real by the shells of the hosts; ss(8) is played, for its sockets would need an sshd. */
+/** Runs the lock scripts in real shells. ss(8) is faked, because real sockets would require an sshd. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,7 +26,7 @@ afterEach(() => {
   rmSync(root, { recursive: true });
 });
 
-/** `ss -Htnpi` as iproute2 6.1 prints it: a line for the socket, one for its figures. */
+/** Fakes `ss -Htnpi` from iproute2 6.1: one line for the socket and one for its statistics. */
 function fakeSs(pid: number, figures: string): string {
   const bin = join(root, 'bin');
   mkdirSync(bin);
@@ -38,7 +38,7 @@ ESTAB 0 0 10.77.0.12:22 10.77.0.254:50000 users:(("sshd",pid=1,fd=4))
   return bin;
 }
 
-/** A shell that holds the lock, below a process that stands for its sshd. */
+/** Starts a shell that holds the lock, under a parent process that represents sshd. */
 async function startHolder(): Promise<{
   readonly sshd: number;
   readonly shell: number;
@@ -66,18 +66,18 @@ describe.each([
     });
   const take = (bin?: string) => sh(buildAcquireScript(folder, '{"token":"new","who":"me"}'), bin);
 
-  it('gives an abandoned lock to one of two that find it at once', () => {
+  it('gives a stale lock to only one of two concurrent runs', () => {
     take();
     const bin = join(root, 'bin');
     mkdirSync(bin);
-    // The second comes just as the first is about to put the old lock aside.
+    // The second run arrives just before the first one renames the stale lock.
     const second = `PATH=\${PATH#*:}\n(${buildAcquireScript(folder, '{"token":"second"}')}) >${root}/second\nexec mv "$@"`;
     writeFileSync(join(bin, 'mv'), `#!/bin/sh\n${second}\n`, { mode: 0o755 });
     expect(take(bin)).toBe('');
     expect(readFileSync(join(root, 'second'), 'utf8')).toMatch(/^held/);
   });
 
-  it('takes a lock that nobody has, and gives back its own only', () => {
+  it('acquires a free lock and releases only its own', () => {
     expect(take()).toBe('');
     sh(buildReleaseScript(folder, 'other'));
     expect(existsSync(folder)).toBe(true);
@@ -86,7 +86,7 @@ describe.each([
     sh(buildReleaseScript(folder, 'new'));
   });
 
-  it('takes over the lock of a shell that is gone', () => {
+  it('takes over the lock of a shell that has exited', () => {
     take();
     expect(take()).toBe('');
   });
@@ -95,19 +95,19 @@ describe.each([
     ['hears its client', 'lastsnd:90000 lastrcv:400 lastack:70'],
     ['gets acknowledgements', 'lastsnd:90000 lastrcv:90000 lastack:29000'],
     ['heard it just now', 'lastsnd:4 lastack:70000'],
-  ])('leaves the lock to a shell whose connection %s', async (_what, figures) => {
+  ])('keeps the lock of a shell whose connection %s', async (_what, figures) => {
     const { sshd, shell } = await startHolder();
     expect(take(fakeSs(sshd, figures))).toBe('held\n{"token":"old","who":"other"}\n');
     expect(isAlive(shell)).toBe(true);
   });
 
-  it('leaves the lock to a shell of which it knows no connection', async () => {
+  it('keeps the lock of a shell whose connection is not found', async () => {
     await startHolder();
     expect(take(fakeSs(1, 'lastsnd:99999 lastrcv:99999 lastack:99999'))).toContain('held');
   });
 
   it.each(['lastsnd:99999 lastrcv:30001 lastack:50000', 'lastsnd:4 lastrcv:1.2e+06 lastack:1.2e+06'])(
-    'ends a shell whose client has been silent (%s), and takes its lock',
+    'kills a shell whose connection is dead (%s) and takes over its lock',
     async (figures) => {
       const { sshd, shell, ended } = await startHolder();
       expect(take(fakeSs(sshd, figures))).toBe('');
@@ -117,7 +117,7 @@ describe.each([
     },
   );
 
-  it('tells who has the lock, and whether that shell lives, is deaf or is gone', async () => {
+  it('reports the holder and whether its shell is running, disconnected or gone', async () => {
     expect(sh(buildInspectScript(folder))).toBe('');
     take();
     expect(sh(buildInspectScript(folder))).toBe('gone\n{"token":"new","who":"me"}\n');
@@ -127,7 +127,7 @@ describe.each([
     expect(sh(buildInspectScript(folder), silent)).toMatch(/^deaf\n/);
   });
 
-  it('is broken with the shell that holds it, and where there is none nothing happens', async () => {
+  it('breaks a lock by killing its shell, and does nothing if there is no lock', async () => {
     sh(buildBreakScript(folder));
     const { shell, ended } = await startHolder();
     sh(buildBreakScript(folder));
@@ -136,7 +136,7 @@ describe.each([
     expect(existsSync(folder)).toBe(false);
   });
 
-  it('says that a lock without a folder to be in cannot be made', () => {
+  it("fails if the lock's parent folder does not exist", () => {
     rmSync(root, { recursive: true });
     expect(() => take()).toThrow(/No such file/);
     mkdirSync(root);

@@ -10,26 +10,26 @@ const CONFIG = {
   other: { source: 'literal', value: 'not one', more: 1 },
 };
 
-describe('masking', () => {
-  it('knows secrets by their shape, wherever they are', () => {
+describe('redaction', () => {
+  it('finds secrets by their structure at any depth', () => {
     expect(findSecrets(CONFIG)).toEqual(['pa"ss\\word', 'ab']);
   });
 
-  it('hides them as they are and as JSON writes them, but no two letters that may be anything', () => {
+  it('redacts plain and JSON-escaped secrets, but not two-letter ones', () => {
     const mask = createRedactor(CONFIG);
     expect(mask('login with pa"ss\\word failed')).toBe('login with *** failed');
     expect(mask(`sent ${JSON.stringify({ password: 'pa"ss\\word' })}`)).toBe('sent {"password":"***"}');
     expect(mask('a table')).toBe('a table');
   });
 
-  it('hides them in the failure that a host keeps, which playbooks and migrations print', () => {
+  it('redacts the failure stored on a host, which playbooks and migrations print', () => {
     const host = {} as HostRun;
     const run: Partial<Run> = { emit: () => {}, mask: createRedactor({ source: 'literal', value: 'geheim' }) };
     failHost(run as Run, host, createHostFailure('lb1', 'not geheim', ['change geheim']));
     expect(host.failure).toMatchObject({ message: 'lb1: not ***', hints: ['change ***'] });
   });
 
-  it('hides the longer of two secrets whole', () => {
+  it('fully redacts a secret that contains a shorter one', () => {
     const both = ['geheim', 'geheimnis'].map((value) => ({ source: 'literal', value }));
     expect(createRedactor(both)('geheimnis, geheim')).toBe('***, ***');
   });

@@ -19,8 +19,8 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(join(folder, '..'), { recursive: true, force: true }));
 
-describe('the journal of runs', () => {
-  it('has a file a run, a value a line, with the time', () => {
+describe('run history', () => {
+  it('writes one file per run, with one timestamped JSON value per line', () => {
     const history = begin();
     history.write({ type: 'doing', host: 'lb1', what: 'director' });
     history.write({ type: 'end', ended: 'done' });
@@ -34,7 +34,7 @@ describe('the journal of runs', () => {
     ]);
   });
 
-  it('knows who failed last time in this cluster', async () => {
+  it("finds the hosts that failed in the cluster's last run", async () => {
     expect(await findLastFailedHosts('shop', folder)).toBeNull();
     const first = begin();
     first.write({ type: 'failed', host: 'web1', message: 'web1: no', hints: [] });
@@ -49,7 +49,7 @@ describe('the journal of runs', () => {
     expect(await findLastFailedHosts('shop', folder)).toEqual([]);
   });
 
-  it('counts whoever was at work when the run was killed, up to a line that was cut off', async () => {
+  it('counts hosts in progress when the run was killed, and ignores a truncated line', async () => {
     const history = begin();
     history.write({ type: 'doing', host: 'web1', what: 'realserver' });
     history.write({ type: 'changed', host: 'web1', what: 'realserver', changes: [] });
@@ -60,7 +60,7 @@ describe('the journal of runs', () => {
     expect(await findLastFailedHosts('shop', folder)).toEqual(['web2']);
   });
 
-  it('keeps the newest two hundred, and nothing that is not its own is touched', () => {
+  it('keeps the newest 200 runs and does not delete other files', () => {
     mkdirSync(folder);
     writeFileSync(join(folder, 'notes.txt'), 'mine');
     for (let count = 0; count < 205; count += 1) begin().close();
@@ -68,14 +68,14 @@ describe('the journal of runs', () => {
     expect(readdirSync(folder)).toContain('notes.txt');
   });
 
-  it('lets a run go on where it cannot be written', () => {
+  it('does not throw if the folder cannot be written', () => {
     writeFileSync(folder, 'a file in the place of the folder');
     const history = begin();
     history.write({ type: 'end', ended: 'done' });
     history.close();
   });
 
-  it('is where the XDG specification has state', () => {
+  it('is stored in the XDG state directory', () => {
     expect(getRunHistoryFolder({ XDG_STATE_HOME: '/s' })).toBe('/s/lvsctl/runs');
     expect(getRunHistoryFolder({ XDG_STATE_HOME: 'relative' })).toMatch(/\/\.local\/state\/lvsctl\/runs$/);
   });

@@ -1,7 +1,4 @@
-/**
- * Four models of hosts as a cluster: read, planned and applied as the commands do it. A test that applies mocks `buildRelease`
- * and `packRelease` of src/controller/cluster/release/release.ts, because building a release needs what `npm run build` makes.
- */
+/** A cluster of four simulated hosts that is read, planned and applied in the same way as by the commands. */
 
 import { applyHosts } from '../../../src/controller/cluster/apply/apply.ts';
 import { chooseExchangeKey } from '../../../src/controller/cluster/apply/distribute-exchange-key.ts';
@@ -17,7 +14,7 @@ import { createTarget, SimulatedHost } from './simulated-host.ts';
 
 const RELEASE_NAMES = { hash: 'bb', node: '22', vrrpParts: 'b0' };
 
-/** Nobody may answer ARP for a VIP that is only here to be silent. */
+/** Checks the invariant that a realserver never answers ARP for a VIP on lo or tunl0. */
 function assertNoArpForVips(host: SimulatedHost): void {
   const vips = [...host.addresses].filter((candidate) => / dev (lo|tunl0)$/.test(candidate));
   if (vips.length > 0 && host.sysctls.get('net.ipv4.conf.all.arp_ignore') !== '1') {
@@ -25,7 +22,7 @@ function assertNoArpForVips(host: SimulatedHost): void {
   }
 }
 
-/** A run of a host is no reading: it has a failure, if only none. */
+/** Drops the `failure` member, whose presence would mark the snapshot as failed. */
 function toSnapshot({ target, connection, facts }: HostRun): Extract<HostSnapshot, { facts: unknown }> {
   return { target, connection, facts };
 }
@@ -38,7 +35,7 @@ function toUnreachableSnapshot(host: SimulatedHost, config: Config): HostSnapsho
 
 export class SimulatedCluster {
   readonly log: string[] = [];
-  /** Since 1970, as applies see it; each later than the one before. */
+  /** The Unix time that applies see. It advances by one for each run. */
   seconds = 1_795_000_000;
   readonly hosts = new Map(
     ['lb1', 'lb2', 'web1', 'web2'].map((name) => [name, new SimulatedHost(name, this.log, assertNoArpForVips)]),
@@ -80,7 +77,7 @@ export class SimulatedCluster {
     return { ended: await applyHosts(run), hosts };
   }
 
-  /** Changes that a plan would show now. */
+  /** Returns the changes that a plan would show now. */
   async pendingChanges(config: Config): Promise<string[]> {
     const { hosts, shared } = await this.runs(config);
     return planHosts(hosts.map(toSnapshot), shared).flatMap(({ host, changes }) =>

@@ -1,6 +1,6 @@
 /**
- * A host as a model: it takes the commands that the real one takes, changes as that would, and prints facts as that does.
- * What the provisioner sends is so tried whole, in any order of topologies, without a machine.
+ * A simulated host. It accepts the same commands as a real host, updates its state accordingly, and prints facts in the
+ * same format. This tests complete applies, in any sequence of topologies, without a machine.
  */
 
 import type { DesiredHost } from '../../../src/controller/host/desired/desired-host.ts';
@@ -28,22 +28,22 @@ export class SimulatedHost {
   isTunnelUp = false;
   hasScriptUser = true;
   state: AgentState | null = null;
-  /** Host and step of everything that was done, shared by a cluster. */
+  /** The host and name of every executed step. All hosts of a cluster share this log. */
   readonly log: string[];
-  /** Called after every command: what must never be true. */
+  /** Called after every command to check invariants. */
   readonly check: (host: SimulatedHost) => void;
-  /** A step of this name fails. */
+  /** The name of a step that is made to fail. */
   failing: string | null = null;
   holds: NonNullable<AgentState['holds']> = [];
-  /** Called when systemd has done as it was told. */
+  /** Called after each systemctl command. */
   onUnit: (verb: string, unit: string) => void = () => {};
-  /** Called when the agent has a configuration. */
+  /** Called when the agent receives a configuration. */
   onConfig: (config: Config, self: string) => void = () => {};
-  /** What the step of this name prints, for facts that the model has none of. */
+  /** Output by step name, for facts that are not simulated. */
   readonly prints = new Map<string, string>();
-  /** Who else has the VIPs: the agent is in FAULT because of it, for so long. */
+  /** Simulates another host that uses the VIPs, which has kept the agent in FAULT for `forMs`. */
   foreign: { readonly mac: string; readonly forMs: number } | null = null;
-  /** The roles that the agent takes when it has a configuration. */
+  /** The role that each instance takes when the agent is configured. */
   role: (instance: string) => 'MASTER' | 'BACKUP' = () => 'MASTER';
 
   constructor(name: string, log: string[] = [], check: (host: SimulatedHost) => void = () => {}) {
@@ -284,7 +284,7 @@ export class SimulatedHost {
   }
 }
 
-/** What a model must have for its preconditions not to matter: nothing here is about them. */
+/** Builds the target for a simulated host. */
 export function createTarget(host: SimulatedHost, wanted: DesiredHost) {
   return { wanted, connection: host.connection().host };
 }

@@ -1,4 +1,4 @@
-/** A playbook as the work of a maintenance, on hosts that are all this machine. */
+/** Tests a playbook as maintenance work. All hosts are the local machine. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -44,8 +44,8 @@ const context: WorkContext = {
   time: { now: () => performance.now(), pause: async () => {} },
 };
 
-describe('a playbook as the work', () => {
-  it('runs only where somebody is out, and is known to be done until it is forgotten or another', async () => {
+describe('a playbook as maintenance work', () => {
+  it('runs only on the given hosts, and counts as done until its record is deleted or its variables change', async () => {
     const work = createWork(`{ name: upgrade, command: 'true' }`);
     expect(await work.finished(['web1'])).toEqual(new Set());
     expect(await work.perform(['web1'], context)).toEqual(new Map([['web1', { outcome: 'done', note: null }]]));
@@ -58,7 +58,7 @@ describe('a playbook as the work', () => {
     expect(await work.finished(['web1'])).toEqual(new Set());
   });
 
-  it('tells who failed, by which task', async () => {
+  it('reports the host and task that failed', async () => {
     const work = createWork(`{ name: upgrade, command: 'false', when: "inventory_hostname == 'web2'" }`);
     const ends = await work.perform(['web1', 'web2'], context);
     expect(ends.get('web1')).toEqual({ outcome: 'done', note: null });

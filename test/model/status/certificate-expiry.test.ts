@@ -10,7 +10,7 @@ it.each([
   [undefined, []],
   [NOW + 15 * DAY_MS, []],
   [NOW + 3 * DAY_MS, ["web1's certificate ends on 2026-03-04 (check https 10.77.1.21:443 /)"]],
-])('a certificate until %s', (certificateUntil, alarms) => {
+])('formats the alarm for a certificate that expires at %s', (certificateUntil, alarms) => {
   const until = certificateUntil === undefined ? {} : { certificateUntil };
   expect(formatCertificateAlarm({ ...CHECK, ...REST, ...until }, NOW)).toEqual(alarms);
 });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { CheckState } from '../../../src/model/status/agent-state.ts';
 import { formatDegradedServiceAlarms } from '../../../src/model/status/degraded-services.ts';
 
-/** `+` up, `-` down, `?` unknown; two checks a realserver. */
+/** Builds two checks for each realserver. In `verdicts`, `+` is up, `-` is down and `?` is unknown. */
 function checks(service: string, verdicts: string): CheckState[] {
   const words = { '+': 'up', '-': 'down', '?': 'unknown' } as const;
   return [...verdicts].flatMap((sign, index) => {

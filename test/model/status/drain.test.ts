@@ -32,8 +32,8 @@ const override = (change: Partial<OverrideState> = {}): OverrideState => ({
   ...change,
 });
 
-describe('what is left of a realserver', () => {
-  it('is the sum over all listeners of the services that are asked for', () => {
+describe("a realserver's connections", () => {
+  it('are summed over all listeners of the given services', () => {
     const found = state(
       service(
         'http',
@@ -49,14 +49,14 @@ describe('what is left of a realserver', () => {
     expect(countConnections(found, 'web9', ['http'])).toEqual({ active: 0, inactive: 0, persistent: 0, weight: 0 });
   });
 
-  it('is served to where it has a weight', () => {
+  it('can be new only if it has a non-zero weight', () => {
     const found = state(service('http', destination('web1'), destination('web2', { weight: 0 }), destination(null)));
     expect([...findServingRealservers(found, 'http')]).toEqual(['web1']);
     expect([...findServingRealservers(found, 'https')]).toEqual([]);
   });
 });
 
-describe('the drain that holds', () => {
+describe('the active drain', () => {
   it.each<[string, Partial<OverrideState>[], string | undefined]>([
     ['is one for the service before one for all', [{ reason: 'all' }, { service: 'http', reason: 'here' }], 'here'],
     ['is one for all', [{ reason: 'all' }, { service: 'https' }], 'all'],
@@ -70,13 +70,13 @@ describe('the drain that holds', () => {
   });
 });
 
-describe('the table of drains', () => {
+describe('the drain table', () => {
   const view = (director: string, ...overrides: OverrideState[]) => ({
     director,
     state: agentState({ director, overrides }),
   });
 
-  it('has a row for each, with the newest word, and says where not all know it', () => {
+  it('shows the newest entry of each drain and the directors that have it', () => {
     const older = override({ reason: 'old', since: 1_794_000_000_000 });
     const newer = override({ reason: 'disk', until: 1_795_007_200_000 });
     const other = override({ realserver: 'web2', service: 'http', owner: 'bob@ops' });
@@ -88,12 +88,12 @@ describe('the table of drains', () => {
     ]);
   });
 
-  it('is its head alone where nothing is drained', () => {
+  it('has only a header if nothing is drained', () => {
     expect(buildDrainRows([view('lb1')])).toHaveLength(1);
   });
 });
 
-it('alarms of a drain that is older than a day and has no end', () => {
+it('raises an alarm for a drain that is older than a day and has no end time', () => {
   const day = 86_400_000;
   const { since } = override();
   expect(formatStaleDrainAlarm(override(), since + day - 1)).toEqual([]);

@@ -14,7 +14,7 @@ const event = (director: string, seq: number, at: number, more: Partial<AgentEve
 });
 const names = (events: readonly AgentEvent[]): string => events.map(({ message }) => message).join(', ');
 
-it('merges by time, and leaves what one director tells in its order, whatever its clock did', () => {
+it("merges events by time and keeps each director's order even if its clock goes back", () => {
   const events = [
     event('lb1', 1, 10),
     event('lb1', 2, 5),
@@ -25,7 +25,7 @@ it('merges by time, and leaves what one director tells in its order, whatever it
   expect(names(sortEvents(events.toReversed()))).toBe('lb1 1, lb1 2, lb2 9, lb1 3, lb2 10');
 });
 
-it('holds what comes in for a moment, so that a director that is far away comes in its place', () => {
+it('buffers events so that late ones from a distant director are sorted in', () => {
   const queue = new EventQueue(300);
   queue.add(event('lb1', 1, 1_000), 0);
   expect(queue.take(299)).toEqual([]);
@@ -43,7 +43,7 @@ it.each<[string, Partial<Parameters<typeof matchesEventFilter>[1]>, boolean]>([
   ['what is as grave', { level: 'notice' }, true],
   ['graver things', { level: 'warning' }, false],
   ['later things', { from: 11 }, false],
-])('is shown to who asks for %s: %o', (_what, filter, expected) => {
+])('filters by %s: %o', (_what, filter, expected) => {
   const all = { instance: null, service: null, realserver: null, level: 'info', from: 0 } as const;
   expect(matchesEventFilter(event('lb1', 1, 10, { fields: { instance: 'public' } }), { ...all, ...filter })).toBe(
     expected,

@@ -16,7 +16,7 @@ const check = (realserver: string, change: Partial<CheckState> = {}): CheckState
 });
 const refused = { verdict: 'down', lastError: 'connection refused' } as const;
 
-it('names each check that fails, at which directors, and since when for the first of them', () => {
+it('lists each failing check with its directors and the earliest failure time', () => {
   const views = [
     { director: 'lb1', state: agentState({ checks: [check('web1', refused), check('web2', refused), check('web3')] }) },
     { director: 'lb2', state: agentState({ checks: [check('web1', { ...refused, since: SINCE - 2_000 })] }) },

@@ -6,7 +6,7 @@ import { agentState, instanceState } from '../../controller/host/facts/agent-sta
 
 const hmac = { mode: 'enforce', keyId: 9, signsWith: 9, agreed: true, settled: true, formerAt: null } as const;
 
-describe('signed advertisements in words', () => {
+describe('HMAC descriptions', () => {
   it.each([
     [null, []],
     [undefined, []],
@@ -28,7 +28,7 @@ describe('signed advertisements in words', () => {
     expect(describeHmacState({ hmac: state })).toEqual(expected);
   });
 
-  it('stand in the table beside the cause', () => {
+  it('appear in the VRRP table next to the cause', () => {
     const state = agentState({
       vrrp: { alive: true, latenessMs: { last: 0, worst: 0 }, instances: [instanceState({ hmac })] },
     });
@@ -37,7 +37,7 @@ describe('signed advertisements in words', () => {
     );
   });
 
-  it('are accepted by the schema, also when an older agent tells nothing of them', () => {
+  it('are optional in the schema, for older agents', () => {
     for (const more of [{ hmac }, { hmac: null }, {}]) {
       const state = agentState({
         vrrp: { alive: true, latenessMs: { last: 0, worst: 0 }, instances: [instanceState(more)] },
@@ -47,7 +47,7 @@ describe('signed advertisements in words', () => {
   });
 });
 
-describe('what is not believed', () => {
+describe('rejected advertisements', () => {
   const at = 1_795_253_965_697;
   const instance = instanceState({
     dropped: { 'hmac-missing': 40, 'hmac-wrong': 2, ttl: 7 },
@@ -58,13 +58,13 @@ describe('what is not believed', () => {
     },
   });
 
-  it('is an alarm for a minute, with whom it came from', () => {
+  it('raise an alarm with the source address for one minute', () => {
     expect(formatHmacAlarms([instance], at)).toEqual([
       'public drops advertisements that are not signed (40, the last from 10.9.0.2)',
     ]);
   });
 
-  it('has words for each reason', () => {
+  it('have a description for each reason', () => {
     for (const reason of ['missing', 'malformed', 'unknown-key', 'wrong', 'stale', 'replayed']) {
       const lastDropped = { [`hmac-${reason}`]: { source: '10.9.0.2', at } };
       expect(formatHmacAlarms([instanceState({ lastDropped })], at)).toHaveLength(1);

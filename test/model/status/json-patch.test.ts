@@ -5,7 +5,7 @@ import { applyPatch, createPatch, PatchError } from '../../../src/model/status/j
 const before = { at: 1, name: 'lb1', gone: true, list: [{ weight: 1, counts: [1, 2] }, { weight: 2 }], same: { a: 1 } };
 
 describe('a patch', () => {
-  it('says only what has changed', () => {
+  it('contains only the changes', () => {
     const after = {
       at: 2,
       name: 'lb1',
@@ -23,11 +23,11 @@ describe('a patch', () => {
     ['an object for a list', { a: [1] }, { a: { 0: 1 } }, { a: [{ 0: 1 }] }],
     ['an object for nothing', { a: null }, { a: {} }, { a: [{}] }],
     ['an undefined field, which JSON leaves out', { a: 1, b: undefined }, { a: undefined, b: undefined }, { a: [] }],
-  ])('of %s', (_name, from, to, patch) => {
+  ])('is correct for %s', (_name, from, to, patch) => {
     expect(createPatch(from, to)).toEqual(patch);
   });
 
-  it('gives back the whole, whatever it was, by way of JSON', () => {
+  it('reproduces any value after a round trip through JSON', () => {
     const value = fc.letrec((tie) => ({
       node: fc.oneof(
         { maxDepth: 3, withCrossShrink: true },
@@ -46,7 +46,7 @@ describe('a patch', () => {
     );
   });
 
-  it('leaves what it does not name the same object', () => {
+  it('preserves the identity of unchanged objects', () => {
     const after = applyPatch(before, { list: { 1: { weight: 7 } } }) as typeof before;
     expect(after.list[1]).toEqual({ weight: 7 });
     expect(after.list[0]).toBe(before.list[0]);
@@ -62,7 +62,7 @@ describe('a patch', () => {
     ['cuts by a word', { list: { length: 'x' } }],
     ['takes away the whole', []],
     ['would change what all objects have', JSON.parse('{"__proto__": {"x": 1}}')],
-  ])('is refused that %s', (_name, patch) => {
+  ])('is rejected if it %s', (_name, patch) => {
     expect(() => applyPatch(before, patch)).toThrow(PatchError);
   });
 });

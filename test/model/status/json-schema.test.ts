@@ -1,4 +1,4 @@
-/** The published schemas, asked by a validator that is not zod about what agents and lvsctl really say. */
+/** Validates real output of agents and lvsctl against the published schemas, using a validator other than zod. */
 import { expect, it } from 'vitest';
 import { buildStatusDocument } from '../../../src/controller/commands/status/render.ts';
 import { toEventDocument } from '../../../src/model/status/event.ts';
@@ -15,21 +15,21 @@ const views = [
   { director: 'lb2', state: null, silence: 'it is off' },
 ];
 
-it('status --json fits its schema, with rates and without a director', () => {
+it('status --json matches its schema, with rates and an unreachable director', () => {
   const rated = new Map([['lb1', collectRates(state.ipvs.services)]]);
   const document = JSON.parse(JSON.stringify(buildStatusDocument('shop', views, rated)));
   expect(findSchemaErrors(document, getSchema('status'))).toEqual([]);
   expect(findSchemaErrors(document.directors[0].state, getSchema('state'))).toEqual([]);
 });
 
-it('what a later version adds fits too, and what has another meaning does not', () => {
+it('the state schema allows new fields, but rejects another schema number or a wrong type', () => {
   const schema = getSchema('state');
   expect(findSchemaErrors({ ...state, more: 1 }, schema)).toEqual([]);
   expect(findSchemaErrors({ ...state, schema: 2 }, schema)).not.toEqual([]);
   expect(findSchemaErrors({ ...state, alarms: [1] }, schema)).not.toEqual([]);
 });
 
-it('an event says its version', () => {
+it('an event includes its schema number', () => {
   const event = toEventDocument({
     seq: 1,
     at: 1,

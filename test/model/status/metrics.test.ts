@@ -121,13 +121,13 @@ describe('metrics', () => {
     expect(value(name, labels)).toBe(expected);
   });
 
-  it('have one series a state, of which one holds', () => {
+  it('have one series per VRRP state, of which exactly one is 1', () => {
     const states = [...(families.get('lvs_vrrp_state')?.series.values() ?? [])];
     expect(states).toHaveLength(8);
     expect(states.reduce((sum, item) => sum + item.value, 0)).toBe(2);
   });
 
-  it('of an agent that has nothing yet are in order, too', () => {
+  it('are valid for an agent without a configuration', () => {
     const empty = agentState({
       cluster: '',
       vrrp: { alive: false, latenessMs: { last: 0, worst: 0 }, instances: [] },
@@ -135,7 +135,7 @@ describe('metrics', () => {
     expect([...parseExposition(formatMetrics(empty)).keys()]).toContain('lvs_vrrp_process_up');
   });
 
-  it('are in order whatever the names are', () => {
+  it('are valid for arbitrary names', () => {
     const text = fc.string({ unit: 'grapheme' });
     fc.assert(
       fc.property(text, text, text, (name, realserver, reason) => {
@@ -155,7 +155,7 @@ describe('the text format', () => {
   const of = (value: number): string =>
     formatExposition([{ name: 'a', type: 'gauge', help: 'back\\slash\nand line', samples: [{ labels: {}, value }] }]);
 
-  it('writes numbers, and escapes', () => {
+  it('formats numbers and escapes help text', () => {
     expect(of(1.5e-7)).toBe('# HELP a back\\\\slash\\nand line\n# TYPE a gauge\na 1.5e-7\n');
     expect([of(Number.POSITIVE_INFINITY), of(Number.NEGATIVE_INFINITY), of(Number.NaN)].map((text) => text.split('\n').at(-2))).toEqual(['a +Inf', 'a -Inf', 'a NaN']); // biome-ignore format: short
     expect(formatExposition([{ name: 'a', type: 'gauge', help: 'x', samples: [] }])).toBe('');
@@ -172,7 +172,7 @@ describe('the text format', () => {
     '# HELP a x\n# TYPE a counter\na 1\n',
     '# HELP a x\n# TYPE a gauge\n# HELP b x\n# TYPE b gauge\na 1\nb 1\n',
     '# HELP a x\n# TYPE a gauge\na 1\n# HELP a x\n# TYPE a gauge\na 2\n',
-  ])('is held to: %j is refused', (text) => {
+  ])('rejects %j in the test parser', (text) => {
     expect(() => parseExposition(text)).toThrow();
   });
 });

@@ -1,12 +1,12 @@
 /**
- * The grammar of Prometheus' text format, as far as promtool's `check metrics` holds one to it: what it does not allow is an
- * Error with the line.
+ * A strict parser for the Prometheus text format, with the rules of `promtool check metrics`. Invalid input throws an
+ * Error that includes the line.
  */
 export interface ParsedFamily {
   readonly name: string;
   readonly help: string;
   type: string;
-  /** By labels, sorted. */
+  /** The series, keyed by their sorted labels. */
   readonly series: Map<string, { readonly labels: Readonly<Record<string, string>>; readonly value: number }>;
 }
 
@@ -16,7 +16,7 @@ const SAMPLE = new RegExp(`^(${NAME})(?:\\{(.*)\\})? ([+-]Inf|NaN|-?\\d+(?:\\.\\
 const LABEL = /^([a-zA-Z_][a-zA-Z0-9_]*)="((?:[^"\\\n]|\\["\\n])*)"(?:,|$)/;
 const UNESCAPED: Readonly<Record<string, string>> = { '\\n': '\n', '\\"': '"', '\\\\': '\\' };
 
-/** @throws Error at the first line that is not in order */
+/** @throws Error at the first invalid line */
 export function parseExposition(text: string): Map<string, ParsedFamily> {
   if (text !== '' && !text.endsWith('\n')) throw new Error('the last line has no end');
   const families = new Map<string, ParsedFamily>();
@@ -24,7 +24,7 @@ export function parseExposition(text: string): Map<string, ParsedFamily> {
   for (const line of text.split('\n').slice(0, -1)) {
     const [, keyword, name = '', rest = ''] = COMMENT.exec(line) ?? [];
     if (keyword === 'HELP') {
-      // A family comes in one piece.
+      // All lines of a family must be contiguous.
       if (families.has(name)) throw new Error(`twice: ${line}`);
       current = { name, help: rest, type: '', series: new Map() };
       families.set(name, current);

@@ -30,7 +30,7 @@ const service = (...destinations: DestinationState[]): ServiceState => ({
   destinations,
 });
 
-it("tells the kernel's rates and their sum in the columns of ipvsadm", () => {
+it("formats the kernel's rates and their sum in the columns of ipvsadm", () => {
   const http = service(
     destination('10.77.1.21', 25, 2_000),
     destination('10.77.1.22', 5, 200),

@@ -48,7 +48,7 @@ describe('two MASTERs of one instance', () => {
     expect(alarm(item, other)).toEqual([`public has 2 MASTERs: lb1 and lb2; ${text}`]);
   });
 
-  it('are told of with older agents, too, which do not say whom they hear', () => {
+  it('are also reported for older agents that do not track received advertisements', () => {
     const { source: _source, lastAdvert: _advert, lastDropped: _dropped, ...older } = instanceState();
     const states = ['lb1', 'lb2'].map((director) => {
       const vrrp = { ...agentState().vrrp, instances: [older] };

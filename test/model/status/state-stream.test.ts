@@ -1,4 +1,4 @@
-/** What a line of an agent does to the state that is known, and which lines are not believed. */
+/** Tests how lines of the state stream update the state, and which lines are rejected. */
 import { describe, expect, it } from 'vitest';
 import type { AgentState } from '../../../src/model/status/agent-state.ts';
 import { applyStreamLine } from '../../../src/model/status/state-stream.ts';
@@ -10,13 +10,13 @@ const first = applyStreamLine(null, {
   state: createAgentState('lb1', { services: 3, realservers: 2 }),
 });
 
-/** Of the second realserver of the third service. */
+/** Returns a patch for the second realserver of the third service. */
 const destinationPatch = (change: object) => ({
   patch: { ipvs: { services: { 2: { destinations: { 1: change } } } } },
 });
 
 describe('a line of the state stream', () => {
-  it('changes what it names, and leaves the rest the same objects', () => {
+  it('updates the patched fields and preserves the identity of other objects', () => {
     const next = applyStreamLine(first, destinationPatch({ active: 7 }));
     expect(next.ipvs.services[2]?.destinations[1]).toMatchObject({ name: 'web2', active: 7 });
     expect(next.ipvs.services[1]).toBe(first.ipvs.services[1]);
@@ -40,7 +40,7 @@ describe('a line of the state stream', () => {
     ['a check that is none', { patch: { checks: { 0: { verdict: 'fine' } } } }, 'checks.0.verdict'],
     ['no lists at all', { patch: { ipvs: 5 } }, 'ipvs'],
     ['no state before it', { patch: {} }, ''],
-  ])('is refused at its place: %s', (_what, line, place) => {
+  ])('is rejected with the path of the error: %s', (_what, line, place) => {
     // biome-ignore format: a table
     const before: AgentState | null = place === '' ? null : applyStreamLine(first, destinationPatch({ active: 8 }));
     expect(() => applyStreamLine(before, line)).toThrow(`${place}: `);

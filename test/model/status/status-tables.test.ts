@@ -41,8 +41,8 @@ const view = (director: string, state: 'MASTER' | 'BACKUP' | null) => ({
 });
 
 describe('tables', () => {
-  it('are what ipvsadm 1.31 prints', () => {
-    // As ipvsadm -Ln printed it, without the blanks at the ends of lines.
+  it('match the output of ipvsadm 1.31', () => {
+    // Output of `ipvsadm -Ln`, without trailing spaces.
     expect(formatIpvsTable([service])).toBe(`Prot LocalAddress:Port Scheduler Flags
   -> RemoteAddress:Port           Forward Weight ActiveConn InActConn
 TCP  10.77.1.100:80 wrr
@@ -54,11 +54,11 @@ TCP  10.77.1.100:80 wrr
     [{ protocol: 'fwm', mark: 6, scheduler: 'rr', persistenceMs: 300_000 }, 'FWM  6 rr persistent 300'],
     [{ protocol: 'udp', address: '2001:db8::1', port: 53, flags: ['ops'] }, 'UDP  [2001:db8::1]:53 wrr ops'],
     [{ scheduler: 'sh', flags: ['sh-fallback', 'sh-port'] }, 'TCP  10.77.1.100:80 sh (sh-fallback,sh-port)'],
-  ])('name a service as ipvsadm does: %j', (change, line) => {
+  ])('format a service like ipvsadm: %j', (change, line) => {
     expect(formatIpvsTable([{ ...service, destinations: [], ...change }]).split('\n')[2]).toBe(line);
   });
 
-  it('say on which interface and at which MAC a MASTER holds its addresses, where that is a virtual one', () => {
+  it('show the virtual MAC and its interface on the MASTER', () => {
     const virtualMac = { interface: 'vrrp.51', mac: '00:00:5e:00:01:33' };
     const rows = (state: 'MASTER' | 'BACKUP') => {
       const instances = [instanceState({ state, vips: ['10.77.1.100', '10.77.1.101'], virtualMac })];
@@ -68,13 +68,13 @@ TCP  10.77.1.100:80 wrr
     expect(rows('BACKUP')[1]?.[6]).toBe('');
   });
 
-  it('say why it is in FAULT, not what it would wait for otherwise', () => {
+  it('show the cause of a FAULT instead of the start gate', () => {
     const fault = { state: 'FAULT', cause: '10.77.1.100 on eth1 is in use', waitingFor: 'interface eth1' } as const;
     const state = agentState({ vrrp: { ...agentState().vrrp, instances: [instanceState(fault)] } });
     expect(buildVrrpRows([{ director: 'lb1', state, silence: null }])[1]?.at(-1)).toBe('10.77.1.100 on eth1 is in use');
   });
 
-  it('say what has lowered a priority', () => {
+  it('show the trackers that lower the priority', () => {
     const tracker = { kind: 'script', name: 'nginx', weight: -20, state: 'down', isDown: true, error: 'x' } as const;
     const trackers = [
       tracker,
@@ -91,7 +91,7 @@ TCP  10.77.1.100:80 wrr
     );
   });
 
-  it('show every instance on every director, VIPs only where they are held, and the unknown as such', () => {
+  it('show every instance on every director, with VIPs only on the MASTER', () => {
     const rows = buildVrrpRows([view('lb1', 'MASTER'), view('lb2', 'BACKUP'), view('lb3', null)]).slice(1);
     expect(rows.map(([, , director, state, , , vips]) => [director, state, vips])).toEqual([
       ['lb1', 'MASTER', '10.77.1.100'],
@@ -115,7 +115,7 @@ describe('a hand-over', () => {
   const handing = at('lb1', { handingOver: { since: 1, deadline: 2, cause: 'x' } });
   const roles = (...views: DirectorView[]): string[] => buildVrrpRows(views).slice(1).map((row) => row[3] ?? ''); // biome-ignore format: short
 
-  it('is shown while it lasts, and how many connections are still relayed', () => {
+  it('is shown with the number of relayed connections', () => {
     expect(roles(handing, view('lb2', 'BACKUP'))).toEqual(['MASTER (handing over)', 'BACKUP']);
     const lame = at('lb1', { state: 'BACKUP', lameDuckUntil: 5 });
     expect(roles(lame, at('lb2', {}, [relay]))).toEqual(['BACKUP (lame duck, 12 connections)', 'MASTER']);
@@ -123,7 +123,7 @@ describe('a hand-over', () => {
     expect(roles(lame, at('lb2', {}, [{ ...relay, instance: 'other' }]))[0]).toBe('BACKUP (lame duck)');
   });
 
-  it('is no split brain, though both serve for a moment; two that stay are one', () => {
+  it('is not reported as a split brain', () => {
     expect(collectClusterAlarms([handing, view('lb2', 'MASTER')])).toEqual([]);
     expect(collectClusterAlarms([handing, view('lb2', 'BACKUP')])).toEqual([]);
     expect(collectClusterAlarms([view('lb1', 'MASTER'), view('lb2', 'MASTER')])).toHaveLength(1);
@@ -140,7 +140,7 @@ describe('a director that still runs keepalived', () => {
     return { director: 'lb1', silence: null, state: agentState({ at, vrrp: { ...agentState().vrrp, instances } }) };
   };
 
-  it('is MASTER as long as an agent hears it, and then nothing is wrong', () => {
+  it('is shown as MASTER without alarms while an agent receives its advertisements', () => {
     const views = [hearing(900), unmanaged];
     expect(buildVrrpRows(views)[2]).toEqual([
       'public',
@@ -155,7 +155,7 @@ describe('a director that still runs keepalived', () => {
     expect(collectClusterAlarms(views)).toEqual([]);
   });
 
-  it('is not missed as an agent', () => {
+  it('raises no alarm about missing peer messages', () => {
     const { state, ...lb1 } = hearing(900);
     const alarms = ['lb2 was not heard from for 522 s', 'lb3 was not heard from for 9 s'];
     expect(collectClusterAlarms([{ ...lb1, state: { ...state, alarms } }, unmanaged])).toEqual([
@@ -166,18 +166,18 @@ describe('a director that still runs keepalived', () => {
   it.each([
     ['for long', hearing(6_000)],
     ['but for its farewell', hearing(900, 0)],
-  ])('is no MASTER when nothing was heard of it %s', (_title, view) => {
+  ])('is not shown as MASTER %s', (_title, view) => {
     expect(buildVrrpRows([view, unmanaged])[2]?.[3]).toBe('not heard');
     expect(collectClusterAlarms([view, unmanaged])).toEqual(['public has no MASTER among the directors that answer']);
   });
 });
 
 describe('alarms', () => {
-  it('are none while one director is MASTER', () => {
+  it('are empty while one director is MASTER', () => {
     expect(collectClusterAlarms([view('lb1', 'MASTER'), view('lb2', 'BACKUP')])).toEqual([]);
   });
 
-  it('tell of two MASTERs, of none, and of a director that is not there, once by name', () => {
+  it('report two MASTERs, no MASTER and an unreachable director', () => {
     expect(collectClusterAlarms([view('lb1', 'MASTER'), view('lb2', 'MASTER')])[0]).toContain(
       'public has 2 MASTERs: lb1 and lb2',
     );
@@ -187,7 +187,7 @@ describe('alarms', () => {
     ]);
   });
 
-  it('tell what an agent complains of, a sentence once', () => {
+  it("include the agent's alarms without duplicates", () => {
     const state = agentState({
       alarms: ['x'],
       config: { hash: 'f', generation: 1, error: 'x' },
@@ -199,7 +199,7 @@ describe('alarms', () => {
     ]);
   });
 
-  it('tell who is held on whose behalf and what ends it, but not what an agent says itself', () => {
+  it("report holds with their owner and how to release them, except the agent's own", () => {
     const hold = { instance: 'public', owner: 'lvsctl apply', reason: 'VRID 51 → 61', since: 1, until: null };
     const holds = [
       { ...hold, whileServed: ['10.77.1.100'] },

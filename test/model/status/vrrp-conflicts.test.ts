@@ -5,8 +5,8 @@ import { instanceState } from '../../controller/host/facts/agent-state-fixture.t
 const stranger = { source: '10.77.1.99', isKnown: false, version: 3, priority: 200, addresses: ['10.77.1.200'], since: 1, at: 2 } as const; // biome-ignore format: short
 const owner = { address: '10.77.1.100', interface: 'eth1', mac: '02:00:00:00:00:99' };
 
-describe('alarms of strangers', () => {
-  it('are none where nobody is strange, or an earlier release does not tell', () => {
+describe('conflict alarms', () => {
+  it('are empty without conflicts or with an older agent', () => {
     expect(formatConflictAlarms(instanceState())).toEqual([]);
     expect(formatConflictAlarms(instanceState({ strangers: [], owners: [] }))).toEqual([]);
   });
@@ -24,7 +24,7 @@ describe('alarms of strangers', () => {
       { ...stranger, isKnown: true, version: 2 as const },
       'VRID 51 on eth1 is not the same everywhere: 10.77.1.99 advertises it with 10.77.1.200 (version 2, priority 200); public here is version 3 with 10.77.1.100',
     ],
-  ])('say who speaks for our VRID, and with what', (item, alarm) => {
+  ])('name the router that uses our VRID and its addresses', (item, alarm) => {
     // biome-ignore format: a table
     expect(formatConflictAlarms(instanceState({ strangers: [{ ...item, addresses: [...item.addresses] }] }))).toEqual([alarm]);
   });
@@ -40,7 +40,7 @@ describe('alarms of strangers', () => {
       ['10.77.1.100', '10.77.1.101'],
       '10.77.1.100 on eth1 is in use by a neighbour that does not tell its MAC: public takes it and its other addresses only when nobody answers for it any more',
     ],
-  ])('say who has an address of ours', (item, vips, alarm) => {
+  ])('name the host that uses our VIP', (item, vips, alarm) => {
     // biome-ignore format: a table
     expect(formatConflictAlarms(instanceState({ state: 'FAULT', vips, owners: [item] }))).toEqual([alarm]);
   });

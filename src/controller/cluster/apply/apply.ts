@@ -1,8 +1,9 @@
 /**
- * The order in which a cluster changes: realservers grow while the agent's release is sent to all directors, directors follow
- * one at a time, return routes once a director holds the gateway, and only when no director sends anything there any more do
- * realservers lose what they had. A failure stops the run where it is: what was done stands, what was not is found by the
- * next run.
+ * Applies a plan in stages. First, realservers get their new settings while the agent release is uploaded to all
+ * directors. Then directors are updated one at a time. Return routes are added once a director holds the gateway
+ * address. Old settings are removed from realservers last, when no director sends them traffic any more.
+ *
+ * A failure stops the run without a rollback. The next run finds and applies the remaining changes.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { RealserverNetwork } from '../../host/desired/desired-host.ts';
@@ -20,7 +21,7 @@ import { pinBackups, unpinBackups } from './pinning.ts';
 import { convergeHost, type HostRun, type Run, reportActivity } from './run.ts';
 import { stageReleases } from './stage-releases.ts';
 
-/** How long realservers that were removed may drain before the clean-up is left to the next run. */
+/** How long to wait for removed realservers to drain before leaving the clean-up to the next run. */
 const REMOVAL_DRAIN_TIMEOUT_MS = 630_000;
 const POLL_MS = 1_000;
 
@@ -36,13 +37,13 @@ export type ApplyStage =
   | 'hand-over'
   | 'clean-up';
 
-/** A part of an apply: some stages, for some hosts; the others are looked at all the same. */
+/** Limits an apply to some stages and hosts. The state of the other hosts is still taken into account. */
 export interface ApplyScope {
   readonly stages: readonly ApplyStage[];
   readonly hosts: readonly string[];
 }
 
-/** @param extent absent: everything */
+/** @param scope - if absent, all stages run on all hosts */
 export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<RunOutcome> {
   const directors = initialRun.hosts.filter(({ target }) => target.wanted.director !== null);
   const selected = initialRun.hosts.filter(({ target }) => scope?.hosts.includes(target.wanted.host) ?? true);
@@ -50,7 +51,7 @@ export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<R
   const others = selected.filter((host) => !directors.includes(host));
   const run = await withExchangeKey(initialRun, directors);
   if (run === null) return 'failed';
-  // One that is pinned keeps its MASTER, whatever it becomes.
+  // A pinned instance keeps its current MASTER, even if the change makes it a new virtual router.
   const createdInstances = findNewInstances(directors).filter(
     (name) => !run.shared.pins.some(({ instance }) => instance === name),
   );
@@ -79,7 +80,10 @@ export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<R
   return 'done';
 }
 
-/** Realservers grow; meanwhile the directors get the release that they will run: nothing of theirs changes by it. */
+/**
+ * Adds the new settings to realservers and uploads the release to directors in parallel. The upload does not activate
+ * it.
+ */
 async function prepareHosts(run: Run, directors: readonly HostRun[], others: readonly HostRun[]): Promise<boolean> {
   const [staged, prepared] = await Promise.all([
     stageReleases(run, directors),
@@ -90,7 +94,7 @@ async function prepareHosts(run: Run, directors: readonly HostRun[], others: rea
   return staged && prepared;
 }
 
-/** All at once; each is let finish even if another fails. */
+/** Runs `work` on all hosts in parallel. A failure on one host does not cancel the others. */
 async function runInParallel(hosts: readonly HostRun[], work: (host: HostRun) => Promise<boolean>): Promise<boolean> {
   const results = await Promise.all(hosts.map(work));
   return results.every((done) => done);
@@ -107,7 +111,10 @@ async function runInSequence(
   return true;
 }
 
-/** Not while a director is absent: it may serve all the same, and send to realservers what the others no longer do. */
+/**
+ * Removes old settings. Skipped while a director is absent, because it may still be sending traffic by the old
+ * configuration.
+ */
 async function cleanUp(run: Run, directors: readonly HostRun[], others: readonly HostRun[]): Promise<boolean> {
   if (run.absent.length > 0) return true;
   const losing = others.filter(({ target, facts }) => removesActiveResource(target.wanted.placed, facts.placed));
@@ -118,13 +125,13 @@ async function cleanUp(run: Run, directors: readonly HostRun[], others: readonly
   return runInParallel([...others, ...forwarded], (host) => convergeHost(run, host, host.target.wanted, 'clean-up'));
 }
 
-/** Something that connections through a director may still need. */
+/** Whether the change removes a VIP, tunnel or return route that existing connections may still need. */
 function removesActiveResource(wanted: RealserverNetwork, placed: RealserverNetwork): boolean {
   const losesVip = placed.vips.some(({ address }) => !wanted.vips.some((vip) => vip.address === address));
   return losesVip || removesTunnel(wanted, placed) || (placed.returnRoute !== null && wanted.returnRoute === null);
 }
 
-/** Directors still send packets of old connections to realservers that are leaving. */
+/** Waits for removed realservers to drain: directors still forward their existing connections. */
 async function waitForRemovedRealservers(run: Run, directors: readonly HostRun[]): Promise<boolean> {
   const deadline = Date.now() + REMOVAL_DRAIN_TIMEOUT_MS;
   for (;;) {

@@ -1,6 +1,6 @@
 /**
- * Moves the default route of a realserver to the directors, and makes sure that it can still be reached: the host tries the new way
- * for a while, and keeps it only when a connection that was made meanwhile has had an answer by it.
+ * Switches a realserver's default route to the directors without losing access to it. The host tries the new route for
+ * a limited time and keeps it only if a new SSH connection works over it.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { ROUTE_TRIAL_SECONDS } from '../../host/desired/default-route-script.ts';
@@ -14,7 +14,7 @@ import { createHostFailure, type HostFailure, toHostFailure } from '../failure.t
 import { failHost, type HostRun, type Run, reportActivity, runSteps } from './run.ts';
 
 const UNIT = 'lvs-default-route';
-/** A little less than the host waits. */
+/** Slightly shorter than the trial period on the host. */
 const CONFIRM_TIMEOUT_MS = (ROUTE_TRIAL_SECONDS - 5) * 1000;
 const RESPONSE_TIMEOUT_MS = 5_000;
 const POLL_MS = 500;
@@ -23,7 +23,7 @@ export async function switchDefaultRoute(run: Run, host: HostRun): Promise<boole
   const pending = findPendingHostRoute(host.target.wanted, host.facts);
   if (pending === null) return true;
   reportActivity(run, host, `tries ${pending.via} as its default route`);
-  // A unit of its own: it goes on when this connection does not.
+  // Run the trial as a separate systemd unit, so that it continues if this connection breaks.
   const trial = command(
     'systemd-run',
     '--collect',
@@ -47,7 +47,10 @@ export async function switchDefaultRoute(run: Run, host: HostRun): Promise<boole
   return true;
 }
 
-/** Nothing else goes over this connection for now: it hangs as soon as the new gateway turns out to be dead. */
+/**
+ * Starts the trial. The existing connection must not be used during the trial, because it hangs if the new gateway does
+ * not work.
+ */
 async function startTrial(
   { signal }: Run,
   { connection, target }: HostRun,
@@ -74,7 +77,8 @@ async function confirmRoute(run: Run, host: HostRun): Promise<boolean> {
     const newConnection = await run
       .connect?.(host.target.connection, { connectTimeoutMs: RESPONSE_TIMEOUT_MS })
       .catch(() => undefined);
-    // What is sent may well arrive there while nothing comes back: the first answer shows the way back, the second word keeps it.
+    // A command can arrive even if replies are lost. The reply to `begun` proves the return path; only then does
+    // `confirm` keep the route.
     const isAccepted =
       newConnection !== undefined &&
       (await runTrialCommand(newConnection, 'begun')) &&

@@ -1,4 +1,7 @@
-/** Directors, one at a time: modules, sysctls, units, release and configuration; each has settled before the next begins. */
+/**
+ * Updates directors one at a time: modules, sysctls, units, release and configuration. Each must be ready before the
+ * next starts.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import { agentFact } from '../../host/facts/agent-status.ts';
 import { AGENT_QUERY } from '../../host/operations/facts-query.ts';
@@ -9,12 +12,12 @@ import { buildHostContext } from '../plan/plan.ts';
 import { checkReadiness } from './readiness.ts';
 import { convergeHost, failHost, type HostRun, type Run, reportActivity } from './run.ts';
 
-/** From the start of the agent: its own start gate is 10 s at most, then master_down. */
+/** Counted from the agent's start. Its start gate takes at most 10 s, followed by Master_Down_Interval. */
 const READY_TIMEOUT_MS = 60_000;
 const POLL_MS = 300;
 const JOURNAL_HINT = 'journalctl -u lvs-agent -u lvs-vrrp on the director says more';
 
-/** BACKUPs first, so that the one that serves goes last; where nothing runs yet, the preferred one first. */
+/** Sorts BACKUPs first, so that the MASTER is updated last. On a new cluster the preferred director comes first. */
 export function sortDirectorsForApply(hosts: readonly HostRun[]): HostRun[] {
   const masters = (host: HostRun) =>
     host.facts.agent?.state?.vrrp.instances.filter(({ state }) => state === 'MASTER').length ?? 0;
@@ -31,7 +34,7 @@ export async function applyDirector(run: Run, host: HostRun): Promise<boolean> {
   return await waitUntilReady(run, host);
 }
 
-/** Waits until the agent is up with what it was given. */
+/** Waits until the agent runs the new release and configuration and is ready. */
 export async function waitUntilReady(run: Run, host: HostRun): Promise<boolean> {
   const { wanted } = host.target;
   const deadline = Date.now() + READY_TIMEOUT_MS;
@@ -57,7 +60,7 @@ export async function waitUntilReady(run: Run, host: HostRun): Promise<boolean> 
   }
 }
 
-/** Reads the agent's state alone; false: the connection is gone. */
+/** Reads only the agent's facts again. Returns false if the connection is lost. */
 export async function refreshAgent(run: Run, host: HostRun): Promise<boolean> {
   try {
     const step = { name: agentFact.name, text: agentFact.script(AGENT_QUERY) };

@@ -1,6 +1,6 @@
 /**
- * The key that the directors of a cluster share: made here once, and from then on the one that most of them have. It travels as
- * a secret, from one director to those that lack it, and is kept nowhere else.
+ * Distributes the key that authenticates peer state sync. The key is generated once and then copied as a secret from a
+ * director that has it to those that do not. It is stored only on the directors.
  */
 import { randomBytes } from 'node:crypto';
 import { formatKeyFile, parseKeyFile } from '../../../model/config/peer-sync.ts';
@@ -11,12 +11,13 @@ import type { HostSnapshot } from '../hosts.ts';
 import type { ClusterContext } from '../plan/plan.ts';
 import { failHost, type HostRun, type Run, reportActivity } from './run.ts';
 
-/** A key as operations know it: while planning, by its fingerprint only. */
+/** The key as operations see it. During planning only its fingerprint is known. */
 export type ExchangeKey = ClusterContext['exchange'];
 
 /**
- * Which key all directors shall have; where none has one it is made, but only when all of them can be given it.
- * @param directors how many the topology has, whoever was asked
+ * Chooses the key that most directors have. If none has one, a new key is generated, but only if every director was
+ * read.
+ * @param directors - the number of directors in the topology, including those that were not read
  */
 export function chooseExchangeKey(snapshots: readonly HostSnapshot[], directors: number): ExchangeKey {
   const read = snapshots.flatMap((reading) =>
@@ -31,7 +32,10 @@ export function chooseExchangeKey(snapshots: readonly HostSnapshot[], directors:
   return id === null && read.length < directors ? null : { id, file: null };
 }
 
-/** The run with the key itself, if any director is to get one; null: it could not be had, and the director says why. */
+/**
+ * Adds the key itself to the run if any director needs it. Returns null if reading it failed; the failure is recorded
+ * on that host.
+ */
 export async function withExchangeKey(run: Run, directors: readonly HostRun[]): Promise<Run | null> {
   const { exchange } = run.shared;
   const isLacking = ({ target, facts }: HostRun): boolean =>
@@ -41,7 +45,7 @@ export async function withExchangeKey(run: Run, directors: readonly HostRun[]): 
   const source = directors.find(({ facts }) => exchange.id !== null && facts.agent?.exchangeKey === exchange.id);
   const text = source === undefined ? null : await readExchangeKey(run, source);
   if (text === undefined) return null;
-  // One that is damaged on the director that has it is replaced everywhere.
+  // If the key file on the source director is corrupt, generate a new key for all directors.
   const hex = parseKeyFile(text ?? '', run.shared.digest)?.hex ?? randomBytes(32).toString('hex');
   const file = formatKeyFile(hex, run.shared.digest);
   return {

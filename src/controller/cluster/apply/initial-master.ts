@@ -1,4 +1,7 @@
-/** After the first apply of an instance: whoever was configured first is MASTER, and gives it to the preferred director. */
+/**
+ * Moves a newly created VRRP instance to its preferred director. The director that was configured first has become
+ * MASTER.
+ */
 
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import type { DesiredInstance } from '../../host/desired/desired-host.ts';
@@ -8,7 +11,10 @@ import { createHostFailure, toHostFailure } from '../failure.ts';
 import { refreshAgent } from './directors.ts';
 import { failHost, type HostRun, type Run, reportActivity } from './run.ts';
 
-/** Instances that no director ran before: one that only has the name of an earlier one is a virtual router of its own. */
+/**
+ * Lists the instances that no director ran before. An instance that shares only its name with a running one counts as
+ * new.
+ */
 export function findNewInstances(directors: readonly HostRun[]): string[] {
   const wanted = directors.flatMap((host) =>
     (host.target.wanted.director?.instances ?? []).map((instance) => ({
@@ -20,12 +26,12 @@ export function findNewInstances(directors: readonly HostRun[]): string[] {
   return [...new Set(wanted.map(({ name }) => name))].filter((name) => !known.has(name));
 }
 
-/** As the VRRP process sees it when it is given another configuration (src/agent/vrrp/protocol/reconfigure-instance.ts): else it starts anew. */
+/** Uses the same rule as the VRRP process on reconfiguration: if any of these fields differs, the instance restarts. */
 function isSameRouter(
   running: InstanceState,
   { name, vrid, version, family, interface: device }: DesiredInstance,
 ): boolean {
-  // Advertised ones come first, and all of those are of the instance's family.
+  // Advertised VIPs are listed first, and they always have the instance's address family.
   const [vip] = running.vips;
   const sameFamily = vip === undefined || vip.includes(':') === (family === 6);
   return (

@@ -1,7 +1,9 @@
 /**
- * Applying without a director that is not there (`--partial`): the others change, and it comes back held as BACKUP until a
- * later apply has given it the same (src/agent/peer-sync). One that answers and cannot be read is not absent: it may well serve.
- * One that still runs keepalived is as good as absent: it is left alone until it is migrated.
+ * Decides whether an apply may continue without some directors (`--partial`). When an absent director returns, peer
+ * state sync holds it as BACKUP until a later apply updates it.
+ *
+ * A director that is reachable but cannot be read does not count as absent, because it may be serving traffic. One that
+ * still runs keepalived does, and is left unchanged until it is migrated.
  */
 import type { HostPlan } from '../plan/plan.ts';
 
@@ -11,7 +13,7 @@ export function findAbsentDirectors(plans: readonly HostPlan[]): HostPlan[] {
   );
 }
 
-/** A problem anywhere, a director that cannot be read, or none that is there: half a cluster is none. */
+/** An apply is blocked if any host has a problem, a required director cannot be read, or no director is available. */
 export function isApplyBlocked(plans: readonly HostPlan[], partial: boolean): boolean {
   const directors = plans.filter(({ role }) => role === 'director');
   const allowed = partial ? findAbsentDirectors(plans) : [];
@@ -22,7 +24,7 @@ export function isApplyBlocked(plans: readonly HostPlan[], partial: boolean): bo
   return missing.length > 0 || hasNoDirector || blocked.length > 0;
 }
 
-/** Whether --partial is all that is missing. */
+/** Whether `--partial` alone would unblock the apply. */
 export function needsPartialFlag(plans: readonly HostPlan[]): boolean {
   return isApplyBlocked(plans, false) && !isApplyBlocked(plans, true);
 }

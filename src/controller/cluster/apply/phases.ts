@@ -1,6 +1,6 @@
 /**
- * An apply in the parts that playbooks are written with: the same stages in the same order, with room for something in between.
- * First what realservers gain, then the directors, then what realservers need of them or need no more.
+ * Splits an apply into phases, so that playbooks can run tasks between them. The stages and their order are unchanged:
+ * additions on realservers, then directors, then routes and clean-up on realservers.
  */
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
@@ -25,7 +25,7 @@ export function applyPhase(run: Run, phase: ApplyPhase, hosts: readonly string[]
   return applyHosts(run, { stages: STAGES[phase], hosts });
 }
 
-/** Why this part cannot be done for these hosts alone, in one sentence, or null. */
+/** Returns why the phase cannot run without the `missing` hosts, or null if it can. */
 export function findPhaseBlocker(
   { pins }: ClusterContext,
   phase: ApplyPhase,
@@ -36,7 +36,7 @@ export function findPhaseBlocker(
   return `${names} changes so that the directors do not understand each other meanwhile: ${missing.join(' and ')} must be part of the same task (no serial, no --limit)`;
 }
 
-/** What of a host's plan belongs to this part: all parts together are the plan. */
+/** Returns the changes of a host's plan that belong to this phase. All phases together give the full plan. */
 export function listPhaseChanges(
   { wanted }: Target,
   facts: HostFacts,

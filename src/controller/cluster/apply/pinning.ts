@@ -1,7 +1,8 @@
 /**
- * Pinning: an instance that changes so that its directors do not understand each other meanwhile (pins.ts) is held as BACKUP on
- * every director but its MASTER, until that one, the last, has changed too and is heard. What is left after a failure holds on
- * as long as the MASTER says that it is one, and the next apply goes on from there.
+ * Rolls out incompatible VRRP changes (see plan/incompatible-vrrp.ts). The instance is pinned, that is, held as BACKUP
+ * on every director except its MASTER. The holds are released when the MASTER has been updated last and its
+ * advertisements arrive. After a failure, the holds stay as long as the MASTER reports its role, and the next apply
+ * resumes from there.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
@@ -19,11 +20,14 @@ import { findInstancesSharingVips, type Pin } from '../plan/incompatible-vrrp.ts
 import { refreshAgent } from './directors.ts';
 import { failHost, type HostRun, type Run, reportActivity, runSteps } from './run.ts';
 
-/** The MASTER speaks at once when it has changed: thirty seconds are for a busy network. */
+/** The MASTER advertises immediately after its update. The 30 s allow for a busy network. */
 const ADVERT_TIMEOUT_MS = 30_000;
 const POLL_MS = 300;
 
-/** Holds what is pinned wherever it is not MASTER, before the first director changes. False: one cannot be held. */
+/**
+ * Holds each pinned instance on all directors except its MASTER, before any director changes. Returns false if a hold
+ * fails.
+ */
 export async function pinBackups(run: Run, directors: readonly HostRun[]): Promise<boolean> {
   for (const host of directors) {
     const pins = run.shared.pins.flatMap((pin) => listInstancesToHold(host, pin));
@@ -58,7 +62,7 @@ async function holdInstances(run: Run, host: HostRun, pins: readonly InstanceHol
   );
 }
 
-/** By the name that it has there, and the one that it gets; nothing where it is MASTER or takes no part. */
+/** Lists the instance under both its current and its new name. Empty if the host is its MASTER or does not run it. */
 function listInstancesToHold({ target, facts }: HostRun, { instance, why }: Pin): InstanceHold[] {
   const wanted = target.wanted.director?.instances.find(({ name }) => name === instance);
   if (wanted === undefined) return [];
@@ -68,7 +72,7 @@ function listInstancesToHold({ target, facts }: HostRun, { instance, why }: Pin)
   return [...new Set([instance, ...running.map(({ name }) => name)])].map((name) => ({ instance: name, why, vips }));
 }
 
-/** Lets go when every director that was held hears its MASTER again. */
+/** Releases the holds once every held director receives advertisements from its MASTER again. */
 export async function unpinBackups(run: Run, directors: readonly HostRun[]): Promise<boolean> {
   const held =
     run.shared.pins.length === 0 ? [] : directors.filter(({ facts }) => listHeldInstances(facts.agent).length > 0);
@@ -95,7 +99,7 @@ function isMaster(host: HostRun, instance: string): boolean {
   return getRunningInstances(host).some(({ name, state }) => name === instance && state === 'MASTER');
 }
 
-/** @param served instances that have a MASTER: the others have nobody to be heard */
+/** @param withMaster - the instances that have a MASTER; no advertisements are expected for the others */
 async function waitForAdverts(run: Run, host: HostRun, withMaster: readonly string[]): Promise<boolean> {
   const deadline = Date.now() + ADVERT_TIMEOUT_MS;
   for (;;) {

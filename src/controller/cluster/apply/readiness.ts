@@ -1,4 +1,4 @@
-/** Whether a director has come up with what it was given: what the next one is waited for with. */
+/** Decides whether an updated director is ready, so that the apply can continue with the next one. */
 
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
@@ -7,10 +7,10 @@ import type { OperationContext } from '../../host/operations/operation.ts';
 
 export type Readiness =
   | { readonly settled: true }
-  /** `final`: waiting longer will not mend it; `hints`: what will. */
+  /** `final` means that waiting longer will not help. `hints` suggest a fix. */
   | { readonly settled: false; readonly why: string; readonly final: boolean; readonly hints?: readonly string[] };
 
-/** @param pinned instances that are held, and hear no MASTER before that has changed too */
+/** @param pinned - held instances, which receive no advertisements until their MASTER is updated too */
 export function checkReadiness(
   wanted: DesiredHost,
   agent: AgentFacts | null,
@@ -35,7 +35,7 @@ export function checkReadiness(
   return vrrp.settled ? checkFirstResults(state) : vrrp;
 }
 
-/** The release of a VRRP process that is made of other parts than the wanted one. */
+/** Returns the release of the running VRRP process if its files differ from the wanted release, otherwise null. */
 function findOutdatedVrrpRelease(
   { vrrp }: AgentState,
   agent: AgentFacts,
@@ -45,7 +45,10 @@ function findOutdatedVrrpRelease(
   return agent.vrrpParts[vrrp.release] === vrrpParts ? null : vrrp.release;
 }
 
-/** As the start gate of VRRP does: a director that balances to nobody yet is waited for, ten seconds at most. */
+/**
+ * Wait at most 10 s for the first check results, like the VRRP start gate. Without them the director has no realservers
+ * to use.
+ */
 const FIRST_RESULT_TIMEOUT_MS = 10_000;
 
 function checkFirstResults({ checks, at }: AgentState): Readiness {
@@ -53,12 +56,15 @@ function checkFirstResults({ checks, at }: AgentState): Readiness {
   return pending === undefined ? { settled: true } : notReady(`the first verdict of ${pending.check} is not in`);
 }
 
-/** The director asks again every few seconds: an address that was on its way out is gone by then. */
+/** The director probes again every few seconds, so a temporary address conflict has ended by this time. */
 const ADDRESS_CONFLICT_TIMEOUT_MS = 10_000;
 const ADDRESS_CONFLICT_HINT =
   'take the address off the host with that MAC; the director asks again every few seconds, and serves when nobody answers';
 
-/** Somebody else has an address that it is to take: it does not serve before that is mended, and neither would the next director. */
+/**
+ * Detects that another host uses a VIP. This director cannot serve until that is fixed, and the next one would fail
+ * too.
+ */
 function checkAddressConflict({ name, state, cause, since, owners = [] }: InstanceState, at: number): Readiness | null {
   if (state !== 'FAULT' || owners.length === 0) return null;
   const why = `VRRP instance ${name} is in FAULT: ${cause}`;

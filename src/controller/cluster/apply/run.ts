@@ -1,4 +1,4 @@
-/** One apply on its way: the hosts with their latest facts, what has been counted, and whom to tell. */
+/** The state of a running apply, and the functions that run steps on a host and report progress. */
 
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
@@ -18,15 +18,15 @@ import { buildReadSteps, parseHostFacts, type Target } from '../hosts.ts';
 import { buildHostContext, type ClusterContext } from '../plan/plan.ts';
 
 export type RunEvent =
-  /** What all hosts of a stage are about to do. */
+  /** A new stage starts. */
   | { readonly type: 'stage'; readonly name: string }
   | { readonly type: 'doing'; readonly host: string; readonly what: string }
-  /** One step of what it is doing has been done. */
+  /** One step of the host's current activity has finished. */
   | { readonly type: 'step'; readonly host: string; readonly what: string; readonly step: string }
   | { readonly type: 'changed'; readonly host: string; readonly what: string; readonly changes: readonly Change[] }
   | { readonly type: 'failed'; readonly host: string; readonly message: string; readonly hints: readonly string[] };
 
-/** A host of the run; what is told of it changes as it goes. */
+/** The mutable state of one host during a run. */
 export interface HostRun {
   readonly target: Target;
   readonly connection: Connection;
@@ -34,43 +34,43 @@ export interface HostRun {
   ok: number;
   changed: number;
   failure: HostFailure | null;
-  /** What was last said to be done there. */
+  /** The last reported activity. */
   activity: string;
 }
 
 export interface Run {
   readonly shared: ClusterContext;
-  /** Who and what for, as every host writes it down with each change; absent: nothing is written down. */
+  /** The user and operation for the host log. If absent, nothing is logged on hosts. */
   readonly signature?: string;
   readonly hosts: readonly HostRun[];
-  /** Directors that are not part of it, because they are not there. */
+  /** Directors that are left out because they are unavailable. */
   readonly absent: readonly string[];
   readonly emit: (event: RunEvent) => void;
-  /** Hides secrets in what hosts have said. */
+  /** Redacts secrets in output from hosts. */
   readonly mask?: (text: string) => string;
-  /** For a connection beside the one that a host has: it shows that there is still a way. */
+  /** Opens an additional connection, to verify that a host is still reachable. */
   readonly connect?: Connect;
-  /** Everything is given up at once. */
+  /** Aborts the run immediately. */
   readonly signal?: AbortSignal;
-  /** Nothing new is begun. */
+  /** Returns true once no new work may start. */
   readonly stopping: () => boolean;
 }
 
-/** Tells what a host is doing, once for as long as it is the same. */
+/** Reports a host's current activity, unless it is unchanged. */
 export function reportActivity(run: Run, host: HostRun, what: string): void {
   if (host.activity === what) return;
   host.activity = what;
   run.emit({ type: 'doing', host: host.target.wanted.host, what });
 }
 
-/** Steps' output that is for us: an answer of the agent is no success just because it came. */
+/** A step that calls the agent succeeds even if the agent returns an error, so check the HTTP status. */
 function findAgentError({ name, stdout }: StepResult): string | null {
   return name === AGENT_STEP && stdout.startsWith('HTTP/') ? parseAgentError(stdout) : null;
 }
 
 /**
- * Brings a host to `wanted` (which may be a phase on its way) and reads it again in the same round trip. False: it failed,
- * and the host says why. A host with nothing to do is not spoken to.
+ * Changes a host to the `wanted` state, which may be an intermediate one, and reads its facts again in the same round
+ * trip. Sends nothing if no change is needed. Returns false on failure and records it in `host.failure`.
  */
 export async function convergeHost(run: Run, host: HostRun, wanted: DesiredHost, what: string): Promise<boolean> {
   const { changes, steps } = planHostChanges(wanted, host.facts, buildHostContext(host.facts, run.shared));
@@ -88,8 +88,8 @@ export async function convergeHost(run: Run, host: HostRun, wanted: DesiredHost,
 }
 
 /**
- * Runs steps and takes in the facts that follow them.
- * @param changes written down on the host before they are made
+ * Runs the steps and then refreshes the host's facts.
+ * @param changes - written to the host log before the steps run
  */
 export async function runSteps(
   run: Run,
@@ -135,7 +135,7 @@ export function failHost(run: Run, host: HostRun, unmasked: HostFailure): false 
   return false;
 }
 
-/** What failed and why, and what to do about it. */
+/** Returns the error message and hints for a failed step. */
 function describeStepFailure(steps: readonly Step[], failed: StepResult): [message: string, hints: string[]] {
   const step = steps.find(({ name }) => name === failed.name);
   const command = step && 'commands' in step ? step.commands[failed.failedCommand ?? 0] : undefined;
@@ -145,8 +145,8 @@ function describeStepFailure(steps: readonly Step[], failed: StepResult): [messa
 }
 
 /**
- * Settings of an interface that the agent has only just made: they were not there when the others were set. udev sets them, too, but
- * not at once, and not where it does not run.
+ * Returns the sysctl steps for interfaces that the agent has just created, which did not exist when the other sysctls
+ * were set. udev sets them too, but with a delay, and it does not run on every host.
  */
 function buildLateSysctlSteps(run: Run, host: HostRun, wanted: DesiredHost): readonly Step[] {
   if (Object.keys(wanted.director?.virtualSysctls ?? {}).length === 0) return [];
@@ -154,7 +154,10 @@ function buildLateSysctlSteps(run: Run, host: HostRun, wanted: DesiredHost): rea
   return steps.filter(({ name }) => name === setSysctls.name);
 }
 
-/** What is still not as wanted although every command succeeded; the agent takes its time and is waited for elsewhere. */
+/**
+ * Describes settings that are still wrong although every command succeeded. Agent state and the default route change
+ * later and are checked elsewhere.
+ */
 function findUnappliedChanges(run: Run, host: HostRun, wanted: DesiredHost): string | null {
   const withoutAgent = { ...wanted, director: null };
   const context = buildHostContext(host.facts, run.shared);

@@ -1,4 +1,4 @@
-/** The agent's release onto all directors at once: nothing uses it until a director's turn comes. */
+/** Uploads the agent release to all directors in parallel. Each director activates it later, when it is updated. */
 import { createReadStream } from 'node:fs';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import { agentFact } from '../../host/facts/agent-status.ts';
@@ -15,10 +15,13 @@ import { HostError, toHostFailure } from '../failure.ts';
 import { type Archive, buildRelease, packRelease, type Release } from '../release/release.ts';
 import { failHost, type HostRun, type Run, reportActivity } from './run.ts';
 
-/** KiB of disk that a release takes unpacked, with its archive beside it. */
+/** Disk space for the unpacked release plus its archive. */
 const REQUIRED_SPACE_KIB = { all: 220_000, 'all but node': 20_000 };
 
-/** Each is let finish even if another fails; false: one has, and says why. */
+/**
+ * A failure on one director does not cancel the others. Returns false if any failed; the failure is recorded on that
+ * host.
+ */
 export async function stageReleases(run: Run, directors: readonly HostRun[]): Promise<boolean> {
   const packing = new Map<string, Promise<Archive>>();
   const pack = (release: Release, withNode: boolean) => {
@@ -70,8 +73,8 @@ function createUnpackError(host: string, stderr: string): HostError {
 }
 
 /**
- * Removes what a run that was cut off has left (an upload goes over nothing that is there), and looks for room.
- * @throws HostError when the disk has none: said before 40 MB are sent for nothing.
+ * Removes leftovers of an interrupted upload, since an upload does not overwrite files, and checks the free disk space.
+ * @throws HostError if there is not enough space, which avoids uploading 40 MB in vain
  */
 async function prepareUploadFolder(
   { connection, target }: HostRun,

@@ -1,7 +1,9 @@
 /**
- * Undoing all that apply did, and only that. Directors go first, whoever serves last of them, so that nobody takes a role over;
- * realservers follow when nobody sends them anything: their silent VIPs are gone before they would answer for them again. What a host
- * was like before stands in its own files, so any run goes on from where another was cut off.
+ * Removes everything that apply installed, and nothing else. Directors are removed first, the MASTER last, so that no
+ * failover occurs. Realservers follow once they get no more traffic. Their VIPs are removed before the ARP sysctls are
+ * restored, so they never answer ARP for a VIP.
+ *
+ * Each host stores its original settings in its managed files, so an interrupted destroy can be run again.
  */
 import type { Config } from '../../../model/config/config.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
@@ -22,25 +24,28 @@ import { buildHostContext, type ClusterContext } from '../plan/plan.ts';
 
 type HostWithFacts = Pick<Extract<HostSnapshot, { readonly facts: unknown }>, 'target' | 'facts'>;
 
-/** What would be undone on a host; nothing: lvsctl has left nothing there. */
+/** Lists the changes that destroy would make on a host. Empty if nothing of lvsctl is installed there. */
 export function planDestroy({ target, facts }: HostWithFacts, shared: ClusterContext): readonly Change[] {
   const { changes } = planHostChanges(buildEmptyDesiredHost(target.wanted), facts, buildHostContext(facts, shared));
   const agent = removeAgent(facts);
   return [...changes, ...('changes' in agent ? agent.changes : []), ...planKeepalivedRecordRemoval(facts)];
 }
 
-/** Modules of ours: others may use them by now, and the next boot is without them. */
+/**
+ * Lists the kernel modules that stay loaded. Other software may use them by now, and they are not loaded at the next
+ * boot.
+ */
 export function listRemainingModules({ target, facts }: HostWithFacts): string[] {
   return target.wanted.modules.map(({ name }) => name).filter((name) => facts.modules[name] === 'loaded');
 }
 
-/** What lvsctl wrote down when it stopped keepalived there. */
+/** Plans the removal of the record that `lvsctl migrate` wrote when it stopped keepalived. */
 function planKeepalivedRecordRemoval({ files }: HostWithFacts['facts']): Change[] {
   if (!files[MANAGED_PATHS.keepalived]?.managed) return [];
   return [{ sign: '-', what: MANAGED_PATHS.keepalived, why: 'keepalived stays as it is: stopped' }];
 }
 
-/** @param only these, while the others go on serving; null: all */
+/** @param only - the hosts to remove while the rest of the cluster keeps running, or null for all hosts */
 export async function destroyHosts(
   run: Run,
   config: Config,
@@ -61,7 +66,7 @@ export async function destroyHosts(
 async function destroyDirector(run: Run, host: HostRun, config: Config): Promise<boolean> {
   if (planDestroy(host, run.shared).length === 0) return true;
   reportActivity(run, host, 'the agent ends');
-  // Only an agent can tell its own services from those of others, and take them along.
+  // Start a stopped agent: only the agent knows which IPVS services are its own and can remove them.
   if (host.facts.agent?.state == null && host.facts.agent?.current != null) {
     const text = `[ ! -e ${quote(AGENT_PATHS.config)} ] || systemctl start lvs-agent.service 2>/dev/null\n:`;
     if (!(await runSteps(run, host, [{ name: 'agent', text }])) || !(await refreshAgent(run, host))) return false;
@@ -92,7 +97,10 @@ async function destroyHost(run: Run, host: HostRun): Promise<boolean> {
 
 const SCRIPT_FOLDER = MANAGED_PATHS.directorScript.slice(0, MANAGED_PATHS.directorScript.lastIndexOf('/'));
 
-/** The log goes too: the journal of the machine that lvsctl runs on has it all. Folders only when they are empty. */
+/**
+ * Also removes the host log, since the run history on the controller has the same information. Folders are removed only
+ * if empty.
+ */
 const REMOVE_LEFTOVERS_SCRIPT = `rm -f ${MANAGED_PATHS.keepalived} ${HOST_LOG} ${HOST_LOG}.1
 rmdir ${SCRIPT_FOLDER} ${MANAGED_PATHS.networkd.slice(0, MANAGED_PATHS.networkd.lastIndexOf('/'))} 2>/dev/null
 :`;

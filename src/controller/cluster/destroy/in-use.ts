@@ -1,16 +1,15 @@
-/** Who is still needed of the hosts that are to be undone while the others go on serving. Pure. */
+/** Checks whether hosts selected by `destroy --limit` are still in use by the rest of the cluster. Pure. */
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countConnections } from '../../../model/status/drain.ts';
 import { formatRemaining, isDrainedAt } from '../drain/progress.ts';
 
 export interface InUseReason {
-  /** One sentence. */
   readonly why: string;
   readonly hint: string;
 }
 
-/** @param states of all directors that could be read */
+/** @param states - the states of all directors that could be read */
 export function findInUseReasons(
   config: Config,
   states: readonly AgentState[],

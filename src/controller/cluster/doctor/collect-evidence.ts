@@ -1,4 +1,7 @@
-/** Looks at everything that a diagnosis goes by: hosts over the connections that are open, names and services from here. */
+/**
+ * Collects the evidence for a diagnosis. Hosts are read over the open connections; DNS and listeners are probed from
+ * the controller.
+ */
 import { resolve4, resolve6 } from 'node:dns/promises';
 import { connect as dial } from 'node:net';
 import type { Address } from '../../../model/address.ts';
@@ -13,7 +16,7 @@ import type { ClusterSnapshot } from '../plan/snapshot.ts';
 import type { ClusterEvidence, HostEvidence, ListenerProbe } from './evidence.ts';
 
 const TIMEOUT_MS = 20_000;
-/** What has been put right by itself is news for so long. */
+/** Events up to this age are considered, so that problems the agent has already corrected are still reported. */
 const RECENT_MS = 600_000;
 
 export async function collectEvidence(config: Config, view: ClusterSnapshot): Promise<ClusterEvidence> {
@@ -66,7 +69,7 @@ async function fetchRecentEvents({ target, connection }: ReachableSnapshot): Pro
       if (event.success) events.push(event.data);
     }
   } catch {
-    // what there is will do
+    // Use the events received so far.
   }
   const newest = events.at(-1)?.at ?? 0;
   return events.filter(({ at }) => at >= Math.max(newest, Date.now()) - RECENT_MS);
@@ -84,7 +87,7 @@ async function resolveDnsNames({ dns }: Config): Promise<ClusterEvidence['names'
   return Object.fromEntries(await Promise.all(found));
 }
 
-/** A connection, no request: what a service speaks is its own. */
+/** Only opens a TCP connection to each listener, since the application protocol is unknown. */
 async function probeListeners({ services }: Config): Promise<ListenerProbe[]> {
   const listeners = services.flatMap(({ name, listen }) =>
     listen

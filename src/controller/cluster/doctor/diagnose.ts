@@ -1,4 +1,4 @@
-/** All findings, in the order of the way that a request takes. Pure. */
+/** Runs all diagnostic rules and sorts the findings along the path of a request. Pure. */
 import { diagnoseArp, diagnoseDns, diagnoseIpvsTable, diagnoseVipOwnership } from './director-rules.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import { type Finding, sortFindings } from './finding.ts';
@@ -22,7 +22,10 @@ const RULES = [
   diagnoseListenerProbes,
 ];
 
-/** @param service - null: all; what concerns no service by itself is told anyway */
+/**
+ * @param service - the service to report on, or null for all; findings that are not specific to a service are always
+ * included
+ */
 export function diagnose(evidence: ClusterEvidence, service: string | null): Finding[] {
   const found = sortFindings(RULES.flatMap((rule) => rule(evidence)));
   return found.filter((finding) => service === null || finding.service === null || finding.service === service);

@@ -1,4 +1,4 @@
-/** The first half of the way: the name, who has the address, who answers for it, and the table on the directors. Pure. */
+/** Diagnostic rules for the first half of the request path: DNS, VIP ownership, ARP and the IPVS table. Pure. */
 
 import type { Address } from '../../../model/address.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
@@ -27,7 +27,7 @@ function listReachableDirectors({ hosts }: ClusterEvidence): ReachableHost[] {
   return hosts.filter((host): host is ReachableHost => host.wanted.director !== null && host.read !== null);
 }
 
-/** Each address of an instance is on one director: the one that is MASTER. */
+/** Checks that each instance has exactly one MASTER and that this director has the VIPs. */
 export function diagnoseVipOwnership(evidence: ClusterEvidence): Finding[] {
   const directors = listReachableDirectors(evidence);
   if (directors.length === 0) return [];
@@ -75,7 +75,7 @@ function diagnoseMissingVips(instance: string, master: string, directors: readon
     }));
 }
 
-/** Whoever answers for a VIP on the network is the director that has it. */
+/** Checks that only the director that has a VIP answers ARP for it. */
 export function diagnoseArp(evidence: ClusterEvidence): Finding[] {
   const directors = listReachableDirectors(evidence);
   const macs = new Map(
@@ -106,7 +106,7 @@ export function diagnoseArp(evidence: ClusterEvidence): Finding[] {
   );
 }
 
-/** RFC 9568 section 7.3. */
+/** Matches the virtual router MAC address (RFC 9568 section 7.3). */
 function isVirtualMac(mac: string): boolean {
   return mac.startsWith('00:00:5e:00:0');
 }
@@ -127,7 +127,7 @@ function isExternalChange({ kind, code, message }: AgentEvent): boolean {
   return kind === 'ipvs' && message.includes(LEGACY_EXTERNAL_CHANGE_TEXT);
 }
 
-/** What the agents say of the kernel's table, and who else has touched it. */
+/** Reports IPVS errors from the agents, and changes to the table made by other programs. */
 export function diagnoseIpvsTable(evidence: ClusterEvidence): Finding[] {
   if (evidence.config.services.length === 0) return [];
   return listReachableDirectors(evidence).flatMap(({ host, read }): Finding[] => {

@@ -1,4 +1,7 @@
-/** All that has been looked at, on hosts and from here. Pure values: what is wrong is worked out from them alone. */
+/**
+ * The evidence that `lvsctl doctor` collects from hosts and from the controller. The diagnostic rules use only these
+ * values.
+ */
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
@@ -11,29 +14,29 @@ export interface HostEvidence {
   readonly host: string;
   readonly wanted: DesiredHost;
   readonly plan: HostPlan;
-  /** null: the host could not be read; `plan.failure` says why. */
+  /** null if the host could not be read; `plan.failure` has the reason. */
   readonly read: {
     readonly facts: HostFacts;
     readonly vitals: HostDiagnostics;
     readonly differences: readonly OperationDiff[];
-    /** Of its agent, of the last minutes. */
+    /** The agent's events of the last few minutes. */
     readonly events: readonly AgentEvent[];
   } | null;
 }
 
-/** How a listener of a service answers this machine. */
+/** The result of connecting to a service's listener from the controller. */
 export interface ListenerProbe {
   readonly service: string;
-  /** `10.77.1.100:80` */
+  /** Address and port, such as `10.77.1.100:80`. */
   readonly listener: string;
-  /** null: it answers. */
+  /** null if the connection succeeded. */
   readonly error: string | null;
 }
 
 export interface ClusterEvidence {
   readonly config: Config;
   readonly hosts: readonly HostEvidence[];
-  /** Name → addresses that a resolver gives here, or why none. */
+  /** For each DNS name, the addresses that it resolves to on the controller, or the error. */
   readonly names: Readonly<Record<string, readonly string[] | string>>;
   readonly answers: readonly ListenerProbe[];
 }

@@ -1,24 +1,24 @@
-/** What a diagnosis finds: what is wrong, how it was seen, and what mends it. */
+/** A finding of `lvsctl doctor`: the problem, the evidence and the fix. */
 
-/** In the order in which a request takes them; `host` is what no request shows. */
+/** The steps along the path of a request, in order. `host` covers problems outside that path. */
 export const DIAGNOSIS_STEPS = ['dns', 'owner', 'arp', 'ipvs', 'checks', 'realserver', 'answer', 'host'] as const;
 
 export interface Finding {
   readonly step: (typeof DIAGNOSIS_STEPS)[number];
-  /** A remark does not change the exit code. */
+  /** A `remark` is a notice and does not affect the exit code. */
   readonly severity: 'problem' | 'remark';
-  /** Where it was seen; null: from here. */
+  /** The affected host, or null if the finding is not specific to one. */
   readonly host: string | null;
   readonly service: string | null;
-  /** What is wrong: one sentence. */
+  /** The problem, in one sentence. */
   readonly what: string;
-  /** How it was seen: one clause. */
+  /** The evidence for it. */
   readonly seen: string;
-  /** Commands or a sentence, a line each. */
+  /** The fix: commands or instructions, one per line. */
   readonly mend: readonly string[];
 }
 
-/** By the way of a request, each once; what is the same for several services is told for the first. */
+/** Sorts findings along the request path. A finding that repeats for several services is kept only for the first. */
 export function sortFindings(findings: readonly Finding[]): Finding[] {
   const unique = new Map(findings.map((finding) => [`${finding.host} ${finding.what}`, finding] as const).toReversed());
   return [...unique.values()].toSorted((a, b) => DIAGNOSIS_STEPS.indexOf(a.step) - DIAGNOSIS_STEPS.indexOf(b.step));

@@ -1,4 +1,4 @@
-/** What is wrong with hosts by themselves: unreachable, not as the topology has them, full, or cut off by a firewall. Pure. */
+/** Diagnostic rules for individual hosts: reachability, drift from the topology, capacity, firewall and MTU. Pure. */
 
 import type { OperationDiff } from '../../host/operations/host-changes.ts';
 import { renderForDisplay } from '../../transport/shell/render-command.ts';
@@ -12,7 +12,10 @@ export function diagnoseHosts({ hosts }: ClusterEvidence): Finding[] {
   ];
 }
 
-/** What stands in the way of an apply; its sentences end with what to do, and may have commands behind them. */
+/**
+ * Converts plan problems and warnings to findings. Their format is `problem; fix`, optionally followed by lines of
+ * commands.
+ */
 function diagnosePlanProblems({ host, wanted, plan }: HostEvidence): Finding[] {
   const step = wanted.director === null ? 'realserver' : 'host';
   if (plan.failure !== null) {
@@ -34,10 +37,10 @@ function diagnosePlanProblems({ host, wanted, plan }: HostEvidence): Finding[] {
   return [...plan.problems.map(toFinding('problem')), ...plan.warnings.map(toFinding('remark'))];
 }
 
-/** Operations whose absence a client notices, and those that are only a matter of the next apply. */
+/** Operations whose drift affects clients immediately. The others can wait for the next apply. */
 const CLIENT_VISIBLE_OPERATIONS = new Set(['VIPs', 'sysctls', 'tunnels', 'return route', 'segment size']);
 
-/** The host is not as the topology has it: the commands are those that an apply would run. */
+/** Reports drift from the topology. The suggested commands are those that an apply would run. */
 function diagnoseDrift({ host, wanted, read }: HostEvidence): Finding[] {
   const isRealserver = wanted.director === null;
   return (read?.differences ?? []).map((difference) => {
@@ -94,7 +97,7 @@ function diagnoseCapacity({ host, wanted, read }: HostEvidence): Finding[] {
   ];
 }
 
-/** Entries that share a bucket are searched one by one. */
+/** Entries in one hash bucket are searched linearly, so a table that is too small slows down forwarding. */
 function diagnoseHashTableSize(host: string, { facts }: NonNullable<HostEvidence['read']>): Finding[] {
   const { bits } = facts.connectionTable;
   const destinations = facts.agent?.state?.ipvs.services.flatMap((service) => service.destinations) ?? [];
@@ -110,7 +113,7 @@ function diagnoseHashTableSize(host: string, { facts }: NonNullable<HostEvidence
   ];
 }
 
-/** On one network all must take packets of one size. */
+/** Checks that all hosts on a network have the same MTU. */
 function diagnoseMtu(hosts: readonly HostEvidence[]): Finding[] {
   const found = hosts.flatMap(({ host, read }) =>
     (read?.facts.network.addresses ?? [])

@@ -1,4 +1,7 @@
-/** The second half of the way: checks, what a realserver needs to take a request, and the answer. Pure. */
+/**
+ * Diagnostic rules for the second half of the request path: health checks, realserver settings and listener probes.
+ * Pure.
+ */
 
 import { getFamily } from '../../../model/address.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
@@ -7,7 +10,7 @@ import type { ServedListener } from '../../host/desired/desired-host.ts';
 import type { ClusterEvidence, HostEvidence } from './evidence.ts';
 import type { Finding } from './finding.ts';
 
-/** Checks that fail, and who gets no connection although all is well with it. */
+/** Reports failing checks, and healthy realservers that get no connections because they are drained. */
 export function diagnoseChecks({ config, hosts }: ClusterEvidence): Finding[] {
   const directors = hosts.flatMap(({ host, read }) => {
     const state = read?.facts.agent?.state;
@@ -67,7 +70,7 @@ function diagnoseDrain(
   ];
 }
 
-/** Nothing listens where requests arrive: on the VIP with DR and tunnels, on the RIP with NAT. */
+/** Checks that a socket listens where requests arrive: on the VIP for DR and TUN, on the RIP for NAT. */
 export function diagnoseListeningSockets({ config, hosts }: ClusterEvidence): Finding[] {
   return hosts.flatMap((host) =>
     host.wanted.serves.flatMap((served) => diagnoseListeningSocket(host, served, config.services)),
@@ -112,7 +115,10 @@ function diagnoseListeningSocket(
     });
 }
 
-/** Requests come in by one interface and the way back to clients leads out of another: a strict filter drops them unseen. */
+/**
+ * Detects asymmetric routing with a strict rp_filter, which silently drops requests if replies would leave by another
+ * interface.
+ */
 export function diagnoseReversePathFilter({ hosts }: ClusterEvidence): Finding[] {
   return hosts.flatMap(({ host, wanted, read }): Finding[] => {
     const rip = wanted.serves.find(({ forward }) => forward === 'dr')?.rip;
@@ -135,7 +141,7 @@ export function diagnoseReversePathFilter({ hosts }: ClusterEvidence): Finding[]
   });
 }
 
-/** A machine that is no client may have no way to the VIP: that alone is a remark. */
+/** A failed probe is only a notice, because the controller may have no route to the VIP. */
 export function diagnoseListenerProbes({ answers }: ClusterEvidence): Finding[] {
   return answers.flatMap(({ service, listener, error }): Finding[] =>
     error === null

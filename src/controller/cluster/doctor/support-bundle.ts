@@ -1,13 +1,16 @@
-/** What somebody else needs to understand a cluster, as one text: no secret is in it. Pure. */
+/**
+ * Builds the support bundle of `lvsctl doctor`: one JSON document that describes the cluster, with secrets redacted.
+ * Pure.
+ */
 import type { Config, SecretSource } from '../../../model/config/config.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import type { Finding } from './finding.ts';
 
-/** Shorter ones would be found in ordinary words, and are too short to be secrets. */
+/** Shorter values are not redacted: they would match ordinary words and are too short to be secrets. */
 const MIN_SECRET_LENGTH = 3;
 const MASK = '***';
 
-/** @param topology - the file as it is written */
+/** @param topology - the text of the topology file */
 export function formatSupportBundle(
   evidence: ClusterEvidence,
   findings: readonly Finding[],
@@ -25,14 +28,14 @@ export function formatSupportBundle(
     hosts: evidence.hosts.map(({ host, plan, read }) => ({
       host,
       plan,
-      // the texts of managed files hold keys, and say nothing that the plan does not
+      // Omit the contents of managed files: they contain keys and add nothing to the plan.
       read: read === null ? null : { ...read, differences: undefined, facts: { ...read.facts, files: undefined } },
     })),
   };
   return redactSecrets(`${JSON.stringify(document, null, 1)}\n`, findLiteralSecrets(evidence.config));
 }
 
-/** The values themselves, wherever in the configuration they stand. */
+/** Collects the values of all literal secrets in the configuration, at any depth. */
 export function findLiteralSecrets(value: Config | unknown): string[] {
   if (Array.isArray(value)) return value.flatMap(findLiteralSecrets);
   if (typeof value !== 'object' || value === null) return [];
@@ -41,7 +44,7 @@ export function findLiteralSecrets(value: Config | unknown): string[] {
   return Object.values(value).flatMap(findLiteralSecrets);
 }
 
-/** As they are, and as JSON writes them. */
+/** Redacts the secrets in both their plain and JSON-escaped forms. */
 export function redactSecrets(text: string, secrets: readonly string[]): string {
   return secrets
     .filter(({ length }) => length >= MIN_SECRET_LENGTH)

@@ -1,4 +1,6 @@
-/** Which realservers a drain means, in which services, what speaks against it, and what the agents are told. Pure. */
+/**
+ * Plans a drain: resolves names to realservers and services, checks drain policy, and builds the agent requests. Pure.
+ */
 import type { Config } from '../../../model/config/config.ts';
 import { findDrainObjections as objectionsTo, waitsForPersistentClients } from '../../../model/config/drain-policy.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';
@@ -9,19 +11,19 @@ import { findActiveDrain, findServingRealservers } from '../../../model/status/d
 export interface DrainRequest {
   /** Realservers, groups, or patterns with * and ?. */
   readonly names: readonly string[];
-  /** null: all that they serve. */
+  /** null means all services that use these realservers. */
   readonly services: readonly string[] | null;
 }
 
-/** A realserver, and the services in which it gets weight 0 or its weight back. */
+/** A realserver and the services in which it is drained or undrained. */
 export interface DrainTarget {
   readonly realserver: string;
   readonly services: readonly string[];
-  /** Every service, also one that it will serve later. */
+  /** Whether the drain covers all services, including ones that are added later. */
   readonly isWhole: boolean;
 }
 
-/** What was asked for does not exist: one sentence each. */
+/** Thrown when a requested realserver, group or service does not exist. */
 export class UnknownNamesError extends Error {
   override name = 'UnknownNames';
   readonly hints: readonly string[];
@@ -33,8 +35,8 @@ export class UnknownNamesError extends Error {
 }
 
 /**
- * What can be said without asking anybody.
- * @throws UnknownNames with all of them
+ * Resolves the request against the topology, without contacting any host.
+ * @throws UnknownNamesError that lists every unknown name
  */
 export function resolveDrainTargets(config: Config, { names, services }: DrainRequest): DrainTarget[] {
   const known = config.services.map(({ name }) => name);
@@ -105,7 +107,10 @@ function formatKnownNames(config: Config, alsoServices: boolean): string {
   return `the topology has ${names.slice(0, MAX_LISTED_NAMES).join(', ')}${more}${services}`;
 }
 
-/** What speaks against it at the directors that answer, each once; at which, when not at all of them. */
+/**
+ * Lists the reasons against the drain, without duplicates. A reason names its directors unless it applies to all of
+ * them.
+ */
 export function findDrainObjections(
   config: Config,
   states: readonly AgentState[],
@@ -114,7 +119,7 @@ export function findDrainObjections(
   const at = new Map<string, string[]>();
   for (const state of states) {
     for (const service of config.services) {
-      // Who is drained there already is refused no more clients than before.
+      // Skip realservers that are already drained on this director: draining them again changes nothing.
       const leaving = new Set(
         targets
           .filter(isDrainedFrom(service))
@@ -135,8 +140,8 @@ function isDrainedFrom({ name }: ServiceConfig): (target: DrainTarget) => boolea
 }
 
 /**
- * What the topology's own settings do to the promise that nothing new arrives, one sentence each. The agent turns reused ports away
- * by expire_nodest_conn (src/agent/ipvs/table/reused-ports.ts), which older kernels pass over where conn_reuse_mode is 0.
+ * Warns about topology settings that let new connections reach a drained realserver. The agent handles reused source
+ * ports with expire_nodest_conn, which older kernels ignore when conn_reuse_mode is 0.
  */
 export function findDrainWarnings({ services, ipvs }: Config, targets: readonly DrainTarget[]): string[] {
   const reusing = services.filter((service) => targets.some(isDrainedFrom(service)));
@@ -147,37 +152,37 @@ export function findDrainWarnings({ services, ipvs }: Config, targets: readonly 
   ];
 }
 
-/** The longest of the services' `drain.timeout`. */
+/** Returns the longest `drain.timeout` of the affected services, in ms. */
 export function getDrainTimeout({ services }: Config, targets: readonly DrainTarget[]): number {
   return Math.max(
     ...services.filter((service) => targets.some(isDrainedFrom(service))).map(({ drain }) => drain.timeoutMs),
   );
 }
 
-/** Names of the services whose persistent clients are waited for (`drain.persistent: wait`). */
+/** Returns the services in which a drain waits for persistent clients (`drain.persistent: wait`). */
 export function findPersistentServices({ services }: Config): Set<string> {
   return new Set(services.filter(waitsForPersistentClients).map(({ name }) => name));
 }
 
-/** The body of POST /v1/drain, but for the owner. */
+/** The body of POST /v1/drain, without the owner. */
 export interface DrainBody {
   readonly realservers: readonly string[];
   readonly services: readonly string[] | null;
   readonly reason: string | null;
-  /** Epoch ms by the directors' clocks; null: until it is taken back. */
+  /** End of the drain in epoch ms by the directors' clocks, or null to keep it until undrain. */
   readonly until: number | null;
 }
 
 export interface DrainSettings {
-  /** null: none was given. */
+  /** null if no reason was given. */
   readonly reason: string | null;
-  /** null: none was given. */
+  /** Duration of the drain, or null if none was given. */
   readonly forMs: number | null;
 }
 
 /**
- * What has to be told; nothing where it is drained at every director already and nothing new is said of it, so that who has
- * done it and until when stays as it is.
+ * Builds the drain requests. A realserver that is already drained on every director is skipped unless a new reason or
+ * duration is given, so that its owner and end time are preserved.
  */
 export function buildDrainBodies(
   states: readonly AgentState[],
@@ -206,14 +211,17 @@ export function buildDrainBodies(
   });
 }
 
-/** Said of just these services, or of all. */
+/** Finds an existing drain with the same scope as the target: either these services individually, or all services. */
 function findMatchingDrain(state: AgentState, { realserver, services, isWhole }: DrainTarget) {
   const found = services.map((service) => findActiveDrain(state, realserver, service));
   const fits = found.every((item) => item !== undefined && (item.service === null) === isWhole);
   return fits ? found[0] : undefined;
 }
 
-/** What an undrain has to say, of which realservers, and why it cannot give some of them their weight back. */
+/**
+ * Sorts undrain targets into three lists. `drained` can be undrained, and `idle` have no override. `whole` are drained
+ * in all services, so they cannot be undrained in only some.
+ */
 export function classifyUndrainTargets(
   states: readonly AgentState[],
   targets: readonly DrainTarget[],

@@ -1,4 +1,4 @@
-/** Takes realservers out at every director at once and waits until their last connection has ended. */
+/** Drains realservers on all directors in parallel and waits until their last connection has ended. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countConnections } from '../../../model/status/drain.ts';
@@ -15,7 +15,7 @@ import {
   type RemainingConnections,
 } from './progress.ts';
 
-/** The agent programs the kernel before it answers; a table that it cannot program is told by then. */
+/** The agent updates the kernel before it responds, so an IPVS error is reported within this time. */
 const ZERO_WEIGHT_TIMEOUT_MS = 5_000;
 const POLL_MS = 1_000;
 
@@ -23,15 +23,15 @@ export interface DrainOptions {
   readonly subjects: readonly DrainTarget[];
   readonly orders: readonly DrainBody[];
   readonly directors: ReadonlyMap<string, DirectorAgent>;
-  /** Who drains, as the agents keep it. */
+  /** The user who requested the drain. The agents store it. */
   readonly owner: string;
-  /** Services whose persistent clients are waited for. */
+  /** Services in which the drain waits for persistent clients. */
   readonly persistent: ReadonlySet<string>;
-  /** null: not at all. */
+  /** How long to wait for connections to end, or null not to wait. */
   readonly waitMs: number | null;
   readonly doing: (realserver: string, what: string) => void;
   readonly stopping: () => boolean;
-  /** @default the machine's own */
+  /** @default the system clock */
   readonly time?: PollClock;
 }
 
@@ -39,12 +39,15 @@ export interface RealserverDrainResult {
   readonly realserver: string;
   readonly services: readonly string[];
   /**
-   * drained: weight 0, not waited for; empty: nothing is left; timeout and interrupted: something is, and it stays drained;
-   * ended: somebody has taken it back, or its time was over; unknown: no director can be asked any more.
+   * - drained: the weight is 0, and lvsctl did not wait.
+   * - empty: no connections remain.
+   * - timeout, interrupted: connections remain, and the realserver stays drained.
+   * - ended: the drain was removed or has expired.
+   * - unknown: no director responds any more.
    */
   readonly outcome: 'drained' | 'empty' | 'timeout' | 'interrupted' | 'ended' | 'unknown';
   readonly seconds: number;
-  /** What was left at the last look, at each director that answered. */
+  /** Connections that remained at the last poll, for each director that responded. */
   readonly left: readonly RemainingConnections[];
 }
 
@@ -53,7 +56,7 @@ export interface DrainResult {
   readonly failures: readonly DirectorFailure[];
 }
 
-/** Never throws for a director that fails: the others drain all the same. */
+/** Director failures are returned, not thrown. The drain continues on the other directors. */
 export async function drain(options: DrainOptions): Promise<DrainResult> {
   const { subjects, orders, owner, persistent, doing, time = SYSTEM_POLL_CLOCK } = options;
   const broadcast = new DirectorBroadcast(options.directors, time);
@@ -87,12 +90,12 @@ export async function drain(options: DrainOptions): Promise<DrainResult> {
   return { realservers: done, failures: broadcast.failures };
 }
 
-/** Nobody can be asked any more: no wonder after a second ^C, which breaks all connections off. */
+/** Losing all directors is expected after a second Ctrl-C, which closes every connection. */
 function getOutcomeWithoutDirectors({ stopping }: DrainOptions): RealserverDrainResult['outcome'] {
   return stopping() ? 'interrupted' : 'unknown';
 }
 
-/** null: it goes on. */
+/** Returns null while the drain is still in progress. */
 function getDrainOutcome(
   { isUndrained, isEmpty }: DrainProgress,
   elapsedMs: number,
@@ -106,7 +109,7 @@ function getDrainOutcome(
   return elapsedMs >= waitMs ? 'timeout' : null;
 }
 
-/** A director whose kernel does not have weight 0 in time is told of, and still watched. */
+/** Records a failure for each director whose kernel does not show weight 0 in time. That director is still polled. */
 async function waitForZeroWeight(
   broadcast: DirectorBroadcast,
   subjects: readonly DrainTarget[],

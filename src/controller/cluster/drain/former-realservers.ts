@@ -1,8 +1,11 @@
-/** Realservers that left the topology and are drained still: an undrain may name them, too. Pure. */
+/**
+ * Finds realservers that were removed from the topology but are still drained, so that undrain accepts their names.
+ * Pure.
+ */
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DrainRequest, DrainTarget } from './drain-plan.ts';
 
-/** Those of the names that some director has an override of. */
+/** Returns the requested names for which some director has an override. */
 export function findFormerRealservers(states: readonly AgentState[], { names, services }: DrainRequest): DrainTarget[] {
   const drained = new Set(states.flatMap(({ overrides }) => overrides.map(({ realserver }) => realserver)));
   const found = names.filter((name) => drained.has(name));

@@ -1,11 +1,11 @@
 /**
- * What a maintenance run says when it drains: by it the next run, `status` and `undrain` know what one that died has left
- * drained. Two runs never work at the same time, since each holds the cluster's lock. Pure.
+ * Identifies drains that `lvsctl maintain` placed, by a prefix in their reason. This lets the next run, `status` and
+ * `undrain` recognise drains left by a killed run. Two runs never overlap, since each holds the cluster lock. Pure.
  */
 import type { AgentState, OverrideState } from '../../../model/status/agent-state.ts';
 
 const MAINTENANCE_REASON_PREFIX = 'lvsctl maintain: ';
-/** The agents take 200. */
+/** The longest reason that agents accept. */
 const MAX_REASON_LENGTH = 200;
 
 export function formatMaintenanceReason(what: string): string {
@@ -19,13 +19,13 @@ function isMaintenanceDrain({ reason, weight }: OverrideState): boolean {
 }
 
 export interface DrainOwnership {
-  /** null: all services; else their names. Empty: none. */
+  /** The services that maintenance has drained: null for all services, empty for none. */
   readonly ours: readonly string[] | null;
-  /** What somebody else has drained it for. */
+  /** Overrides that were not placed by maintenance. */
   readonly others: readonly OverrideState[];
 }
 
-/** What holds for one realserver, of all that any director knows. */
+/** Splits a realserver's overrides on all directors into those of maintenance and those of other owners. */
 export function getDrainOwnership(states: readonly AgentState[], realserver: string): DrainOwnership {
   const known = states.flatMap(({ overrides }) => overrides.filter((override) => override.realserver === realserver));
   const services = known.filter(isMaintenanceDrain).map(({ service }) => service);
@@ -33,7 +33,7 @@ export function getDrainOwnership(states: readonly AgentState[], realserver: str
   return { ours, others: known.filter((candidate) => !isMaintenanceDrain(candidate)) };
 }
 
-/** Realservers that a maintenance has drained, and what it says; each once. */
+/** Returns one maintenance drain for each realserver that has any. */
 export function findMaintenanceDrains(states: readonly AgentState[]): OverrideState[] {
   const marked = states.flatMap(({ overrides }) => overrides.filter(isMaintenanceDrain));
   return [...new Map(marked.map((item) => [item.realserver, item])).values()];

@@ -1,4 +1,4 @@
-/** What is left of a realserver that drains, as the directors tell it. Pure. */
+/** Computes the connections that remain on a draining realserver from the directors' states. Pure. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { type ConnectionCounts, countConnections, findActiveDrain } from '../../../model/status/drain.ts';
@@ -8,7 +8,7 @@ export interface RemainingConnections extends ConnectionCounts {
   readonly director: string;
 }
 
-/** In all of these services. */
+/** Whether the realserver is drained in all of the target's services. */
 export function isDrainedAt(state: AgentState, { realserver, services }: DrainTarget): boolean {
   return services.every((service) => findActiveDrain(state, realserver, service) !== undefined);
 }
@@ -20,8 +20,8 @@ export interface DrainProgress {
 }
 
 /**
- * Every entry counts, in whatever state: UDP has no other, and in FIN_WAIT and TIME_WAIT the client may use its port again. So
- * do a BACKUP's copies: it may be MASTER in a moment.
+ * Counts connection entries in every state: UDP entries are always inactive, and a client may reuse its port during
+ * FIN_WAIT and TIME_WAIT. Synced entries on a BACKUP count too, because it can become MASTER at any time.
  */
 export function getDrainProgress(
   target: DrainTarget,
@@ -40,7 +40,7 @@ export function getDrainProgress(
   return { isUndrained: states.some((state) => !isDrainedAt(state, target)), isEmpty, left };
 }
 
-/** `12 active, 30 inactive at lb1; nothing at lb2`. */
+/** Formats the remaining connections, such as `12 active, 30 inactive on lb1; none on lb2`. */
 export function formatRemaining(left: readonly RemainingConnections[], unresponsive: readonly string[] = []): string {
   const parts = left.map((item) => `${formatCounts(item)} at ${item.director}`);
   return [...parts, ...unresponsive.map((director) => `${director} does not answer just now`)].join('; ');

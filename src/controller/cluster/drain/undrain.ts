@@ -1,4 +1,4 @@
-/** Gives realservers their weight back at every director at once. */
+/** Restores the weights of drained realservers on all directors in parallel. */
 import { countConnections } from '../../../model/status/drain.ts';
 import { DirectorBroadcast, type DirectorFailure } from '../broadcast.ts';
 import type { DirectorAgent } from '../director-agent.ts';
@@ -7,18 +7,21 @@ import type { DrainTarget } from './drain-plan.ts';
 
 export interface UndrainOptions {
   readonly subjects: readonly DrainTarget[];
-  /** Not drained as far as is known: told for a director that is away and may know otherwise. */
+  /**
+   * Realservers that do not appear to be drained. They are included because an absent director may still have a drain
+   * for them.
+   */
   readonly also?: readonly DrainTarget[];
-  /** null: whatever was said of them; null among them: what was said of all services at once. */
+  /** null removes all overrides of the realservers. A null entry removes the override that covers all services. */
   readonly services: readonly (string | null)[] | null;
   readonly directors: ReadonlyMap<string, DirectorAgent>;
-  /** @default the machine's own */
+  /** @default the system clock */
   readonly time?: PollClock;
 }
 
 export interface RealserverUndrainResult {
   readonly realserver: string;
-  /** Its weight now, by service; 0: its checks keep it out, or its slow start begins. */
+  /** The current weight by service. It is 0 if checks are failing or slow start has just begun. */
   readonly weights: Readonly<Record<string, number>>;
 }
 
@@ -27,7 +30,7 @@ export interface UndrainResult {
   readonly failures: readonly DirectorFailure[];
 }
 
-/** Never throws for a director that fails. */
+/** Director failures are returned, not thrown. */
 export async function undrain({
   subjects,
   also = [],

@@ -1,4 +1,4 @@
-/** Which roles a failover moves, from whom to whom, or why it cannot be done. Pure. */
+/** Plans a failover: which VRRP instances move between which directors, or why the failover is refused. Pure. */
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
@@ -7,37 +7,37 @@ import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { Endpoint } from '../../host/facts/established-connections.ts';
 
 export interface FailoverRequest {
-  /** null: all that `to` or `back` mean, or the only one there is. */
+  /** null selects all instances that `to` or `back` apply to, or else the only instance. */
   readonly instance: string | null;
   readonly to: string | null;
   readonly back: boolean;
 }
 
-/** Instances that move together. */
+/** VRRP instances that move together. */
 export interface FailoverMove {
-  /** More than one: a sync group. */
+  /** Has several entries for a sync group. */
   readonly instances: readonly string[];
   readonly from: string;
   readonly to: string;
-  /** Directors that must not take it meanwhile. */
+  /** The other directors, which must be held as BACKUP during the move. */
   readonly others: readonly string[];
-  /** Listeners in DR or TUN: their connections are relayed until the successor knows them. */
+  /** DR and TUN listeners. Their connections are relayed to the old MASTER until they are synced to the successor. */
   readonly relayed: readonly Endpoint[];
-  /** Listeners in NAT: a connection that the successor does not know is lost. */
+  /** NAT listeners. A connection that is not synced to the successor is lost. */
   readonly translated: readonly Endpoint[];
 }
 
 export interface FailoverPlan {
   readonly moves: readonly FailoverMove[];
-  /** What is so already, one sentence each. */
+  /** One message for each instance that is already on the requested director. */
   readonly notes: readonly string[];
 }
 
-/** Why it cannot be done, in one sentence. */
+/** Thrown when a failover is not possible. */
 export class FailoverRefusedError extends Error {
   override name = 'Unmovable';
   readonly hints: readonly string[];
-  /** What was asked for does not exist, rather than the cluster not being fit for it. */
+  /** True if the arguments are wrong, false if the state of the cluster prevents the failover. */
   readonly isUsage: boolean;
 
   constructor(message: string, hints: readonly string[] = [], isUsage = false) {
@@ -47,7 +47,7 @@ export class FailoverRefusedError extends Error {
   }
 }
 
-/** @throws Unmovable */
+/** @throws FailoverRefusedError */
 export function planFailover(config: Config, views: readonly DirectorView[], request: FailoverRequest): FailoverPlan {
   validateFailoverRequest(config, request);
   for (const { director, silence, foreign } of views) {
@@ -77,8 +77,8 @@ function createUnmanagedError(director: string, program: string): FailoverRefuse
 }
 
 /**
- * What can be said without asking anybody.
- * @throws Unmovable
+ * Validates the request against the topology, without contacting any host.
+ * @throws FailoverRefusedError
  */
 export function validateFailoverRequest(config: Config, request: FailoverRequest): void {
   validateNames(config, request);
@@ -97,7 +97,7 @@ function validateNames({ instances, directors }: Config, { instance, to }: Failo
   }
 }
 
-/** Each instance with the rest of its sync group, in the order of the topology. */
+/** Groups the instances by sync group, in topology order. An instance outside any sync group is a group of one. */
 function groupInstances({ instances, syncGroups }: Config): InstanceGroup[] {
   const groups = syncGroups.map(({ members }) => instances.filter(({ name }) => members.includes(name)));
   return instances.flatMap((instance) => {
@@ -128,7 +128,7 @@ function canBecomeMaster(group: InstanceGroup, director: string): boolean {
   return group.some((config) => runsInstance(config, director));
 }
 
-/** The move, or why none is needed. */
+/** Returns the move, or a note that explains why none is needed. */
 function planGroup(
   config: Config,
   views: readonly DirectorView[],
@@ -172,7 +172,10 @@ function findMaster(group: InstanceGroup, states: ReadonlyMap<string, AgentState
   return one;
 }
 
-/** The BACKUP with the highest priority of those that could take it, or the reason of the highest one. */
+/**
+ * Returns the eligible BACKUP with the highest priority. If none is eligible, returns the highest one so that its
+ * problem is reported.
+ */
 function chooseSuccessor(group: InstanceGroup, states: ReadonlyMap<string, AgentState>, from: string): string {
   const [first] = group;
   const candidates = (first?.speakers ?? [])
@@ -200,7 +203,7 @@ function checkSuccessor(
     );
 }
 
-/** How a person ends what a person has asked for. */
+/** Explains how to release holds that the agent did not place itself. */
 function buildHoldHints(state: AgentState | undefined, director: string, name: string): string[] {
   const held = (state?.holds ?? []).filter(
     ({ instance, owner }) => (instance === null || instance === name) && owner !== AGENT_HOLD_OWNER,
@@ -210,7 +213,7 @@ function buildHoldHints(state: AgentState | undefined, director: string, name: s
     : [`on ${director}: lvs-agent ctl release ends the hold of ${held.map(({ owner }) => owner).join(' and ')}`];
 }
 
-/** One clause, or null: it can. */
+/** Returns why director `to` cannot become MASTER of the instance, or null if it can. */
 export function findTakeoverBlocker(
   instance: InstanceConfig,
   states: ReadonlyMap<string, AgentState>,

@@ -1,7 +1,7 @@
 /**
- * One planned hand-over as the control machine sees it: the other BACKUPs are held, the MASTER is asked, both are watched, and
- * afterwards the old MASTER is let go when its successor knows all its connections. Whatever becomes of this program, the
- * agents end what was begun by themselves.
+ * Performs one planned failover from the controller. It holds the other BACKUPs, tells the MASTER to step down, and
+ * polls both directors. It ends the old MASTER's lame-duck period once all connections are synced to the successor. If
+ * lvsctl is killed, the agents complete the hand-over by themselves.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Address } from '../../../model/address.ts';
@@ -16,16 +16,19 @@ import type { DirectorAgent } from '../director-agent.ts';
 import { HostError } from '../failure.ts';
 import type { FailoverMove } from './failover-plan.ts';
 
-/** While it hands over, the old MASTER keeps a deadline of its own; without, what was not managed in this time will not be. */
+/**
+ * Applies only when the old MASTER reports no hand-over in progress. During a hand-over, the MASTER's own deadline
+ * applies.
+ */
 const TAKEOVER_TIMEOUT_MS = 20_000;
 const HOLD_MS = 30_000;
-/** Of the holds: what others hold is not released. */
+/** Identifies the holds of this command, so that holds of other owners are not released. */
 const HOLD_OWNER = 'lvsctl failover';
 const POLL_MS = 200;
-/** Connection sync may be so far behind (the kernel's buffer waits 2 s). */
+/** Maximum lag of connection sync (the kernel buffers entries for 2 s). */
 const SYNC_TIMEOUT_MS = 5_000;
 const SYNC_POLL_MS = 500;
-/** A successor that has just taken over gets the last of what the old one's kernel had not sent yet. */
+/** Time for the last buffered sync messages of the old MASTER to reach the successor. */
 const SYNC_FLUSH_MS = 2_500;
 const CONNECTIONS_POLL_MS = 1_000;
 
@@ -34,18 +37,21 @@ export interface HandOverOptions {
   readonly directors: ReadonlyMap<string, DirectorAgent>;
   /** All addresses of the old MASTER that packets may be relayed to. */
   readonly oldAddresses: readonly Address[];
-  /** How long the successor's knowledge of connections is waited for; 0: not at all, which leaves it to the agents. */
+  /**
+   * How long to wait for connections to be synced to the successor. With 0, the agents finish the hand-over on their
+   * own.
+   */
   readonly waitMs: number;
-  /** Asked before a hand-over in NAT that would cut so many connections. */
+  /** Called to confirm a NAT hand-over that would lose this many connections. */
   readonly mayLose: (formatConnectionCount: number) => Promise<boolean>;
   readonly doing: (director: string, what: string) => void;
   readonly stopping: () => boolean;
-  /** @default the machine's own */
+  /** @default the system clock */
   readonly time?: PollClock;
 }
 
 export interface PollClock {
-  /** Monotonic, ms. */
+  /** Monotonic time in ms. */
   now(): number;
   pause(ms: number): Promise<void>;
 }
@@ -53,9 +59,12 @@ export interface PollClock {
 export const SYSTEM_POLL_CLOCK: PollClock = { now: () => performance.now(), pause: (ms) => pause(ms) };
 
 export type HandOverResult =
-  /** `left`: connections that only the old MASTER knows; null: not looked at, or too many to look at. */
+  /**
+   * `left` counts connections that only the old MASTER has. It is null if they were not counted or were too many to
+   * list.
+   */
   | { readonly outcome: 'done'; readonly seconds: number; readonly left: number | null; readonly lost: number }
-  /** Nothing has changed. */
+  /** The loss of connections was not confirmed, so nothing was changed. */
   | { readonly outcome: 'refused'; readonly lost: number }
   | { readonly outcome: 'failed'; readonly message: string };
 
@@ -75,7 +84,11 @@ export async function handOver(options: HandOverOptions): Promise<HandOverResult
   }
 }
 
-/** In NAT the answers pass the gateway, which moves too: what the successor does not know is lost. @returns how many */
+/**
+ * Waits for NAT connections to be synced. NAT replies pass through the gateway address, which moves too, so unsynced
+ * connections are lost.
+ * @returns the number of connections that are still not synced
+ */
 async function waitForConnectionSync({
   move,
   directors,
@@ -86,7 +99,7 @@ async function waitForConnectionSync({
   const deadline = time.now() + SYNC_TIMEOUT_MS;
   for (;;) {
     const [onOldMaster, known] = await listConnectionsOnBoth(old, successor, move.translated);
-    // lists that were too long to be told whole say nothing of what is in both: all might be lost
+    // Truncated lists cannot be compared, so assume that every connection would be lost.
     const isWhole = onOldMaster.isWhole && known.isWhole;
     const count = findUnsyncedConnections(isWhole ? known : NO_CONNECTIONS, onOldMaster, []).length;
     if (count === 0 || time.now() > deadline) return count;
@@ -95,7 +108,7 @@ async function waitForConnectionSync({
   }
 }
 
-/** @returns ends it */
+/** @returns a function that releases the holds */
 async function holdOtherBackups({ move, directors }: HandOverOptions): Promise<() => Promise<void>> {
   const others = move.others.map((name) => getAgent(directors, name));
   const postToAll = (path: string, more: object) =>
@@ -108,7 +121,7 @@ async function holdOtherBackups({ move, directors }: HandOverOptions): Promise<(
     );
   await postToAll('/v1/hold', { forMs: HOLD_MS, reason: `${move.to} takes it` });
   return async () => {
-    await postToAll('/v1/release', {}).catch(() => undefined); // it ends by itself
+    await postToAll('/v1/release', {}).catch(() => undefined); // The holds also expire by themselves.
   };
 }
 
@@ -148,7 +161,7 @@ function describeSuccessorState(state: AgentState, name: string): string {
   return `${state.director} is ${instance.state} (${why})`;
 }
 
-/** @returns how many only the old MASTER knows at the end; null where they cannot be counted */
+/** @returns the number of connections that only the old MASTER has at the end, or null if they cannot be counted */
 async function waitForRelayedConnections(options: HandOverOptions): Promise<number | null> {
   const { move, directors, oldAddresses, waitMs, doing, stopping, time = SYSTEM_POLL_CLOCK } = options;
   const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
@@ -174,8 +187,8 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<numb
 }
 
 /**
- * What only the old MASTER knows was there at every look. The rest are connections of the successor that have ended there, which
- * the old MASTER is still to be told.
+ * Keeps only the connections that were unsynced at every poll. The others belong to the successor: they have ended
+ * there, but that has not been synced back to the old MASTER yet.
  */
 function intersectWithPrevious(now: readonly string[], before: readonly string[] | undefined): readonly string[] {
   if (before === undefined) return now;
@@ -185,7 +198,10 @@ function intersectWithPrevious(now: readonly string[], before: readonly string[]
 
 const NO_CONNECTIONS: EstablishedConnections = { connections: new Map(), isWhole: true };
 
-/** An agent of an earlier release knows neither, and needs neither. */
+/**
+ * Ends relaying and the lame-duck period. Errors are ignored, because older agents neither support nor need these
+ * requests.
+ */
 async function endRelay({ move, directors }: HandOverOptions): Promise<void> {
   for (const instance of move.instances) {
     await getAgent(directors, move.to).post('/v1/relay/end', { instance }).catch(ignoreHostError);
@@ -198,7 +214,7 @@ function ignoreHostError(error: unknown): void {
 }
 
 function listConnectionsOnBoth(old: DirectorAgent, successor: DirectorAgent, listeners: readonly Endpoint[]) {
-  // The old one first: what begins meanwhile is then missing there, and not at its successor.
+  // Read the old MASTER first, so that a connection that starts in between is not counted as unsynced.
   return old
     .established(listeners)
     .then(async (onOldMaster) => [onOldMaster, await successor.established(listeners)] as const);

@@ -1,8 +1,11 @@
-/** How many hosts are out at once: `2`, `25%`, or a ramp such as `1,2,50%`, whose last step holds for the rest. Pure. */
+/**
+ * Parses `--serial`, the number of hosts per batch: `2`, `25%`, or a list such as `1,2,50%` whose last entry repeats.
+ * Pure.
+ */
 
 export type BatchSize = { readonly count: number } | { readonly percent: number };
 
-/** null: it is none. */
+/** Returns null if the text is invalid. */
 export function parseSerial(written: string): readonly BatchSize[] | null {
   const sizes = written.split(',').map((item) => parseBatchSize(item.trim()));
   return sizes.every((size) => size !== null) ? sizes : null;
@@ -15,7 +18,7 @@ function parseBatchSize(text: string): BatchSize | null {
   return percent === '%' ? { percent: number } : { count: number };
 }
 
-/** Of the batch `index` (from 0) of `total` hosts; a share is rounded down, and never to nothing. */
+/** Returns the size of batch `index` (from 0) for `total` hosts. A percentage is rounded down, but to at least 1. */
 export function getBatchSize(sizes: readonly BatchSize[], index: number, total: number): number {
   const size = sizes[Math.min(index, sizes.length - 1)] ?? { count: 1 };
   return 'count' in size ? size.count : Math.max(1, Math.floor((total * size.percent) / 100));

@@ -1,4 +1,4 @@
-/** Which hosts a maintenance means, in which order, and how many of them may be out at once. Pure. */
+/** Selects the hosts for a maintenance run, orders them and splits them into batches. Pure. */
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { indexHostsByGroup, matchHosts, type PatternProblem } from '../../inventory/host-pattern.ts';
@@ -8,15 +8,15 @@ import { type BatchSize, getBatchSize } from './batch-size.ts';
 
 export interface MaintainedHost {
   readonly name: string;
-  /** As a realserver; null: it is none. */
+  /** The drain target, or null if the host is not a realserver. */
   readonly subject: DrainTarget | null;
   readonly isDirector: boolean;
 }
 
 /**
- * By Ansible's host patterns over names, the topology's groups, `directors` and `realservers`; realservers first, directors one at
- * a time after them.
- * @throws UnknownNames
+ * Matches Ansible host patterns against host names, topology groups, and the groups `directors` and `realservers`.
+ * Realservers are returned before directors.
+ * @throws UnknownNamesError
  */
 export function selectMaintenanceHosts(
   config: Config,
@@ -53,13 +53,16 @@ function createUnknownNamesError(
 }
 
 export interface NextBatch {
-  /** Empty: nobody may go out now. */
+  /** Empty if no host may be taken out of service now. */
   readonly hosts: readonly MaintainedHost[];
-  /** Why not more, or why nobody. */
+  /** The reasons why the batch is empty or smaller than requested. */
   readonly objections: readonly string[];
 }
 
-/** The first of those that wait, as many as `size` says and every service's quorum allows; a director alone. */
+/**
+ * Takes hosts from the front of `waiting`, up to `size` and as far as every service's quorum allows. A director is
+ * always alone in its batch.
+ */
 export function chooseNextBatch(
   config: Config,
   states: readonly AgentState[],
@@ -79,11 +82,11 @@ export function chooseNextBatch(
 
 export interface BatchPreview {
   readonly batches: readonly (readonly string[])[];
-  /** Why the rest may not go out as things are; empty: all may. */
+  /** The reasons why the remaining hosts cannot be taken out of service. Empty if all hosts are in a batch. */
   readonly objections: readonly string[];
 }
 
-/** The batches as they would be if every host came back well. */
+/** Returns the batches, assuming that every host comes back healthy. */
 export function previewBatches(
   config: Config,
   states: readonly AgentState[],
@@ -104,7 +107,7 @@ export function listDrainTargets(hosts: readonly MaintainedHost[]): DrainTarget[
   return hosts.flatMap(({ subject }) => subject ?? []);
 }
 
-/** What an earlier run has left drained comes first; a director that serves last, so that its role moves once. */
+/** Puts hosts that an earlier run left drained first, and the MASTER last, so that its role moves only once. */
 export function sortForMaintenance(hosts: readonly MaintainedHost[], states: readonly AgentState[]): MaintainedHost[] {
   const alreadyDrained = new Set(findMaintenanceDrains(states).map(({ realserver }) => realserver));
   const rank = ({ name, isDirector }: MaintainedHost): number => {

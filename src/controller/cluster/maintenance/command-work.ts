@@ -1,4 +1,4 @@
-/** What is done to a host while nobody is served by it; here a command, which may reboot it. */
+/** The interface for work on a drained host, and its implementation for a shell command, which may reboot the host. */
 import type { PollClock } from '../failover/failover.ts';
 import { HostError, type HostFailure, toHostFailure } from '../failure.ts';
 import {
@@ -15,26 +15,26 @@ import { createCompletionRecords, getEpochSeconds, type HostSession, type HostSe
 export type WorkResult =
   | { readonly outcome: 'done'; readonly note: string | null }
   | { readonly outcome: 'failed'; readonly failure: HostFailure }
-  /** Nobody waits for it any more; it may still run there. */
+  /** lvsctl stopped waiting. The work may still be running on the host. */
   | { readonly outcome: 'left'; readonly note: string };
 
 export interface MaintenanceWork {
-  /** For people, and for `status`: what the hosts are out for. */
+  /** Describes the work, for progress output and `lvsctl status`. */
   readonly what: string;
-  /** Those where it need not be done again: a run that did not come to its end has done it. */
+  /** Returns the hosts on which an interrupted run has already completed the work. */
   finished(hosts: readonly string[]): Promise<ReadonlySet<string>>;
-  /** Never throws for a host. */
+  /** Host failures are returned, not thrown. */
   perform(hosts: readonly string[], context: WorkContext): Promise<ReadonlyMap<string, WorkResult>>;
-  /** The run has come to its end: what it has left on the hosts to be able to go on is of no use any more. */
+  /** Deletes the completion records after a complete run. */
   forget(hosts: readonly string[]): Promise<void>;
 }
 
 export interface WorkContext {
   readonly timeoutMs: number;
   readonly doing: (host: string, what: string) => void;
-  /** What the hosts say, line by line. */
+  /** Receives the hosts' output, line by line. */
   readonly said: (host: string, line: string) => void;
-  /** Nobody wants to wait any longer. */
+  /** Aborts waiting for the work. */
   readonly signal: AbortSignal;
   readonly time: PollClock;
 }
@@ -76,7 +76,7 @@ const ABANDONED: WorkResult = {
   note: 'nobody waits for its command any more, which may still run',
 };
 
-/** Until the command has ended and the host is up again, however often it reboots. */
+/** Waits until the command has exited and the host is up, across any number of reboots. */
 async function waitForCommand(
   session: HostSession,
   { time, doing, said, signal, timeoutMs }: WorkContext,
@@ -110,7 +110,10 @@ function createTimeoutError(host: string, status: CommandStatus | null, timeoutM
   return new HostError(host, `${why} within ${Math.round(timeoutMs / 1000)} s`, [hint]);
 }
 
-/** null: it does not answer now. Whoever refuses us will not change its mind. */
+/**
+ * Returns null if the host does not respond. Authentication and host key errors (code 7) are thrown, since retrying
+ * will not help.
+ */
 async function pollCommand(session: HostSession, position: number): Promise<CommandStatus | null> {
   try {
     return parseCommandStatus(await session.run(POLL_SCRIPT, String(position)));
@@ -139,7 +142,7 @@ function toWorkResult(host: string, state: CommandState, last: readonly string[]
   return { outcome: 'failed', failure: { ...failure, hints: [`${WORK_FOLDER}/output there has what it said`] } };
 }
 
-/** Whole lines of what comes in pieces. */
+/** Splits chunks of output into complete lines. */
 class LineBuffer {
   last: readonly string[] = [];
   #rest = '';

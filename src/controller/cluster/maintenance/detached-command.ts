@@ -1,40 +1,46 @@
 /**
- * A command that outlives the connection it was started over: it runs by itself on the host, and what it says and how it ended
- * stay on the host's disk. So a reboot in its middle, a cut line and a dead lvsctl are told apart, and whoever comes next
- * finds what was done. Scripts for POSIX sh, run with the folder and further arguments.
+ * POSIX sh scripts that run a command detached from the SSH connection. Its output and exit status are stored on the
+ * host's disk. This distinguishes a reboot, a lost connection and a killed lvsctl, and lets the next run see what was
+ * done. The first argument of each script is the work folder.
  */
 
-/** Only root may read what commands say. */
+/** Readable only by root, because command output may be sensitive. */
 export const WORK_FOLDER = '/var/lib/lvsctl/maintenance';
 
-/** Field 22 of /proc/PID/stat is the start time (proc(5)): a process id alone may be another's by now. Z: it has ended. */
+/**
+ * Compares the start time too (field 22 of /proc/PID/stat, proc(5)), because process IDs are reused. State Z means that
+ * the process has exited.
+ */
 const ALIVE_FUNCTION = `alive() {
   [ -r "$d/process" ] && read -r pid born <"$d/process" && [ -r "/proc/$pid/stat" ] && read -r v <"/proc/$pid/stat" || return 1
   set -- $v
   [ "\${22:-}" = "$born" ] && [ "$3" != Z ]
 }`;
 
-/** Whether COMMAND has ended well within a day: in a run that did not come to its end, for that would have forgotten it. */
+/**
+ * Tests whether COMMAND succeeded within the last day. Such a record comes from an interrupted run, since a complete
+ * run deletes it.
+ */
 const WAS_DONE_FUNCTION = `same() { [ -r "$d/command" ] && [ "$(cat "$d/command")" = "$1" ]; }
 was_done() {
   [ -r "$d/status" ] && read -r status at <"$d/status" && [ "$status" = 0 ] && [ $(($2 - at)) -lt 86400 ] && same "$1"
 }`;
 
-/** finished COMMAND NOW: prints `done` if it need not be done again. */
+/** Arguments: COMMAND NOW. Prints `done` if the command does not need to run again. */
 export const IS_FINISHED_SCRIPT = `d=$1
 shift
 ${WAS_DONE_FUNCTION}
 if was_done "$1" "$2"; then echo done; fi`;
 
-/** done COMMAND NOW: as if it had been begun by `start`, and had ended well. */
+/** Arguments: COMMAND NOW. Records the command as if it had been started by START_SCRIPT and had succeeded. */
 export const MARK_DONE_SCRIPT = `d=$1
 shift
 umask 077
 rm -rf "$d" && mkdir -p "$d" && printf '%s' "$1" >"$d/command" && printf '0 %s\\n' "$2" >"$d/status"`;
 
 /**
- * start COMMAND NOW: begins it, unless it runs already (whoever began it) or need not be done again. Prints `begun`, `runs`,
- * `done`, or `busy` and the other command that runs.
+ * Arguments: COMMAND NOW. Starts the command unless it is already running or done. Prints `begun`, `runs` or `done`. If
+ * a different command is running, prints `busy` and that command.
  */
 export const START_SCRIPT = `d=$1
 shift
@@ -64,8 +70,8 @@ printf '%s %s\\n' "$1" "\${23:-0}" >"$d/process"
 echo begun`;
 
 /**
- * look SEEN: boot id, exit status or -, whether it runs, whether the host is on its way down, and how many bytes of what it has
- * said are seen with this look; then those since the byte SEEN.
+ * Argument: OFFSET. Prints one line with the boot ID, the exit status or `-`, whether the command is running, whether
+ * the host is shutting down, and the new output offset. The output from byte OFFSET follows.
  */
 export const POLL_SCRIPT = `d=$1
 shift
@@ -85,7 +91,7 @@ size=$1
 echo "$boot $status $runs $going $((size))"
 [ "$size" -le "$1" ] || tail -c "+$(($1 + 1))" "$d/output" | head -c "$((size - $1))"`;
 
-/** forget: the run has come to its end. What still runs is somebody's. */
+/** Deletes the work folder after a complete run, unless a command is still running. */
 export const CLEAN_UP_SCRIPT = `d=$1
 shift
 ${ALIVE_FUNCTION}
@@ -93,17 +99,17 @@ alive || rm -rf "$d"`;
 
 export interface CommandStatus {
   readonly bootId: string;
-  /** null: it has not ended, or nobody could write down how. */
+  /** The exit status, or null if the command is still running or was killed before it was recorded. */
   readonly status: number | null;
   readonly isRunning: boolean;
-  /** It shuts down, or is about to. */
+  /** Whether the host is shutting down or has a shutdown scheduled. */
   readonly isGoingDown: boolean;
   readonly output: string;
-  /** Where the next look goes on. */
+  /** The output offset for the next poll. */
   readonly position: number;
 }
 
-/** What LOOK printed. */
+/** Parses the output of POLL_SCRIPT. */
 export function parseCommandStatus(printed: string): CommandStatus | null {
   const [, bootId = '', status = '', runs, going, position, output = ''] =
     /^(\S+) (-|\d+) (runs|ended) (up|down) (\d+)\n([\s\S]*)$/.exec(printed) ?? [];
@@ -122,10 +128,10 @@ export type CommandState =
   | { readonly kind: 'running' }
   | { readonly kind: 'rebooting' }
   | { readonly kind: 'ended'; readonly status: number; readonly hasRebooted: boolean }
-  /** Killed, or the host lost its power in the middle. */
+  /** The command was killed, or the host lost power while it ran. */
   | { readonly kind: 'broken-off'; readonly hasRebooted: boolean };
 
-/** @param bootId - of when the command began */
+/** @param bootId - the host's boot ID when the command started */
 export function classifyCommandStatus(
   { bootId: now, status, isRunning, isGoingDown }: CommandStatus,
   bootId: string,

@@ -1,6 +1,6 @@
 /**
- * All directors for hours on end: a connection that broke (one of them reboots, a firewall forgets) is made again, and the
- * cluster's lock is taken there again.
+ * Keeps connections to all directors for the whole maintenance, which can take hours. If a connection breaks, for
+ * example after a reboot or a firewall timeout, it is reopened and the cluster lock is acquired again on that director.
  */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
@@ -14,13 +14,13 @@ import { acquireLock, type Lock, type LockHolder, type LockOptions } from '../lo
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../poll-directors.ts';
 
 export interface DirectorConnections {
-  /** One look at all of them. */
+  /** Polls all directors once. */
   views(): Promise<DirectorView[]>;
-  /** Those that could be asked at the last look. */
+  /** Returns the agents of the directors that were connected at the last poll. */
   agents(): ReadonlyMap<string, DirectorAgent>;
 }
 
-/** A director that restarts its agent, or one whose line was cut, is back long before. */
+/** An agent restart or a reconnect takes much less than this. */
 const DIRECTOR_TIMEOUT_MS = 60_000;
 const POLL_MS = 1_000;
 
@@ -28,7 +28,10 @@ export async function fetchAllStates(directors: DirectorConnections, time: PollC
   return (await fetchAllViews(directors, time)).flatMap(({ state }) => state ?? []);
 }
 
-/** What all directors say. @throws HostError when one does not in time: nobody would know what it does. */
+/**
+ * Polls until every director responds.
+ * @throws HostError on timeout, because that director might still send traffic to a host
+ */
 export async function fetchAllViews(directors: DirectorConnections, time: PollClock): Promise<DirectorView[]> {
   const deadline = time.now() + DIRECTOR_TIMEOUT_MS;
   for (;;) {
@@ -58,7 +61,7 @@ export class SshDirectorConnections implements DirectorConnections {
     this.#connect = connect;
   }
 
-  /** @throws when a director cannot be reached: nobody would know what it does. */
+  /** @throws if a director is unreachable, because it might still send traffic to a host */
   async open(): Promise<void> {
     this.#polled = await openDirectors(this.#targets, this.#connect);
     for (const { failure } of this.#polled) if (failure !== null) throw new FatalHostError(failure);
@@ -74,7 +77,7 @@ export class SshDirectorConnections implements DirectorConnections {
   async views(): Promise<DirectorView[]> {
     await this.#reconnect();
     const views = await pollDirectors(this.#polled);
-    // What has broken since is found by asking.
+    // The poll has revealed a broken connection, so reconnect and poll again.
     if (!this.#polled.some(({ connection }) => connection === null)) return views;
     await this.#reconnect();
     return pollDirectors(this.#polled);
@@ -104,7 +107,7 @@ export class SshDirectorConnections implements DirectorConnections {
     for (const { connection } of reopened) if (connection !== null) void this.#relock(connection);
   }
 
-  /** As long as one director keeps it nobody else can have them all. */
+  /** A failure is harmless: while one director still has this run's lock, no other run can lock all of them. */
   async #relock(connection: NonNullable<PolledDirector['connection']>): Promise<void> {
     if (this.#holder === undefined) return;
     const lock = await acquireLock([connection], this.#holder, { waitMs: 0 }).catch(() => null);

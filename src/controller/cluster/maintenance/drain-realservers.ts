@@ -1,4 +1,4 @@
-/** Realservers out of every director's table and back, without touching what others have drained. */
+/** Drains and undrains realservers for maintenance, without changing drains of other owners. */
 import type { Config } from '../../../model/config/config.ts';
 import { drain, type RealserverDrainResult } from '../drain/drain.ts';
 import { buildDrainBodies, type DrainTarget, findPersistentServices, getDrainTimeout } from '../drain/drain-plan.ts';
@@ -13,16 +13,16 @@ export interface MaintenanceDrainOptions {
   readonly config: Config;
   readonly crew: DirectorConnections;
   readonly owner: string;
-  /** What they are out for. */
+  /** Describes the work. It becomes part of the drain reason. */
   readonly what: string;
-  /** null: the services' own. */
+  /** null uses the services' `drain.timeout`. */
   readonly timeoutMs: number | null;
   readonly doing: (host: string, what: string) => void;
   readonly stopping: () => boolean;
   readonly time: PollClock;
 }
 
-/** @returns null: all are empty; else who is not, and why */
+/** @returns null once no connections remain, otherwise the reason why the drain did not complete */
 export async function drainForMaintenance(
   options: MaintenanceDrainOptions,
   subjects: readonly DrainTarget[],
@@ -53,7 +53,7 @@ export async function drainForMaintenance(
       time,
     });
     const notEmpty = realservers.find(({ outcome }) => outcome !== 'empty');
-    // What a director that failed meanwhile still sends is not known: it is asked again.
+    // A director that failed during the drain may still be sending traffic, so retry until all respond.
     if (notEmpty === undefined && failures.length === 0) return null;
     if (notEmpty !== undefined && notEmpty.outcome !== 'unknown') return describeIncompleteDrain(notEmpty, waitMs);
     if (time.now() > deadline) return failures[0]?.message ?? 'no director can be asked';
@@ -68,8 +68,8 @@ function describeIncompleteDrain({ realserver, outcome, left }: RealserverDrainR
 }
 
 /**
- * What maintenance has drained gets its weight back at every director; what somebody else has drained stays so.
- * @returns those that stay drained for another reason
+ * Removes the maintenance drains on every director. Drains of other owners stay.
+ * @returns a note for each realserver that remains drained by another owner
  */
 export async function undrainAfterMaintenance(
   crew: DirectorConnections,

@@ -1,11 +1,14 @@
-/** A director that is worked on: its roles go to the others first, and it is waited for until it could take them again. */
+/**
+ * Prepares a director for maintenance by moving its MASTER roles to other directors, and checks afterwards that it can
+ * take them again.
+ */
 import type { Config } from '../../../model/config/config.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { formatConnectionCount, handOver, type PollClock } from '../failover/failover.ts';
 import { FailoverRefusedError, findTakeoverBlocker, planFailover } from '../failover/failover-plan.ts';
 import { type DirectorConnections, fetchAllViews } from './director-connections.ts';
 
-/** How long the successor's knowledge of connections is waited for. */
+/** How long to wait for connections to be synced to the successor. */
 const CONNECTION_SYNC_TIMEOUT_MS = 120_000;
 
 export interface EvacuationOptions {
@@ -17,7 +20,7 @@ export interface EvacuationOptions {
   readonly time: PollClock;
 }
 
-/** @returns null: nobody needs it any more; else why it must stay, in one sentence, and what helps */
+/** @returns null once the director carries no traffic, otherwise the reason why it must stay in service and hints */
 export async function evacuateDirector(
   options: EvacuationOptions,
 ): Promise<{ why: string; hints: readonly string[] } | null> {
@@ -71,7 +74,7 @@ function findInstanceWithoutMaster(config: Config, views: readonly DirectorView[
   return orphan === undefined ? null : { why: `${orphan.name} has no other MASTER than ${director} may be`, hints: [] };
 }
 
-/** Why it could not take every role that it takes part in, or null: it is back. */
+/** Returns why the director could not become MASTER of all its instances, or null if it has recovered. */
 export function findDirectorProblem(config: Config, views: readonly DirectorView[], director: string): string | null {
   const states = new Map(views.flatMap((view) => (view.state === null ? [] : [[view.director, view.state] as const])));
   const view = views.find((directorView) => directorView.director === director);
@@ -79,7 +82,7 @@ export function findDirectorProblem(config: Config, views: readonly DirectorView
   for (const instance of config.instances) {
     if (!instance.speakers.some((speaker) => speaker.director === director)) continue;
     const master = [...states.keys()].find((name) => listMasterInstances(views, name).includes(instance.name));
-    // With pre-emption it takes its role back by itself.
+    // With preemption, the director may already be MASTER again.
     if (master === director) continue;
     if (master === undefined) return `${instance.name} has no MASTER`;
     const why = findTakeoverBlocker(instance, states, master, director);

@@ -1,4 +1,7 @@
-/** Ways to the hosts that are worked on, and what those remember of the work: so a run that was cut off can go on. */
+/**
+ * SSH sessions to the hosts under maintenance, and the completion records on those hosts that let an interrupted run
+ * resume.
+ */
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 import { HostError } from '../failure.ts';
 import type { MaintenanceWork } from './command-work.ts';
@@ -6,12 +9,12 @@ import { CLEAN_UP_SCRIPT, IS_FINISHED_SCRIPT, MARK_DONE_SCRIPT, WORK_FOLDER } fr
 
 const CONNECT_TIMEOUT_MS = 5_000;
 
-/** Epoch seconds, as date +%s prints them. */
+/** Returns the time in epoch seconds, as `date +%s` prints it. */
 export function getEpochSeconds(): string {
   return String(Math.floor(Date.now() / 1000));
 }
 
-/** A way to a host that is made again when it has broken. */
+/** A connection to one host that is reopened on demand after it breaks. */
 export class HostSession {
   readonly host: string;
   readonly #target: HostConnection | undefined;
@@ -20,7 +23,7 @@ export class HostSession {
   readonly #abort: { readonly signal?: AbortSignal };
   #connection: Connection | null = null;
 
-  /** @param until - fires when nobody waits for an answer any more */
+  /** @param abort - its signal cancels pending operations */
   constructor(
     host: string,
     target: HostConnection | undefined,
@@ -35,7 +38,7 @@ export class HostSession {
     this.#folder = folder;
   }
 
-  /** @returns what it printed */
+  /** @returns the script's standard output */
   async run(script: string, ...args: readonly string[]): Promise<string> {
     if (this.#target === undefined) throw new HostError(this.host, 'nobody knows how to reach it');
     this.#connection ??= await this.#connect(this.#target, { ...this.#abort, connectTimeoutMs: CONNECT_TIMEOUT_MS });
@@ -62,14 +65,14 @@ export class HostSessions {
   readonly #connect: Connect;
   readonly #folder: string;
 
-  /** @param folder on the hosts, for what they remember */
+  /** @param folder - the folder on the hosts that holds the completion records */
   constructor(hosts: ReadonlyMap<string, HostConnection>, connect: Connect, folder = WORK_FOLDER) {
     this.#hosts = hosts;
     this.#connect = connect;
     this.#folder = folder;
   }
 
-  /** At once on all of them. */
+  /** Runs `act` on all named hosts in parallel. */
   async each<T>(
     names: readonly string[],
     act: (session: HostSession) => Promise<T>,
@@ -87,7 +90,7 @@ export class HostSessions {
   }
 }
 
-/** @param work - what tells it from other work, as a whole */
+/** @param work - a string that uniquely identifies the work */
 export function createCompletionRecords(
   work: string,
   sessions: HostSessions,
@@ -105,7 +108,7 @@ export function createCompletionRecords(
   };
 }
 
-/** For work that does not write it down itself. */
+/** Writes the completion record for work that does not write one itself, such as a playbook. */
 export async function recordCompletion(work: string, names: readonly string[], sessions: HostSessions): Promise<void> {
   await sessions.each(names, (session) => session.run(MARK_DONE_SCRIPT, work, getEpochSeconds()).catch(() => ''));
 }

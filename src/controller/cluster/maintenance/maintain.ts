@@ -1,7 +1,7 @@
 /**
- * Rolling maintenance, batch by batch: out of every director's table, until empty; the work; until every director's checks have
- * passed again; back. One rule ends it early: nothing new is begun once more than `maxFail` of all hosts have failed, whatever the
- * reason. A host whose work has failed stays drained; one whose work has not begun never does.
+ * Runs rolling maintenance. Each batch is drained on every director, worked on, checked for health on every director,
+ * and undrained. No new batch starts once more than `maxFail` hosts have failed, for any reason. A host whose work
+ * failed stays drained. A host whose work never started is undrained.
  */
 import type { Config } from '../../../model/config/config.ts';
 import { findMaintenanceDrains } from '../drain/ownership.ts';
@@ -23,17 +23,20 @@ export interface MaintenanceOptions {
   readonly owner: string;
   readonly serial: readonly BatchSize[];
   readonly maxFail: number;
-  /** For each wait; null: drain.timeout of the services, 30 minutes for the work, 5 until it is healthy. */
+  /**
+   * Timeout for each wait. If null: the services' `drain.timeout` for draining, 30 minutes for the work, 5 minutes for
+   * health checks.
+   */
   readonly timeoutMs: number | null;
   readonly tell: MaintenanceReporter;
-  /** Nothing new is begun. */
+  /** Returns true once no new work may start. */
   readonly stopping: () => boolean;
-  /** Nothing is waited for any longer. */
+  /** Aborts all waiting. */
   readonly signal: AbortSignal;
   readonly time: PollClock;
 }
 
-/** As src/controller/output's Progress. */
+/** The subset of the progress display that maintenance uses. `said` receives a line of a host's output. */
 export interface MaintenanceReporter {
   doing(host: string, what: string): void;
   done(host: string, what: string, finish: 'good' | 'changed' | 'bad' | 'attention'): void;
@@ -43,13 +46,13 @@ export interface MaintenanceReporter {
 
 export interface HostMaintenanceResult {
   readonly host: string;
-  /** left: its command may still run, and nobody waits for it. */
+  /** `left` means that lvsctl stopped waiting, and the command may still be running. */
   readonly outcome: 'done' | 'failed' | 'unhealthy' | 'left';
   readonly failure: HostFailure | null;
   readonly seconds: number;
 }
 
-/** Why not all was done. */
+/** The reason why maintenance stopped early. */
 export interface StopReason {
   readonly kind: 'policy' | 'interrupted' | HostFailure['kind'];
   readonly why: string;
@@ -58,18 +61,18 @@ export interface StopReason {
 
 export interface MaintenanceResult {
   readonly hosts: readonly HostMaintenanceResult[];
-  /** Nothing was done to them. */
+  /** Hosts on which no work was started. */
   readonly notBegun: readonly string[];
   readonly stop: StopReason | null;
 }
 
 const DEFAULT_WORK_TIMEOUT_MS = 1_800_000;
 const DEFAULT_HEALTH_TIMEOUT_MS = 300_000;
-/** For weights that come back, and realservers that are just about to be healthy. */
+/** How long to wait for quorum to allow the next batch, while weights are restored and checks recover. */
 const QUORUM_TIMEOUT_MS = 30_000;
 const POLL_MS = 1_000;
 
-/** Never throws for a host or a director. */
+/** Host and director failures are returned, not thrown. */
 export async function maintain(run: MaintenanceOptions): Promise<MaintenanceResult> {
   const done = await findAlreadyFinished(run);
   let waiting = excludeFinished(run.hosts, done);
@@ -93,7 +96,7 @@ function excludeFinished(hosts: readonly MaintainedHost[], done: readonly HostMa
   return hosts.filter(({ name }) => !done.some(({ host }) => host === name));
 }
 
-/** Those that a run which did not come to its end has done and given back. */
+/** Finds the hosts that an interrupted run has already finished and undrained. */
 async function findAlreadyFinished({
   hosts,
   work,
@@ -159,7 +162,7 @@ function createPolicyStop(why: string, hints: readonly string[] = []): StopReaso
   return { kind: 'policy', why, hints };
 }
 
-/** Whoever has just come back may not have its weight yet. */
+/** Retries for a while, because a host that has just returned to service may not have its weight back yet. */
 async function waitForNextBatch(run: MaintenanceOptions, waiting: readonly MaintainedHost[], size: number) {
   const deadline = run.time.now() + QUORUM_TIMEOUT_MS;
   for (;;) {
@@ -171,7 +174,7 @@ async function waitForNextBatch(run: MaintenanceOptions, waiting: readonly Maint
   }
 }
 
-/** Nobody is served by them any more when it returns null. */
+/** Drains the hosts and moves their MASTER roles away. Returns null once they carry no traffic. */
 async function takeOutOfService(run: MaintenanceOptions, hosts: readonly MaintainedHost[]): Promise<StopReason | null> {
   const { config, crew, owner, timeoutMs, tell, stopping, time } = run;
   const context = { config, crew, doing: tell.doing, stopping, time };
@@ -216,7 +219,7 @@ async function returnToService(
   }
 }
 
-/** @returns null: every director sees it well; else why not, when nobody waits any longer */
+/** @returns null once the host is healthy on every director, or the remaining problem after a timeout or abort */
 async function waitUntilHealthy(run: MaintenanceOptions, host: MaintainedHost): Promise<string | null> {
   const { config, crew, time } = run;
   const deadline = time.now() + (run.timeoutMs ?? DEFAULT_HEALTH_TIMEOUT_MS);

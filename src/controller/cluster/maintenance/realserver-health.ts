@@ -1,13 +1,13 @@
-/** Whether a realserver that was worked on may serve again, as one director's checks see it. Pure. */
+/** Decides from one director's checks whether a realserver may return to service after maintenance. Pure. */
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DrainTarget } from '../drain/drain-plan.ts';
 
 /**
- * Why it is not known to be well, in one clause, or null: all its checks have passed after the work. A verdict that has been
- * "up" since before counts only when a probe that began later has had the time to end.
- * @param backAtMs - when the host was back, by this director's clock
+ * Returns why the realserver is not confirmed healthy, or null if all its checks have passed since the work ended. A
+ * check that was up the whole time counts only after a new probe has had time to finish.
+ * @param backAtMs - when the work ended, by this director's clock
  */
 export function findHealthProblem(
   config: Config,

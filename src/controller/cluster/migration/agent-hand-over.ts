@@ -1,4 +1,7 @@
-/** An agent gives its roles to another agent, and its connections with them: the planned hand-over, before it ends. */
+/**
+ * Moves a director's MASTER roles and connections to another agent by a planned failover, before its own agent is
+ * stopped.
+ */
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { refreshAgent } from '../apply/directors.ts';
 import { failHost, type HostRun, reportActivity } from '../apply/run.ts';
@@ -8,10 +11,12 @@ import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts
 import { createHostFailure, toHostFailure } from '../failure.ts';
 import { getHostName, type MigrationContext } from './context.ts';
 
-/** How long the other's knowledge of connections is waited for: sync and relay settle within some 10 s. */
+/**
+ * How long to wait for connections to be synced to the successor. Sync and relaying normally finish within about 10 s.
+ */
 const CONNECTION_SYNC_TIMEOUT_MS = 30_000;
 
-/** @returns whether it went on as far as it can; then it is to be seen who holds the addresses */
+/** @returns false on failure; after success the caller must still verify which director has the VIPs */
 export async function handOverToAgent({ config, run, host }: MigrationContext, successor: HostRun): Promise<boolean> {
   const hosts = [host, successor];
   for (const hostRun of hosts) if (!(await refreshAgent(run, hostRun))) return false;
@@ -30,7 +35,7 @@ export async function handOverToAgent({ config, run, host }: MigrationContext, s
         oldAddresses: dips.map(({ address }) => address),
         directors: new Map(agents.map((agent) => [agent.name, agent])),
         waitMs: CONNECTION_SYNC_TIMEOUT_MS,
-        // It was said beforehand.
+        // Accept lost connections without prompting: the migration has already been confirmed.
         mayLose: async () => true,
         doing: (director, what) => reportActivity(run, byName.get(director) ?? host, what),
         stopping: run.stopping,

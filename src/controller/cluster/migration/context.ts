@@ -1,4 +1,4 @@
-/** What a migration works on, and how it sees where the addresses are. */
+/** The context of a running migration, and functions that check which director has the VIPs. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Config } from '../../../model/config/config.ts';
 import {
@@ -16,22 +16,22 @@ import { findHeldInstances } from './director-state.ts';
 import type { MigrationPlan } from './plan.ts';
 
 export interface MigrationContext {
-  /** The topology's; the run has what agents have of it in the end. */
+  /** The configuration from the topology. `run` has the variant that the agents get at the end. */
   readonly config: Config;
-  /** Directors that run keepalived when it begins. */
+  /** Directors that run keepalived when the migration starts. */
   readonly keepalived: readonly string[];
   readonly migration: MigrationPlan;
   readonly run: Run;
-  /** The director that changes hands. */
+  /** The director to migrate. */
   readonly host: HostRun;
-  /** All others that could be read. */
+  /** All other directors that could be read. */
   readonly others: readonly HostRun[];
-  /** How long roles may take to change. @default by the timers of VRRP */
+  /** How long to wait for a role change. @default derived from the VRRP timers */
   readonly waitMs?: number;
 }
 
 const POLL_MS = 300;
-/** Beyond what the timers of VRRP take. */
+/** Added to the time that the VRRP timers need. */
 const TAKEOVER_MARGIN_MS = 15_000;
 
 export function getHostName({ target }: HostRun): string {
@@ -46,31 +46,34 @@ export function formatMovingInstances({ migration }: MigrationContext): string {
   return migration.moving.join(' and ');
 }
 
-/** With a generation that comes after the topology's. */
+/** Returns the run with its configuration generation increased by `by`. */
 export function advanceGeneration(run: Run, by: number): Run {
   return { ...run, shared: { ...run.shared, generation: run.shared.generation + by } };
 }
 
-/** Another configuration than the topology's, for a while. */
+/** Builds the step that sends a temporary configuration to an agent. */
 export function buildConfigStep(config: Config, director: string, { shared }: Run): Step {
   const hash = shared.digest(serializeConfigForHash(config));
   const file = renderAgentConfigFile(serializeAgentConfig(config, director), hash, shared.generation);
   return { name: AGENT_STEP, commands: [buildAgentRequest('PUT', '/v1/config', file)] };
 }
 
-/** Whether it holds any of the instances that are to move. */
+/** Whether the host has the VIPs of any instance that is being moved. */
 export function holdsAny({ config, migration }: MigrationContext, host: HostRun): boolean {
   const held = findHeldInstances(config, getHostName(host), host.facts);
   return migration.moving.some((instance) => held.includes(instance));
 }
 
-/** Whether it holds all of them. */
+/** Whether the host has the VIPs of all instances that are being moved. */
 export function holdsAll({ config, migration }: MigrationContext, host: HostRun): boolean {
   const held = findHeldInstances(config, getHostName(host), host.facts);
   return migration.moving.every((instance) => held.includes(instance));
 }
 
-/** Looks at the addresses of these hosts again and again. @returns whether it came to be */
+/**
+ * Polls the hosts' addresses until the condition is true.
+ * @returns false on timeout, abort or a host failure
+ */
 export async function waitForAddresses(
   work: MigrationContext,
   hosts: readonly HostRun[],
@@ -86,7 +89,7 @@ export async function waitForAddresses(
   }
 }
 
-/** A master_down of the slowest, with patience. */
+/** Covers Master_Down_Interval of the slowest instance, plus a margin. */
 function getTakeoverTimeoutMs({ instances }: Config): number {
   return Math.max(0, ...instances.map(({ advertIntervalMs }) => 5 * advertIntervalMs)) + TAKEOVER_MARGIN_MS;
 }

@@ -1,4 +1,4 @@
-/** One director as a migration finds it: which program speaks VRRP there, and whose addresses it holds. Pure. */
+/** The state of one director during a migration: which daemon runs VRRP and which VIPs it has. Pure. */
 import type { Config } from '../../../model/config/config.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { GRE_DEVICE } from '../../host/desired/tunnels.ts';
@@ -8,11 +8,11 @@ import { KEEPALIVED_UNIT, readKeepalivedRecord } from '../../host/operations/kee
 export interface DirectorMigrationState {
   readonly director: string;
   readonly speaks: 'keepalived' | 'agent' | 'both' | 'nobody';
-  /** Instances whose addresses it holds. */
+  /** The instances whose VIPs it has. */
   readonly holds: readonly string[];
-  /** lvsctl has stopped keepalived there: there is a way back. */
+  /** Whether lvsctl stopped keepalived on this director, which makes a rollback possible. */
   readonly wasKeepalived: boolean;
-  /** Hash of the configuration that its agent has. */
+  /** Hash of its agent's configuration. */
   readonly configHash: string | null;
 }
 
@@ -30,7 +30,10 @@ export function getMigrationState(config: Config, director: string, facts: HostF
 
 const NON_ARP_DEVICES: readonly string[] = ['lo', 'tunl0', GRE_DEVICE];
 
-/** By the addresses themselves: whoever put them there answers for them. On lo and in tunnels they are a realserver's. */
+/**
+ * Checks the assigned addresses, so that it works for both daemons. VIPs on lo and tunnel devices belong to the
+ * realserver role and are ignored.
+ */
 export function findHeldInstances(config: Config, director: string, { network }: Pick<HostFacts, 'network'>): string[] {
   const assigned = new Set(
     network.addresses.filter(({ device }) => !NON_ARP_DEVICES.includes(device)).map(({ address }) => address),

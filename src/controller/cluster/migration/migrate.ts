@@ -1,7 +1,7 @@
 /**
- * A migration performed: the addresses first go where they are safe, then one program takes the other's place, and only when
- * that has settled does the other director go back to what it was. What was done stands when a run is cut off; the next one
- * finds it.
+ * Performs a migration. The VIPs move to another director first, then keepalived and lvs-agent are swapped. The other
+ * director returns to its normal configuration only when the migrated one is ready. An interrupted run is not rolled
+ * back; the next run resumes it.
  */
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import type { RunOutcome } from '../apply/apply.ts';
@@ -31,7 +31,7 @@ export async function migrate(initial: MigrationContext): Promise<RunOutcome> {
   return 'done';
 }
 
-/** The key that directors share comes with the agent. */
+/** A new agent needs the peer sync key that the directors share. */
 async function addExchangeKey(work: MigrationContext): Promise<MigrationContext | null> {
   const agents = work.others.filter(({ facts }) => facts.units[AGENT_UNIT]?.active);
   const run = await withExchangeKey(work.run, [work.host, ...agents]);
@@ -41,7 +41,7 @@ async function addExchangeKey(work: MigrationContext): Promise<MigrationContext 
 function buildMigrationStages(work: MigrationContext): Stage[] {
   const { run, host, migration } = work;
   const raises = migration.way === 'raise';
-  // What the taker has for a while is one generation newer, and what both have in the end another.
+  // The successor's temporary configuration is one generation ahead, and the final configuration of both is two ahead.
   const [raised, last] = [advanceGeneration(run, 1), raises ? advanceGeneration(run, 2) : run];
   const rest = { ...work, run: last };
   return [

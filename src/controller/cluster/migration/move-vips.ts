@@ -1,4 +1,7 @@
-/** Who holds the addresses: they leave a director before its program does, and in the end every instance has one owner. */
+/**
+ * Moves the VIPs off a director before its VRRP daemon stops, and verifies afterwards that every instance has one
+ * MASTER.
+ */
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { buildMixedConfig } from '../../host/desired/mixed-cluster.ts';
 import { AGENT_STEP, buildAgentRequest } from '../../host/operations/agent-service.ts';
@@ -20,9 +23,9 @@ import { findHeldInstances } from './director-state.ts';
 import { withRaisedPriority } from './raise-priority.ts';
 
 /**
- * Another agent takes what this director's keepalived holds.
- * @param later with the generation of the configuration by which it is raised
- * @param last with that of the one by which it is what it was
+ * Makes another agent take over the VIPs from this director's keepalived.
+ * @param raisedRun - the run with the generation for the raised priority
+ * @param finalRun - the run with the generation for the normal priority
  */
 export async function preemptKeepalived(work: MigrationContext, raisedRun: Run, finalRun: Run): Promise<boolean> {
   const { config, run, host } = work;
@@ -45,7 +48,7 @@ export async function preemptKeepalived(work: MigrationContext, raisedRun: Run, 
   return failHost(run, successor, createHostFailure(name, failure, ['lvsctl status says whether it hears keepalived']));
 }
 
-/** This director's own agent gives them away: the other side takes them before it lets go. */
+/** Makes this director's agent step down. The successor takes the VIPs before the agent releases them. */
 export async function stepDown(work: MigrationContext): Promise<boolean> {
   const { migration, run, host } = work;
   const successor = findSuccessor(work);
@@ -59,7 +62,7 @@ export async function stepDown(work: MigrationContext): Promise<boolean> {
   return failHost(run, host, createHostFailure(getHostName(host), failure, [formatJournalHint(migration.taker)]));
 }
 
-/** To a keepalived. */
+/** Steps down without relaying connections, for a successor that runs keepalived. */
 async function stepDownToKeepalived({ migration, run, host }: MigrationContext): Promise<boolean> {
   for (const instance of migration.moving) {
     if (!isMaster(host, instance)) continue;
@@ -78,7 +81,10 @@ function isMaster({ facts }: HostRun, instance: string): boolean {
   return facts.agent?.state?.vrrp.instances.find(({ name }) => name === instance)?.state === 'MASTER';
 }
 
-/** Among those that can be looked at; where somebody cannot, it may be he. */
+/**
+ * Checks that exactly one director has each instance's VIPs. None is accepted if an unread or unmanaged peer might have
+ * them.
+ */
 export async function verifySingleMaster(work: MigrationContext): Promise<boolean> {
   const { config, run, host, others } = work;
   const all = [host, ...others];

@@ -1,6 +1,6 @@
 /**
- * From keepalived to lvs-agent on one director, or back: what stands in the way, who takes the addresses meanwhile, and what it
- * costs. Pure.
+ * Plans the migration of one director from keepalived to lvs-agent, or back: what blocks it, which director takes the
+ * VIPs meanwhile, and what outage to expect. Pure.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
@@ -9,24 +9,28 @@ import { canBePreempted, TAKEOVER_PRIORITY } from './raise-priority.ts';
 
 export interface MigrationRequest {
   readonly config: Config;
-  /** The director that is to change hands. */
+  /** The director to migrate. */
   readonly director: string;
   readonly back: boolean;
-  /** Go on although nobody else can take the addresses. */
+  /** Continue even if no other director can take over the VIPs. */
   readonly partial: boolean;
   /** All directors that could be read. */
   readonly sides: readonly DirectorMigrationState[];
-  /** Directors that could not. */
+  /** Directors that could not be read. */
   readonly unread: readonly string[];
-  /** Of the configuration that agents have in the end. */
+  /** Hash of the configuration that the agents have after the migration. */
   readonly configHash: string;
-  /** Whether an agent may have this configuration on the way to it. */
+  /** Whether a configuration hash is a valid intermediate state of a migration for that director. */
   readonly isOnTheWay: (director: string, configHash: string) => boolean;
 }
 
 /**
- * How the addresses leave the director: `none`: it holds none. `raise`: another agent takes them, make before break. `yield`: its
- * own agent gives them away. `stop`: keepalived lets go as it stops, and another one notices. `alone`: nobody is there.
+ * How the VIPs leave the director.
+ * - `none`: it has no VIPs to move.
+ * - `raise`: another agent preempts it (make before break).
+ * - `yield`: its own agent steps down.
+ * - `stop`: keepalived releases them when it stops, and a peer takes over.
+ * - `alone`: no other director is available.
  */
 export type MigrationStrategy = 'none' | 'raise' | 'yield' | 'stop' | 'alone';
 
@@ -34,15 +38,15 @@ export interface MigrationPlan {
   readonly director: string;
   readonly back: boolean;
   readonly way: MigrationStrategy;
-  /** Instances whose addresses it holds. */
+  /** The instances whose VIPs the director currently has. */
   readonly moving: readonly string[];
-  /** Who takes them; null: nobody, or nobody that is known. */
+  /** The successor that takes over these instances, or null if there is none or it is unknown. */
   readonly taker: string | null;
-  /** Nothing is left to be done. */
+  /** Whether the migration is already complete. */
   readonly done: boolean;
   readonly refusals: readonly string[];
   readonly warnings: readonly string[];
-  /** What is done, in order, one sentence each. */
+  /** Descriptions of the steps, in order. */
   readonly steps: readonly string[];
 }
 
@@ -72,11 +76,11 @@ function isDone(
   { speaks, wasKeepalived }: DirectorMigrationState,
 ): boolean {
   if (back ? speaks !== 'keepalived' || wasKeepalived : speaks !== 'agent') return false;
-  // Also the others have what they shall have in the end.
+  // All agents must also have the final configuration.
   return sides.every((side) => side.speaks !== 'agent' || side.configHash === configHash);
 }
 
-/** An agent rather than a keepalived: it can be told; then the highest priority. */
+/** Prefers a director that runs an agent, since lvsctl can control it, and then the highest priority. */
 function chooseSuccessor(
   { config, director, sides }: MigrationRequest,
   moving: readonly string[],
@@ -217,7 +221,7 @@ function formatVips({ config }: MigrationRequest, names: readonly string[]): str
   return vips.join(', ');
 }
 
-/** RFC 9568 section 6.1, Skew_Time: what a BACKUP waits after a farewell. */
+/** Formats Skew_Time (RFC 9568 section 6.1): how long a BACKUP waits after a priority-0 advertisement. */
 function formatSkewTime(
   { config }: MigrationRequest,
   successor: DirectorMigrationState | null,

@@ -1,14 +1,17 @@
 /**
- * How an agent takes over from a keepalived that still serves: its priority goes above the other's for as long as it takes, and
- * it may pre-empt. It has the addresses and has announced them before the other hears of it and lets go. Pure.
+ * Lets an agent take over from a running keepalived by temporarily raising its priority and enabling preemption. The
+ * agent adds and announces the VIPs before keepalived releases them. Pure.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 
-/** The highest that is not the owner's (RFC 9568 section 5.2.4). */
+/** The highest priority below that of the address owner (RFC 9568 section 5.2.4). */
 export const TAKEOVER_PRIORITY = 254;
 
-/** All instances of that director, so that what an interrupted run has left is known again by its hash. */
+/**
+ * Raises all instances of the director, so that the configuration left by an interrupted run can be recognised by its
+ * hash.
+ */
 export function withRaisedPriority(config: Config, director: string): Config {
   return { ...config, instances: config.instances.map((instance) => raisePriority(instance, director)) };
 }
@@ -23,7 +26,7 @@ function raisePriority(instance: InstanceConfig, director: string): InstanceConf
   return { ...instance, speakers, preempt: true, preemptDelayMs: 0 };
 }
 
-/** Whether a director with this priority gives way to it. */
+/** Whether the director's priority is below the takeover priority. */
 export function canBePreempted(instance: InstanceConfig, director: string): boolean {
   return (instance.speakers.find((speaker) => speaker.director === director)?.priority ?? 0) < TAKEOVER_PRIORITY;
 }

@@ -1,6 +1,7 @@
 /**
- * What an agent is told before it ends for good: to take its services and its sync daemons along. keepalived keeps what it finds in
- * the kernel's table, also a realserver at weight 0, and would never raise it again. Pure.
+ * Builds the last configuration for an agent that is being removed, so that it deletes its IPVS services and sync
+ * daemons when it stops. keepalived would keep existing entries, including realservers at weight 0, and never raise
+ * their weight. Pure.
  */
 import type { Config } from '../../../model/config/config.ts';
 

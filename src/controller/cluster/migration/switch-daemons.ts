@@ -1,4 +1,4 @@
-/** One program takes the other's place on a director. */
+/** Migration stages that replace keepalived with lvs-agent on a director, or the reverse. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Config } from '../../../model/config/config.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
@@ -29,10 +29,10 @@ import { formatJournalHint } from './move-vips.ts';
 import { buildShutdownConfig } from './shutdown-config.ts';
 
 const POLL_MS = 300;
-/** The slowest first check: its interval, and once more for its tries. */
+/** Allows for the slowest first check: one interval plus its retries. */
 const FIRST_RESULTS_TIMEOUT_MS = 180_000;
 
-/** All but the agent itself: nothing of it disturbs a keepalived that serves. */
+/** Runs all steps except starting the agent. None of them disturbs a running keepalived. */
 export async function installAgentFiles({ run, host }: MigrationContext): Promise<boolean> {
   const { steps } = planHostChanges(host.target.wanted, host.facts, buildHostContext(host.facts, run.shared));
   const first = steps.filter(({ name }) => name !== AGENT_STEP);
@@ -43,7 +43,7 @@ export async function installAgentFiles({ run, host }: MigrationContext): Promis
   return true;
 }
 
-/** If nobody takes what it held, it is started again at once. */
+/** Stops keepalived, and restarts it if the successor does not take over the VIPs. */
 export async function stopKeepalived(work: MigrationContext): Promise<boolean> {
   const { migration, run, host } = work;
   const { enabled = false } = host.facts.units[KEEPALIVED_UNIT] ?? {};
@@ -73,7 +73,10 @@ export async function startAgent({ run, host }: MigrationContext): Promise<boole
   return true;
 }
 
-/** Longer than the start gate waits: what is not known to live would get nothing if this director had to serve now. */
+/**
+ * Waits longer than the start gate does, because an unchecked realserver would get no traffic if this director became
+ * MASTER now.
+ */
 export async function waitForFirstCheckResults({ run, host }: MigrationContext): Promise<boolean> {
   const deadline = Date.now() + FIRST_RESULTS_TIMEOUT_MS;
   for (;;) {
@@ -85,7 +88,7 @@ export async function waitForFirstCheckResults({ run, host }: MigrationContext):
   }
 }
 
-/** Agents elsewhere are told who is one of them now, and have their own priority again. */
+/** Gives the other agents their final configuration: the updated peer list and their normal priority. */
 export async function updateOtherDirectors({ run, others }: MigrationContext): Promise<boolean> {
   for (const other of others) {
     if (!other.facts.units[AGENT_UNIT]?.active) continue;
@@ -94,7 +97,7 @@ export async function updateOtherDirectors({ run, others }: MigrationContext): P
   return true;
 }
 
-/** In one go, so that nobody is missed for longer than it takes. */
+/** Stops the agent and starts keepalived in a single script, to keep the gap short. */
 export async function restoreKeepalived({ config, run, host }: MigrationContext): Promise<boolean> {
   const { steps } = planHostChanges(
     buildNonDirectorState(config, host.target.wanted),
@@ -102,7 +105,7 @@ export async function restoreKeepalived({ config, run, host }: MigrationContext)
     buildHostContext(host.facts, run.shared),
   );
   reportActivity(run, host, 'lvs-agent ends, keepalived starts');
-  // One that does not answer ends as it is.
+  // An agent that does not respond is stopped without the shutdown configuration.
   const isResponding = host.facts.agent?.state != null;
   const shutdownSteps = isResponding
     ? [buildConfigStep(buildShutdownConfig(config), getHostName(host), advanceGeneration(run, 1))]
@@ -122,7 +125,7 @@ export async function restoreKeepalived({ config, run, host }: MigrationContext)
   return true;
 }
 
-/** What the host is besides a director. */
+/** Returns the host's desired state without its director role. It may still be a realserver. */
 function buildNonDirectorState(config: Config, wanted: DesiredHost): DesiredHost {
   const directors = config.directors.filter(({ name }) => name !== wanted.host);
   const instances = config.instances.map((instance) => ({

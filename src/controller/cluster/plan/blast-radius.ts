@@ -1,22 +1,22 @@
 /**
- * What a topology takes away from clients, compared with what the directors serve now: one wrong edit of a file must not empty a
- * cluster. Another cluster's topology (by its name) is a replacement, and compared with nothing. Pure.
+ * Finds the services that a topology would remove or leave without realservers, so that one wrong edit cannot empty a
+ * cluster. A topology with a different cluster name counts as a replacement and is not compared. Pure.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 
 export interface Removals {
-  /** `service web`, `the last realserver of service api`. */
+  /** Descriptions such as `service web` or `the last realserver of service api`. */
   readonly what: readonly string[];
-  /** More than an ordinary change takes away: it has to be allowed. */
+  /** Whether the change removes so much that it requires `--allow-removals`. */
   readonly isLarge: boolean;
 }
 
-/** Of the services that run, so many may go without a word. */
+/** Fraction of the running services that may be removed without `--allow-removals`. */
 const MAX_REMOVED_FRACTION = 0.1;
 
-/** @param states of the directors that are to change */
+/** @param states - the states of the directors that will be updated */
 export function findRemovals(config: Config, states: readonly AgentState[]): Removals {
   const services = states.filter(({ cluster }) => cluster === config.cluster).flatMap(listRunningListeners);
   const running = new Map(services.map((service) => [service.name, service]));
@@ -43,11 +43,11 @@ interface RunningListener {
   readonly hasRealservers: boolean;
 }
 
-/** Each listener of a service that the topology names. */
+/** Lists the listeners of all running services that lvsctl manages. */
 function listRunningListeners({ ipvs, checks }: AgentState): RunningListener[] {
   return ipvs.services.flatMap(({ name, protocol, address, port, mark, destinations }) => {
     if (name === null) return [];
-    // While its checks fail a realserver may be out of the table.
+    // A realserver with failing checks may be missing from the IPVS table, so checks count too.
     const hasRealservers =
       destinations.some((destination) => destination.name !== null && destination.weight > 0) ||
       checks.some(({ service }) => service === name);

@@ -1,20 +1,22 @@
 /**
- * Whether the clocks of directors that sign their advertisements agree: what one signs, another believes only if it is of about
- * now. Told well before that fails. Pure.
+ * Detects clock skew between directors that sign their advertisements. A signed advertisement is accepted only within a
+ * time window, so skew is reported at half that window. Pure.
  */
 import { CLOCK_RESOLUTION_MS } from '../../host/facts/clock.ts';
 import type { HostSnapshot } from '../hosts.ts';
 
 interface ClockSample {
   readonly host: string;
-  /** By how much its clock is ahead of ours, ms: at least and at most. */
+  /** Lower bound of how far the host's clock is ahead of the local clock. `maxOffsetMs` is the upper bound. */
   readonly minOffsetMs: number;
   readonly maxOffsetMs: number;
-  /** Windows of the instances that it signs or believes signed. */
+  /** HMAC time window in ms, by name of each VRRP instance that uses HMAC. */
   readonly windows: ReadonlyMap<string, number>;
 }
 
-/** By host: what is wrong, one sentence each. The first director of the topology that an instance has is what others are compared with. */
+/**
+ * Returns one message for each host with too much skew. Each director is compared with those before it in the topology.
+ */
 export function findClockSkewProblems(readings: readonly HostSnapshot[]): ReadonlyMap<string, string> {
   const samples = readings.flatMap(toClockSample);
   const problems = new Map<string, string>();

@@ -1,9 +1,15 @@
-/** What a director's agent would be told anew, one setting a line: the file itself is one long line, with secrets in it. Pure. */
+/**
+ * Diffs two agent configurations, one setting per line. The file cannot be shown directly: it is a single line and
+ * contains secrets. Pure.
+ */
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { FileChange } from '../../host/operations/managed-files.ts';
 import { isSecret } from '../redact.ts';
 
-/** @param before the agent's file as it is, or nothing; @param after the configuration that it gets */
+/**
+ * @param before - the agent's current configuration file, or an empty string
+ * @param after - the new file
+ */
 export function diffAgentConfig(before: string, after: string): FileChange[] {
   const [oldSettings, newSettings] = [parseSettings(before), parseSettings(after)];
   if (oldSettings.length === 0) return [];
@@ -28,7 +34,10 @@ function parseSettings(file: string): string[] {
   }
 }
 
-/** `services.http.scheduler: "wrr"`; entries of a list go by their names, where they have some. */
+/**
+ * Returns lines such as `services.http.scheduler: "wrr"`. List entries are identified by name if they have one, else by
+ * index.
+ */
 function flattenSettings(value: unknown, path: string): string[] {
   if (isSecret(value)) return [`${path}: ***`];
   if (typeof value !== 'object' || value === null) return [`${path}: ${JSON.stringify(value)}`];

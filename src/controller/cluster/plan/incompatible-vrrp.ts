@@ -1,7 +1,7 @@
 /**
- * Changes that a director which has not made them yet does not understand (another VRRP version, password …): made one director
- * at a time, each side would hear nobody and be MASTER. Which instances are concerned, and how a plan shows it; pinning.ts does
- * what follows. Pure.
+ * Detects VRRP changes that are incompatible with the running configuration, such as a new version or password. During
+ * a rolling update, old and new directors would ignore each other's advertisements and both become MASTER.
+ * apply/pinning.ts prevents that. Pure.
  */
 import { findVrrpIncompatibilities, type VrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
@@ -12,15 +12,15 @@ import type { HostSnapshot } from '../hosts.ts';
 
 export interface Pin {
   readonly instance: string;
-  /** What the two sides do not understand of each other. */
+  /** The incompatible changes. */
   readonly why: readonly string[];
-  /** Directors that take part and that this run leaves out although nobody has looked for them. */
+  /** Directors of this instance that the run did not try to contact. */
   readonly leftOut: readonly string[];
-  /** Directors that take part with their keepalived, which stays as it is. */
+  /** Directors of this instance that run keepalived, which lvsctl does not update. */
   readonly unmanaged: readonly string[];
 }
 
-/** @param unmanaged directors that run keepalived, of each instance */
+/** @param unmanaged - returns the directors that run keepalived for an instance */
 export function findPins(
   snapshots: readonly HostSnapshot[],
   unmanaged: (instance: string) => readonly string[] = () => [],
@@ -52,7 +52,10 @@ export function findPins(
   });
 }
 
-/** What a keepalived that understood `before` does not understand: another key, too, which agents ease each other into. */
+/**
+ * Lists the changes that break a keepalived peer. A new HMAC key counts too, because only agents can rotate keys
+ * gradually.
+ */
 function findKeepalivedConflicts(before: VrrpParameters, after: VrrpParameters): string[] {
   const known = Object.entries(before.speakers).map(
     ([name, source]) => [name, after.speakers[name] ?? source] as const,
@@ -64,7 +67,7 @@ function findKeepalivedConflicts(before: VrrpParameters, after: VrrpParameters):
   ];
 }
 
-/** How a director is marked in a plan whose instances change so. */
+/** Returns the `!` lines that a plan shows for a director with incompatible VRRP changes. */
 export function listPinChanges(
   pins: readonly Pin[],
   { target, facts }: Extract<HostSnapshot, { facts: unknown }>,
@@ -98,7 +101,9 @@ export function listPinProblems(pins: readonly Pin[]): string[] {
   });
 }
 
-/** How the instance of the same addresses speaks there now; agents of an earlier release tell only a part of it. */
+/**
+ * Returns the protocol parameters of the running instances with the same VIPs. Older agents report only some of them.
+ */
 function getRunningParameters(facts: HostFacts, wanted: DesiredInstance): VrrpParameters[] {
   return findInstancesSharingVips(facts, wanted).map(({ speech, vrid, version, advertIntervalMs }) => {
     const fallback = { ...wanted.speech, vrid, version, advertIntervalMs: version === 2 ? advertIntervalMs : null };
@@ -106,7 +111,7 @@ function getRunningParameters(facts: HostFacts, wanted: DesiredInstance): VrrpPa
   });
 }
 
-/** What runs there with one of its addresses, under whatever name. */
+/** Returns the running instances that share a VIP with the wanted one, regardless of name. */
 export function findInstancesSharingVips({ agent }: HostFacts, { vips }: DesiredInstance): InstanceState[] {
   return (agent?.state?.vrrp.instances ?? []).filter((instance) =>
     instance.vips.some((vip) => vips.some((own) => own === vip)),

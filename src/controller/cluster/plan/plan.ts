@@ -1,4 +1,6 @@
-/** From wanted and read to what would change on each host: pure, the first half of an apply. */
+/**
+ * Computes the changes for each host from its desired state and its facts. This is the first half of an apply. Pure.
+ */
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
@@ -21,25 +23,28 @@ export interface HostPlan {
   readonly host: string;
   readonly role: 'director' | 'realserver';
   readonly changes: HostChanges['changes'];
-  /** What would be sent to make them; the phases of an apply send it in parts. */
+  /** The steps that make the changes. An apply sends them in several stages. */
   readonly steps: HostChanges['steps'];
-  /** Managed files as they are and as they shall be. */
+  /** Current and desired contents of the managed files. */
   readonly files: readonly FileChange[];
-  /** Operation → why it has nothing to do. */
+  /** For each operation that has nothing to do, the reason. */
   readonly reasons: HostChanges['reasons'];
-  /** What stands in the way: nothing is done on any host while there is one. */
+  /** Problems that block the apply on all hosts. */
   readonly problems: readonly string[];
-  /** What an operator should know; nothing waits for it. */
+  /** Warnings for the operator. They do not block the apply. */
   readonly warnings: readonly string[];
-  /** A director on which keepalived still runs: lvsctl does not touch it before it is migrated. */
+  /** Whether this director still runs keepalived. lvsctl does not change it until it is migrated. */
   readonly unmanaged: boolean;
-  /** Not null: the host could not be read. */
+  /** Set if the host could not be read. */
   readonly failure: HostFailure | null;
 }
 
 export type FirewallMode = 'manage' | 'check' | 'ignore';
 
-/** What all hosts share: the release differs by the hosts' architecture, `problem` says why there is none for it. */
+/**
+ * Planning inputs that are the same for all hosts. `releases` has, for each architecture, the release or the reason why
+ * there is none.
+ */
 export interface ClusterContext {
   readonly digest: OperationContext['digest'];
   readonly configHash: string;
@@ -148,11 +153,13 @@ function findReleaseProblem(wanted: DesiredHost, { system }: HostFacts, { releas
 }
 
 /**
- * The generation of a configuration: the newest one that any director has, if that is this configuration, else one more: an
- * agent takes nothing older than what it has, and one that went back to an earlier topology has it under a new number.
- * Counting up from what the hosts say needs no state here. Where a director cannot say, the clock counts (seconds since 1970):
- * whatever that one has is older, and must not be taken for newer when it comes back.
- * @param directors how many the topology has, whoever was asked
+ * Chooses the generation number of a configuration. If the newest generation on any director is this configuration, it
+ * is reused. Otherwise it is incremented, because agents reject older generations; a rollback therefore gets a new
+ * number too. The controller stores no state for this.
+ *
+ * If some director's generation is unknown, the Unix time in seconds is used instead, so that this director's
+ * configuration is certain to be older when it returns.
+ * @param directors - the number of directors in the topology, including those that were not read
  */
 export function chooseGeneration(
   snapshots: readonly HostSnapshot[],
@@ -170,7 +177,7 @@ export function chooseGeneration(
   return areAllKnown ? newest + 1 : Math.max(newest + 1, nowSeconds);
 }
 
-/** A director whose generation is known: its agent answers, or none was ever there. */
+/** A director's generation is known if its agent responds or was never installed. */
 function hasKnownGeneration(snapshot: HostSnapshot): boolean {
   if (!('facts' in snapshot) || snapshot.target.wanted.director === null) return false;
   const { agent } = snapshot.facts;

@@ -1,6 +1,6 @@
 /**
- * A plan as a file: what was to be done on each host, and by what it can be told whether the same would be done now. It holds no
- * secrets and no copy of the topology: applying it plans again, and goes on only if nothing differs. Pure.
+ * The saved plan file: the changes for each host and the hashes needed to detect that the plan is stale. It contains no
+ * secrets and no copy of the topology. Applying it plans again and continues only if the result is the same. Pure.
  */
 import { z } from 'zod';
 import type { Digest } from '../../host/desired/managed-file.ts';
@@ -19,15 +19,15 @@ const savedPlan = z.strictObject({
   inventory: z.string().nullable(),
   limit: z.string().nullable(),
   service: z.string().nullable(),
-  /** Made without it: a generation of the configuration may be counted by the clock. */
+  /** The time used for planning. It is saved because the configuration's generation may be derived from it. */
   nowSeconds: z.int(),
-  /** Of the configuration with its secrets: salted, and slow to guess. */
+  /** A salted, deliberately slow hash of the configuration including its secrets. */
   seal: z.strictObject({ salt: z.string().regex(/^[0-9a-f]{32}$/), hash: z.string().regex(/^[0-9a-f]{64}$/) }),
   hosts: z.array(
     z.strictObject({
       host: z.string(),
       changes: z.array(z.strictObject({ sign: z.enum(['+', '~', '-', '!']), what: z.string(), why: z.string() })),
-      /** Of all commands, secrets left out. */
+      /** Hash of all commands, without their secrets. */
       commands: z.string(),
     }),
   ),
@@ -35,12 +35,12 @@ const savedPlan = z.strictObject({
 
 export type SavedPlan = z.infer<typeof savedPlan>;
 
-/** Whether a text is meant to be one: no topology has such a member. */
+/** Whether a text looks like a saved plan. A topology never has the key `lvsctl`. */
 export function isSavedPlan(text: string): boolean {
   return /^\s*\{/.test(text) && /"lvsctl"\s*:\s*"plan"/.test(text);
 }
 
-/** The plan, or what is wrong with the text, one clause. */
+/** Returns the plan, or a description of what is wrong with the text. */
 export function parseSavedPlan(text: string): SavedPlan | { readonly problem: string } {
   try {
     const parsed = savedPlan.safeParse(JSON.parse(text));
@@ -60,12 +60,14 @@ export function toSavedHosts(plans: readonly HostPlan[], digest: Digest): SavedP
   }));
 }
 
-/** A Secret of src/controller/transport/shell. */
+/** A JSON replacer that redacts secret command arguments. */
 function withoutSecrets(_key: string, value: unknown): unknown {
   return typeof value === 'object' && value !== null && 'secret' in value ? '***' : value;
 }
 
-/** What would be done now and was not planned, or the other way round; empty: exactly the same. A sentence a host. */
+/**
+ * Describes how the current plan differs from the saved one, with one message per host. Empty if they are identical.
+ */
 export function describePlanDrift(before: SavedPlan['hosts'], now: SavedPlan['hosts']): string[] {
   const names = [...new Set([...before, ...now].map(({ host }) => host))];
   return names.flatMap((name) => {
@@ -86,7 +88,6 @@ export function describePlanDrift(before: SavedPlan['hosts'], now: SavedPlan['ho
   });
 }
 
-/** More tell no more. */
 const MAX_LISTED_CHANGES = 4;
 
 function isSameChange(change: Change): (other: Change) => boolean {

@@ -1,6 +1,6 @@
 /**
- * `--service S`: the configuration that runs, with one service of the topology in the place of its former self. Whatever else has
- * changed in the topology waits for an apply without it. Pure.
+ * Implements `--service NAME`: takes the running configuration and replaces one service with its version from the
+ * topology. All other topology changes are left for a full apply. Pure.
  */
 import type { Config } from '../../../model/config/config.ts';
 import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
@@ -8,12 +8,12 @@ import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import { type Digest, MANAGED_PATHS } from '../../host/desired/managed-file.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 
-/** Why a service cannot be changed alone, one clause. */
+/** The reason why a service cannot be applied on its own. */
 export interface SingleServiceProblem {
   readonly problem: string;
 }
 
-/** What a director has of its configuration file. */
+/** Parses a director's configuration file. Returns null if it is invalid or does not match its hash. */
 export function parseRunningConfig(text: string, digest: Digest): Config | null {
   try {
     const { config, hash } = JSON.parse(text) as { config: Config; hash: string };
@@ -61,7 +61,10 @@ function isSameListener(listener: Listener): (other: Listener) => boolean {
     other.protocol === listener.protocol && other.address === listener.address && other.port === listener.port;
 }
 
-/** Agents are not told of a host's own sysctls: what lvsctl has set there stays, and what the service needs is added. */
+/**
+ * The agent configuration does not contain per-host sysctls. Keeps those that lvsctl has already set and adds those
+ * that the service needs.
+ */
 export function preserveSysctls(
   wanted: DesiredHost,
   { files, originals }: Pick<HostFacts, 'files' | 'originals'>,

@@ -1,4 +1,7 @@
-/** What has been read of hosts, seen with one configuration: what each shall be like by it, and what all of them share. Pure. */
+/**
+ * Combines the facts of all hosts with a configuration, giving each host's desired state and the cluster-wide planning
+ * inputs. Pure.
+ */
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
@@ -12,7 +15,7 @@ import { findPins } from './incompatible-vrrp.ts';
 import { type ClusterContext, chooseGeneration } from './plan.ts';
 
 export interface ClusterSnapshot {
-  /** What all of it is seen with. */
+  /** The configuration that the snapshot was built for. */
   readonly config: Config;
   readonly readings: readonly HostSnapshot[];
   readonly shared: ClusterContext;
@@ -20,14 +23,14 @@ export interface ClusterSnapshot {
 
 export type SnapshotInputs = Pick<ClusterContext, 'digest' | 'releases'> & { readonly nowSeconds: number };
 
-/** What the agents told, of the directors that have one. */
+/** Returns the states of all directors whose agent responded. */
 export function collectAgentStates(readings: readonly HostSnapshot[]): AgentState[] {
   return readings.flatMap((reading) => ('facts' in reading ? (reading.facts.agent?.state ?? []) : []));
 }
 
 /**
- * Directors on which keepalived runs and no agent. Of those that were not read it is known from the agents: one that takes part,
- * and is no director to them, was left at its keepalived.
+ * Lists the directors that run keepalived and no agent. For a director that was not read, this is inferred from the
+ * other agents: it runs keepalived if it belongs to an instance but they do not list it as a managed peer.
  */
 export function findKeepalivedDirectors({ directors, instances }: Config, readings: readonly HostSnapshot[]): string[] {
   const read = readings.flatMap((snapshot) => ('facts' in snapshot ? [snapshot] : []));
@@ -47,7 +50,7 @@ export function findKeepalivedDirectors({ directors, instances }: Config, readin
   });
 }
 
-/** @param keepalived directors that run keepalived: the agents of the others have them as foreign speakers */
+/** @param keepalived - directors that run keepalived; the other agents are configured with them as unmanaged peers */
 export function buildClusterSnapshot(
   topology: Config,
   keepalived: readonly string[],
@@ -56,7 +59,7 @@ export function buildClusterSnapshot(
 ): ClusterSnapshot {
   const config = buildMixedConfig(topology, keepalived);
   const wanted = new Map(buildDesiredHosts(config).map((item) => [item.host, item]));
-  // What would be done with one that runs keepalived is what the topology says.
+  // A director that runs keepalived is planned against the unmodified topology.
   const readings = read.map((snapshot) => {
     const { host } = snapshot.target.wanted;
     const mixed = keepalived.includes(host) ? undefined : wanted.get(host);

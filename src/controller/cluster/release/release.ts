@@ -1,6 +1,7 @@
 /**
- * The agent's release: the pinned Node, two bundles and the native parts, named by the hash of all of it. Built from what
- * `npm run build` made; hashes and archives are kept in the user's cache, for Node alone is more than 100 MB.
+ * Builds the agent release from the output of `npm run build`: the pinned Node binary, two bundles and the native
+ * programs. A release is identified by the hash of its contents. Hashes and archives are cached for the user, because
+ * Node alone is over 100 MB.
  */
 import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream, existsSync } from 'node:fs';
@@ -16,9 +17,9 @@ import { generateTarBlocks, type TarEntry } from './tar.ts';
 export type Architecture = 'x64' | 'arm64';
 
 export interface ReleaseFile {
-  /** Name in the release. */
+  /** File name inside the release. */
   readonly name: string;
-  /** Where it is here; null: `text` is its content. */
+  /** Local path of the file, or null if `text` is its content. */
   readonly path: string | null;
   readonly text: string;
   readonly mode: number;
@@ -31,14 +32,17 @@ export interface Release {
   readonly hash: string;
   /** SHA-256 of the Node binary. */
   readonly node: string;
-  /** SHA-256 of the manifest's lines of what the VRRP process is made of: releases that have it in common need not restart it. */
+  /**
+   * SHA-256 of the manifest lines for the VRRP process's files. An upgrade that keeps this hash does not restart that
+   * process.
+   */
   readonly vrrpParts: string;
-  /** As sha256sum(1) writes and checks it. */
+  /** The manifest in the format of sha256sum(1). */
   readonly manifest: string;
   readonly files: readonly ReleaseFile[];
 }
 
-/** What a release needs is not here: said in one sentence, with the way to get it. */
+/** Thrown when a file of the release is missing. The message says how to get it. */
 export class ReleaseMissingError extends Error {
   constructor(message: string) {
     super(message);
@@ -46,7 +50,7 @@ export class ReleaseMissingError extends Error {
   }
 }
 
-/** `lvs-agent stdio` and `lvs-agent ctl …` for people and for lvsctl. */
+/** The `lvs-agent` command on a director, used by operators and by lvsctl. */
 const AGENT_WRAPPER_SCRIPT = `#!/bin/sh
 # lvs-agent stdio: the control socket on stdin and stdout; lvs-agent ctl …: break-glass on the director itself.
 here=/opt/lvs-agent/current
@@ -60,10 +64,10 @@ case \${1:-} in
 esac
 `;
 
-/** What `lvs-vrrp.service` runs (vrrpUnitBody in src/controller/host/desired/agent-units.ts), and the addon that it loads. */
+/** The files that `lvs-vrrp.service` runs, and the addon that it loads. */
 const VRRP_PARTS: readonly string[] = ['node', 'rawio.node', 'twin', 'vrrp.mjs'];
 
-/** @throws ReleaseMissingError when a part is not built, or this architecture's Node is not installed. */
+/** @throws ReleaseMissingError if a file is not built or Node for this architecture is not installed */
 export async function buildRelease(architecture: Architecture, root = findPackageRoot()): Promise<Release> {
   const found = await Promise.all(
     listSourceFiles(architecture, root).map(([name, path, mode]) => describeFile(name, path, mode)),
@@ -123,7 +127,7 @@ export function getCacheFolder(): string {
   return join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'lvsctl');
 }
 
-/** Of a big file once per size and time of change; a small one is hashed outright. */
+/** Caches the hash of a large file by path, size, modification time and inode. Small files are always hashed. */
 async function hashFileCached(path: string): Promise<string> {
   const { size, mtimeMs, ino } = await stat(path);
   if (size < 4_000_000) return hashBytes(await readFile(path));
@@ -153,7 +157,7 @@ export interface Archive {
   readonly size: number;
 }
 
-/** The release as one tar.gz in the cache, made once; without Node where the host has the same one already. */
+/** Packs the release into a cached tar.gz. Pass `withNode: false` if the host already has the same Node binary. */
 export async function packRelease(release: Release, withNode: boolean): Promise<Archive> {
   const path = join(getCacheFolder(), 'releases', `${release.hash}${withNode ? '' : '-without-node'}.tar.gz`);
   if (!existsSync(path)) {
@@ -164,7 +168,7 @@ export async function packRelease(release: Release, withNode: boolean): Promise<
         release.files.filter(({ name }) => withNode || name !== 'node').map(toTarEntry),
       );
       entries.push({ name: 'manifest', mode: 0o644, content: new TextEncoder().encode(release.manifest) });
-      // Level 1: the network in between is usually a LAN, and a higher level costs seconds for a tenth of the size.
+      // Level 1 is enough on a LAN. Higher levels take seconds longer and save only about 10 %.
       await pipeline(Readable.from(generateTarBlocks(entries)), createGzip({ level: 1 }), createWriteStream(temporary));
       await rename(temporary, path);
     } finally {

@@ -1,4 +1,7 @@
-/** A POSIX ustar archive of plain files (IEEE 1003.1, pax, "ustar Interchange Format"): equal files give equal bytes. */
+/**
+ * Writes a POSIX ustar archive of regular files (IEEE 1003.1, pax, "ustar Interchange Format"). The output is
+ * reproducible.
+ */
 
 export interface TarEntry {
   /** At most 100 bytes, without a leading slash. */
@@ -9,7 +12,7 @@ export interface TarEntry {
 
 const BLOCK_BYTES = 512;
 
-/** Header, content and padding of each entry, then two empty blocks; content is not copied. */
+/** Yields the header, content and padding of each entry, then two empty blocks. The content is not copied. */
 export function* generateTarBlocks(entries: readonly TarEntry[]): Generator<Uint8Array> {
   for (const entry of entries) {
     yield buildHeader(entry);
@@ -20,7 +23,7 @@ export function* generateTarBlocks(entries: readonly TarEntry[]): Generator<Uint
   yield new Uint8Array(2 * BLOCK_BYTES);
 }
 
-/** Owner root, time 0. */
+/** The owner is always root and the modification time 0, to keep the archive reproducible. */
 function buildHeader({ name, mode, content }: TarEntry): Uint8Array {
   const bytes = new Uint8Array(BLOCK_BYTES);
   const put = (offset: number, text: string) => bytes.set(new TextEncoder().encode(text), offset);

@@ -1,4 +1,4 @@
-/** Applies against models of hosts: what is sent, in which order, and what is never true on the way. */
+/** Tests apply against simulated hosts: the commands, their order, and invariants that must hold after each command. */
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
@@ -6,7 +6,7 @@ import { SimulatedCluster } from '../simulated-cluster.ts';
 
 const RELEASE = vi.hoisted(() => ({ hash: 'bb', node: '22', vrrpParts: 'b0' }));
 
-// The release is not what these tests are about, and building one needs what `npm run build` makes.
+// The release is mocked, because building one requires `npm run build`.
 vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (original) => ({
   ...(await original()),
   buildRelease: async () => ({ architecture: 'x64' as const, ...RELEASE, manifest: '', files: [] }),
@@ -15,15 +15,15 @@ vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (
 
 const NAMES = ['dr', 'nat', 'tun', 'fwmark', 'dual-master'] as const;
 
-// Whole clusters, many times over: seconds on a busy machine.
-describe('an apply', { timeout: 60_000 }, () => {
-  it.each(NAMES)('makes %s of fresh hosts, and a plan after it shows nothing', async (name) => {
+// These tests apply whole clusters many times, which takes seconds on a busy machine.
+describe('apply', { timeout: 60_000 }, () => {
+  it.each(NAMES)('sets up %s on fresh hosts, after which the plan is empty', async (name) => {
     const cluster = new SimulatedCluster();
     expect((await cluster.apply(loadExampleTopology(name))).ended).toBe('done');
     expect(await cluster.pendingChanges(loadExampleTopology(name))).toEqual([]);
   });
 
-  it('makes any topology of any other, silently all the way, and leaves nothing of the former behind', async () => {
+  it('converts any topology to any other without leftovers, and realservers never answer ARP for a VIP', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.constantFrom(...NAMES), { minLength: 2, maxLength: 4 }), async (names) => {
         const cluster = new SimulatedCluster();
@@ -47,7 +47,7 @@ describe('an apply', { timeout: 60_000 }, () => {
     );
   });
 
-  it('sets what an interface lacks that the agent makes with its configuration, also before udev has', async () => {
+  it('sets the sysctls of an interface that the agent creates, without waiting for udev', async () => {
     const cluster = new SimulatedCluster();
     await cluster.apply(loadExampleTopology('dr'));
     for (const name of ['lb1', 'lb2']) {
@@ -63,7 +63,7 @@ describe('an apply', { timeout: 60_000 }, () => {
     expect(await cluster.pendingChanges(virtual)).toEqual([]);
   });
 
-  it('grows realservers first, then the directors one after the other, then the return routes', async () => {
+  it('adds return routes after updating directors, and removes old VIPs and sysctls last', async () => {
     const cluster = new SimulatedCluster();
     await cluster.apply(loadExampleTopology('dr'));
     cluster.log.length = 0;
@@ -76,7 +76,7 @@ describe('an apply', { timeout: 60_000 }, () => {
     expect(first('web1: former sysctls')).toBeGreaterThan(first('web1: former VIPs'));
   });
 
-  it('lets directors forward no more when NAT is gone from all of them, and only then', async () => {
+  it('disables forwarding only after NAT is removed from all directors', async () => {
     const cluster = new SimulatedCluster();
     const forwards = () => ['lb1', 'lb2'].map((name) => cluster.host(name).sysctls.get('net.ipv4.ip_forward'));
     await cluster.apply(loadExampleTopology('nat'));
@@ -92,7 +92,7 @@ describe('an apply', { timeout: 60_000 }, () => {
     expect(await cluster.pendingChanges(loadExampleTopology('dr'))).toEqual([]);
   });
 
-  it('sends the release to all directors before any of them changes, and again only to one that lacks it', async () => {
+  it('uploads the release to all directors before changing any, and skips those that have it', async () => {
     const cluster = new SimulatedCluster();
     const [lb1, lb2] = [cluster.host('lb1'), cluster.host('lb2')];
     lb1.releases.clear();
@@ -111,7 +111,7 @@ describe('an apply', { timeout: 60_000 }, () => {
     expect(cluster.log.filter((line) => line.includes('upload'))).toEqual([expect.stringMatching(/^lb2: /)]);
   });
 
-  it('touches no director when one of them cannot take the release', async () => {
+  it('changes no director if one fails to unpack the release', async () => {
     const cluster = new SimulatedCluster();
     cluster.host('lb2').releases.clear();
     cluster.host('lb2').failing = 'agent release';
@@ -121,7 +121,7 @@ describe('an apply', { timeout: 60_000 }, () => {
     expect(cluster.log.filter((line) => line.startsWith('lb1'))).toEqual([]);
   });
 
-  it('does the MASTER last', async () => {
+  it('updates the MASTER last', async () => {
     const cluster = new SimulatedCluster();
     cluster.host('lb1').role = () => 'BACKUP';
     await cluster.apply(loadExampleTopology('tun'));
@@ -131,7 +131,7 @@ describe('an apply', { timeout: 60_000 }, () => {
     expect(order).toEqual(['lb1: agent', 'lb2: agent']);
   });
 
-  it('gives a new instance to the director that is preferred for it, if another one is MASTER', async () => {
+  it('moves a new instance to its preferred director if another one is MASTER', async () => {
     const cluster = new SimulatedCluster();
     const [lb1, lb2] = [cluster.host('lb1'), cluster.host('lb2')];
     lb2.role = () => 'BACKUP';
@@ -149,7 +149,7 @@ describe('an apply', { timeout: 60_000 }, () => {
     expect(yielded).toEqual(['green']);
   });
 
-  it('takes an instance of the same name with another VRID for a new one, and one that only changed for the old one', async () => {
+  it('treats an instance as new if its VRID changes, but not for other changes', async () => {
     const cluster = new SimulatedCluster();
     const [lb1, lb2] = [cluster.host('lb1'), cluster.host('lb2')];
     lb1.role = () => 'BACKUP';
@@ -159,7 +159,7 @@ describe('an apply', { timeout: 60_000 }, () => {
       const [one] = lb1.state!.vrrp.instances;
       lb1.state = { ...lb1.state!, vrrp: { ...lb1.state!.vrrp, instances: [{ ...one!, state: 'MASTER' }] } };
     };
-    // lb2 is preferred here, and lb1 in the next.
+    // This topology prefers lb2, and the next one prefers lb1.
     await cluster.apply(loadExampleTopology('tun'));
     expect(yielded).toEqual([]);
     expect((await cluster.apply(loadExampleTopology('fwmark'))).ended).toBe('done');
@@ -168,7 +168,7 @@ describe('an apply', { timeout: 60_000 }, () => {
     expect(yielded).toEqual(['public']);
   });
 
-  it('stops at the first director that fails, and leaves the other as it was', async () => {
+  it('stops at the first director that fails and leaves the other unchanged', async () => {
     const cluster = new SimulatedCluster();
     cluster.host('lb1').failing = 'agent';
     const { ended, hosts } = await cluster.apply(loadExampleTopology('dr'));
@@ -180,7 +180,7 @@ describe('an apply', { timeout: 60_000 }, () => {
     expect(await cluster.pendingChanges(loadExampleTopology('dr'))).toEqual([]);
   });
 
-  it('fails at a director that finds its VIP in use by somebody else, says by whom, and leaves the other as it was', async () => {
+  it('fails with the MAC address if another host uses the VIP, and leaves the other director unchanged', async () => {
     const cluster = new SimulatedCluster();
     cluster.host('lb1').foreign = { mac: '02:00:00:00:00:99', forMs: 10_000 };
     const { ended, hosts } = await cluster.apply(loadExampleTopology('dr'));
@@ -194,7 +194,7 @@ describe('an apply', { timeout: 60_000 }, () => {
     });
   });
 
-  it('goes back to the former topology where one that failed has left the directors apart', async () => {
+  it('restores the previous topology after a failed apply left the directors inconsistent', async () => {
     const cluster = new SimulatedCluster();
     await cluster.apply(loadExampleTopology('dr'));
     cluster.host('lb2').failing = 'kernel modules';
@@ -205,7 +205,7 @@ describe('an apply', { timeout: 60_000 }, () => {
     expect(generations).toEqual([3, 3]);
   });
 
-  it('touches no director when a realserver fails, and lets the other realservers finish', async () => {
+  it('changes no director if a realserver fails, but finishes the other realservers', async () => {
     const cluster = new SimulatedCluster();
     cluster.host('web1').failing = 'VIPs';
     expect((await cluster.apply(loadExampleTopology('dr'))).ended).toBe('failed');
@@ -213,7 +213,7 @@ describe('an apply', { timeout: 60_000 }, () => {
     expect(cluster.host('web2').addresses).toEqual(new Set(['10.77.1.100/32 dev lo']));
   });
 
-  it.each(NAMES)('of %s converges from wherever a failure left it', async (name) => {
+  it.each(NAMES)('converges to %s after a failure at any step', async (name) => {
     const steps = new SimulatedCluster();
     await steps.apply(loadExampleTopology('dr'));
     steps.log.length = 0;
@@ -230,7 +230,7 @@ describe('an apply', { timeout: 60_000 }, () => {
     }
   });
 
-  it('begins nothing new once it is told to stop', async () => {
+  it('starts no new work after a stop request', async () => {
     const cluster = new SimulatedCluster();
     const { ended } = await cluster.apply(loadExampleTopology('dr'), {
       stopping: () => cluster.log.some((line) => line.startsWith('lb1')),

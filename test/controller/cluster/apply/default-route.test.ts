@@ -1,4 +1,7 @@
-/** The trial of a new default route: what is asked over which connection, and what is said when nobody comes by it. */
+/**
+ * Tests the trial of a new default route: which connection runs each command, and the error if the host becomes
+ * unreachable.
+ */
 import { expect, it } from 'vitest';
 import { switchDefaultRoute } from '../../../../src/controller/cluster/apply/default-route.ts';
 import type { HostRun, Run } from '../../../../src/controller/cluster/apply/run.ts';
@@ -15,7 +18,7 @@ const wanted = {
   placed: { ...web1.placed, returnRoute: { ...web1.placed.returnRoute!, hostWide: true as const } },
 };
 
-/** Notes what is run over it; `refuses` so many words before the first that succeeds. */
+/** Returns a connection that logs its steps. The first `refuses.left` scripts fail. */
 function connection(name: string, log: string[], refuses = { left: 0 }): Connection {
   const runScript = async (steps: readonly Step[]): Promise<ScriptResult> => {
     const ran = steps.flatMap((step) => ('commands' in step ? [step.name] : []));
@@ -50,7 +53,7 @@ function createRun(connect: Run['connect']): { run: Run; host: HostRun; log: str
   return { run: run as unknown as Run, host, log };
 }
 
-it('is kept after a connection made meanwhile has had an answer, and not before the route has changed', async () => {
+it('confirms the route only after a new connection has seen that the trial started', async () => {
   const refuses = { left: 1 };
   let made = 0;
   const { run, host, log } = createRun(async () => connection(`new ${++made}`, log, refuses));
@@ -66,7 +69,7 @@ it('is kept after a connection made meanwhile has had an answer, and not before 
   expect(host).toMatchObject({ changed: 1, failure: null });
 });
 
-it('is given up when the run is ended, and says who has the route again', async () => {
+it('fails and names the gateway if the run is aborted before confirmation', async () => {
   const aborter = new AbortController();
   const { run, host } = createRun(async () => {
     aborter.abort();

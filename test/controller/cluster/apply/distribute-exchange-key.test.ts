@@ -1,4 +1,4 @@
-/** How the directors of a cluster come to share a key: made once, given to those that lack it, shown to nobody. */
+/** Tests that the peer sync key is generated once, copied to directors that lack it, and never shown. */
 import { describe, expect, it, vi } from 'vitest';
 import { chooseExchangeKey } from '../../../../src/controller/cluster/apply/distribute-exchange-key.ts';
 import type { HostSnapshot } from '../../../../src/controller/cluster/hosts.ts';
@@ -8,7 +8,7 @@ import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { digest, freshFacts, runningAgent } from '../../host/operations/host-facts-fixture.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';
 
-// Building a release needs what `npm run build` makes.
+// Building a release requires `npm run build`.
 vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (original) => ({
   ...(await original()),
   buildRelease: async () =>
@@ -28,27 +28,27 @@ const lost: HostSnapshot = {
   failure: { host: 'lb2', kind: 'unreachable', message: 'lb2: no route', hints: [] },
 };
 
-describe('the key that all directors shall have', () => {
+describe('chooseExchangeKey', () => {
   it.each<[string, readonly HostSnapshot[], ReturnType<typeof chooseExchangeKey>]>([
     ['a new one where none has any', [directorWithKey(null), directorWithKey(null)], { id: null, file: null }],
     ['the only one', [directorWithKey(null), directorWithKey('k1')], { id: 'k1', file: null }],
     ['that of the first of two', [directorWithKey('k1'), directorWithKey('k2')], { id: 'k1', file: null }],
     ['that of most', [directorWithKey('k1'), directorWithKey('k2'), directorWithKey('k2')], { id: 'k2', file: null }],
     ['that of the one which can be read', [lost, directorWithKey('k2')], { id: 'k2', file: null }],
-  ])('is %s', (_title, readings, expected) => {
+  ])('chooses %s', (_title, readings, expected) => {
     expect(chooseExchangeKey(readings, readings.length)).toEqual(expected);
   });
 
-  it('is not made while a director cannot be read or is left out: that one may have one', () => {
+  it('generates no key while a director is unread, since it may have one', () => {
     expect(chooseExchangeKey([directorWithKey(null), lost], 2)).toBeNull();
     expect(chooseExchangeKey([directorWithKey(null)], 2)).toBeNull();
   });
 });
 
-describe('an apply', () => {
+describe('apply', () => {
   const keys = (cluster: SimulatedCluster) => ['lb1', 'lb2'].map((name) => cluster.host(name).files.get(PATH) ?? '');
 
-  it('makes one key for a fresh cluster, and leaves it alone afterwards', async () => {
+  it('generates one key for a new cluster and keeps it afterwards', async () => {
     const cluster = new SimulatedCluster();
     expect((await cluster.apply(loadExampleTopology('dr'))).ended).toBe('done');
     const [one, other] = keys(cluster);
@@ -59,7 +59,7 @@ describe('an apply', () => {
     expect(keys(new SimulatedCluster())).not.toContain(one);
   });
 
-  it('gives it to a director that has lost it, and the first to one that has another', async () => {
+  it('restores the key on a director that lost it or has a different one', async () => {
     const cluster = new SimulatedCluster();
     await cluster.apply(loadExampleTopology('dr'));
     const [one] = keys(cluster);
@@ -75,7 +75,7 @@ describe('an apply', () => {
     expect(cluster.host('lb2').files.get(`${PATH}.former`)).toBe(keys(otherCluster)[0]);
   });
 
-  it('makes another where it was deleted everywhere, and where the only one is damaged', async () => {
+  it('generates a new key if it was deleted everywhere or the only copy is corrupt', async () => {
     const cluster = new SimulatedCluster();
     await cluster.apply(loadExampleTopology('dr'));
     const [one] = keys(cluster);
@@ -90,7 +90,7 @@ describe('an apply', () => {
     expect(keys(cluster).map((text) => parseKeyFile(text, digest) === undefined)).toEqual([false, false]);
   });
 
-  it('shows no key in what it tells', async () => {
+  it('does not reveal the key in events, logs or facts', async () => {
     const cluster = new SimulatedCluster();
     const events: unknown[] = [];
     const { hosts } = await cluster.apply(loadExampleTopology('dr'), { emit: (event) => events.push(event) });

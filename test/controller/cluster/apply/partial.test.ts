@@ -1,4 +1,4 @@
-/** Applies without a director that is not there. */
+/** Tests applies in which a director is unavailable. */
 import { describe, expect, it, vi } from 'vitest';
 import {
   findAbsentDirectors,
@@ -9,7 +9,7 @@ import type { HostPlan } from '../../../../src/controller/cluster/plan/plan.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';
 
-// Building a release needs what `npm run build` makes.
+// Building a release requires `npm run build`.
 vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (original) => ({
   ...(await original()),
   buildRelease: async () =>
@@ -33,7 +33,7 @@ const plan = (host: string, kind: Kind | null = null, problems: string[] = []): 
 
 const keepalived = (host: string): HostPlan => ({ ...plan(host, null, ['keepalived runs here']), unmanaged: true });
 
-describe('a run', () => {
+describe('an apply', () => {
   it.each<[string, HostPlan[], without: boolean, withPartial: boolean]>([
     [
       'goes on with all directors, whatever realservers are there',
@@ -54,14 +54,14 @@ describe('a run', () => {
     expect(needsPartialFlag(plans)).toBe(without && !withPartial);
   });
 
-  it('names who is absent', () => {
+  it('counts only unreachable directors as absent', () => {
     const plans = [plan('lb1', 'unreachable'), plan('lb2', 'refused'), plan('web1', 'unreachable')];
     expect(findAbsentDirectors(plans).map(({ host }) => host)).toEqual(['lb1']);
   });
 });
 
 describe('a partial apply', () => {
-  it('changes the others, and gives them a generation that the absent one cannot have', async () => {
+  it("updates the other directors with a generation that is newer than the absent one's", async () => {
     const cluster = new SimulatedCluster();
     await cluster.apply(loadExampleTopology('dr'));
     cluster.host('lb2').state!.config.generation = 9;
@@ -70,7 +70,7 @@ describe('a partial apply', () => {
     expect(cluster.host('lb2').state?.config.generation).toBe(9);
   });
 
-  it('leaves on realservers what the absent one may send to, until an apply has reached all', async () => {
+  it('keeps old VIPs on realservers until an apply reaches all directors', async () => {
     const cluster = new SimulatedCluster();
     await cluster.apply(loadExampleTopology('dr'));
     await cluster.apply(loadExampleTopology('nat'), { absent: ['lb2'] });
@@ -82,7 +82,7 @@ describe('a partial apply', () => {
     expect(one).toEqual(other);
   });
 
-  it('twice, with each director away once, leaves the later one newer', async () => {
+  it('gives the later apply the newer generation if each director is absent once', async () => {
     const cluster = new SimulatedCluster();
     await cluster.apply(loadExampleTopology('dr'));
     await cluster.apply(loadExampleTopology('fwmark'), { absent: ['lb1'] });

@@ -12,7 +12,7 @@ const check = (state: AgentState | null, wanted = lb1) =>
 const vrrp = (change: Parameters<typeof instanceState>[0]) =>
   agentState({ vrrp: { ...agentState().vrrp, instances: [instanceState(change)] } });
 
-/** A check that has been waiting for its first probe for so long. */
+/** Returns a state with a check that has had no result for `ms`. */
 function unknownFor(ms: number): AgentState {
   const state = agentState();
   const since = state.at - ms;
@@ -20,7 +20,7 @@ function unknownFor(ms: number): AgentState {
   return { ...state, checks: [{ ...check, verdict: 'unknown', latencyMs: null }] };
 }
 
-describe('a director has come up', () => {
+describe('a director is ready', () => {
   it.each<[string, AgentState]>([
     ['as MASTER', agentState()],
     ['as BACKUP that hears a MASTER', vrrp({ state: 'BACKUP', master: '10.77.1.12' })],
@@ -51,19 +51,19 @@ describe('a director has come up', () => {
   const cause = '10.77.1.100 on eth1 is in use by 02:00:00:00:00:99, which answers for it and is no director';
   const inUse = (sinceMs: number) => vrrp({ state: 'FAULT', cause, owners, since: agentState().at - sinceMs });
 
-  it('not yet while somebody else has the VIP, and never when that lasts', () => {
+  it('not while another host uses the VIP, which becomes final after 10 s', () => {
     const why = `VRRP instance public is in FAULT: ${cause}`;
     const hints = [expect.stringContaining('take the address off the host with that MAC')];
     expect(check(inUse(9_999))).toEqual({ settled: false, final: false, why, hints });
     expect(check(inUse(10_000))).toEqual({ settled: false, final: true, why, hints });
   });
 
-  it('never, once the agent has gone back to its last good configuration', () => {
+  it('never after the agent has rolled back to its last good configuration', () => {
     const state = agentState({ config: { hash: 'old', generation: 2, error: 'generation 3 was rolled back: x' } });
     expect(check(state)).toEqual({ settled: false, final: true, why: expect.stringContaining('rolled back: x') });
   });
 
-  it('without IPVS and VRRP, where the topology has neither for it', () => {
+  it('without IPVS and VRRP if the topology configures neither', () => {
     const wanted = { ...lb1, director: { ...lb1.director!, usesIpvs: false, instances: [] } };
     const state = agentState({
       vrrp: { ...agentState().vrrp, alive: false, instances: [] },

@@ -1,4 +1,6 @@
-/** Destroying against models of hosts: what is left, in which order it went, and what was never true on the way. */
+/**
+ * Tests destroy against simulated hosts: what remains, the order of removal, and invariants that must hold throughout.
+ */
 import { describe, expect, it, vi } from 'vitest';
 import { destroyHosts, planDestroy } from '../../../../src/controller/cluster/destroy/destroy.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
@@ -18,7 +20,7 @@ async function destroy(cluster: SimulatedCluster, name: string, only?: readonly 
   return destroyHosts({ hosts, shared, absent: [], emit: () => {}, stopping: () => false }, config, only);
 }
 
-/** What can be seen of a host. */
+/** Returns the observable state of a host. */
 function getHostState(cluster: SimulatedCluster, name: string) {
   const { addresses, rules, files, active, enabled, via, isTunnelUp, sysctls } = cluster.host(name);
   const own = [...sysctls].filter(([key]) => /arp_/.test(key) && !/^net.ipv4.vs/.test(key));
@@ -27,7 +29,7 @@ function getHostState(cluster: SimulatedCluster, name: string) {
 }
 
 describe('destroy', () => {
-  it.each(['dr', 'nat', 'tun', 'fwmark', 'dual-master'])('leaves nothing of %s', async (name) => {
+  it.each(['dr', 'nat', 'tun', 'fwmark', 'dual-master'])('removes everything that %s installed', async (name) => {
     const cluster = new SimulatedCluster();
     const hosts = ['lb1', 'lb2', 'web1', 'web2'];
     const before = hosts.map((host) => getHostState(new SimulatedCluster(), host));
@@ -36,7 +38,7 @@ describe('destroy', () => {
     expect(hosts.map((host) => getHostState(cluster, host))).toEqual(before);
   });
 
-  it('ends whoever serves last, and touches realservers when no director sends them anything', async () => {
+  it('removes the MASTER after the BACKUP, and realservers after all directors', async () => {
     const cluster = new SimulatedCluster();
     cluster.host('lb1').role = () => 'BACKUP';
     await cluster.apply(loadExampleTopology('dr'));
@@ -47,7 +49,7 @@ describe('destroy', () => {
     expect(hosts.lastIndexOf('lb2')).toBeLessThan(hosts.findIndex((host) => host?.startsWith('web')));
   });
 
-  it('undoes a host that leaves, and touches no other', async () => {
+  it('removes only the selected host', async () => {
     const cluster = new SimulatedCluster();
     await cluster.apply(loadExampleTopology('nat'));
     cluster.log.length = 0;
@@ -56,7 +58,7 @@ describe('destroy', () => {
     expect(new Set(cluster.log.map((line) => line.split(':')[0]))).toEqual(new Set(['web2']));
   });
 
-  it('goes on from wherever a failure left it', async () => {
+  it('resumes after a failure at any step', async () => {
     const steps = new SimulatedCluster();
     await steps.apply(loadExampleTopology('nat'));
     steps.log.length = 0;

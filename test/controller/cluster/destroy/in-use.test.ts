@@ -11,7 +11,7 @@ function reasons(states: Parameters<typeof findInUseReasons>[1], ...hosts: strin
   return findInUseReasons(CONFIG, states, hosts).map(({ why }) => why);
 }
 
-it('a realserver may leave when every director has drained it and has no connection of it left', () => {
+it('a realserver may be removed once it is drained and has no connections on any director', () => {
   const serving = buildDrainState('lb1', { http: { web1: {}, web2: {} } });
   const full = buildDrainState(
     'lb2',
@@ -26,14 +26,14 @@ it('a realserver may leave when every director has drained it and has no connect
   expect(reasons([empty], 'web2')).toEqual([]);
 });
 
-it('a director may not leave while it serves the connections of a role that it has handed over', () => {
+it('a director may not be removed while it is a lame duck', () => {
   const instances = [instanceState({ state: 'BACKUP', lameDuckUntil: 1 })];
   expect(reasons([agentState({ vrrp: { ...agentState().vrrp, instances } })], 'lb1')).toEqual([
     'lb1 still serves connections of public',
   ]);
 });
 
-it('a director may leave when it has no role and another one is left', () => {
+it('a director may be removed if it is not MASTER and another director remains', () => {
   const { vrrp } = agentState();
   const states = (state: 'MASTER' | 'BACKUP') => [
     agentState({ vrrp: { ...vrrp, instances: [instanceState({ state })] } }),

@@ -1,4 +1,7 @@
-/** One thing broken at a time in a cluster that is well: it is named where it is, with what mends it, and nothing else is. */
+/**
+ * Injects one fault at a time into a healthy cluster. The diagnosis must report that fault with its fix, and nothing
+ * else.
+ */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
@@ -38,7 +41,7 @@ interface Changes {
   readonly events?: NonNullable<HostEvidence['read']>['events'];
 }
 
-/** dr.yaml as it runs, but for what is changed on some hosts. */
+/** Returns the evidence for a healthy dr.yaml cluster, with the given changes by host. */
 function buildEvidence(
   changes: Readonly<Record<string, Changes>> = {},
   more: Partial<ClusterEvidence> = {},
@@ -126,7 +129,7 @@ const DROPS: PacketFilter = {
   chains: { INPUT: [EIGHTY] },
 };
 
-it('finds nothing in a cluster that is well', () => expect(found({})).toEqual([]));
+it('finds nothing in a healthy cluster', () => expect(found({})).toEqual([]));
 
 it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
   [
@@ -236,11 +239,11 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
     },
     /^realserver: web1 drops requests of clients that it would answer by eth0, for they come in by eth1 → ssh web1 sysctl -w/,
   ],
-])('names %s, and nothing else', (_what, changes, expected) => {
+])('reports only %s', (_what, changes, expected) => {
   expect(found(changes)).toEqual([expect.stringMatching(expected)]);
 });
 
-it('compares names with the addresses that they shall lead to', () => {
+it('checks that DNS names resolve to their VIPs', () => {
   const whole = { ...config(), dns: { 'www.example.com': [address('10.77.1.100')] } };
   const diagnoseNames = (names: ClusterEvidence['names']) => found({}, { config: whole, names });
   expect(diagnoseNames({ 'www.example.com': ['10.77.1.100'] })).toEqual([]);
@@ -250,12 +253,12 @@ it('compares names with the addresses that they shall lead to', () => {
   expect(diagnoseNames({ 'www.example.com': 'ENOTFOUND' })).toHaveLength(1);
 });
 
-it('that this machine has no way to a VIP is no problem of the cluster', () => {
+it('reports a VIP that the controller cannot reach as a notice', () => {
   const answers = [{ service: 'http', listener: '10.77.1.100:80', error: 'no answer within 2 s' }];
   expect(diagnose(buildEvidence({}, { answers }), null)).toMatchObject([{ step: 'answer', severity: 'remark' }]);
 });
 
-it('reads sockets of both families as proc_net(5) has them', () => {
+it('parses IPv4 and IPv6 sockets in the proc_net(5) format', () => {
   const text = `listens tcp 0100007F:0050
 listens tcp 00000000000000000000000000000000:01BB
 listens udp B80D0120000000000000000001000000:0035
@@ -268,7 +271,7 @@ listens tcp nonsense
   ]);
 });
 
-it('a bundle holds no secret, wherever it stands', () => {
+it('redacts secrets everywhere in a support bundle', () => {
   const smtp = { user: 'x', password: { source: 'literal', value: 'p"w\\d' } };
   const whole = { ...config(), alerts: { smtp, webhook: null } } as unknown as Config;
   const topology = `password: 'p"w\\d'`;

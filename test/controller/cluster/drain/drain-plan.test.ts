@@ -41,7 +41,7 @@ const describeTargets = (request: Partial<DrainRequest>): string[] =>
     (subject) => `${subject.realserver}: ${subject.services.join()}`,
   );
 
-describe('who is meant', () => {
+describe('resolveDrainTargets', () => {
   it.each<[string, Partial<DrainRequest>, string[]]>([
     ['a realserver', { names: ['web2'] }, ['web2: http,https']],
     ['a group', { names: ['front'] }, ['web1: http', 'web2: http,https']],
@@ -69,7 +69,7 @@ describe('who is meant', () => {
     expect(() => describeTargets(request)).toThrow(UnknownNamesError);
   });
 
-  it('says what there is', () => {
+  it('lists the known names in the hint', () => {
     const wrong = () => describeTargets({ names: ['x'], services: ['y'] });
     expect(wrong).toThrow(
       expect.objectContaining({
@@ -79,10 +79,10 @@ describe('who is meant', () => {
   });
 });
 
-describe('what speaks against it', () => {
+describe('findDrainObjections', () => {
   const lb1 = buildDrainState('lb1', { http: { web1: {}, web2: {} }, https: { web2: {} }, db: { db1: {} } });
 
-  it('is a quorum that would be lost, in each service, with its numbers', () => {
+  it('reports each service that would lose quorum, with its weights', () => {
     expect(findDrainObjections(config, [lb1, { ...lb1, director: 'lb2' }], targets('web1'))).toEqual([]);
     expect(findDrainObjections(config, [lb1, { ...lb1, director: 'lb2' }], targets('web2', 'db1'))).toEqual([
       'https would keep weight 0 of 2, and its quorum is 1',
@@ -93,14 +93,14 @@ describe('what speaks against it', () => {
     ).toEqual([]);
   });
 
-  it('is that also at one director only', () => {
+  it('names the director if only one would lose quorum', () => {
     const lb2 = buildDrainState('lb2', { http: { web1: {}, web2: { weight: 0 } }, https: {}, db: {} });
     expect(findDrainObjections(config, [lb1, lb2], targets('web1'))).toEqual([
       'at lb2 http would keep weight 0 of 1, and its quorum is 1',
     ]);
   });
 
-  it('is nothing that a drain has done already', () => {
+  it('ignores a realserver that is already drained', () => {
     const hashed = {
       ...config,
       services: config.services.map((service) => ({ ...service, scheduler: 'dh' as const })),
@@ -114,8 +114,8 @@ describe('what speaks against it', () => {
   });
 });
 
-describe('what is cautioned of', () => {
-  it('is a kernel that sends reused source ports to a drained realserver', () => {
+describe('findDrainWarnings', () => {
+  it('warns if conn_reuse_mode lets reused source ports reach a drained realserver', () => {
     expect(findDrainWarnings(config, targets('web1'))).toEqual([]);
     const sysctl = { ...config.ipvs.sysctl, conn_reuse_mode: '0' };
     const careless = { ...config, ipvs: { ...config.ipvs, sysctl } };
@@ -127,14 +127,14 @@ describe('what is cautioned of', () => {
   });
 });
 
-it('waits as long as the services say, and for persistent clients where they say so', () => {
+it('takes the drain timeout and the persistence policy from the services', () => {
   expect([getDrainTimeout(config, targets('web1')), getDrainTimeout(config, targets('web1', 'web2'))]).toEqual([
     120_000, 180_000,
   ]);
   expect([...findPersistentServices(config)]).toEqual(['http']);
 });
 
-describe('what the agents are told', () => {
+describe('buildDrainBodies', () => {
   const at = agentState().at;
   const known = (change: Partial<OverrideState> = {}): OverrideState => ({
     realserver: 'web1',
@@ -149,13 +149,13 @@ describe('what the agents are told', () => {
   const state = (...overrides: OverrideState[]) => agentState({ overrides });
   const NOTHING = { reason: null, forMs: null };
 
-  it('is one order for all that are alike', () => {
+  it('combines realservers with the same settings into one request', () => {
     expect(
       buildDrainBodies([state(), state()], targets('web1', 'web2'), { reason: 'kernel', forMs: 7_200_000 }),
     ).toEqual([{ realservers: ['web1', 'web2'], services: null, reason: 'kernel', until: at + 7_200_000 }]);
   });
 
-  it('names the services of each where some were named', () => {
+  it("lists each realserver's services if services were selected", () => {
     const some = resolveDrainTargets(config, { names: ['front'], services: ['http', 'https'] });
     expect(
       buildDrainBodies([state()], some, NOTHING).map(({ realservers, services }) => [realservers, services]),
@@ -165,14 +165,14 @@ describe('what the agents are told', () => {
     ]);
   });
 
-  it('is nothing where it is drained everywhere and nothing new is said', () => {
+  it('sends nothing if all directors have the drain and no setting changes', () => {
     expect(buildDrainBodies([state(known()), state(known())], targets('web1'), NOTHING)).toEqual([]);
     expect(
       buildDrainBodies([state(known()), state(known())], targets('web1'), { reason: 'x', forMs: null }),
     ).toMatchObject([{ reason: 'x', until: at + 99 }]);
   });
 
-  it('keeps reason and end where one director does not know of it', () => {
+  it('keeps the newest reason and end time if one director lacks the drain', () => {
     const [first] = buildDrainBodies(
       [state(known({ since: at - 9, reason: 'old' })), state(known()), state()],
       targets('web1'),
@@ -181,12 +181,12 @@ describe('what the agents are told', () => {
     expect(first).toMatchObject({ reason: 'disk', until: at + 99 });
   });
 
-  it('is said of all services though one of them is drained already', () => {
+  it('sends a drain for all services even if one service is already drained', () => {
     expect(buildDrainBodies([state(known({ service: 'http' }))], targets('web1'), NOTHING)).toHaveLength(1);
   });
 });
 
-describe('an undrain', () => {
+describe('classifyUndrainTargets', () => {
   const classify = (overrides: readonly (readonly [string, string | null])[], found: readonly DrainTarget[]) => {
     const common = { weight: 0, owner: 'bob', reason: null, since: 1, until: null };
     const state = agentState({
@@ -197,12 +197,12 @@ describe('an undrain', () => {
   };
   const inHttp = () => resolveDrainTargets(config, { names: ['front'], services: ['http'] });
 
-  it('takes back whatever is said of a realserver, at one director or at all', () => {
+  it('selects a realserver that has an override on any director', () => {
     expect(classify([['web1', null]], targets('front'))).toEqual([['web1'], ['web2'], []]);
     expect(classify([['web2', 'https']], targets('front'))).toEqual([['web2'], ['web1'], []]);
   });
 
-  it('takes back for one service what was said of it, and not what was said of all', () => {
+  it('does not undrain a single service if the drain covers all services', () => {
     expect(
       classify(
         [

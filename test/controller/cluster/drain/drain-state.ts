@@ -1,10 +1,10 @@
-/** An agent's state as far as drains go. */
+/** Builds an agent state with an IPVS table, for drain tests. */
 import type { AgentState, DestinationState, ServiceState } from '../../../../src/model/status/agent-state.ts';
 import { agentState } from '../../host/facts/agent-state-fixture.ts';
 
 export type Table = Readonly<Record<string, Readonly<Record<string, Partial<DestinationState>>>>>;
 
-/** @param table - services, and their realservers, each of weight 1 and idle but for what is said */
+/** @param table - realservers by service; each defaults to weight 1 and no connections */
 export function buildDrainState(director: string, table: Table, change: Partial<AgentState> = {}): AgentState {
   const services = Object.entries(table).map(([name, realservers]): ServiceState => {
     const listener = { protocol: 'tcp' as const, address: '10.77.1.100', port: 80, mark: null };

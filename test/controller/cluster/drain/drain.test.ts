@@ -1,4 +1,4 @@
-/** Drains from the control machine's side, with agents in memory. */
+/** Tests the controller's side of a drain against in-memory agents. */
 import { describe, expect, it } from 'vitest';
 import type { DirectorAgent } from '../../../../src/controller/cluster/director-agent.ts';
 import { type DrainOptions, drain } from '../../../../src/controller/cluster/drain/drain.ts';
@@ -9,16 +9,16 @@ import { HostError } from '../../../../src/controller/cluster/failure.ts';
 import type { AgentState, DestinationState, OverrideState } from '../../../../src/model/status/agent-state.ts';
 import { buildDrainState } from './drain-state.ts';
 
-/** Keeps overrides, and weights by them, as an agent does. */
+/** Stores overrides and derives weights from them, like a real agent. */
 class FakeAgent implements DirectorAgent {
   readonly name: string;
   overrides: OverrideState[] = [];
-  /** Of web1 and web2 in service http. */
+  /** Counters of web1 and web2 in the service http. */
   counts: Record<string, Partial<DestinationState>> = { web1: {}, web2: {} };
-  /** Thrown by the next questions. */
+  /** Errors to throw from the next calls to `state`. */
   errors: Error[] = [];
   onPost: (path: string) => void = () => {};
-  /** Others answer meanwhile. */
+  /** Number of microtasks to delay the response by, so that other agents respond first. */
   delayTicks = 0;
   more: Partial<AgentState> = {};
   readonly posts: string[] = [];
@@ -87,8 +87,8 @@ function cluster() {
   return { lb1, lb2, run, at, said, time, directors: new Map([lb1, lb2].map((agent) => [agent.name, agent])) };
 }
 
-describe('a drain that is not waited for', () => {
-  it('is told to all, and tells what is left', async () => {
+describe('drain without waiting', () => {
+  it('reaches all directors and returns the remaining connections', async () => {
     const { lb1, lb2, run } = cluster();
     lb1.counts = { web1: { active: 2, inactive: 1 } };
     lb1.delayTicks = 9;
@@ -106,7 +106,7 @@ describe('a drain that is not waited for', () => {
     ]);
   });
 
-  it('is done at the others when one director refuses', async () => {
+  it('succeeds on the other directors if one rejects it', async () => {
     const { lb1, lb2, run } = cluster();
     lb2.onPost = () => {
       throw new HostError('lb2', 'the agent refused: no service has a realserver web1 (status 404)');
@@ -117,7 +117,7 @@ describe('a drain that is not waited for', () => {
     expect(failures).toMatchObject([{ host: 'lb2', kind: 'failed', knows: false }]);
   });
 
-  it('names a director whose kernel keeps the weight', async () => {
+  it('reports a director whose kernel still has a non-zero weight', async () => {
     const { lb1, run } = cluster();
     lb1.counts = { web1: { weight: 1 } };
     const ipvs = { ...buildDrainState('lb1', { http: { web1: {} } }).ipvs, error: 'ip_vs is not there' };
@@ -129,8 +129,8 @@ describe('a drain that is not waited for', () => {
   });
 });
 
-describe('a drain that is waited for', () => {
-  it('is over when no entry is left at any director, in whatever state', async () => {
+describe('drain with waiting', () => {
+  it('completes when no director has a connection entry in any state', async () => {
     const { lb1, lb2, run, at, said } = cluster();
     lb1.counts = { web1: { active: 1 } };
     lb2.counts = { web1: { inactive: 1 } };
@@ -148,7 +148,7 @@ describe('a drain that is waited for', () => {
     expect(said.at(-1)).toBe('web1: 1 inactive at lb1; nothing at lb2');
   });
 
-  it('is over for each by itself', async () => {
+  it('completes separately for each realserver', async () => {
     const { lb1, run, at } = cluster();
     lb1.counts = { web1: { active: 1 }, web2: {} };
     at(4, () => {
@@ -161,7 +161,7 @@ describe('a drain that is waited for', () => {
     ]);
   });
 
-  it('heeds persistent clients where the service waits for them', async () => {
+  it('waits for persistent clients only if the service is configured to', async () => {
     const { lb1, run, at } = cluster();
     lb1.counts = { web1: { persistent: 3 } };
     expect((await run()).realservers).toMatchObject([{ outcome: 'empty', left: [{ persistent: 0 }, {}] }]);
@@ -173,14 +173,14 @@ describe('a drain that is waited for', () => {
     ]);
   });
 
-  it('tells what is left when the time is over, and stays drained', async () => {
+  it('times out and leaves the realserver drained', async () => {
     const { lb1, run } = cluster();
     lb1.counts = { web1: { active: 4 } };
     expect((await run({ waitMs: 10_000 })).realservers).toMatchObject([{ outcome: 'timeout', seconds: 10 }]);
     expect(lb1.overrides).toHaveLength(1);
   });
 
-  it('does so, too, when it is interrupted', async () => {
+  it('returns the remaining connections and leaves the realserver drained when interrupted', async () => {
     const { lb1, run, at } = cluster();
     lb1.counts = { web1: { active: 4 } };
     let stopped = false;
@@ -192,7 +192,7 @@ describe('a drain that is waited for', () => {
     expect(lb1.overrides).toHaveLength(1);
   });
 
-  it('ends when somebody takes it back', async () => {
+  it('ends when the realserver is undrained', async () => {
     const { lb1, lb2, run, at } = cluster();
     lb1.counts = { web1: { active: 4 } };
     at(2, () => {
@@ -201,7 +201,7 @@ describe('a drain that is waited for', () => {
     expect((await run()).realservers).toMatchObject([{ outcome: 'ended', seconds: 2 }]);
   });
 
-  it('goes on while an agent restarts, and does not take its silence for emptiness', async () => {
+  it('keeps waiting while an agent restarts', async () => {
     const { lb1, run, said } = cluster();
     lb1.errors = Array.from({ length: 4 }, () => agentDown('lb1'));
     const { realservers, failures } = await run();
@@ -209,7 +209,7 @@ describe('a drain that is waited for', () => {
     expect(said[0]).toBe('web1: nothing at lb2; lb1 does not answer just now');
   });
 
-  it('goes on without an agent that stays silent, and says so', async () => {
+  it('drops and reports an agent that stays unresponsive', async () => {
     const { lb1, run } = cluster();
     lb1.errors = Array.from({ length: 100 }, () => agentDown('lb1'));
     const { realservers, failures } = await run();
@@ -217,7 +217,7 @@ describe('a drain that is waited for', () => {
     expect(failures).toMatchObject([{ host: 'lb1', kind: 'failed', knows: true }]);
   });
 
-  it('goes on without a director that loses its power', async () => {
+  it('continues without a director that loses power', async () => {
     const { lb1, lb2, run, at } = cluster();
     lb2.counts = { web1: { active: 1 } };
     at(2, () => {
@@ -231,7 +231,7 @@ describe('a drain that is waited for', () => {
     expect(failures).toMatchObject([{ host: 'lb1', kind: 'unreachable', knows: true }]);
   });
 
-  it('is interrupted when its connections are broken off on demand', async () => {
+  it('counts as interrupted if the user aborts the connections', async () => {
     const { lb1, lb2, run, at } = cluster();
     lb1.counts = { web1: { active: 1 } };
     let stopped = false;
@@ -242,7 +242,7 @@ describe('a drain that is waited for', () => {
     expect((await run({ stopping: () => stopped })).realservers).toMatchObject([{ outcome: 'interrupted' }]);
   });
 
-  it('tells of a director once, whatever went wrong with it', async () => {
+  it('merges several failures of one director', async () => {
     const { lb1, run, at } = cluster();
     lb1.counts = { web1: { weight: 1 } };
     at(6, () => {
@@ -254,7 +254,7 @@ describe('a drain that is waited for', () => {
     ]);
   });
 
-  it('claims nothing when nobody is left to be asked', async () => {
+  it('returns an unknown outcome if all directors are lost', async () => {
     const { lb1, lb2, run, at } = cluster();
     lb1.counts = { web1: { active: 1 } };
     at(2, () => {
@@ -265,7 +265,7 @@ describe('a drain that is waited for', () => {
     expect(failures).toHaveLength(2);
   });
 
-  it('tells nobody anything where it is drained already', async () => {
+  it('sends no request if the realserver is already drained', async () => {
     const { lb1, lb2, run } = cluster();
     await run({ waitMs: null });
     expect((await run({ orders: [] })).realservers).toMatchObject([{ outcome: 'empty' }]);
@@ -273,8 +273,8 @@ describe('a drain that is waited for', () => {
   });
 });
 
-describe('an undrain', () => {
-  it('is told to all, and tells the weights', async () => {
+describe('undrain', () => {
+  it('reaches all directors and returns the weights', async () => {
     const { lb1, lb2, run, directors, time } = cluster();
     await run({ waitMs: null });
     lb2.counts = { web1: { weight: 3 } };
@@ -283,20 +283,20 @@ describe('an undrain', () => {
     expect([lb1.overrides, lb2.overrides]).toEqual([[], []]);
   });
 
-  it('is said, too, of whom only a director that is away may know to be drained', async () => {
+  it('includes realservers that only an absent director may have drained', async () => {
     const { lb1, directors, time } = cluster();
     const result = await undrain({ subjects: [], also: [WEB1], services: null, directors, time });
     expect([result.realservers, lb1.posts]).toEqual([[], ['/v1/undrain']]);
   });
 
-  it('of nothing tells nobody', async () => {
+  it('sends no request if there are no realservers', async () => {
     const { lb1, directors, time } = cluster();
     expect(await undrain({ subjects: [], services: null, directors, time })).toEqual({ realservers: [], failures: [] });
     expect(lb1.posts).toEqual([]);
   });
 });
 
-it('counts in words', () => {
+it('formats the remaining connections', () => {
   const left = { director: 'lb1', active: 1, inactive: 2, persistent: 3 };
   expect(formatRemaining([left, { ...left, director: 'lb2', active: 0, inactive: 0, persistent: 0 }])).toBe(
     '1 active, 2 inactive, 3 persistent at lb1; nothing at lb2',

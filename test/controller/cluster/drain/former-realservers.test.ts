@@ -6,7 +6,7 @@ const drained = (realserver: string) => {
   return { realserver, service: null, weight: 0, owner: 'x', reason: null, since: 1, until: null };
 };
 
-it('finds who left the topology by what some director still knows of it', () => {
+it('finds a removed realserver that still has an override on some director', () => {
   const states = [agentState(), agentState({ overrides: [drained('old1')] })];
   const names = ['old1', 'never'];
   expect(findFormerRealservers(states, { names, services: null })).toEqual([

@@ -9,7 +9,7 @@ import type { DirectorView } from '../../../../src/model/status/status-tables.ts
 import { storedConfig } from '../../../agent/stored-config-fixture.ts';
 import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
 
-/** lb1 is preferred for public and the group of two, lb2 for second; lb3 takes part in public only. */
+/** lb1 is preferred for `public` and the sync group, lb2 for `second`. lb3 runs only `public`. */
 const { config } = storedConfig(`
 cluster: test
 directors:
@@ -62,15 +62,15 @@ function getRefusal(request: Partial<FailoverRequest>, found?: DirectorView[]): 
   throw new Error('it was planned');
 }
 
-describe('what moves', () => {
-  it('is the instance that is named, to the BACKUP with the highest priority', () => {
+describe('planned moves', () => {
+  it('move the named instance to the BACKUP with the highest priority', () => {
     expect(moves({ instance: 'public' })).toEqual(['public lb1→lb2']);
     expect(moves({ instance: 'public' }, views({ public: MASTER }, { public: { priority: 80 } }))).toEqual([
       'public lb1→lb3',
     ]);
   });
 
-  it('passes over a BACKUP that cannot take it, unless it is named', () => {
+  it('skip an ineligible BACKUP, and fail if it was named', () => {
     const found = views(AT_LB1, { public: { state: 'FAULT', cause: 'interface eth1 is down' } });
     expect(moves({ instance: 'public' }, found)).toEqual(['public lb1→lb3']);
     expect(getRefusal({ instance: 'public', to: 'lb2' }, found)[0]).toBe(
@@ -78,18 +78,18 @@ describe('what moves', () => {
     );
   });
 
-  it('is a sync group as a whole, whichever member is named', () => {
+  it('include the whole sync group of the named instance', () => {
     for (const instance of ['outside', 'inside']) expect(moves({ instance })).toEqual(['outside+inside lb1→lb2']);
   });
 
-  it('is all that is elsewhere with --to, and that the director takes part in', () => {
+  it('with --to, include every instance that the director runs and is not yet MASTER of', () => {
     expect(moves({ to: 'lb2' })).toEqual(['public lb1→lb2', 'second lb1→lb2', 'outside+inside lb1→lb2']);
     expect(moves({ to: 'lb3' })).toEqual(['public lb1→lb3']);
     const half = plan({ to: 'lb2' }, views({ public: MASTER, outside: MASTER, inside: MASTER }, { second: MASTER }));
     expect([half.moves.length, half.notes]).toEqual([2, ['lb2 is MASTER of second already']]);
   });
 
-  it('is all that is not at its preferred director with --back, or one of them', () => {
+  it('with --back, return all instances, or the named one, to the preferred director', () => {
     const away = views({}, { public: MASTER, second: MASTER, outside: MASTER, inside: MASTER });
     expect(moves({ back: true }, away)).toEqual(['public lb2→lb1', 'outside+inside lb2→lb1']);
     expect(moves({ back: true })).toEqual(['second lb1→lb2']);
@@ -99,7 +99,7 @@ describe('what moves', () => {
     });
   });
 
-  it('is with its listeners by what becomes of their connections, and the directors that must not take it', () => {
+  it('list the relayed and NAT listeners and the directors to hold', () => {
     expect(plan({ instance: 'public', to: 'lb3' }).moves[0]).toMatchObject({
       others: ['lb2'],
       relayed: [{ address: '10.77.1.100', port: 80 }],
@@ -111,14 +111,14 @@ describe('what moves', () => {
     });
   });
 
-  it('is one where there is one', () => {
+  it('need no instance name if there is only one', () => {
     const single = { ...config, instances: config.instances.slice(0, 1), syncGroups: [] };
     const { moves: found } = planFailover(single, views(), { instance: null, to: null, back: false });
     expect(found.map(({ to }) => to)).toEqual(['lb2']);
   });
 });
 
-describe('what cannot be done', () => {
+describe('refused failovers', () => {
   const lb2 = (more: Partial<AgentState>, roles: Roles = {}): DirectorView[] => [
     view('lb1', AT_LB1, 110),
     view('lb2', roles, 100, more),
@@ -144,7 +144,7 @@ describe('what cannot be done', () => {
     expect([actual, usage]).toEqual([message, isUsage]);
   }); // biome-ignore format: a table
 
-  it('says how a hold is ended, and nothing of what an agent holds itself', () => {
+  it('explain how to release a hold, unless the agent placed it', () => {
     const hold = { instance: null, reason: 'kernel update', until: null, since: 0 };
     const held = (owner: string) =>
       lb2({ holds: [{ ...hold, owner }] }, { public: { waitingFor: 'the end of a hold by ann (kernel update)' } });
@@ -154,7 +154,7 @@ describe('what cannot be done', () => {
     expect(getRefusal({ instance: 'public', to: 'lb2' }, held('lvs-agent'))[1]).toEqual([]);
   });
 
-  it('is told with what to do instead', () => {
+  it('list the valid names in the hint', () => {
     expect(getRefusal({ instance: 'x' })[1]).toEqual(['the topology has public, second, outside, inside']);
     expect(getRefusal({ to: 'lb9' })[1]).toEqual(['the topology has lb1, lb2, lb3']);
   });

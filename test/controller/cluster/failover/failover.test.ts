@@ -1,4 +1,4 @@
-/** A hand-over from the control machine's side, with agents in memory. */
+/** Tests the controller's side of a hand-over against in-memory agents. */
 import { describe, expect, it } from 'vitest';
 import type { DirectorAgent } from '../../../../src/controller/cluster/director-agent.ts';
 import {
@@ -17,7 +17,7 @@ class FakeAgent implements DirectorAgent {
   readonly name: string;
   readonly log: string[];
   instance: Partial<InstanceState>;
-  /** One answer a question; the last one stays. */
+  /** One response per call. The last one repeats. */
   connections: Record<string, string>[] = [{}];
   onPost: (path: string) => void = () => {};
 
@@ -91,15 +91,15 @@ function cluster() {
       time,
       ...more,
     });
-  /** Half a second from now. */
+  /** Schedules an action for half a second after the start. */
   const soon = (act: () => void): void => {
     later = [...later, act];
   };
   return { log, lb1, lb2, lb3, run, soon };
 }
 
-describe('a hand-over in DR', () => {
-  it('holds the others, asks, and lets the old MASTER go when its successor knows all its connections itself', async () => {
+describe('DR hand-over', () => {
+  it('holds other BACKUPs, steps down, and ends the lame-duck period once all connections are synced', async () => {
     const { log, lb1, lb2, run } = cluster();
     lb1.connections = [{ a: '0A4D0115', b: '0A4D0115' }];
     lb2.connections = [{ a: '0A4D0115' }, { a: '0A4D0115', b: '0A4D010B' }, { a: '0A4D0115', b: '0A4D0115' }];
@@ -113,7 +113,7 @@ describe('a hand-over in DR', () => {
     ]);
   });
 
-  it('does not wait for connections of the successor that have ended there, which the old MASTER is still to be told', async () => {
+  it('does not wait for connections that have already ended on the successor', async () => {
     const { log, lb1, lb2, run } = cluster();
     lb1.connections = [{ a: '0A4D0115', x: '0A4D0115' }, { a: '0A4D0115', y: '0A4D0115' }, { z: '0A4D0115' }];
     lb2.connections = [{}, {}, {}];
@@ -121,7 +121,7 @@ describe('a hand-over in DR', () => {
     expect(log).toContain('lb1 /v1/lame-duck/end');
   });
 
-  it('leaves the rest to the agents when told not to wait', async () => {
+  it('leaves completion to the agents if waitMs is 0', async () => {
     const { log, lb1, run } = cluster();
     lb1.connections = [{ a: '0A4D0115' }];
     expect(await run(DR, { waitMs: 0 })).toMatchObject({ outcome: 'done', left: null });
@@ -131,20 +131,20 @@ describe('a hand-over in DR', () => {
   it.each<[string, Partial<HandOverOptions>]>([
     ['when the time is over', { waitMs: 1 }],
     ['when it is interrupted', { stopping: () => true }],
-  ])('says how many connections only the old MASTER knows %s, and leaves it to them', async (_when, options) => {
+  ])('returns the number of unsynced connections %s, and keeps relaying', async (_when, options) => {
     const { log, lb1, run } = cluster();
     lb1.connections = [{ a: '0A4D0115', b: '0A4D0115' }];
     expect(await run(DR, options)).toMatchObject({ outcome: 'done', left: 2 });
     expect(log.filter((line) => line.endsWith('/end'))).toEqual([]);
   });
 
-  it('does not claim to know what was too long to be told', async () => {
+  it('returns no count if the connection list was truncated', async () => {
     const { lb1, run } = cluster();
     lb1.connections = [{ 'cut off': '0A4D0115' }];
     expect(await run(DR)).toMatchObject({ outcome: 'done', left: null });
   });
 
-  it('is done with agents of an earlier release, which know no holds and no ends', async () => {
+  it('works with older agents that support neither holds nor ending the relay', async () => {
     const { lb1, lb2, lb3, run } = cluster();
     const give = lb1.onPost;
     lb1.onPost = (path) => {
@@ -159,8 +159,8 @@ describe('a hand-over in DR', () => {
   });
 });
 
-describe('a role that nobody takes', () => {
-  it('is told with both reasons, and the others are free again', async () => {
+describe('hand-over that the successor does not complete', () => {
+  it('reports the state of both directors and releases the holds', async () => {
     const { log, lb1, lb2, run, soon } = cluster();
     lb1.onPost = () => {
       lb1.instance = { state: 'MASTER', handingOver: { since: 1, deadline: 2, cause: 'x' } };
@@ -177,14 +177,14 @@ describe('a role that nobody takes', () => {
     expect(log.at(-1)).toBe('lb3 /v1/release of lvsctl failover');
   });
 
-  it('that is never even begun to be handed over is no success either', async () => {
+  it('fails if the MASTER never starts it', async () => {
     const { lb1, run } = cluster();
     lb1.onPost = () => {};
     expect(await run(DR)).toMatchObject({ outcome: 'failed', message: expect.stringContaining('lb1 is still MASTER') });
   });
 });
 
-describe('a hand-over in NAT', () => {
+describe('NAT hand-over', () => {
   it('waits for connection sync first', async () => {
     const { log, lb1, lb2, run } = cluster();
     lb1.connections = [{ a: '0A4D0115' }];
@@ -193,14 +193,14 @@ describe('a hand-over in NAT', () => {
     expect(log).toEqual(['lb1 /v1/yield', 'lb2 /v1/relay/end', 'lb1 /v1/lame-duck/end']);
   });
 
-  it('takes all for lost where there are too many to be told, whatever the two lists have in common', async () => {
+  it('assumes that all connections are lost if the lists were truncated', async () => {
     const { lb1, lb2, run } = cluster();
     lb1.connections = [{ 'cut off': '0A4D0115' }];
     lb2.connections = [{ 'cut off': '0A4D0115' }];
     expect(await run(NAT, { mayLose: async () => false })).toEqual({ outcome: 'refused', lost: 1 });
   });
 
-  it('asks when connections would be lost, and does nothing without a yes', async () => {
+  it('changes nothing unless the loss of connections is confirmed', async () => {
     const { log, lb1, run } = cluster();
     lb1.connections = [{ a: '0A4D0115', b: '0A4D0115' }];
     const asked: number[] = [];

@@ -15,19 +15,19 @@ describe('--serial', () => {
     ['25%', [2, 2, 2]],
     ['1,2,50%', [1, 2, 5]],
     ['5%', [1, 1, 1]],
-  ])('%s of ten hosts', (written, sizes) => {
+  ])('gives the batch sizes for %s of ten hosts', (written, sizes) => {
     const parsed = parseSerial(written) ?? [];
     expect([0, 1, 2].map((index) => getBatchSize(parsed, index, 10))).toEqual(sizes);
   });
 
-  it.each(['', '0', '-1', '101%', '1,,2', 'one'])('refuses %j', (written) => expect(parseSerial(written)).toBeNull());
+  it.each(['', '0', '-1', '101%', '1,,2', 'one'])('rejects %j', (written) => expect(parseSerial(written)).toBeNull());
 });
 
 describe('hosts', () => {
   const config = loadExampleTopology('dr');
   const names = (...patterns: string[]) => selectMaintenanceHosts(config, patterns, null).map(({ name }) => name);
 
-  it('are found by patterns, directors last', () => {
+  it('are selected by pattern, with directors last', () => {
     expect([names('lb1', 'web*'), names('all', '!lb2'), names('directors')]).toEqual([
       ['web1', 'web2', 'lb1'],
       ['web1', 'web2', 'lb1'],
@@ -36,7 +36,7 @@ describe('hosts', () => {
     expect(() => names('web9')).toThrow(/web9/);
   });
 
-  it('go out in batches that leave every service its quorum', () => {
+  it("are split into batches that preserve every service's quorum", () => {
     const states = ['lb1', 'lb2'].map((director) => buildDrainState(director, { http: { web1: {}, web2: {} } }));
     const all = selectMaintenanceHosts(config, ['all'], null);
     expect(previewBatches(config, states, all, [{ count: 9 }])).toEqual({
@@ -46,8 +46,8 @@ describe('hosts', () => {
   });
 });
 
-describe('the mark of a maintenance', () => {
-  it('tells its drains from those of others', () => {
+describe('the maintenance drain reason', () => {
+  it('distinguishes maintenance drains from others', () => {
     const fields = { realserver: 'web1', service: null, weight: 0, owner: 'ann@ops', since: 1, until: null };
     const reason = formatMaintenanceReason(`apt-get -y upgrade ${'x'.repeat(300)}\nreboot`);
     expect(reason).toHaveLength(200);

@@ -1,4 +1,4 @@
-/** The scripts of a command that outlives its connection, run by this machine's sh. */
+/** Runs the detached command scripts with the local sh. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -32,8 +32,8 @@ function scripts(name: string) {
   };
 }
 
-describe('a command on a host', () => {
-  it('goes on by itself, is not begun twice, and lets no other begin', async () => {
+describe('a detached command', () => {
+  it('keeps running, is not started twice, and blocks other commands', async () => {
     const { folder, start, look, ended, forget } = scripts('running');
     const command = `echo "it's" begun; until [ -e '${folder}/go' ]; do sleep 0.05; done; echo over >&2; exit 7`;
     expect(start(command)).toBe('begun');
@@ -47,7 +47,7 @@ describe('a command on a host', () => {
     expect(start('true')).toBe('begun');
   });
 
-  it('need not be done again on the same day, unless it is forgotten', async () => {
+  it('is not repeated within a day unless its record is deleted', async () => {
     const { start, ended, finished, forget } = scripts('done');
     start('true');
     await ended();
@@ -62,7 +62,7 @@ describe('a command on a host', () => {
   });
 });
 
-describe('what is seen of it', () => {
+describe('command status', () => {
   const seen = { bootId: 'a', status: null, isRunning: false, isGoingDown: false, output: '', position: 0 };
   it.each([
     ['it runs', { isRunning: true }, { kind: 'running' }],
@@ -79,7 +79,7 @@ describe('what is seen of it', () => {
     expect(classifyCommandStatus({ ...seen, ...change }, 'a')).toEqual(judgement);
   });
 
-  it('is nothing when something else answers', () => {
+  it('is null for unexpected output', () => {
     expect(parseCommandStatus('Welcome!\n')).toBeNull();
   });
 });

@@ -1,4 +1,4 @@
-/** Two directors that keep drains and judge realservers, in memory, with a clock that runs while somebody waits. */
+/** Two in-memory directors that store drains and check realservers. The fake clock advances on each pause. */
 import type { DirectorAgent } from '../../../../src/controller/cluster/director-agent.ts';
 import type { PollClock } from '../../../../src/controller/cluster/failover/failover.ts';
 import { selectMaintenanceHosts } from '../../../../src/controller/cluster/maintenance/batches.ts';
@@ -23,13 +23,13 @@ export class FakeMaintenanceCluster {
   nowMs = 0;
   readonly log: string[] = [];
   overrides: OverrideState[] = [];
-  /** Entries of the connection table, by realserver. */
+  /** Number of active connections, by realserver. */
   readonly connections = new Map<string, number>();
-  /** Whose checks fail, and why. */
+  /** The check error of each unhealthy realserver. */
   readonly unhealthy = new Map<string, string>();
   readonly unresponsive = new Set<string>();
   master = 'lb1';
-  /** What becomes of the work; done unless a test says otherwise. */
+  /** The result of the work by host. The default is success. */
   readonly ends = new Map<string, WorkResult>();
   readonly finished = new Set<string>();
   onWork: (host: string) => void = () => {};

@@ -1,4 +1,4 @@
-/** Rolling maintenance from the control machine's side: who is out when, what ends it, and what is left behind. */
+/** Tests rolling maintenance: when each host is drained, what stops the run, and what state remains. */
 import { describe, expect, it } from 'vitest';
 import { createHostFailure, HostError } from '../../../../src/controller/cluster/failure.ts';
 import type { WorkResult } from '../../../../src/controller/cluster/maintenance/command-work.ts';
@@ -10,7 +10,7 @@ const broken = (host: string): WorkResult => ({
 });
 
 describe('maintenance of realservers', () => {
-  it('works on each alone while it is drained and empty, and gives it back', async () => {
+  it('drains each host, waits for its connections, does the work and undrains it', async () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.connections.set('web1', 3);
     const { pause } = cluster.time;
@@ -37,14 +37,14 @@ describe('maintenance of realservers', () => {
     expect([seen, cluster.out()]).toEqual([[0, 0], []]);
   });
 
-  it('never takes more out than the quorum allows, however many it may', async () => {
+  it('limits the batch size to what quorum allows', async () => {
     const cluster = new FakeMaintenanceCluster();
     const end = await cluster.maintain(['web1', 'web2'], { serial: [{ percent: 100 }] });
     expect(end.stop).toBeNull();
     expect(cluster.log.slice(0, 2)).toEqual(['work on web1 while web1 is out', 'work on web2 while web2 is out']);
   });
 
-  it('takes nobody out while the others are down', async () => {
+  it('drains no host while the others are down', async () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.unhealthy.set('web2', 'connection refused');
     const { stop, notBegun } = await cluster.maintain(['web1']);
@@ -55,7 +55,7 @@ describe('maintenance of realservers', () => {
     expect([notBegun, cluster.out(), cluster.log]).toEqual([['web1'], [], []]);
   });
 
-  it('gives back who is not empty in time, and begins nothing there', async () => {
+  it('undrains a host and skips its work if the drain times out', async () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.connections.set('web1', 2);
     const { stop } = await cluster.maintain(['web1', 'web2'], { timeoutMs: 30_000 });
@@ -66,7 +66,7 @@ describe('maintenance of realservers', () => {
     expect([cluster.out(), cluster.log]).toEqual([[], []]);
   });
 
-  it('keeps whose work has failed drained, and begins nothing new beyond --max-fail', async () => {
+  it('keeps a failed host drained and stops when --max-fail is exceeded', async () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.ends.set('web1', broken('web1'));
     const strict = await cluster.maintain(['web1', 'web2']);
@@ -79,7 +79,7 @@ describe('maintenance of realservers', () => {
     expect(cluster.out()).toEqual([]);
   });
 
-  it('counts one that is not healthy afterwards as failed, and does not give it back', async () => {
+  it('keeps a host drained if it is unhealthy after the work', async () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.onWork = () => cluster.unhealthy.set('web2', 'connection refused');
     const { hosts } = await cluster.maintain(['web2']);
@@ -89,20 +89,20 @@ describe('maintenance of realservers', () => {
     expect(cluster.out()).toEqual(['web2']);
   });
 
-  it('waits until it has been checked again, where it was never seen down', async () => {
+  it('waits for a new check result even if the host was never down', async () => {
     const cluster = new FakeMaintenanceCluster();
     let workedAt = 0;
     cluster.onWork = () => {
       workedAt = cluster.nowMs;
     };
     await cluster.maintain(['web1']);
-    // interval and timeout of the default checks
+    // The interval plus the timeout of the default checks.
     expect(cluster.nowMs - workedAt).toBeGreaterThanOrEqual(7_000);
   });
 });
 
 describe('an interruption', () => {
-  it('gives back who is still waited for', async () => {
+  it('undrains a host that is still draining', async () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.connections.set('web1', 2);
     const { pause } = cluster.time;
@@ -117,7 +117,7 @@ describe('an interruption', () => {
     expect([stop?.kind, cluster.out(), cluster.log]).toEqual(['interrupted', [], []]);
   });
 
-  it('finishes who is worked on, and begins nobody else', async () => {
+  it('finishes the current host and starts no other', async () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.onWork = () => {
       cluster.isStopping = true;
@@ -132,8 +132,8 @@ describe('an interruption', () => {
   });
 });
 
-describe('what others have said or left', () => {
-  it('stays drained if somebody else has drained it', async () => {
+describe('existing drains', () => {
+  it('keeps a drain of another owner', async () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.drainedBy('bob@ops', 'web1', 'bad disk');
     expect((await cluster.maintain(['web1'])).stop).toBeNull();
@@ -141,7 +141,7 @@ describe('what others have said or left', () => {
     expect(cluster.log).toContain('web1 stays drained by bob@ops');
   });
 
-  it('is taken on from a run that died: first who is drained, and never twice who was done', async () => {
+  it('resumes a killed run, starting with drained hosts and skipping finished ones', async () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.drainedBy('ann@ops', 'web2', 'lvsctl maintain: reboot');
     cluster.finished.add('web1');
@@ -152,7 +152,7 @@ describe('what others have said or left', () => {
 });
 
 describe('maintenance of directors', () => {
-  it('works on the BACKUP first, and hands the role over before the MASTER', async () => {
+  it('does the BACKUP first and fails over before working on the MASTER', async () => {
     const cluster = new FakeMaintenanceCluster();
     const masters: string[] = [];
     cluster.onWork = (host) => masters.push(`${host} while ${cluster.master} is MASTER`);
@@ -161,7 +161,7 @@ describe('maintenance of directors', () => {
     expect(masters).toEqual(['web1 while lb1 is MASTER', 'lb2 while lb1 is MASTER', 'lb1 while lb2 is MASTER']);
   });
 
-  it('needs every director', async () => {
+  it('requires every director to respond', async () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.unresponsive.add('lb2');
     const { stop } = await cluster.maintain(['web1']);

@@ -1,11 +1,14 @@
-/** A pair of keepalived changes hands, director by director, and goes back; also when lvsctl is killed at any point. */
+/**
+ * Tests migrating a keepalived pair one director at a time and rolling back, including when lvsctl is killed at any
+ * point.
+ */
 import { describe, expect, it, vi } from 'vitest';
 import { planHosts } from '../../../../src/controller/cluster/plan/plan.ts';
 import { buildClusterSnapshot, findKeepalivedDirectors } from '../../../../src/controller/cluster/plan/snapshot.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { MigrationPair, type Name } from './migration-pair.ts';
 
-// Building a release needs what `npm run build` makes.
+// Building a release requires `npm run build`.
 vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (original) => ({
   ...(await original()),
   buildRelease: async () =>
@@ -13,7 +16,7 @@ vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (
   packRelease: async () => ({ path: '/dev/null', size: 0 }),
 }));
 
-// It waits for timers of real agents and kernels; it has tests of its own.
+// The hand-over waits on real timers and has its own tests.
 vi.mock(import('../../../../src/controller/cluster/failover/failover.ts'), async (original) => ({
   ...(await original()),
   handOver: async ({ move, directors }) => {
@@ -28,8 +31,8 @@ const daemons = (pair: MigrationPair): string[] =>
 const generations = (pair: MigrationPair) =>
   (['lb1', 'lb2'] as const).map((name) => pair.cluster.host(name).state?.config);
 
-describe('the BACKUP', () => {
-  it('changes hands without anybody else doing anything', async () => {
+describe('migrating the BACKUP', () => {
+  it('does not touch the MASTER', async () => {
     const pair = new MigrationPair();
     expect(await pair.plan('lb2')).toMatchObject({ way: 'none', refusals: [], warnings: [] });
     expect(await pair.migrate('lb2')).toBe('done');
@@ -42,7 +45,7 @@ describe('the BACKUP', () => {
     expect((await pair.plan('lb2')).done).toBe(true);
   });
 
-  it('goes back to what it was, whatever it was', async () => {
+  it('restores the original state on rollback', async () => {
     const pair = new MigrationPair();
     pair.cluster.host('lb2').enabled.clear();
     const before = new Map(pair.cluster.host('lb2').sysctls);
@@ -58,8 +61,8 @@ describe('the BACKUP', () => {
   });
 });
 
-describe('the MASTER', () => {
-  it('gives its addresses to an agent that takes them first, and lasts no longer than needed', async () => {
+describe('migrating the MASTER', () => {
+  it('moves the VIPs to the other agent first and restores its priority afterwards', async () => {
     const pair = new MigrationPair();
     await pair.migrate('lb2');
     const plan = await pair.plan('lb1');
@@ -72,7 +75,7 @@ describe('the MASTER', () => {
     expect(await pair.cluster.pendingChanges(pair.config)).not.toContainEqual(expect.stringMatching(/^lb/));
   });
 
-  it('that another keepalived follows says what it costs', async () => {
+  it('warns about the outage if the successor runs keepalived', async () => {
     const pair = new MigrationPair();
     const plan = await pair.plan('lb1');
     expect(plan).toMatchObject({ way: 'stop', taker: 'lb2' });
@@ -83,7 +86,7 @@ describe('the MASTER', () => {
     expect(pair.owners).toEqual(['lb1', 'lb2']);
   });
 
-  it('goes on where nobody takes over: keepalived runs again, as it did', async () => {
+  it('restarts keepalived if no director takes over', async () => {
     const pair = new MigrationPair();
     pair.neverTakesOver.add('lb2');
     expect(await pair.migrate('lb1')).toBe('failed');
@@ -92,7 +95,7 @@ describe('the MASTER', () => {
     expect(pair.cluster.host('lb1').enabled).toContain('keepalived.service');
   });
 
-  it('goes on where the agent does not take over, which has its own priority again', async () => {
+  it('keeps keepalived running and restores the priority if the other agent does not take over', async () => {
     const pair = new MigrationPair();
     await pair.migrate('lb2');
     pair.neverTakesOver.add('lb2');
@@ -103,7 +106,7 @@ describe('the MASTER', () => {
     expect(await pair.migrate('lb1')).toBe('done');
   });
 
-  it('goes back: its agent gives the addresses away before it ends', async () => {
+  it('steps down before stopping the agent on rollback', async () => {
     const pair = new MigrationPair();
     await pair.migrate('lb1');
     await pair.migrate('lb2');
@@ -117,8 +120,8 @@ describe('the MASTER', () => {
   });
 });
 
-describe('the agent of a mixed pair', () => {
-  it('has the other one as a speaker that lvsctl does not manage, until that one is an agent too', async () => {
+describe('the agent in a mixed pair', () => {
+  it('treats the other director as an unmanaged peer until it is migrated', async () => {
     const pair = new MigrationPair();
     const speakers = () => {
       const { speech } = pair.cluster.host('lb2').state!.vrrp.instances[0]!;
@@ -133,8 +136,8 @@ describe('the agent of a mixed pair', () => {
   });
 });
 
-describe('a run that looks at one director only', () => {
-  it('knows from its agent that another was left at its keepalived', async () => {
+describe('a run that reads only one director', () => {
+  it('infers from its agent that the other director runs keepalived', async () => {
     const pair = new MigrationPair();
     await pair.migrate('lb2');
     const { hosts } = await pair.cluster.runs(pair.config, ['lb1']);
@@ -147,7 +150,7 @@ describe('a run that looks at one director only', () => {
   });
 });
 
-describe('an apply to the one that is an agent', () => {
+describe('apply to the migrated director of a mixed pair', () => {
   const changed = (change: object) => {
     const config = loadExampleTopology('dr');
     return { ...config, instances: config.instances.map((instance) => ({ ...instance, ...change })) };
@@ -158,7 +161,7 @@ describe('an apply to the one that is an agent', () => {
     ['VRID', { vrid: 77 }, ['VRID 51 → 77']],
     ['key', { hmac }, ['hmac']],
     ['interval', { advertIntervalMs: 500 }, undefined],
-  ])('is refused where the keepalived would not understand it: another %s', async (_what, change, why) => {
+  ])('is refused only if the change is incompatible with keepalived: new %s', async (_what, change, why) => {
     const pair = new MigrationPair();
     await pair.migrate('lb2');
     const config = changed(change);
@@ -182,8 +185,8 @@ describe('an apply to the one that is an agent', () => {
   });
 });
 
-describe('is refused:', () => {
-  it('a way back where there was no keepalived', async () => {
+describe('migration is refused for', () => {
+  it('a rollback on a director that never ran keepalived', async () => {
     const pair = new MigrationPair();
     pair.cluster.host('lb2').active.delete('keepalived.service');
     pair.cluster.host('lb2').active.add('lvs-agent.service');
@@ -192,7 +195,7 @@ describe('is refused:', () => {
     ]);
   });
 
-  it('a director that runs nothing', async () => {
+  it('a director that runs no VRRP daemon', async () => {
     const pair = new MigrationPair();
     pair.cluster.host('lb2').active.clear();
     expect((await pair.plan('lb2')).refusals).toEqual([
@@ -200,7 +203,7 @@ describe('is refused:', () => {
     ]);
   });
 
-  it('a MASTER that nobody can follow, unless told to', async () => {
+  it('a MASTER without a successor, unless --partial is given', async () => {
     const pair = new MigrationPair();
     pair.cluster.host('lb2').active.clear();
     expect((await pair.plan('lb1')).refusals[0]).toMatch(
@@ -220,10 +223,10 @@ describe('is refused:', () => {
   });
 });
 
-/** More scripts than any migration sends. */
+/** An upper bound on the number of scripts in a migration. */
 const MAX_SCRIPTS = 20;
 
-/** A pair in which a migration of `director`, or back, is what comes next. */
+/** Returns a pair that is ready for the migration or rollback of `director`. */
 async function pairBefore(director: Name, back: boolean): Promise<MigrationPair> {
   const pair = new MigrationPair();
   if (back || director === 'lb1') await pair.migrate('lb2');
@@ -232,7 +235,7 @@ async function pairBefore(director: Name, back: boolean): Promise<MigrationPair>
   return pair;
 }
 
-describe('lvsctl killed at any point', () => {
+describe('when lvsctl is killed at any point', () => {
   const CASES: [string, Name, boolean][] = [
     ['of the BACKUP', 'lb2', false],
     ['of the MASTER', 'lb1', false],
@@ -240,7 +243,7 @@ describe('lvsctl killed at any point', () => {
     ['of the MASTER back', 'lb2', true],
   ];
 
-  it.each(CASES)('of a migration %s goes on with the next run', async (_what, director, back) => {
+  it.each(CASES)('the migration %s resumes on the next run', async (_what, director, back) => {
     let cuts = 0;
     for (let after = 0; after < MAX_SCRIPTS; after++) {
       const pair = await pairBefore(director, back);
@@ -253,7 +256,7 @@ describe('lvsctl killed at any point', () => {
     expect(cuts).toBeGreaterThan(2);
   });
 
-  it.each(CASES)('of a migration %s may turn round instead', async (_what, director, back) => {
+  it.each(CASES)('the migration %s can be reversed', async (_what, director, back) => {
     for (let after = 0; after < MAX_SCRIPTS; after++) {
       const pair = await pairBefore(director, back);
       await pair.migrate(director, back, after);

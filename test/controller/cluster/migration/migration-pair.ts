@@ -1,6 +1,6 @@
 /**
- * Two directors as models, with the VRRP between them: who speaks, by which program and with which priority, decides who holds the
- * VIP of dr.yaml. Where the addresses were is written down at every change.
+ * Two simulated directors with a minimal VRRP election. The running daemons and their priorities decide which one has
+ * the VIP of dr.yaml. Every change of MASTER is recorded.
  */
 
 import type { RunOutcome } from '../../../../src/controller/cluster/apply/apply.ts';
@@ -24,9 +24,9 @@ export type Name = (typeof NAMES)[number];
 export class MigrationPair {
   readonly cluster = new SimulatedCluster();
   readonly config: Config;
-  /** Who has held the VIP, one after the other; null: nobody. */
+  /** The successive holders of the VIP. null means that no director had it. */
   readonly owners: (Name | null)[] = [];
-  /** Directors that do not take over, whatever happens. */
+  /** Directors that never take over the VIP. */
   readonly neverTakesOver = new Set<Name>();
   #owner: Name | null = null;
   readonly #priority: Record<Name, number> = { lb1: 110, lb2: 100 };
@@ -57,7 +57,7 @@ export class MigrationPair {
     return programs.join() || 'nobody';
   }
 
-  /** Whether it still has more than its own priority. */
+  /** Whether the director still has the raised takeover priority. */
   isRaised(name: Name): boolean {
     return this.#priority[name] === 254;
   }
@@ -66,7 +66,7 @@ export class MigrationPair {
     return (await this.#snapshot(director, back, partial)).migration;
   }
 
-  /** @param cutAfter the connection breaks after so many scripts: lvsctl is killed */
+  /** @param cutAfter - the number of scripts after which the connection breaks, as if lvsctl were killed */
   async migrate(director: Name, back = false, cutAfter = Number.POSITIVE_INFINITY): Promise<RunOutcome | 'cut'> {
     const { migration, hosts, shared, keepalived } = await this.#snapshot(director, back);
     if (migration.done) return 'done';

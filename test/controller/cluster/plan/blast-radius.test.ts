@@ -8,7 +8,7 @@ import { agentState } from '../../host/facts/agent-state-fixture.ts';
 const CONFIG = loadExampleTopology('dr');
 const [HTTP] = CONFIG.services;
 
-/** What runs where these services have been applied, each on a port of its own. */
+/** Returns the state of a director that runs these services, each on its own port. */
 function running(names: readonly string[], cluster = CONFIG.cluster): AgentState {
   const destination = {
     name: 'web1',
@@ -41,7 +41,7 @@ function running(names: readonly string[], cluster = CONFIG.cluster): AgentState
 
 const many = (count: number) => Array.from({ length: count }, (_, index) => (index === 0 ? 'http' : `s${index}`));
 
-/** A topology with the first of them. */
+/** Returns a topology with the first `count` services. */
 function withServices(count: number): Config {
   return {
     ...CONFIG,
@@ -53,8 +53,8 @@ function withServices(count: number): Config {
   };
 }
 
-describe('removals', () => {
-  it('are none where everything stays, or only the name or the listener has changed', () => {
+describe('findRemovals', () => {
+  it('finds none if services are unchanged or only renamed', () => {
     expect(findRemovals(CONFIG, [running(['http'])])).toEqual({ what: [], isLarge: false });
     expect(findRemovals(CONFIG, [running(['old-name'])]).what).toEqual([]);
   });
@@ -64,13 +64,13 @@ describe('removals', () => {
     [10, 8, true],
     [9, 8, true],
     [30, 27, false],
-  ])('of %i services that become %i are large: %s', (before, after, isLarge) => {
+  ])('going from %i to %i services counts as large: %s', (before, after, isLarge) => {
     const removals = findRemovals(withServices(after), [running(many(before)), running(many(before))]);
     expect(removals.what).toHaveLength(before - after);
     expect(removals.isLarge).toBe(isLarge);
   });
 
-  it('are large when a service loses its last realserver, however many there are', () => {
+  it('counts as large if a service loses its last realserver, regardless of the number of services', () => {
     const config = withServices(30);
     const [first, ...others] = config.services;
     const none = { ...first!, realservers: first!.realservers.map((realserver) => ({ ...realserver, weight: 0 })) };
@@ -80,7 +80,7 @@ describe('removals', () => {
     });
   });
 
-  it('are not counted against another cluster, which is replaced as a whole', () => {
+  it('does not compare with a different cluster', () => {
     expect(findRemovals(loadExampleTopology('nat'), [running(many(3))]).isLarge).toBe(false);
   });
 });

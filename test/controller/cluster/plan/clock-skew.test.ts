@@ -8,9 +8,9 @@ const NOW = 1_795_000_000_000;
 
 interface Read {
   readonly host: string;
-  /** Of its clock from ours, ms. */
+  /** Offset of the host's clock from the local one, in ms. */
   readonly ahead: number | null;
-  /** How long the question took. */
+  /** Duration of the query, in ms. */
   readonly took?: number;
   readonly windows?: Readonly<Record<string, number | null>>;
 }
@@ -23,13 +23,13 @@ function reading({ host, ahead, took = 100, windows = { public: 5_000 } }: Read)
 }
 const problems = (...all: readonly Read[]) => [...findClockSkewProblems(all.map(reading))];
 
-describe('clocks of directors that sign', () => {
-  it('that agree are no problem, nor is a little difference', () => {
+describe('clock skew between directors that use HMAC', () => {
+  it('is accepted if it is small', () => {
     for (const ahead of [-2_400, -500, 0, 500, 2_400])
       expect(problems({ host: 'lb1', ahead: 0 }, { host: 'lb2', ahead })).toEqual([]);
   });
 
-  it('that are more than half the window apart are one, on the second, with the next step', () => {
+  it('is reported on the second director, with a fix, if it exceeds half the window', () => {
     expect(problems({ host: 'lb1', ahead: 0 }, { host: 'lb2', ahead: 3_600_000 })).toEqual([
       [
         'lb2',
@@ -41,11 +41,11 @@ describe('clocks of directors that sign', () => {
     );
   });
 
-  it('count only as far apart as they certainly are: a slow answer proves nothing', () => {
+  it('is not inferred from a slow response', () => {
     expect(problems({ host: 'lb1', ahead: 0 }, { host: 'lb2', ahead: 8_000, took: 20_000 })).toEqual([]);
   });
 
-  it('may be further apart where the window is wider', () => {
+  it('may be larger if the window is wider', () => {
     const wide = { public: 30_000 };
     expect(problems({ host: 'lb1', ahead: 0, windows: wide }, { host: 'lb2', ahead: 10_000, windows: wide })).toEqual(
       [],
@@ -56,7 +56,7 @@ describe('clocks of directors that sign', () => {
     ).toContain('of quick may be 5 s');
   });
 
-  it('are no matter where nothing is signed, of directors without a common instance, or when they are not known', () => {
+  it('is ignored without HMAC, without a shared instance, or if a clock is unknown', () => {
     const none = { public: null };
     expect(problems({ host: 'lb1', ahead: 0, windows: none }, { host: 'lb2', ahead: 60_000, windows: none })).toEqual(
       [],

@@ -1,4 +1,4 @@
-/** Changes that a director which has not made them yet would not understand: held on every BACKUP until all have made them. */
+/** Tests incompatible VRRP changes, for which every BACKUP is held until all directors are updated. */
 import { describe, expect, it, vi } from 'vitest';
 import { findPins } from '../../../../src/controller/cluster/plan/incompatible-vrrp.ts';
 import { planHosts } from '../../../../src/controller/cluster/plan/plan.ts';
@@ -9,7 +9,7 @@ import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';
 
-// Building a release needs what `npm run build` makes.
+// Building a release requires `npm run build`.
 vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (original) => ({
   ...(await original()),
   buildRelease: async () =>
@@ -23,7 +23,7 @@ const changed = (change: Partial<InstanceConfig>, name: 'dr' | 'dual-master' = '
 });
 const multicast = changed({ transport: 'multicast' });
 
-/** lb1 is MASTER of everything, lb2 BACKUP. */
+/** Returns a cluster in which lb1 is MASTER of all instances and lb2 is BACKUP. */
 async function running(name: 'dr' | 'dual-master' = 'dr'): Promise<SimulatedCluster> {
   const cluster = new SimulatedCluster();
   cluster.host('lb2').role = () => 'BACKUP';
@@ -37,8 +37,8 @@ const agentRequests = (cluster: SimulatedCluster): string[] =>
 const held = (cluster: SimulatedCluster) =>
   ['lb1', 'lb2'].map((name) => cluster.host(name).holds.map((hold) => hold.instance));
 
-describe('a plan', () => {
-  it('marks what rolls through a pinned BACKUP', async () => {
+describe('plan', () => {
+  it('marks an incompatible VRRP change', async () => {
     const cluster = await running();
     const { hosts, shared } = await cluster.runs(multicast);
     const plans = planHosts(
@@ -51,7 +51,7 @@ describe('a plan', () => {
     expect(plans.flatMap(({ problems }) => problems.filter((problem) => problem.includes('leave out')))).toEqual([]);
   });
 
-  it('marks nothing where directors understand each other, or a virtual router is a new one', async () => {
+  it('marks nothing for compatible changes or a new virtual router', async () => {
     const cluster = await running();
     for (const config of [
       changed({ advertIntervalMs: 500 }),
@@ -63,7 +63,7 @@ describe('a plan', () => {
     expect((await new SimulatedCluster().runs(loadExampleTopology('dr'))).shared.pins).toEqual([]);
   });
 
-  it('has a problem where a director is left out that has to change with the others', async () => {
+  it('reports a problem if a director of the instance is left out', async () => {
     const cluster = await running();
     const { hosts, shared } = await cluster.runs(multicast);
     const readings = hosts
@@ -79,13 +79,13 @@ describe('a plan', () => {
     );
   });
 
-  it('goes by the addresses, whatever the instance is called', async () => {
+  it('matches instances by VIP, not by name', async () => {
     const cluster = await running();
     const renamed = changed({ name: 'front', vrid: 77 });
     expect((await cluster.runs(renamed)).shared.pins).toMatchObject([{ instance: 'front', why: ['VRID 51 → 77'] }]);
   });
 
-  it('sees what an agent of an earlier release tells', async () => {
+  it('uses the parameters that an older agent reports', async () => {
     const cluster = await running();
     for (const name of ['lb1', 'lb2']) {
       const { state } = cluster.host(name);
@@ -97,8 +97,8 @@ describe('a plan', () => {
   });
 });
 
-describe('an apply', () => {
-  it('holds the BACKUP before the first director changes, and lets go after the last', async () => {
+describe('apply', () => {
+  it('holds the BACKUP before the first director changes and releases it after the last', async () => {
     const cluster = await running();
     expect((await cluster.apply(multicast)).ended).toBe('done');
     const order = cluster.log.filter((line) => line.startsWith('lb') && !line.includes('managed'));
@@ -110,7 +110,7 @@ describe('an apply', () => {
     expect([held(cluster), await cluster.pendingChanges(multicast)]).toEqual([[[], []], []]);
   });
 
-  it('holds each instance where it is not MASTER', async () => {
+  it('holds each instance on the directors that are not its MASTER', async () => {
     const cluster = new SimulatedCluster();
     const [blue, green] = loadExampleTopology('dual-master').instances.map(({ name }) => name);
     cluster.host('lb1').role = (name) => (name === blue ? 'MASTER' : 'BACKUP');
@@ -126,7 +126,7 @@ describe('an apply', () => {
     ]);
   });
 
-  it('leaves the other held where the MASTER fails to change; the next one goes on and lets go', async () => {
+  it('keeps the hold if the MASTER fails to update, and the next apply releases it', async () => {
     const cluster = await running();
     cluster.host('lb1').failing = 'agent';
     expect((await cluster.apply(multicast)).ended).toBe('failed');
@@ -136,7 +136,7 @@ describe('an apply', () => {
     expect([held(cluster), await cluster.pendingChanges(multicast)]).toEqual([[[], []], []]);
   });
 
-  it('lets go of what an earlier one left held when nothing else is to change, and plans so', async () => {
+  it('plans and releases a hold left by an earlier apply, even if nothing else changes', async () => {
     const cluster = await running();
     await cluster.apply(multicast);
     cluster.host('lb2').holds = [{ instance: 'public', owner: 'lvsctl apply', reason: null, since: 1, until: 2 }];
@@ -146,7 +146,7 @@ describe('an apply', () => {
     expect(held(cluster)).toEqual([[], []]);
   });
 
-  it('leaves alone what an operator holds', async () => {
+  it("does not release an operator's hold", async () => {
     const cluster = await running();
     const own = { instance: 'public', owner: 'ann', reason: null, since: 1, until: 2 };
     cluster.host('lb2').holds = [own];
@@ -155,7 +155,7 @@ describe('an apply', () => {
     expect(cluster.host('lb2').holds).toEqual([own]);
   });
 
-  it('changes no director when one cannot be held: its agent is of an earlier release, or does not answer', async () => {
+  it('changes no director if an agent is too old to support holds', async () => {
     const old = await running();
     const { holds: _, ...state } = old.host('lb2').state!;
     old.host('lb2').state = state;
@@ -167,7 +167,7 @@ describe('an apply', () => {
     expect(old.log.filter((line) => /^lb.: (?!managed)/.test(line) && line.includes('agent'))).toEqual([]);
   });
 
-  it('holds a director that joins before its agent runs for the first time', async () => {
+  it('holds a new director before its agent first starts', async () => {
     const cluster = new SimulatedCluster();
     const both = loadExampleTopology('dr');
     const alone = {

@@ -29,14 +29,14 @@ const lost: Extract<HostSnapshot, { failure: unknown }> = {
   failure: { host: 'lb2', kind: 'unreachable', message: 'lb2: no route', hints: [] },
 };
 
-describe('a plan', () => {
-  it('has nothing to change where all is as wanted, and says why', () => {
+describe('planHosts', () => {
+  it('has no changes for a host in the desired state, and gives the reasons', () => {
     const [plan] = planHosts([read(web1, convergedFacts(web1!))], SHARED);
     expect(plan).toMatchObject({ host: 'web1', role: 'realserver', changes: [], problems: [], failure: null });
     expect(plan?.reasons['VIPs']).toBe('every VIP is there');
   });
 
-  it('warns of a director that cannot serve, although there is nothing to change about it', () => {
+  it('warns about a director in FAULT', () => {
     const state = (more: object) =>
       agentState({ vrrp: { ...agentState().vrrp, instances: [instanceState({ name: 'public', ...more })] } });
     const warnings = (more: object) =>
@@ -47,11 +47,11 @@ describe('a plan', () => {
     expect(warnings({ state: 'BACKUP' })).toEqual([]);
   });
 
-  it('shows a host that was not read as such, with nothing planned', () => {
+  it('plans nothing for a host that could not be read', () => {
     expect(planHosts([lost], SHARED)[0]).toMatchObject({ host: 'lb2', changes: [], failure: { kind: 'unreachable' } });
   });
 
-  it('has a problem where a realserver that was not read would get something new, and none where it would not', () => {
+  it('reports a problem only if an unread realserver would get new traffic', () => {
     const away: HostSnapshot = {
       target: { wanted: web1!, connection: {} as never },
       failure: { ...lost.failure, host: 'web1' },
@@ -65,13 +65,13 @@ describe('a plan', () => {
     expect(planHosts([away], SHARED)[0]?.problems).toEqual([]);
   });
 
-  it('has a problem where there is no release for the architecture', () => {
+  it('reports a problem if there is no release for the architecture', () => {
     const facts = { ...convergedFacts(lb1!), system: { ...freshFacts().system, architecture: 'arm64' as const } };
     expect(planHosts([read(lb1, facts)], SHARED)[0]?.problems).toContain('Node for arm64 is not installed here.');
   });
 });
 
-describe('the generation of a configuration', () => {
+describe('the configuration generation', () => {
   const NOW = 1_795_000_000;
   it.each<[string, readonly HostSnapshot[], number]>([
     ['the first one', [read(lb1, freshFacts()), lost], 1],
@@ -83,7 +83,7 @@ describe('the generation of a configuration', () => {
     expect(chooseGeneration(readings, 'f00d', readings.length - 1, NOW)).toBe(expected);
   });
 
-  it('is counted by the clock where a director cannot say what it has: that is older, whatever its number', () => {
+  it("is the Unix time if a director's generation is unknown", () => {
     expect(chooseGeneration([at(4, 'old'), lost], 'f00d', 2, NOW)).toBe(NOW);
     expect(chooseGeneration([at(NOW + 5, 'old')], 'f00d', 2, NOW)).toBe(NOW + 6);
     const mute = read(lb2, freshFacts({ agent: runningAgent({ state: null }) }));

@@ -45,14 +45,14 @@ const SAVED: SavedPlan = {
 const TEXT = JSON.stringify(SAVED, null, 2);
 
 describe('a saved plan', () => {
-  it('is read as it was written, and told from a topology', () => {
+  it('round-trips and is distinguished from a topology', () => {
     expect(isSavedPlan(TEXT)).toBe(true);
     expect(isSavedPlan('cluster: shop\n')).toBe(false);
     expect(isSavedPlan('{ "cluster": "shop" }')).toBe(false);
     expect(parseSavedPlan(TEXT)).toEqual(SAVED);
   });
 
-  it('has no secret in it, not even by a hash that could be tried', () => {
+  it('contains neither secrets nor hashes that depend on them', () => {
     const other = plan({
       steps: [{ name: 'agent', commands: [{ kind: 'write', path: '/a', mode: 0o600, content: { secret: 'x' } }] }],
     });
@@ -60,7 +60,7 @@ describe('a saved plan', () => {
     expect(TEXT).not.toContain('geheim');
   });
 
-  it('is fresh as long as the same would be done', () => {
+  it('is current while the changes and commands are the same', () => {
     expect(describePlanDrift(SAVED.hosts, toSavedHosts([plan()], digest))).toEqual([]);
   });
 
@@ -71,11 +71,11 @@ describe('a saved plan', () => {
       'web1: now also ~ sysctl a = 1 (is 0)',
     ],
     [plan({ steps: [] }), 'web1: the same by other commands: lvsctl or what is there has changed'],
-  ])('tells what has moved', (now, words) => {
+  ])('describes how the plan has changed', (now, words) => {
     expect(describePlanDrift(SAVED.hosts, toSavedHosts([now], digest))).toEqual([words]);
   });
 
-  it('tells hosts that came and went', () => {
+  it('reports added and removed hosts', () => {
     const now = toSavedHosts([plan({ host: 'web2' })], digest);
     expect(describePlanDrift(SAVED.hosts, now)).toEqual([
       'web1 was planned for, and is not there now',
@@ -83,7 +83,7 @@ describe('a saved plan', () => {
     ]);
   });
 
-  it('is a plan or a problem in one line, whatever has been done to the file', () => {
+  it('parses to a plan or a one-line problem after any corruption', () => {
     const edit = fc.record({
       at: fc.nat(TEXT.length),
       remove: fc.nat(40),

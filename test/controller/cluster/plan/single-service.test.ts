@@ -24,8 +24,8 @@ function alone(running: Config, wanted: Config, name: string): Config {
   return config;
 }
 
-describe('one service', () => {
-  it('is taken over, and whatever else has changed waits', () => {
+describe('applying a single service', () => {
+  it('updates that service and ignores all other changes', () => {
     const running = { ...BEFORE, services: [HTTP!, OTHER] };
     const wanted: Config = {
       ...BEFORE,
@@ -40,7 +40,7 @@ describe('one service', () => {
     expect(config.instances).toEqual(running.instances);
   });
 
-  it('is added, or goes', () => {
+  it('adds or removes the service', () => {
     const both = { ...BEFORE, services: [HTTP!, OTHER] };
     expect(alone(BEFORE, both, 'other').services).toEqual([HTTP!, OTHER]);
     expect(alone(both, BEFORE, 'other').services).toEqual([HTTP!]);
@@ -50,18 +50,18 @@ describe('one service', () => {
     ['nobody', BEFORE, 'neither the topology nor the cluster has a service nobody'],
     ['web', loadExampleTopology('nat'), 'it listens on 10.77.1.101, which no director holds yet'],
     ['new', { ...BEFORE, services: [{ ...HTTP!, name: 'new' }] }, 'service http still has its listener'],
-  ])('cannot be changed alone: %s', (name, wanted, problem) => {
+  ])('is refused for service %s', (name, wanted, problem) => {
     expect(mergeSingleService(BEFORE, wanted, name)).toEqual({ problem });
   });
 
-  it('starts from what a director has, if that is whole', () => {
+  it('parses the running configuration only if it is intact', () => {
     const file = renderAgentConfigFile(serializeAgentConfig(BEFORE, 'lb1'), digest(serializeConfigForHash(BEFORE)), 7);
     expect(serializeConfigForHash(parseRunningConfig(file, digest)!)).toBe(serializeConfigForHash(BEFORE));
     expect(parseRunningConfig(file.replace('wrr', 'wlc'), digest)).toBeNull();
     expect(parseRunningConfig(file.slice(0, 200), digest)).toBeNull();
   });
 
-  it("keeps a host's own sysctls, which agents are not told", () => {
+  it('preserves per-host sysctls, which are not in the agent configuration', () => {
     const wanted = buildDesiredHosts(BEFORE).find(({ host }) => host === 'web1')!;
     const own = { ...wanted, sysctls: { 'net.core.somaxconn': '8192', ...wanted.sysctls } };
     expect(Object.entries(preserveSysctls(wanted, convergedFacts(own)).sysctls)).toEqual(Object.entries(own.sysctls));

@@ -9,7 +9,7 @@ function archive(...entries: Parameters<typeof generateTarBlocks>[0]): Buffer {
 }
 
 describe('a tar archive', () => {
-  it('is what tar(1) reads: names, modes, owner, sizes, contents', () => {
+  it('is read by tar(1) with the right names, modes, owner, sizes and contents', () => {
     const big = new Uint8Array(1500).fill(65);
     const bytes = archive(
       { name: 'node', mode: 0o755, content: big },
@@ -25,13 +25,13 @@ describe('a tar archive', () => {
     expect(execFileSync('tar', ['-xOf', '-', 'node'], { input: bytes }).equals(big)).toBe(true);
   });
 
-  it('has equal bytes for equal files, and whole blocks', () => {
+  it('is reproducible and consists of whole blocks', () => {
     const once = archive({ name: 'a', mode: 0o644, content: text('x'.repeat(512)) });
     expect(once.equals(archive({ name: 'a', mode: 0o644, content: text('x'.repeat(512)) }))).toBe(true);
     expect(once.length).toBe(512 * 4);
   });
 
-  it('refuses a name that the format cannot hold', () => {
+  it('rejects a name longer than 100 bytes', () => {
     expect(() => archive({ name: 'n'.repeat(101), mode: 0o644, content: text('') })).toThrow(RangeError);
   });
 });
