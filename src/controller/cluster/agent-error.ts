@@ -4,7 +4,7 @@ import { parseRawHttpResponse } from '../host/facts/http-response.ts';
 /** Parses the output of an agent request step. Returns null if the request succeeded. */
 export function parseAgentError(output: string): string | null {
   const response = parseRawHttpResponse(output);
-  if (response === null) return 'it did not answer';
+  if (response === null) return 'no response';
   if (response.status >= 200 && response.status < 300) return null;
   return `${extractErrorMessage(response.body) || 'no reason given'} (status ${response.status})`;
 }

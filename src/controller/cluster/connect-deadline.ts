@@ -52,6 +52,6 @@ class ConnectDeadlineError extends Error {
   readonly code = 4;
 
   constructor(host: string, graceMs: number) {
-    super(`${host} did not answer within ${graceMs / 1_000} s of the first director that did`);
+    super(`${host}: SSH connection timed out (${graceMs / 1_000} s after another host connected)`);
   }
 }

@@ -34,13 +34,13 @@ export function createDirectorAgent(name: string, connection: Connection, signal
     async state() {
       const output = await run({ name: agentFact.name, text: agentFact.script(AGENT_QUERY) });
       const { state, silence } = agentFact.parse(output);
-      if (state === null) throw new HostError(name, `the agent gives no state: ${silence}`);
+      if (state === null) throw new HostError(name, `cannot read the agent's state: ${silence}`);
       return state;
     },
     async post(path, body) {
       const request = buildAgentRequest('POST', path, `${JSON.stringify(body)}\n`);
       const refusal = parseAgentError(await run({ name: AGENT_STEP, commands: [request] }));
-      if (refusal !== null) throw new HostError(name, `the agent refused: ${refusal}`);
+      if (refusal !== null) throw new HostError(name, `the agent request failed: ${refusal}`);
     },
     async established(listeners) {
       const text = establishedFact.script({ listeners });

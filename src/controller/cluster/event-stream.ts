@@ -56,7 +56,7 @@ export async function followEvents(
         lastSeq = event.seq;
         onEvent(event);
       }
-      throw new Error(`${target.wanted.host}: the agent has ended the stream`);
+      throw new Error(`${target.wanted.host}: the agent closed the event stream`);
     } catch (error) {
       if (signal.aborted) return;
       if (!isLost) onLost(toHostFailure(target.wanted.host, error));

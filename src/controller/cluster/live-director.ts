@@ -112,7 +112,7 @@ export class LiveDirector {
         clearTimeout(watchdog);
         this.#streaming.abort();
       }
-      if (everyMs === this.#everyMs) throw new Error(`${this.name}: nothing is heard of its agent any more`);
+      if (everyMs === this.#everyMs) throw new Error(`${this.name}: the agent stopped sending state updates`);
     }
   }
 

@@ -37,11 +37,11 @@ export class LockHeldError extends Error {
 
   constructor(host: string, { who, since, why }: Partial<LockHolder>) {
     super(
-      `${host}: the cluster is locked by ${who ?? 'somebody'} since ${since ?? 'an unknown time'} (${why ?? 'no reason given'})`,
+      `${host}: the cluster is locked by ${who ?? 'an unknown user'} since ${since ?? 'an unknown time'} (${why ?? 'no reason given'})`,
     );
     this.name = 'LockHeldError';
     this.hints = [
-      'wait for it (--lock-wait 10m), or see what it is: lvsctl lock status; one that hangs: lvsctl lock release --force',
+      'wait for the lock with --lock-wait 10m, or inspect it with lvsctl lock status; if that run hangs, use lvsctl lock release --force',
     ];
   }
 }
@@ -93,7 +93,11 @@ async function acquireOnHost(connection: Connection, holder: LockHolder, options
     const other = await tryAcquire(connection, holder, signal);
     if (other === null) return;
     if (Date.now() > deadline || signal?.aborted) throw new LockHeldError(host, other);
-    if (first) onWait?.(host, `waits for the lock of ${other.who ?? 'somebody'} (${other.why ?? 'no reason given'})`);
+    if (first)
+      onWait?.(
+        host,
+        `waiting for the lock held by ${other.who ?? 'an unknown user'} (${other.why ?? 'no reason given'})`,
+      );
     await pause(POLL_MS, undefined, signal ? { signal } : {}).catch(() => undefined);
   }
 }
@@ -109,8 +113,8 @@ async function tryAcquire(
   const result = await connection.runScript(steps, signal ? { signal } : {});
   if (result.failed) {
     const cause = extractErrorCause(result.failed.stderr);
-    throw new HostError(connection.host.name, `the lock ${FOLDER} cannot be made: ${cause}`, [
-      suggestRemedy(cause) ?? 'Mend that there and apply again.',
+    throw new HostError(connection.host.name, `cannot create the lock ${FOLDER}: ${cause}`, [
+      suggestRemedy(cause) ?? 'Fix this on the host, then try again.',
     ]);
   }
   const [status, found = ''] = (result.steps[0]?.stdout ?? '').split('\n');
@@ -129,7 +133,7 @@ export interface LockStatus {
  */
 export async function inspectLock(connection: Connection): Promise<LockStatus | null> {
   const { steps, failed } = await connection.runScript([{ name: 'lock', text: buildInspectScript(FOLDER) }]);
-  if (failed) throw new HostError(connection.host.name, `the lock cannot be read: ${extractErrorCause(failed.stderr)}`);
+  if (failed) throw new HostError(connection.host.name, `cannot read the lock: ${extractErrorCause(failed.stderr)}`);
   const [status = '', line = ''] = (steps[0]?.stdout ?? '').split('\n');
   const shell = HOLDER_STATES.find((state) => state === status);
   return shell === undefined ? null : { shell, holder: parseHolder(line) };
@@ -141,8 +145,7 @@ export async function inspectLock(connection: Connection): Promise<LockStatus | 
  */
 export async function breakLock(connection: Connection): Promise<void> {
   const { failed } = await connection.runScript([{ name: 'lock', text: buildBreakScript(FOLDER) }]);
-  if (failed)
-    throw new HostError(connection.host.name, `the lock cannot be removed: ${extractErrorCause(failed.stderr)}`);
+  if (failed) throw new HostError(connection.host.name, `cannot remove the lock: ${extractErrorCause(failed.stderr)}`);
 }
 
 /** Removes stale locks that the facts revealed. Errors are ignored, since acquiring a lock also removes a stale one. */

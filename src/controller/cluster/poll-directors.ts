@@ -73,7 +73,7 @@ async function pollDirector(polled: PolledDirector): Promise<DirectorView> {
       const addresses = polled.target.wanted.director?.interfaces.map(({ address }) => address) ?? [];
       return { director, state, silence: null, foreign: { program: 'keepalived', addresses } };
     }
-    return { director, state, silence: state === null ? `the agent gives no state: ${silence}` : null };
+    return { director, state, silence: state === null ? `cannot read the agent's state: ${silence}` : null };
   } catch (error) {
     polled.failure = toHostFailure(director, error);
     polled.connection = null;

@@ -72,14 +72,17 @@ function createEventReporter({ doing, said }: WorkContext): (event: PlayEvent) =
 function toWorkResult(name: string, { hosts, ended }: PlaybookOutcome, hasTimedOut: boolean): WorkResult {
   const own = hosts.find(({ host }) => host === name);
   if (own !== undefined && own.outcome !== 'done') return { outcome: 'failed', failure: toFailure(own) };
-  if (hasTimedOut) return { outcome: 'failed', failure: createHostFailure(name, 'its playbook did not end in time') };
-  if (ended === 'stopped') return { outcome: 'left', note: 'its playbook was broken off' };
+  if (hasTimedOut) return { outcome: 'failed', failure: createHostFailure(name, 'the playbook timed out') };
+  if (ended === 'stopped') return { outcome: 'left', note: 'the playbook was interrupted' };
   if (ended !== 'done')
-    return { outcome: 'failed', failure: createHostFailure(name, 'its playbook ended early, since others failed') };
+    return {
+      outcome: 'failed',
+      failure: createHostFailure(name, 'the playbook stopped early because other hosts failed'),
+    };
   return { outcome: 'done', note: null };
 }
 
 function toFailure({ host, outcome, failure }: HostOutcome) {
   const kind = outcome === 'unreachable' || outcome === 'refused' ? outcome : 'failed';
-  return { ...createHostFailure(host, failure ?? 'its playbook failed'), kind } as const;
+  return { ...createHostFailure(host, failure ?? 'the playbook failed'), kind } as const;
 }

@@ -11,6 +11,6 @@ const EXPIRY_WARNING_MS = 14 * 86_400_000;
 export function formatCertificateAlarm({ realserver, check, certificateUntil }: CheckState, nowMs: number): string[] {
   if (certificateUntil === undefined || certificateUntil - nowMs > EXPIRY_WARNING_MS) return [];
   return [
-    `${realserver}'s certificate ends on ${new Date(certificateUntil).toISOString().slice(0, 10)} (check ${check})`,
+    `the certificate of ${realserver} expires on ${new Date(certificateUntil).toISOString().slice(0, 10)} (check ${check})`,
   ];
 }

@@ -17,6 +17,6 @@ export function formatDegradedServiceAlarms(checks: readonly CheckState[]): stri
     const healthy = all - down;
     return healthy === 0 || healthy >= all * MIN_HEALTHY_FRACTION
       ? []
-      : [`only ${healthy} of ${all} realservers of ${service} live`];
+      : [`only ${healthy} of ${all} realservers of service ${service} are healthy`];
   });
 }

@@ -75,7 +75,7 @@ export function buildDrainRows(views: readonly View[]): string[][] {
 }
 
 function buildRow({ realserver, service, weight, since, until, owner, reason }: OverrideState, at: string): string[] {
-  const end = until === null ? 'taken back' : formatUtcTime(until);
+  const end = until === null ? 'until undrain' : formatUtcTime(until);
   return [realserver, service ?? 'all', String(weight), at, formatUtcTime(since), end, owner, reason ?? ''];
 }
 
@@ -93,5 +93,5 @@ export function formatStaleDrainAlarm(
   if (until !== null || at - since < STALE_DRAIN_MS) return [];
   const where = service === null ? '' : ` in ${service}`;
   const why = reason === null ? '' : ` (${reason})`;
-  return [`${realserver} is drained${where} since ${formatUtcTime(since)} UTC by ${owner}${why}`];
+  return [`${realserver} has been drained${where} since ${formatUtcTime(since)} UTC by ${owner}${why}`];
 }

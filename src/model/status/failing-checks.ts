@@ -25,5 +25,5 @@ export function buildFailingCheckRows(views: readonly View[]): string[][] {
       entries.length === responding.length ? 'all directors' : entries.map(({ director }) => director).join(', ');
     return [check.realserver, check.service, at, formatUtcTime(check.since), check.check, check.lastError ?? ''];
   });
-  return [['Realserver', 'Service', 'Down at', 'Since (UTC)', 'Check', 'Last error'], ...rows];
+  return [['Realserver', 'Service', 'Down on', 'Since (UTC)', 'Check', 'Last error'], ...rows];
 }

@@ -6,6 +6,6 @@ export function formatFlappingAlarm({ realserver, check, flapping }: CheckState)
   if (flapping === undefined) return [];
   const { falls, rise } = flapping;
   return [
-    `${realserver} flaps: check ${check} failed ${falls} times in short order, so ${rise} successes in a row are asked for`,
+    `${realserver} is flapping: check ${check} failed ${falls} times recently, and must now pass ${rise} times in a row`,
   ];
 }

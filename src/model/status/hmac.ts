@@ -6,21 +6,21 @@ const ALARM_DURATION_MS = 60_000;
 
 const DROP_DESCRIPTIONS: Readonly<Record<string, string>> = {
   'hmac-missing': 'that are not signed',
-  'hmac-malformed': 'with a trailer that is none of ours',
-  'hmac-unknown-key': 'signed with a key that is not known here',
-  'hmac-wrong': 'with a wrong signature',
-  'hmac-stale': 'signed, and of another time: set the clocks (NTP)',
-  'hmac-replayed': 'that were heard before',
+  'hmac-malformed': 'with a malformed HMAC trailer',
+  'hmac-unknown-key': 'signed with an unknown key',
+  'hmac-wrong': 'with an invalid signature',
+  'hmac-stale': 'with a timestamp outside the allowed window; synchronise the clocks with NTP',
+  'hmac-replayed': 'that are replays of earlier ones',
 };
 
 /** Describes the HMAC settings and any key rotation in progress. Empty if the instance does not use HMAC. */
 export function describeHmacState({ hmac }: Pick<InstanceState, 'hmac'>): string[] {
   if (!hmac) return [];
   const { mode, keyId, signsWith, agreed, settled } = hmac;
-  const wanted = mode === 'off' ? 'signing ends' : `hmac ${mode}, key ${keyId}`;
-  const sends = signsWith === null ? 'sends unsigned' : `signs with key ${signsWith}`;
-  if (!agreed) return [`${wanted}: ${sends} until all directors have it`];
-  return [settled ? wanted : `${wanted}: the former is believed, too, for a while`];
+  const wanted = mode === 'off' ? 'disabling hmac' : `hmac ${mode}, key ${keyId}`;
+  const sends = signsWith === null ? 'sending unsigned advertisements' : `signing with key ${signsWith}`;
+  if (!agreed) return [`${wanted}: ${sends} until all directors have this configuration`];
+  return [settled ? wanted : `${wanted}: the previous settings are still accepted for a short time`];
 }
 
 /**
@@ -35,7 +35,9 @@ export function formatHmacAlarms(
     Object.entries(lastDropped).flatMap(([reason, last]) => {
       const what = DROP_DESCRIPTIONS[reason];
       if (what === undefined || at - last.at > ALARM_DURATION_MS) return [];
-      return [`${name} drops advertisements ${what} (${dropped[reason] ?? 1}, the last from ${last.source})`];
+      return [
+        `${name} is dropping advertisements ${what} (${dropped[reason] ?? 1} dropped, the last from ${last.source})`,
+      ];
     }),
   );
 }

@@ -9,7 +9,7 @@ export function formatHoldAlarm({ instance, owner, reason, until, whileServed }:
   if (owner === AGENT_HOLD_OWNER) return [];
   const summary = `${instance ?? 'every instance'} is held as BACKUP by ${owner}${reason === null ? '' : ` (${reason})`}`;
   if (whileServed !== undefined)
-    return [`${summary}, as long as another director is MASTER; unless an apply is running, apply again`];
+    return [`${summary} while another director is MASTER; if no apply is running, run lvsctl apply again`];
   const end = until === null ? '' : ` until ${new Date(until).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
-  return [`${summary}${end}; \`lvs-agent ctl release\` there ends it`];
+  return [`${summary}${end}; to end the hold, run \`lvs-agent ctl release\` on that director`];
 }

@@ -73,11 +73,12 @@ export class PatchError extends Error {
 /** @throws PatchError if the patch does not match the value */
 export function applyPatch(before: unknown, patch: unknown): unknown {
   if (Array.isArray(patch)) {
-    if (patch.length !== 1) throw new PatchError('a patch takes away what nothing holds');
+    if (patch.length !== 1) throw new PatchError('invalid patch: only an object field can be deleted');
     return patch[0];
   }
   if (!isTree(patch)) return patch;
-  if (!isTree(before)) throw new PatchError(`a patch goes into ${JSON.stringify(before)}`);
+  if (!isTree(before))
+    throw new PatchError(`invalid patch: cannot patch fields of the scalar ${JSON.stringify(before)}`);
   return Array.isArray(before) ? applyArrayPatch(before, patch) : applyObjectPatch(before, patch);
 }
 
@@ -85,7 +86,7 @@ function applyObjectPatch(before: Tree, patch: Tree): Tree {
   const copy: Record<string, unknown> = { ...before };
   for (const key in patch) {
     const change = patch[key];
-    if (key === '__proto__') throw new PatchError('a patch names __proto__');
+    if (key === '__proto__') throw new PatchError('invalid patch: the key __proto__ is not allowed');
     if (Array.isArray(change) && change.length === 0) delete copy[key];
     else copy[key] = applyPatch(copy[key], change);
   }
@@ -94,13 +95,15 @@ function applyObjectPatch(before: Tree, patch: Tree): Tree {
 
 function applyArrayPatch(before: readonly unknown[], patch: Tree): readonly unknown[] {
   const { length = before.length } = patch;
-  if (typeof length !== 'number' || !(length <= before.length)) throw new PatchError('a patch cuts what is not there');
+  if (typeof length !== 'number' || !(length <= before.length))
+    throw new PatchError('invalid patch: length must be a number no greater than the current array length');
   const copy = before.slice(0, length);
   for (const key in patch) {
     if (key === 'length') continue;
     const index = Number(key);
     // New elements must be appended in order, without gaps.
-    if (!Number.isInteger(index) || index < 0 || index > copy.length) throw new PatchError(`a patch names ${key}`);
+    if (!Number.isInteger(index) || index < 0 || index > copy.length)
+      throw new PatchError(`invalid patch: ${key} is not a valid array index`);
     copy[index] = applyPatch(copy[index], patch[key]);
   }
   return copy;

@@ -10,7 +10,7 @@ export const SCHEMAS = ['status', 'state', 'events', 'alert'] as const;
 const SOURCES = {
   status: [statusDocument, 'lvsctl status --json'],
   state: [agentState, 'the state of one director'],
-  events: [eventDocument, 'one event of a director'],
+  events: [eventDocument, 'one event on a director'],
   alert: [alert, 'one alert'],
 } as const satisfies Record<(typeof SCHEMAS)[number], readonly [z.ZodType, string]>;
 

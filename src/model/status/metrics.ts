@@ -45,7 +45,12 @@ export function formatClusterMetrics(
     families.set(family.name, { ...family, samples: [...before, ...samples] });
   };
   for (const { director, state } of views) {
-    add(director, gauge('lvs_director_up', 'Its agent answers.', [{ labels: {}, value: Number(state !== null) }]));
+    add(
+      director,
+      gauge('lvs_director_up', '1 if the agent on the director responded, otherwise 0.', [
+        { labels: {}, value: Number(state !== null) },
+      ]),
+    );
     for (const family of state === null ? [] : buildFamilies(state)) add(director, family);
   }
   return formatExposition([...families.values()]);
@@ -82,66 +87,66 @@ type Row<T> = readonly [type: MetricFamily['type'], name: string, help: string, 
 
 // biome-ignore format: a table
 const PROCESS: readonly Row<ProcessUsage>[] = [
-  ['counter', 'lvs_agent_cpu_seconds_total', 'Processor time of the agent, without the VRRP process.', ({ cpuSeconds }) => cpuSeconds],
-  ['gauge', 'lvs_agent_resident_memory_bytes', 'Memory of the agent.', ({ residentBytes }) => residentBytes],
-  ['gauge', 'lvs_agent_open_fds', 'Files and sockets that it has open.', ({ openFiles }) => openFiles],
+  ['counter', 'lvs_agent_cpu_seconds_total', 'CPU time used by the agent, excluding the VRRP process.', ({ cpuSeconds }) => cpuSeconds],
+  ['gauge', 'lvs_agent_resident_memory_bytes', 'Resident memory size of the agent.', ({ residentBytes }) => residentBytes],
+  ['gauge', 'lvs_agent_open_fds', 'Number of open file descriptors of the agent.', ({ openFiles }) => openFiles],
 ];
 
 type PeerState = NonNullable<AgentState['exchange']>['peers'][number];
 
 // biome-ignore format: a table
 const PEER: readonly Row<PeerState>[] = [
-  ['gauge', 'lvs_peer_last_heard_seconds', 'When another director was heard last, Unix time; 0: never.', ({ heardAt }) => (heardAt ?? 0) / 1000],
-  ['gauge', 'lvs_peer_agrees', 'It is heard, and knows the same of configuration and realservers.', ({ agrees }) => Number(agrees)],
+  ['gauge', 'lvs_peer_last_heard_seconds', 'Unix time of the last valid message from the peer director, or 0 if there was none.', ({ heardAt }) => (heardAt ?? 0) / 1000],
+  ['gauge', 'lvs_peer_agrees', '1 if the peer director is reachable and has the same configuration and overrides, otherwise 0.', ({ agrees }) => Number(agrees)],
 ];
 
 // biome-ignore format: a table
 const AGENT: readonly Row<AgentState>[] = [
-  ['gauge', 'lvs_agent_start_time_seconds', 'When the agent was started, Unix time.', ({ startedAt }) => startedAt / 1000],
-  ['gauge', 'lvs_config_generation', 'Generation of the configuration in force.', ({ config }) => config.generation],
-  ['gauge', 'lvs_config_refused', 'The last configuration that was sent was refused.', ({ config }) => Number(config.error !== null)],
-  ['gauge', 'lvs_alarms', 'How much the agent complains of.', ({ alarms }) => alarms.length],
-  ['gauge', 'lvs_vrrp_process_up', 'The VRRP process answers.', ({ vrrp }) => Number(vrrp.alive)],
-  ['gauge', 'lvs_vrrp_lateness_last_seconds', 'How late the last timer of the VRRP process was.', ({ vrrp }) => vrrp.latenessMs.last / 1000],
-  ['gauge', 'lvs_vrrp_lateness_worst_seconds', 'How late one was at worst since it started.', ({ vrrp }) => vrrp.latenessMs.worst / 1000],
-  ['gauge', 'lvs_holds', 'What keeps instances from becoming MASTER here.', ({ holds = [] }) => holds.length],
-  ['gauge', 'lvs_relayed_connections', 'Connections that are relayed to the director that was MASTER before.', ({ relays = [] }) => relays.reduce((sum, item) => sum + item.connections, 0)],
-  ['gauge', 'lvs_ipvs_in_sync', 'The kernel has what is desired.', ({ ipvs }) => Number(ipvs.inSync)],
+  ['gauge', 'lvs_agent_start_time_seconds', 'Unix time at which the agent started.', ({ startedAt }) => startedAt / 1000],
+  ['gauge', 'lvs_config_generation', 'Generation number of the active configuration.', ({ config }) => config.generation],
+  ['gauge', 'lvs_config_refused', '1 if the last configuration sent to the agent was rejected or rolled back, otherwise 0.', ({ config }) => Number(config.error !== null)],
+  ['gauge', 'lvs_alarms', 'Number of active alarms on the agent. Run lvsctl status to see them.', ({ alarms }) => alarms.length],
+  ['gauge', 'lvs_vrrp_process_up', '1 if the VRRP process responds, otherwise 0.', ({ vrrp }) => Number(vrrp.alive)],
+  ['gauge', 'lvs_vrrp_lateness_last_seconds', 'How late the most recent timer of the VRRP process fired.', ({ vrrp }) => vrrp.latenessMs.last / 1000],
+  ['gauge', 'lvs_vrrp_lateness_worst_seconds', 'Largest timer delay of the VRRP process since it started.', ({ vrrp }) => vrrp.latenessMs.worst / 1000],
+  ['gauge', 'lvs_holds', 'Number of holds that keep VRRP instances on this director from becoming MASTER.', ({ holds = [] }) => holds.length],
+  ['gauge', 'lvs_relayed_connections', 'Number of connections being relayed to the previous MASTER after a planned failover.', ({ relays = [] }) => relays.reduce((sum, item) => sum + item.connections, 0)],
+  ['gauge', 'lvs_ipvs_in_sync', '1 if the IPVS table in the kernel matches the desired table, otherwise 0.', ({ ipvs }) => Number(ipvs.inSync)],
 ];
 
 // biome-ignore format: a table
 const INSTANCE: readonly Row<InstanceState>[] = [
-  ['gauge', 'lvs_vrrp_state_since_seconds', 'When the instance came into its state, Unix time.', ({ since }) => since / 1000],
-  ['gauge', 'lvs_vrrp_priority', 'Priority as it is sent.', ({ priority }) => priority],
-  ['gauge', 'lvs_vrrp_base_priority', 'Priority as configured.', ({ basePriority }) => basePriority],
-  ['counter', 'lvs_vrrp_transitions_total', 'Changes of state.', ({ transitions }) => transitions],
-  ['gauge', 'lvs_vrrp_foreign_owners', 'Neighbours that were found to have its addresses.', ({ owners = [] }) => owners.length],
-  ['gauge', 'lvs_vrrp_strangers', 'Who speaks for its VRID and is no director, or says something else.', ({ strangers = [] }) => strangers.length],
-  ['counter', 'lvs_vrrp_adverts_sent_total', 'Advertisements sent.', ({ advertsSent }) => advertsSent],
-  ['counter', 'lvs_vrrp_adverts_received_total', 'Advertisements that were believed.', ({ advertsReceived }) => advertsReceived],
+  ['gauge', 'lvs_vrrp_state_since_seconds', 'Unix time at which the VRRP instance entered its current state.', ({ since }) => since / 1000],
+  ['gauge', 'lvs_vrrp_priority', 'Effective VRRP priority, including tracker weights.', ({ priority }) => priority],
+  ['gauge', 'lvs_vrrp_base_priority', 'Configured VRRP priority.', ({ basePriority }) => basePriority],
+  ['counter', 'lvs_vrrp_transitions_total', 'Number of state changes of the VRRP instance since the VRRP process started.', ({ transitions }) => transitions],
+  ['gauge', 'lvs_vrrp_foreign_owners', 'Number of address conflicts: VIPs of the instance that another host was found to be using.', ({ owners = [] }) => owners.length],
+  ['gauge', 'lvs_vrrp_strangers', 'Number of unknown or mismatched VRRP routers that advertised the same VRID in the last minute.', ({ strangers = [] }) => strangers.length],
+  ['counter', 'lvs_vrrp_adverts_sent_total', 'Number of VRRP advertisements sent.', ({ advertsSent }) => advertsSent],
+  ['counter', 'lvs_vrrp_adverts_received_total', 'Number of VRRP advertisements received and accepted.', ({ advertsReceived }) => advertsReceived],
 ];
 
 // biome-ignore format: a table
 const DESTINATION: readonly Row<DestinationState>[] = [
-  ['gauge', 'lvs_ipvs_weight', 'Weight in the kernel.', ({ weight }) => weight],
-  ['gauge', 'lvs_ipvs_active_connections', 'Established connections.', ({ active }) => active],
-  ['gauge', 'lvs_ipvs_inactive_connections', 'Other connections that the kernel remembers.', ({ inactive }) => inactive],
-  ['gauge', 'lvs_ipvs_persistent_connections', 'Persistence templates.', ({ persistent }) => persistent],
-  ['counter', 'lvs_ipvs_connections_total', 'Connections scheduled.', ({ connections }) => connections],
-  ['counter', 'lvs_ipvs_in_packets_total', 'Packets from clients.', ({ inPackets }) => inPackets],
-  ['counter', 'lvs_ipvs_out_packets_total', 'Packets to clients, where they pass here.', ({ outPackets }) => outPackets],
-  ['counter', 'lvs_ipvs_in_bytes_total', 'Bytes from clients.', ({ inBytes }) => inBytes],
-  ['counter', 'lvs_ipvs_out_bytes_total', 'Bytes to clients, where they pass here.', ({ outBytes }) => outBytes],
+  ['gauge', 'lvs_ipvs_weight', 'Current weight of the realserver in the IPVS table.', ({ weight }) => weight],
+  ['gauge', 'lvs_ipvs_active_connections', 'Number of established connections to the realserver.', ({ active }) => active],
+  ['gauge', 'lvs_ipvs_inactive_connections', 'Number of connection entries for the realserver that are not in the established state.', ({ inactive }) => inactive],
+  ['gauge', 'lvs_ipvs_persistent_connections', 'Number of persistence templates that bind clients to the realserver.', ({ persistent }) => persistent],
+  ['counter', 'lvs_ipvs_connections_total', 'Number of connections scheduled to the realserver.', ({ connections }) => connections],
+  ['counter', 'lvs_ipvs_in_packets_total', 'Number of packets forwarded from clients to the realserver.', ({ inPackets }) => inPackets],
+  ['counter', 'lvs_ipvs_out_packets_total', 'Number of reply packets forwarded to clients. Replies bypass the director with DR and TUN.', ({ outPackets }) => outPackets],
+  ['counter', 'lvs_ipvs_in_bytes_total', 'Number of bytes forwarded from clients to the realserver.', ({ inBytes }) => inBytes],
+  ['counter', 'lvs_ipvs_out_bytes_total', 'Number of reply bytes forwarded to clients. Replies bypass the director with DR and TUN.', ({ outBytes }) => outBytes],
 ];
 
 // biome-ignore format: a table
 const POLICY: readonly Row<PolicyState>[] = [
-  ['gauge', 'lvs_service_quorum', 'Enough of the service lives; also before the first verdicts.', ({ quorum }) => Number(quorum.state !== 'down')],
-  ['gauge', 'lvs_service_living_weight', 'Sum of the weights of living realservers.', ({ quorum }) => quorum.alive],
-  ['gauge', 'lvs_service_needed_weight', 'Sum of weights that the service needs.', ({ quorum }) => quorum.needed],
-  ['gauge', 'lvs_service_fail_open', 'Realservers that fail their checks and go on serving.', ({ failOpen }) => failOpen?.realservers.length ?? 0],
-  ['gauge', 'lvs_service_rising', 'Realservers whose weight still rises.', ({ rising }) => rising.length],
-  ['gauge', 'lvs_service_sorry_serves', 'The sorry server has the place of the realservers.', ({ sorry }) => Number(sorry === 'serves')],
+  ['gauge', 'lvs_service_quorum', '0 if the service has lost its quorum, otherwise 1 (also before the first check results).', ({ quorum }) => Number(quorum.state !== 'down')],
+  ['gauge', 'lvs_service_living_weight', 'Total weight of the healthy realservers of the service.', ({ quorum }) => quorum.alive],
+  ['gauge', 'lvs_service_needed_weight', 'Total weight that the service needs for its quorum.', ({ quorum }) => quorum.needed],
+  ['gauge', 'lvs_service_fail_open', 'Number of realservers that fail their checks but still get traffic because of fail-open.', ({ failOpen }) => failOpen?.realservers.length ?? 0],
+  ['gauge', 'lvs_service_rising', 'Number of realservers in slow start.', ({ rising }) => rising.length],
+  ['gauge', 'lvs_service_sorry_serves', '1 if the sorry server is serving in place of the realservers, otherwise 0.', ({ sorry }) => Number(sorry === 'serves')],
 ];
 
 function buildTableFamilies<T>(
@@ -174,10 +179,14 @@ function buildAgentFamilies({ cluster, director, release, version, overrides }: 
     value: weight,
   }));
   return [
-    gauge('lvs_agent_info', 'The agent that answers; always 1.', [
+    gauge('lvs_agent_info', 'Always 1. The labels identify the cluster, the director and the agent release.', [
       { labels: { cluster, director, release, version }, value: 1 },
     ]),
-    gauge('lvs_override_weight', 'Weight that an operator has set, 0 for a drain; without a service: of all.', weights),
+    gauge(
+      'lvs_override_weight',
+      'Weight override set by an operator, 0 for a drain. An empty service label means all services.',
+      weights,
+    ),
   ];
 }
 
@@ -194,17 +203,21 @@ function buildInstanceFamilies(instances: readonly InstanceState[]): MetricFamil
   return [
     gauge(
       'lvs_vrrp_state',
-      'The state of the instance.',
+      '1 for the current state of the VRRP instance, 0 for the other states.',
       instances.flatMap(({ name, state }) => buildStateSamples(VRRP_STATES, state, 'state', { vrrp_instance: name })),
     ),
     {
       type: 'counter',
       name: 'lvs_vrrp_packets_dropped_total',
-      help: 'Packets that were not believed.',
+      help: 'Number of VRRP packets rejected, by reason.',
       samples: dropped,
     },
     ...buildHmacFamilies(instances),
-    gauge('lvs_vrrp_tracker_down', 'What the instance tracks counts as down.', trackers),
+    gauge(
+      'lvs_vrrp_tracker_down',
+      '1 if the tracked interface, script, service or file counts as down, otherwise 0.',
+      trackers,
+    ),
   ];
 }
 
@@ -213,12 +226,12 @@ function buildHmacFamilies(instances: readonly InstanceState[]): MetricFamily[] 
   return [
     gauge(
       'lvs_vrrp_hmac_key',
-      'Number of the key that advertisements are signed with, 0 for none.',
+      'ID of the key that signs advertisements, or 0 if they are sent unsigned.',
       signed.map(({ name, mode, signsWith }) => ({ labels: { vrrp_instance: name, mode }, value: signsWith ?? 0 })),
     ),
     gauge(
       'lvs_vrrp_hmac_agreed',
-      'All directors have the configuration that says how to sign.',
+      '1 if all directors have the current HMAC configuration, otherwise 0.',
       signed.map(({ name, agreed }) => ({ labels: { vrrp_instance: name }, value: Number(agreed) })),
     ),
   ];
@@ -242,10 +255,18 @@ function buildCheckFamilies(checks: readonly CheckState[]): MetricFamily[] {
     certificateUntil === undefined ? [] : [{ labels: { service, realserver, check }, value: certificateUntil / 1000 }],
   );
   return [
-    gauge('lvs_realserver_verdict', 'Over all checks of a realserver for a service.', verdicts),
-    gauge('lvs_check_falls', 'How often a check that flaps has failed in short order.', flapping),
-    gauge('lvs_check_latency_seconds', 'Duration of the last check that passed.', latencies),
-    gauge('lvs_check_certificate_end_timestamp_seconds', 'When the certificate of a realserver ends.', certificates),
+    gauge(
+      'lvs_realserver_verdict',
+      '1 for the current health status of the realserver in the service, 0 for the others. Combines all its checks.',
+      verdicts,
+    ),
+    gauge('lvs_check_falls', 'Number of recent failures of a check that is flapping.', flapping),
+    gauge('lvs_check_latency_seconds', 'Duration of the last successful check.', latencies),
+    gauge(
+      'lvs_check_certificate_end_timestamp_seconds',
+      'Unix time at which the TLS certificate of the realserver expires.',
+      certificates,
+    ),
   ];
 }
 

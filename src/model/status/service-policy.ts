@@ -9,15 +9,15 @@ export function formatPolicyAlarms({ name, quorum, sorry, failOpen }: PolicyStat
   const alarms: string[] = [];
   if (quorum.state === 'down') {
     const { alive, needed, since } = quorum;
-    const weights = `living realservers weigh ${alive}, and it needs ${needed}`;
+    const weights = `the weight of its healthy realservers is ${alive}, but ${needed} is required`;
     alarms.push(
-      `${name} has no quorum since ${formatTime(since)}: ${weights}${SORRY_SERVER_SUFFIXES[sorry ?? 'none']}`,
+      `service ${name} lost its quorum at ${formatTime(since)} UTC: ${weights}${SORRY_SERVER_SUFFIXES[sorry ?? 'none']}`,
     );
-  } else if (sorry === 'down') alarms.push(`the sorry server of ${name} is down`);
+  } else if (sorry === 'down') alarms.push(`the sorry server of service ${name} is down`);
   if (failOpen !== null) {
     const failing = failOpen.realservers.join(', ');
     alarms.push(
-      `${name} fails open since ${formatTime(failOpen.since)}: ${failing} fail their checks and go on serving`,
+      `service ${name}: ${failing} are FAILING their checks, but traffic is still sent to them because too many failed at once (fail_open since ${formatTime(failOpen.since)} UTC)`,
     );
   }
   return alarms;
@@ -25,23 +25,23 @@ export function formatPolicyAlarms({ name, quorum, sorry, failOpen }: PolicyStat
 
 const SORRY_SERVER_SUFFIXES = {
   none: '',
-  serves: '; the sorry server serves',
+  serves: '; traffic goes to the sorry server',
   ready: '',
-  down: '; the sorry server is down, too',
+  down: '; the sorry server is also down',
 } as const;
 
 /** Returns notes about states that are normal but affect the table. */
 export function formatPolicyNotes({ policies = [], waiting = [] }: AgentState): string[] {
   return [
     ...policies.flatMap(formatSlowStartNotes),
-    ...waiting.map((name) => `${name} waits here until this director is MASTER`),
+    ...waiting.map((name) => `service ${name} is inactive until this director becomes MASTER (only_when_master)`),
   ];
 }
 
 function formatSlowStartNotes({ name, rising }: PolicyState): string[] {
   return rising.map(
     ({ realserver, weight, until }) =>
-      `${realserver} of ${name} starts slowly: weight ${weight} from ${formatTime(until)} on`,
+      `${realserver} is in slow start for service ${name} and reaches weight ${weight} at ${formatTime(until)} UTC`,
   );
 }
 

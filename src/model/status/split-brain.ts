@@ -32,7 +32,9 @@ export function formatSplitBrainAlarm(name: string, masters: readonly Master[]):
   return [
     `${name} has ${masters.length} MASTERs: ${names}`,
     ...(details === '' ? [] : [details]),
-    ...(recent === undefined ? [] : [`${recent.director} has only just taken over, which may be all: look again`]),
+    ...(recent === undefined
+      ? []
+      : [`${recent.director} has just become MASTER, so this may be temporary: check again`]),
     chooseAdvice(new Set(receptions.map(({ kind }) => kind))),
   ].join('; ');
 }
@@ -40,10 +42,10 @@ export function formatSplitBrainAlarm(name: string, masters: readonly Master[]):
 function chooseAdvice(kinds: ReadonlySet<AdvertReception['kind']>): string {
   const network = 'check the network and the firewalls between them (IP protocol 112)';
   if (kinds.has('dropped')) {
-    const configuration = 'compare what they run with (lvsctl plan)';
+    const configuration = 'compare their configurations with lvsctl plan';
     return kinds.has('silence') ? `${configuration}, then ${network}` : configuration;
   }
-  return kinds.has('silence') || kinds.size === 0 ? network : 'the next advertisement should settle it';
+  return kinds.has('silence') || kinds.size === 0 ? network : 'this should resolve with the next advertisement';
 }
 
 interface AdvertReception {
@@ -62,12 +64,15 @@ function describeReception(receiver: Master, sender: Master): AdvertReception | 
   // Allow the master-down interval, plus a second for clock differences.
   const isFresh = ({ at }: { readonly at: number }): boolean => receiver.at - at <= 4 * advertIntervalMs + 1_000;
   if (lastAdvert?.source === source && isFresh(lastAdvert)) {
-    return { kind: 'heard', text: `${receiver.director} hears ${sender.director} (priority ${lastAdvert.priority})` };
+    return {
+      kind: 'heard',
+      text: `${receiver.director} receives advertisements from ${sender.director} (priority ${lastAdvert.priority})`,
+    };
   }
   const reasons = Object.entries(lastDropped).filter(([, packet]) => packet.source === source && isFresh(packet));
   if (reasons.length > 0) {
     const why = reasons.map(([reason]) => reason).join(', ');
-    return { kind: 'dropped', text: `${receiver.director} drops the advertisements of ${sender.director} (${why})` };
+    return { kind: 'dropped', text: `${receiver.director} drops advertisements from ${sender.director} (${why})` };
   }
-  return { kind: 'silence', text: `${receiver.director} hears nothing of ${sender.director}` };
+  return { kind: 'silence', text: `${receiver.director} receives no advertisements from ${sender.director}` };
 }

@@ -16,13 +16,15 @@ export type StreamLine =
  * @throws Error if the line does not apply or the result is not a valid state
  */
 export function applyStreamLine(before: AgentState | null, line: unknown): AgentState {
-  if (typeof line !== 'object' || line === null) throw new Error('a line that is no object');
+  if (typeof line !== 'object' || line === null) throw new Error('the line is not a JSON object');
   const value =
     'state' in line ? line.state : 'patch' in line && before !== null ? applyPatch(before, line.patch) : null;
   // Return `value` itself: the parsed result would lose unknown fields and the identity of unchanged objects.
   if (agentState.safeParse(omitValidatedItems(before, value)).success) return value as AgentState;
   const [issue] = agentState.safeParse(value).error?.issues ?? [];
-  throw new Error(issue === undefined ? 'not a state' : `${issue.path.join('.')}: ${issue.message}`);
+  throw new Error(
+    issue === undefined ? 'the line is not a valid agent state' : `${issue.path.join('.')}: ${issue.message}`,
+  );
 }
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -72,11 +72,11 @@ function buildVrrpRow(
 ): string[] {
   if (foreign !== undefined) return buildUnmanagedRow(name, director, foreign, listStates(views));
   const instance = state?.vrrp.instances.find((candidate) => candidate.name === name);
-  if (!instance) return [name, '', director, state ? 'takes no part' : 'unknown', '', '', '', ''];
+  if (!instance) return [name, '', director, state ? 'not a member' : 'unknown', '', '', '', ''];
   const held = instance.state === 'MASTER' ? formatHeldVips(instance) : '';
   const since = new Date(instance.since).toISOString().slice(0, 19).replace('T', ' ');
   const isWaiting = instance.waitingFor !== null && instance.state !== 'FAULT';
-  const cause = isWaiting ? `waits for ${instance.waitingFor}` : instance.cause;
+  const cause = isWaiting ? `waiting for ${instance.waitingFor}` : instance.cause;
   const why = [cause, ...describePriorityAdjustments(instance.trackers), ...describeHmacState(instance)].join('; ');
   const role = formatRole(instance, views);
   return [name, String(instance.vrid), director, role, String(instance.priority), since, held, why];
@@ -129,7 +129,7 @@ function findMasterAlarm(name: string, views: readonly DirectorView[]): string[]
   const isForeign = views.some(
     ({ foreign }) => foreign && findAdvertReceiver(name, foreign, listStates(views)) !== undefined,
   );
-  return masters.length === 0 && !isForeign ? [`${name} has no MASTER among the directors that answer`] : [];
+  return masters.length === 0 && !isForeign ? [`${name} has no MASTER among the reachable directors`] : [];
 }
 
 function collectDirectorAlarms(
@@ -141,9 +141,9 @@ function collectDirectorAlarms(
     ...holds.flatMap(formatHoldAlarm),
     ...overrides.flatMap((override) => formatStaleDrainAlarm(override, at)),
     ...(config.error === null ? [] : [config.error]),
-    ...(vrrp.alive ? [] : ['its VRRP process does not answer']),
+    ...(vrrp.alive ? [] : ['the VRRP process is not responding']),
     ...(ipvs.error === null ? [] : [ipvs.error]),
-    ...(ipvs.leaving.length === 0 ? [] : [`still draining: ${ipvs.leaving.join(', ')}`]),
+    ...(ipvs.leaving.length === 0 ? [] : [`removed realservers are still draining: ${ipvs.leaving.join(', ')}`]),
   ];
   return [...new Set(found)].map((alarm) => `${director}: ${alarm}`);
 }

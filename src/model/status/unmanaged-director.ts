@@ -37,7 +37,7 @@ export function buildUnmanagedRow(
 ): string[] {
   const cause = `${foreign.program} (not managed yet)`;
   const receiver = findAdvertReceiver(name, foreign, states);
-  if (receiver === undefined) return [name, '', director, 'not heard', '', '', '', cause];
+  if (receiver === undefined) return [name, '', director, 'no adverts', '', '', '', cause];
   const { lastAdvert, vips, vrid } = receiver;
   return [name, String(vrid), director, 'MASTER', String(lastAdvert.priority), '', vips.join(' '), cause];
 }

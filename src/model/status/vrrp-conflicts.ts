@@ -19,10 +19,10 @@ export function formatVridConflictAlarm(
   const { source, isKnown, addresses, priority } = router;
   const shown = addresses.slice(0, MAX_LISTED_ADDRESSES).join(' ');
   const more = addresses.length > MAX_LISTED_ADDRESSES ? ` and ${addresses.length - MAX_LISTED_ADDRESSES} more` : '';
-  const what = `${source} advertises it with ${shown}${more} (version ${router.version}, priority ${priority})`;
-  if (!isKnown) return `foreign VRID ${vrid} on ${on}: ${what}; here it is ${name}`;
-  const ours = `${name} here is version ${version} with ${vips.slice(0, MAX_LISTED_ADDRESSES).join(' ')}`;
-  return `VRID ${vrid} on ${on} is not the same everywhere: ${what}; ${ours}`;
+  const what = `${source} advertises ${shown}${more} (version ${router.version}, priority ${priority})`;
+  if (!isKnown) return `an unknown router uses VRID ${vrid} on ${on}, which belongs to ${name}: ${what}`;
+  const ours = `this director runs ${name} as version ${version} with ${vips.slice(0, MAX_LISTED_ADDRESSES).join(' ')}`;
+  return `the settings of VRID ${vrid} on ${on} differ between routers: ${what}; ${ours}`;
 }
 
 /** Formats the alarm for another host that answers for a VIP. */
@@ -31,9 +31,9 @@ function formatAddressConflictAlarm(
   owner: NonNullable<InstanceState['owners']>[number],
 ): string {
   const { address, interface: on, mac } = owner;
-  const others = vips.length > 1 ? ' and its other addresses' : '';
-  const who = mac ?? 'a neighbour that does not tell its MAC';
-  return `${address} on ${on} is in use by ${who}: ${name} takes it${others} only when nobody answers for it any more`;
+  const others = vips.length > 1 ? ' or its other VIPs' : '';
+  const who = mac ?? 'a host with an unknown MAC address';
+  return `${address} on ${on} is in use by ${who}: ${name} will not take this VIP${others} until that host releases it`;
 }
 
 /** Returns all conflict alarms of an instance. */

@@ -31,7 +31,7 @@ describe('withConnectDeadline', () => {
     await one;
     expect(await other).toMatchObject({
       kind: 'unreachable',
-      message: expect.stringContaining('did not answer within'),
+      message: expect.stringContaining('SSH connection timed out'),
     });
     expect(aborted).toEqual(['lb2']);
     answer('lb2');

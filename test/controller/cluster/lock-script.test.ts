@@ -92,9 +92,9 @@ describe.each([
   });
 
   it.each([
-    ['hears its client', 'lastsnd:90000 lastrcv:400 lastack:70'],
-    ['gets acknowledgements', 'lastsnd:90000 lastrcv:90000 lastack:29000'],
-    ['heard it just now', 'lastsnd:4 lastack:70000'],
+    ['received data recently', 'lastsnd:90000 lastrcv:400 lastack:70'],
+    ['received an ACK recently', 'lastsnd:90000 lastrcv:90000 lastack:29000'],
+    ['received data this millisecond, so that ss omits lastrcv', 'lastsnd:4 lastack:70000'],
   ])('keeps the lock of a shell whose connection %s', async (_what, figures) => {
     const { sshd, shell } = await startHolder();
     expect(take(fakeSs(sshd, figures))).toBe('held\n{"token":"old","who":"other"}\n');

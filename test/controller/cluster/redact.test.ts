@@ -7,7 +7,7 @@ const CONFIG = {
   alerts: { smtp: { password: { source: 'literal', value: 'pa"ss\\word' } } },
   instances: [{ authentication: { pass: { source: 'literal', value: 'ab' } } }],
   services: [{ name: 'web', key: { source: 'env', value: 'TOKEN' } }],
-  other: { source: 'literal', value: 'not one', more: 1 },
+  other: { source: 'literal', value: 'not a secret', more: 1 },
 };
 
 describe('redaction', () => {
@@ -24,13 +24,13 @@ describe('redaction', () => {
 
   it('redacts the failure stored on a host, which playbooks and migrations print', () => {
     const host = {} as HostRun;
-    const run: Partial<Run> = { emit: () => {}, mask: createRedactor({ source: 'literal', value: 'geheim' }) };
-    failHost(run as Run, host, createHostFailure('lb1', 'not geheim', ['change geheim']));
+    const run: Partial<Run> = { emit: () => {}, mask: createRedactor({ source: 'literal', value: 'hunter2' }) };
+    failHost(run as Run, host, createHostFailure('lb1', 'not hunter2', ['change hunter2']));
     expect(host.failure).toMatchObject({ message: 'lb1: not ***', hints: ['change ***'] });
   });
 
   it('fully redacts a secret that contains a shorter one', () => {
-    const both = ['geheim', 'geheimnis'].map((value) => ({ source: 'literal', value }));
-    expect(createRedactor(both)('geheimnis, geheim')).toBe('***, ***');
+    const both = ['hunter2', 'hunter22'].map((value) => ({ source: 'literal', value }));
+    expect(createRedactor(both)('hunter22, hunter2')).toBe('***, ***');
   });
 });

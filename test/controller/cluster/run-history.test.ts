@@ -69,7 +69,7 @@ describe('run history', () => {
   });
 
   it('does not throw if the folder cannot be written', () => {
-    writeFileSync(folder, 'a file in the place of the folder');
+    writeFileSync(folder, 'a file where the folder should be');
     const history = begin();
     history.write({ type: 'end', ended: 'done' });
     history.close();

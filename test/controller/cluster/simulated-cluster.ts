@@ -18,7 +18,7 @@ const RELEASE_NAMES = { hash: 'bb', node: '22', vrrpParts: 'b0' };
 function assertNoArpForVips(host: SimulatedHost): void {
   const vips = [...host.addresses].filter((candidate) => / dev (lo|tunl0)$/.test(candidate));
   if (vips.length > 0 && host.sysctls.get('net.ipv4.conf.all.arp_ignore') !== '1') {
-    throw new Error(`${host.name} answers for ${vips.join(', ')}`);
+    throw new Error(`${host.name} answers ARP for ${vips.join(', ')}`);
   }
 }
 

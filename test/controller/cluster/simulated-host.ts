@@ -64,7 +64,7 @@ export class SimulatedHost {
         this.log.push(`${this.name}: upload ${path}`);
       },
       open: async () => {
-        throw new Error('not modelled');
+        throw new Error('not simulated');
       },
       close: async () => {},
     };

@@ -9,7 +9,7 @@ const NOW = Date.parse('2026-03-01');
 it.each([
   [undefined, []],
   [NOW + 15 * DAY_MS, []],
-  [NOW + 3 * DAY_MS, ["web1's certificate ends on 2026-03-04 (check https 10.77.1.21:443 /)"]],
+  [NOW + 3 * DAY_MS, ['the certificate of web1 expires on 2026-03-04 (check https 10.77.1.21:443 /)']],
 ])('formats the alarm for a certificate that expires at %s', (certificateUntil, alarms) => {
   const until = certificateUntil === undefined ? {} : { certificateUntil };
   expect(formatCertificateAlarm({ ...CHECK, ...REST, ...until }, NOW)).toEqual(alarms);

@@ -19,8 +19,8 @@ it.each([
   ['++', []],
   ['+-', []],
   ['+?--', []],
-  ['+--', ['only 1 of 3 realservers of http live']],
-  ['++---', ['only 2 of 5 realservers of http live']],
+  ['+--', ['only 1 of 3 realservers of service http are healthy']],
+  ['++---', ['only 2 of 5 realservers of service http are healthy']],
   ['---', []],
 ])('%s', (verdicts, alarms) => {
   expect(formatDegradedServiceAlarms([...checks('http', verdicts), ...checks('dns', '++')])).toEqual(alarms);

@@ -58,12 +58,16 @@ describe("a realserver's connections", () => {
 
 describe('the active drain', () => {
   it.each<[string, Partial<OverrideState>[], string | undefined]>([
-    ['is one for the service before one for all', [{ reason: 'all' }, { service: 'http', reason: 'here' }], 'here'],
-    ['is one for all', [{ reason: 'all' }, { service: 'https' }], 'all'],
-    ['is none of another realserver', [{ realserver: 'web2' }], undefined],
-    ['is none that is over', [{ until: agentState().at }], undefined],
-    ['is one that is not over yet', [{ until: agentState().at + 1, reason: 'soon' }], 'soon'],
-    ['is no weight', [{ weight: 5 }], undefined],
+    [
+      "prefers the service's own drain to one for all services",
+      [{ reason: 'all' }, { service: 'http', reason: 'here' }],
+      'here',
+    ],
+    ['falls back to the drain for all services', [{ reason: 'all' }, { service: 'https' }], 'all'],
+    ['ignores other realservers', [{ realserver: 'web2' }], undefined],
+    ['ignores an expired drain', [{ until: agentState().at }], undefined],
+    ['includes a drain that has not expired', [{ until: agentState().at + 1, reason: 'soon' }], 'soon'],
+    ['ignores a non-zero weight override', [{ weight: 5 }], undefined],
   ])('%s', (_what, changes, reason) => {
     const overrides = changes.map(override);
     expect(findActiveDrain(agentState({ overrides }), 'web1', 'http')?.reason).toBe(reason);
@@ -84,7 +88,7 @@ describe('the drain table', () => {
     expect(rows).toEqual([
       ['Realserver', 'Service', 'Weight', 'At', 'Since (UTC)', 'Until (UTC)', 'By', 'Reason'],
       ['web1', 'all', '0', 'all directors', '2026-11-18 11:06:40', '2026-11-18 13:06:40', 'ann@ops', 'disk'],
-      ['web2', 'http', '0', 'lb2', '2026-11-18 11:06:40', 'taken back', 'bob@ops', ''],
+      ['web2', 'http', '0', 'lb2', '2026-11-18 11:06:40', 'until undrain', 'bob@ops', ''],
     ]);
   });
 
@@ -99,6 +103,6 @@ it('raises an alarm for a drain that is older than a day and has no end time', (
   expect(formatStaleDrainAlarm(override(), since + day - 1)).toEqual([]);
   expect(formatStaleDrainAlarm(override({ until: since + 9 * day }), since + 2 * day)).toEqual([]);
   expect(formatStaleDrainAlarm(override({ service: 'http', reason: 'disk' }), since + day)).toEqual([
-    'web1 is drained in http since 2026-11-18 11:06:40 UTC by ann@ops (disk)',
+    'web1 has been drained in http since 2026-11-18 11:06:40 UTC by ann@ops (disk)',
   ]);
 });

@@ -37,12 +37,12 @@ it('buffers events so that late ones from a distant director are sorted in', () 
 
 it.each<[string, Partial<Parameters<typeof matchesEventFilter>[1]>, boolean]>([
   ['all', {}, true],
-  ['its instance', { instance: 'public' }, true],
+  ['the same instance', { instance: 'public' }, true],
   ['another instance', { instance: 'inside' }, false],
-  ['a service, of which it says nothing', { service: 'http' }, false],
-  ['what is as grave', { level: 'notice' }, true],
-  ['graver things', { level: 'warning' }, false],
-  ['later things', { from: 11 }, false],
+  ['a service that the event does not name', { service: 'http' }, false],
+  ['the same level', { level: 'notice' }, true],
+  ['a higher level', { level: 'warning' }, false],
+  ['a later start time', { from: 11 }, false],
 ])('filters by %s: %o', (_what, filter, expected) => {
   const all = { instance: null, service: null, realserver: null, level: 'info', from: 0 } as const;
   expect(matchesEventFilter(event('lb1', 1, 10, { fields: { instance: 'public' } }), { ...all, ...filter })).toBe(

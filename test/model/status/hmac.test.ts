@@ -11,18 +11,18 @@ describe('HMAC descriptions', () => {
     [null, []],
     [undefined, []],
     [hmac, ['hmac enforce, key 9']],
-    [{ ...hmac, settled: false }, ['hmac enforce, key 9: the former is believed, too, for a while']],
+    [{ ...hmac, settled: false }, ['hmac enforce, key 9: the previous settings are still accepted for a short time']],
     [
       { ...hmac, signsWith: 7, agreed: false, settled: false },
-      ['hmac enforce, key 9: signs with key 7 until all directors have it'],
+      ['hmac enforce, key 9: signing with key 7 until all directors have this configuration'],
     ],
     [
       { ...hmac, signsWith: null, agreed: false, settled: false },
-      ['hmac enforce, key 9: sends unsigned until all directors have it'],
+      ['hmac enforce, key 9: sending unsigned advertisements until all directors have this configuration'],
     ],
     [
       { ...hmac, mode: 'off' as const, keyId: null, agreed: false, settled: false },
-      ['signing ends: signs with key 9 until all directors have it'],
+      ['disabling hmac: signing with key 9 until all directors have this configuration'],
     ],
   ])('%o', (state, expected) => {
     expect(describeHmacState({ hmac: state })).toEqual(expected);
@@ -60,7 +60,7 @@ describe('rejected advertisements', () => {
 
   it('raise an alarm with the source address for one minute', () => {
     expect(formatHmacAlarms([instance], at)).toEqual([
-      'public drops advertisements that are not signed (40, the last from 10.9.0.2)',
+      'public is dropping advertisements that are not signed (40 dropped, the last from 10.9.0.2)',
     ]);
   });
 

@@ -20,8 +20,8 @@ describe('a patch', () => {
     ['nothing', { a: [1] }, { a: [1] }, undefined],
     ['a list that grows', [1], [1, { a: 2 }], { 1: [{ a: 2 }] }],
     ['a list that shrinks', [1, 2, 3], [1], { length: 1 }],
-    ['an object for a list', { a: [1] }, { a: { 0: 1 } }, { a: [{ 0: 1 }] }],
-    ['an object for nothing', { a: null }, { a: {} }, { a: [{}] }],
+    ['an array replaced by an object', { a: [1] }, { a: { 0: 1 } }, { a: [{ 0: 1 }] }],
+    ['null replaced by an object', { a: null }, { a: {} }, { a: [{}] }],
     ['an undefined field, which JSON leaves out', { a: 1, b: undefined }, { a: undefined, b: undefined }, { a: [] }],
   ])('is correct for %s', (_name, from, to, patch) => {
     expect(createPatch(from, to)).toEqual(patch);
@@ -55,13 +55,13 @@ describe('a patch', () => {
   });
 
   it.each<[string, unknown]>([
-    ['goes into a scalar', { at: { x: 1 } }],
-    ['skips a place of a list', { list: { 5: [1] } }],
-    ['names no place of a list', { list: { x: 1 } }],
-    ['cuts more than there is', { list: { length: 9 } }],
-    ['cuts by a word', { list: { length: 'x' } }],
-    ['takes away the whole', []],
-    ['would change what all objects have', JSON.parse('{"__proto__": {"x": 1}}')],
+    ['patches a field of a scalar', { at: { x: 1 } }],
+    ['leaves a gap in an array', { list: { 5: [1] } }],
+    ['uses a non-numeric array index', { list: { x: 1 } }],
+    ['sets a length beyond the end of the array', { list: { length: 9 } }],
+    ['sets a non-numeric length', { list: { length: 'x' } }],
+    ['deletes the root value', []],
+    ['sets __proto__', JSON.parse('{"__proto__": {"x": 1}}')],
   ])('is rejected if it %s', (_name, patch) => {
     expect(() => applyPatch(before, patch)).toThrow(PatchError);
   });

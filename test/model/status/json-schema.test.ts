@@ -12,7 +12,7 @@ const getSchema = (name: Parameters<typeof buildDocumentSchema>[0]) =>
 const state = agentState();
 const views = [
   { director: 'lb1', state, silence: null },
-  { director: 'lb2', state: null, silence: 'it is off' },
+  { director: 'lb2', state: null, silence: 'powered off' },
 ];
 
 it('status --json matches its schema, with rates and an unreachable director', () => {

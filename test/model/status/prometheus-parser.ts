@@ -18,14 +18,14 @@ const UNESCAPED: Readonly<Record<string, string>> = { '\\n': '\n', '\\"': '"', '
 
 /** @throws Error at the first invalid line */
 export function parseExposition(text: string): Map<string, ParsedFamily> {
-  if (text !== '' && !text.endsWith('\n')) throw new Error('the last line has no end');
+  if (text !== '' && !text.endsWith('\n')) throw new Error('the last line does not end with a newline');
   const families = new Map<string, ParsedFamily>();
   let current: ParsedFamily | undefined;
   for (const line of text.split('\n').slice(0, -1)) {
     const [, keyword, name = '', rest = ''] = COMMENT.exec(line) ?? [];
     if (keyword === 'HELP') {
       // All lines of a family must be contiguous.
-      if (families.has(name)) throw new Error(`twice: ${line}`);
+      if (families.has(name)) throw new Error(`duplicate family: ${line}`);
       current = { name, help: rest, type: '', series: new Map() };
       families.set(name, current);
     } else if (keyword === 'TYPE') parseType(current, name, rest);
@@ -36,20 +36,20 @@ export function parseExposition(text: string): Map<string, ParsedFamily> {
 }
 
 function parseType(family: ParsedFamily | undefined, name: string, type: string): void {
-  if (family?.name !== name || family.type !== '') throw new Error(`the type of ${name} is out of place`);
-  if (type !== 'gauge' && type !== 'counter') throw new Error(`${name} has type ${type}`);
+  if (family?.name !== name || family.type !== '') throw new Error(`misplaced TYPE line for ${name}`);
+  if (type !== 'gauge' && type !== 'counter') throw new Error(`${name} has the unsupported type ${type}`);
   if ((type === 'counter') !== name.endsWith('_total'))
-    throw new Error(`${name}: counters, and only they, end with _total`);
+    throw new Error(`${name}: a name must end with _total exactly if it is a counter`);
   family.type = type;
 }
 
 function parseSample(family: ParsedFamily | undefined, line: string): void {
   const [, name, labelText = '', value = ''] = SAMPLE.exec(line) ?? [];
-  if (name === undefined) throw new Error(`no sample: ${line}`);
-  if (family?.name !== name || family.type === '') throw new Error(`out of place: ${line}`);
+  if (name === undefined) throw new Error(`invalid sample: ${line}`);
+  if (family?.name !== name || family.type === '') throw new Error(`sample outside its family: ${line}`);
   const labels = parseLabels(labelText);
   const key = JSON.stringify(Object.entries(labels).sort());
-  if (family.series.has(key)) throw new Error(`a series twice: ${line}`);
+  if (family.series.has(key)) throw new Error(`duplicate series: ${line}`);
   family.series.set(key, { labels, value: Number(value.replace('Inf', 'Infinity')) });
 }
 
@@ -57,8 +57,8 @@ function parseLabels(text: string): Record<string, string> {
   const labels: Record<string, string> = {};
   for (let rest = text; rest !== ''; ) {
     const [whole, label, value] = LABEL.exec(rest) ?? [];
-    if (whole === undefined || label === undefined || value === undefined) throw new Error(`no label: ${rest}`);
-    if (label.startsWith('__') || Object.hasOwn(labels, label)) throw new Error(`label ${label} may not stand here`);
+    if (whole === undefined || label === undefined || value === undefined) throw new Error(`invalid label: ${rest}`);
+    if (label.startsWith('__') || Object.hasOwn(labels, label)) throw new Error(`reserved or duplicate label ${label}`);
     labels[label] = value.replace(/\\./g, (pair) => UNESCAPED[pair] ?? pair);
     rest = rest.slice(whole.length);
   }

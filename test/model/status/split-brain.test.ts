@@ -19,30 +19,35 @@ describe('two MASTERs of one instance', () => {
   const network = 'check the network and the firewalls between them (IP protocol 112)';
 
   it.each<[string, Partial<InstanceState>, Partial<InstanceState>, string]>([
-    ['neither hears the other', {}, {}, `lb1 hears nothing of lb2, lb2 hears nothing of lb1; ${network}`],
     [
-      'one hears, the other drops',
+      'are explained when neither receives advertisements',
+      {},
+      {},
+      `lb1 receives no advertisements from lb2, lb2 receives no advertisements from lb1; ${network}`,
+    ],
+    [
+      'are explained when one receives advertisements and the other drops them',
       { lastAdvert: heard(LB2) },
       { lastDropped: { checksum: heard(LB1), ttl: heard('10.77.1.13') } },
-      'lb1 hears lb2 (priority 100), lb2 drops the advertisements of lb1 (checksum); compare what they run with (lvsctl plan)',
+      'lb1 receives advertisements from lb2 (priority 100), lb2 drops advertisements from lb1 (checksum); compare their configurations with lvsctl plan',
     ],
     [
-      'one hears nothing, the other drops',
+      'are explained when one receives nothing and the other drops advertisements',
       {},
       { lastDropped: { password: heard(LB1) } },
-      `lb1 hears nothing of lb2, lb2 drops the advertisements of lb1 (password); compare what they run with (lvsctl plan), then ${network}`,
+      `lb1 receives no advertisements from lb2, lb2 drops advertisements from lb1 (password); compare their configurations with lvsctl plan, then ${network}`,
     ],
     [
-      'what was heard long ago does not count',
+      'are explained without old or unrelated advertisements',
       { lastAdvert: heard(LB2, 60_000), lastDropped: { ttl: heard(LB2, 60_000) } },
       { lastAdvert: heard('10.77.1.13') },
-      `lb1 hears nothing of lb2, lb2 hears nothing of lb1; ${network}`,
+      `lb1 receives no advertisements from lb2, lb2 receives no advertisements from lb1; ${network}`,
     ],
     [
-      'each hears the other',
+      'are explained as temporary when both receive advertisements',
       { lastAdvert: heard(LB2) },
       { lastAdvert: heard(LB1), since: at - 400 },
-      'lb1 hears lb2 (priority 100), lb2 hears lb1 (priority 100); lb2 has only just taken over, which may be all: look again; the next advertisement should settle it',
+      'lb1 receives advertisements from lb2 (priority 100), lb2 receives advertisements from lb1 (priority 100); lb2 has just become MASTER, so this may be temporary: check again; this should resolve with the next advertisement',
     ],
   ])('%s', (_name, item, other, text) => {
     expect(alarm(item, other)).toEqual([`public has 2 MASTERs: lb1 and lb2; ${text}`]);

@@ -23,23 +23,23 @@ describe('a line of the state stream', () => {
   });
 
   it.each<[string, object, string]>([
-    ['a value of another kind', destinationPatch({ active: 'many' }), 'ipvs.services.2.destinations.1.active'],
-    ['a part of what is counted', destinationPatch({ active: 1.5 }), 'ipvs.services.2.destinations.1.active'],
-    ['a field that is taken away', destinationPatch({ weight: [] }), 'ipvs.services.2.destinations.1.weight'],
+    ['a value of the wrong type', destinationPatch({ active: 'many' }), 'ipvs.services.2.destinations.1.active'],
+    ['a fraction in an integer field', destinationPatch({ active: 1.5 }), 'ipvs.services.2.destinations.1.active'],
+    ['a deleted required field', destinationPatch({ weight: [] }), 'ipvs.services.2.destinations.1.weight'],
     [
-      'a realserver that is none',
+      'an invalid realserver',
       { patch: { ipvs: { services: { 0: { destinations: { 2: [null] } } } } } },
       'ipvs.services.0.destinations.2',
     ],
-    ['a service that is none', { patch: { ipvs: { services: { 3: [5] } } } }, 'ipvs.services.3'],
+    ['an invalid service', { patch: { ipvs: { services: { 3: [5] } } } }, 'ipvs.services.3'],
     [
-      'a service without its list',
+      'a service without a destination list',
       { patch: { ipvs: { services: { 1: { destinations: 5 } } } } },
       'ipvs.services.1.destinations',
     ],
-    ['a check that is none', { patch: { checks: { 0: { verdict: 'fine' } } } }, 'checks.0.verdict'],
-    ['no lists at all', { patch: { ipvs: 5 } }, 'ipvs'],
-    ['no state before it', { patch: {} }, ''],
+    ['an invalid check', { patch: { checks: { 0: { verdict: 'fine' } } } }, 'checks.0.verdict'],
+    ['an invalid ipvs section', { patch: { ipvs: 5 } }, 'ipvs'],
+    ['a patch before the first state', { patch: {} }, ''],
   ])('is rejected with the path of the error: %s', (_what, line, place) => {
     // biome-ignore format: a table
     const before: AgentState | null = place === '' ? null : applyStreamLine(first, destinationPatch({ active: 8 }));

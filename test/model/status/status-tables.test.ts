@@ -164,11 +164,11 @@ describe('a director that still runs keepalived', () => {
   });
 
   it.each([
-    ['for long', hearing(6_000)],
-    ['but for its farewell', hearing(900, 0)],
+    ['if its last advertisement is old', hearing(6_000)],
+    ['after a priority-0 advertisement', hearing(900, 0)],
   ])('is not shown as MASTER %s', (_title, view) => {
-    expect(buildVrrpRows([view, unmanaged])[2]?.[3]).toBe('not heard');
-    expect(collectClusterAlarms([view, unmanaged])).toEqual(['public has no MASTER among the directors that answer']);
+    expect(buildVrrpRows([view, unmanaged])[2]?.[3]).toBe('no adverts');
+    expect(collectClusterAlarms([view, unmanaged])).toEqual(['public has no MASTER among the reachable directors']);
   });
 });
 
@@ -183,7 +183,7 @@ describe('alarms', () => {
     );
     expect(collectClusterAlarms([view('lb1', 'BACKUP'), view('lb2', null)])).toEqual([
       'lb2 (10.0.0.1:22): cannot be reached',
-      'public has no MASTER among the directors that answer',
+      'public has no MASTER among the reachable directors',
     ]);
   });
 
@@ -195,7 +195,7 @@ describe('alarms', () => {
     });
     expect(collectClusterAlarms([{ director: 'lb1', state, silence: null }])).toEqual([
       'lb1: x',
-      'lb1: still draining: web1',
+      'lb1: removed realservers are still draining: web1',
     ]);
   });
 
@@ -207,8 +207,8 @@ describe('alarms', () => {
       { ...hold, owner: 'lvs-agent' },
     ];
     expect(collectClusterAlarms([{ director: 'lb2', state: agentState({ holds }), silence: null }])).toEqual([
-      'lb2: public is held as BACKUP by lvsctl apply (VRID 51 → 61), as long as another director is MASTER; unless an apply is running, apply again',
-      'lb2: every instance is held as BACKUP by ann until 2026-11-18 11:06:40 UTC; `lvs-agent ctl release` there ends it',
+      'lb2: public is held as BACKUP by lvsctl apply (VRID 51 → 61) while another director is MASTER; if no apply is running, run lvsctl apply again',
+      'lb2: every instance is held as BACKUP by ann until 2026-11-18 11:06:40 UTC; to end the hold, run `lvs-agent ctl release` on that director',
     ]);
   });
 });

@@ -14,15 +14,15 @@ describe('conflict alarms', () => {
   it.each([
     [
       stranger,
-      'foreign VRID 51 on eth1: 10.77.1.99 advertises it with 10.77.1.200 (version 3, priority 200); here it is public',
+      'an unknown router uses VRID 51 on eth1, which belongs to public: 10.77.1.99 advertises 10.77.1.200 (version 3, priority 200)',
     ],
     [
       { ...stranger, addresses: ['a', 'b', 'c', 'd', 'e', 'f'] },
-      'foreign VRID 51 on eth1: 10.77.1.99 advertises it with a b c d and 2 more (version 3, priority 200); here it is public',
+      'an unknown router uses VRID 51 on eth1, which belongs to public: 10.77.1.99 advertises a b c d and 2 more (version 3, priority 200)',
     ],
     [
       { ...stranger, isKnown: true, version: 2 as const },
-      'VRID 51 on eth1 is not the same everywhere: 10.77.1.99 advertises it with 10.77.1.200 (version 2, priority 200); public here is version 3 with 10.77.1.100',
+      'the settings of VRID 51 on eth1 differ between routers: 10.77.1.99 advertises 10.77.1.200 (version 2, priority 200); this director runs public as version 3 with 10.77.1.100',
     ],
   ])('name the router that uses our VRID and its addresses', (item, alarm) => {
     // biome-ignore format: a table
@@ -33,12 +33,12 @@ describe('conflict alarms', () => {
     [
       owner,
       ['10.77.1.100'],
-      '10.77.1.100 on eth1 is in use by 02:00:00:00:00:99: public takes it only when nobody answers for it any more',
+      '10.77.1.100 on eth1 is in use by 02:00:00:00:00:99: public will not take this VIP until that host releases it',
     ],
     [
       { ...owner, mac: null },
       ['10.77.1.100', '10.77.1.101'],
-      '10.77.1.100 on eth1 is in use by a neighbour that does not tell its MAC: public takes it and its other addresses only when nobody answers for it any more',
+      '10.77.1.100 on eth1 is in use by a host with an unknown MAC address: public will not take this VIP or its other VIPs until that host releases it',
     ],
   ])('name the host that uses our VIP', (item, vips, alarm) => {
     // biome-ignore format: a table

@@ -138,7 +138,8 @@ async function waitForRemovedRealservers(run: Run, directors: readonly HostRun[]
     for (const host of directors) if (run.stopping() || !(await refreshAgent(run, host))) return false;
     const leaving = directors.filter(({ facts }) => (facts.agent?.state?.ipvs.leaving.length ?? 0) > 0);
     if (leaving.length === 0 || Date.now() > deadline) return true;
-    for (const host of leaving) reportActivity(run, host, `drains ${host.facts.agent?.state?.ipvs.leaving.join(', ')}`);
+    for (const host of leaving)
+      reportActivity(run, host, `draining removed realservers: ${host.facts.agent?.state?.ipvs.leaving.join(', ')}`);
     await pause(POLL_MS, undefined, run.signal ? { signal: run.signal } : {}).catch(() => undefined);
   }
 }

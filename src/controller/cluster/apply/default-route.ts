@@ -22,7 +22,7 @@ const POLL_MS = 500;
 export async function switchDefaultRoute(run: Run, host: HostRun): Promise<boolean> {
   const pending = findPendingHostRoute(host.target.wanted, host.facts);
   if (pending === null) return true;
-  reportActivity(run, host, `tries ${pending.via} as its default route`);
+  reportActivity(run, host, `testing the default route via ${pending.via}`);
   // Run the trial as a separate systemd unit, so that it continues if this connection breaks.
   const trial = command(
     'systemd-run',
@@ -36,13 +36,13 @@ export async function switchDefaultRoute(run: Run, host: HostRun): Promise<boole
   const cause = await startTrial(run, host, trial);
   if (cause !== null) return failHost(run, host, cause);
   if (!(await confirmRoute(run, host))) {
-    const message = `nobody could reach it while its default route went by ${pending.via}; it has its former one again within a minute.`;
-    const hint = `see that ${pending.via} forwards what the host sends to this machine, or set \`scope: rip\``;
+    const message = `unreachable with the default route via ${pending.via}; the host restores its previous route within a minute.`;
+    const hint = `make sure that ${pending.via} forwards traffic from the host to this machine, or set \`scope: rip\``;
     return failHost(run, host, createHostFailure(name, message, [hint]));
   }
   if (!(await runSteps(run, host, []))) return false;
   host.changed += 1;
-  const change = { sign: '+', what: `${HOST_ROUTE_LABEL} by ${pending.via}`, why: 'confirmed' } as const;
+  const change = { sign: '+', what: `${HOST_ROUTE_LABEL} via ${pending.via}`, why: 'confirmed' } as const;
   run.emit({ type: 'changed', host: name, what: 'default route', changes: [change] });
   return true;
 }
@@ -64,7 +64,7 @@ async function startTrial(
     );
     return (
       failed &&
-      createHostFailure(host, `the trial of its default route cannot begin: ${extractErrorCause(failed.stderr)}`)
+      createHostFailure(host, `cannot start testing the new default route: ${extractErrorCause(failed.stderr)}`)
     );
   } catch (error) {
     return toHostFailure(host, error);

@@ -15,7 +15,7 @@ import { convergeHost, failHost, type HostRun, type Run, reportActivity } from '
 /** Counted from the agent's start. Its start gate takes at most 10 s, followed by Master_Down_Interval. */
 const READY_TIMEOUT_MS = 60_000;
 const POLL_MS = 300;
-const JOURNAL_HINT = 'journalctl -u lvs-agent -u lvs-vrrp on the director says more';
+const JOURNAL_HINT = 'for details, run on the director: journalctl -u lvs-agent -u lvs-vrrp';
 
 /** Sorts BACKUPs first, so that the MASTER is updated last. On a new cluster the preferred director comes first. */
 export function sortDirectorsForApply(hosts: readonly HostRun[]): HostRun[] {
@@ -44,7 +44,7 @@ export async function waitUntilReady(run: Run, host: HostRun): Promise<boolean> 
     if (state.settled) return true;
     if (run.signal?.aborted)
       return failHost(run, host, {
-        ...createHostFailure(wanted.host, `was not waited for any longer: ${state.why}`),
+        ...createHostFailure(wanted.host, `interrupted before the director was ready: ${state.why}`),
         kind: 'interrupted',
       });
     if (state.final || Date.now() > deadline) {

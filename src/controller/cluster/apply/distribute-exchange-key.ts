@@ -55,7 +55,7 @@ export async function withExchangeKey(run: Run, directors: readonly HostRun[]): 
 }
 
 async function readExchangeKey(run: Run, host: HostRun): Promise<string | undefined> {
-  reportActivity(run, host, 'reading the exchange key');
+  reportActivity(run, host, 'reading the peer sync key');
   try {
     const steps = [{ name: 'exchange key', text: `cat ${quote(AGENT_PATHS.exchangeKey)}` }];
     const { steps: done } = await host.connection.runScript(steps, run.signal ? { signal: run.signal } : {});

@@ -79,7 +79,7 @@ async function moveToPreferredDirector(run: Run, directors: readonly HostRun[], 
   } catch (error) {
     return failHost(run, master, toHostFailure(from, error));
   }
-  run.emit({ type: 'changed', host: name, what: `MASTER of ${instance}`, changes: [] });
+  run.emit({ type: 'changed', host: name, what: `became MASTER of ${instance}`, changes: [] });
   return (await refreshAgent(run, master)) && (await refreshAgent(run, preferred));
 }
 

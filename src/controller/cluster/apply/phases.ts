@@ -33,7 +33,7 @@ export function findPhaseBlocker(
 ): string | null {
   if (phase !== 'directors' || pins.length === 0 || missing.length === 0) return null;
   const names = pins.map(({ instance }) => instance).join(' and ');
-  return `${names} changes so that the directors do not understand each other meanwhile: ${missing.join(' and ')} must be part of the same task (no serial, no --limit)`;
+  return `the change to VRRP ${names} is incompatible with directors that are not updated: include ${missing.join(' and ')} in the same task, and do not use serial or --limit`;
 }
 
 /** Returns the changes of a host's plan that belong to this phase. All phases together give the full plan. */

@@ -43,14 +43,21 @@ async function holdInstances(run: Run, host: HostRun, pins: readonly InstanceHol
     return runSteps(run, host, [{ name: 'holds', commands: [buildHoldsFileCommand(pins, new Date())] }]);
   }
   if (state === null) {
-    return failHost(run, host, createHostFailure(wanted.host, `its agent cannot be asked to hold: ${silence}.`));
+    return failHost(
+      run,
+      host,
+      createHostFailure(
+        wanted.host,
+        `cannot hold this director as BACKUP because its agent is not responding: ${silence}.`,
+      ),
+    );
   }
   if (state.holds === undefined) {
     return failHost(
       run,
       host,
-      createHostFailure(wanted.host, 'its agent is of a release that cannot hold an instance.', [
-        'Apply the topology as it was first: that upgrades the agents.',
+      createHostFailure(wanted.host, 'cannot hold this director as BACKUP because its agent is too old.', [
+        'Apply the previous topology first to upgrade the agents, then apply this change.',
       ]),
     );
   }
@@ -107,13 +114,13 @@ async function waitForAdverts(run: Run, host: HostRun, withMaster: readonly stri
       ({ name, state, master }) => withMaster.includes(name) && state === 'BACKUP' && master === null,
     );
     if (waiting === undefined) return true;
-    const why = `hears no MASTER of ${waiting.name} since that has changed`;
+    const why = `no advertisements from the MASTER of ${waiting.name} since it was updated`;
     if (Date.now() > deadline || run.signal?.aborted) {
       return failHost(
         run,
         host,
-        createHostFailure(host.target.wanted.host, `it ${why}; it stays held.`, [
-          'find out why: a firewall, another interface; then apply again',
+        createHostFailure(host.target.wanted.host, `${why}; this director stays held as BACKUP.`, [
+          'check the firewalls and the VRRP interface on both directors, then apply again',
         ]),
       );
     }

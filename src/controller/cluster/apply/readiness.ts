@@ -19,16 +19,20 @@ export function checkReadiness(
 ): Readiness {
   const { configHash, release } = context;
   const state = agent?.state;
-  if (!state) return notReady(`the agent does not answer: ${agent?.silence ?? 'it is not running'}`);
+  if (!state) return notReady(`the agent is not responding: ${agent?.silence ?? 'it is not running'}`);
   const { config, ipvs } = state;
   if (config.error !== null && config.hash !== configHash) {
-    return { settled: false, why: `the agent went back to its last good configuration: ${config.error}`, final: true };
+    return {
+      settled: false,
+      why: `the agent rolled back to its last good configuration: ${config.error}`,
+      final: true,
+    };
   }
-  if (config.hash !== configHash) return notReady('the agent has not taken the configuration yet');
+  if (config.hash !== configHash) return notReady('the agent has not loaded the new configuration yet');
   if (release !== null && state.release !== release)
     return notReady(`the agent still runs release ${state.release.slice(0, 12)}`);
   if (wanted.director?.usesIpvs && !ipvs.inSync)
-    return notReady(`IPVS is not programmed yet${ipvs.error ? `: ${ipvs.error}` : ''}`);
+    return notReady(`the IPVS table is not up to date yet${ipvs.error ? `: ${ipvs.error}` : ''}`);
   const old = findOutdatedVrrpRelease(state, agent, context);
   if (old !== null) return notReady(`the VRRP process still runs release ${old.slice(0, 12)}`);
   const vrrp = checkVrrpReadiness(wanted, state, pinned);
@@ -53,13 +57,13 @@ const FIRST_RESULT_TIMEOUT_MS = 10_000;
 
 function checkFirstResults({ checks, at }: AgentState): Readiness {
   const pending = checks.find(({ verdict, since }) => verdict === 'unknown' && at - since < FIRST_RESULT_TIMEOUT_MS);
-  return pending === undefined ? { settled: true } : notReady(`the first verdict of ${pending.check} is not in`);
+  return pending === undefined ? { settled: true } : notReady(`check ${pending.check} has no result yet`);
 }
 
 /** The director probes again every few seconds, so a temporary address conflict has ended by this time. */
 const ADDRESS_CONFLICT_TIMEOUT_MS = 10_000;
 const ADDRESS_CONFLICT_HINT =
-  'take the address off the host with that MAC; the director asks again every few seconds, and serves when nobody answers';
+  'remove the address from the host with that MAC address; the director retries every few seconds and recovers once the address is free';
 
 /**
  * Detects that another host uses a VIP. This director cannot serve until that is fixed, and the next one would fail
@@ -73,15 +77,15 @@ function checkAddressConflict({ name, state, cause, since, owners = [] }: Instan
 
 function checkVrrpReadiness(wanted: DesiredHost, { vrrp, at }: AgentState, pinned: readonly string[]): Readiness {
   const instances = wanted.director?.instances ?? [];
-  if (instances.length > 0 && !vrrp.alive) return notReady('the VRRP process does not answer');
+  if (instances.length > 0 && !vrrp.alive) return notReady('the VRRP process is not responding');
   for (const { name } of instances) {
     const instance = vrrp.instances.find((candidate) => candidate.name === name);
-    if (instance === undefined || instance.state === 'INIT') return notReady(`VRRP instance ${name} has not begun`);
+    if (instance === undefined || instance.state === 'INIT') return notReady(`VRRP instance ${name} has not started`);
     const conflict = checkAddressConflict(instance, at);
     if (conflict !== null) return conflict;
     if (instance.state === 'BACKUP' && instance.master === null && !pinned.includes(name)) {
-      const gate = instance.waitingFor ? ` and waits for ${instance.waitingFor}` : '';
-      return notReady(`VRRP instance ${name} hears no MASTER${gate}`);
+      const gate = instance.waitingFor ? ` and is waiting for ${instance.waitingFor}` : '';
+      return notReady(`VRRP instance ${name} receives no advertisements from a MASTER${gate}`);
     }
   }
   return { settled: true };

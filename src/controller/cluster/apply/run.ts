@@ -119,7 +119,7 @@ export async function runSteps(
       return failHost(run, host, createHostFailure(name, ...describeStepFailure(steps, result.failed)));
     }
     const refused = done.map(findAgentError).find((candidate) => candidate !== null);
-    if (refused) return failHost(run, host, createHostFailure(name, `the agent refused what it was told: ${refused}`));
+    if (refused) return failHost(run, host, createHostFailure(name, `the agent request failed: ${refused}`));
     host.facts = parseHostFacts(target, result);
     return true;
   } catch (error) {
@@ -141,7 +141,10 @@ function describeStepFailure(steps: readonly Step[], failed: StepResult): [messa
   const command = step && 'commands' in step ? step.commands[failed.failedCommand ?? 0] : undefined;
   const cause = extractErrorCause(failed.stderr) || `exit code ${failed.exitCode}`;
   const shown = command ? ` (${renderForDisplay(command)})` : '';
-  return [`${failed.name} failed: ${cause}${shown}`, [suggestRemedy(cause) ?? 'Mend that there and apply again.']];
+  return [
+    `${failed.name} failed: ${cause}${shown}`,
+    [suggestRemedy(cause) ?? 'Fix this on the host, then apply again.'],
+  ];
 }
 
 /**
@@ -166,5 +169,5 @@ function findUnappliedChanges(run: Run, host: HostRun, wanted: DesiredHost): str
   const left = changes.filter(({ what }) => !deferred.test(what));
   return left.length === 0
     ? null
-    : `the change did not hold: ${left.map(({ what, why }) => `${what} (${why})`).join(', ')}; does something else manage it?`;
+    : `still not applied although all commands succeeded: ${left.map(({ what, why }) => `${what} (${why})`).join(', ')}; check whether another program manages these settings`;
 }

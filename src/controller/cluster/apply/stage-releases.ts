@@ -42,7 +42,7 @@ async function stageRelease(run: Run, host: HostRun, pack: typeof packRelease): 
     const release = await buildRelease(system.architecture);
     const parts = findMissingReleaseParts(agent, release.hash, release.node);
     if (parts === 'nothing') return true;
-    reportActivity(run, host, 'sending the agent');
+    reportActivity(run, host, 'uploading the agent');
     const archive = await pack(release, parts === 'all');
     await prepareUploadFolder(host, REQUIRED_SPACE_KIB[parts], run.signal);
     await host.connection.upload(UPLOAD_PATH, createReadStream(archive.path), {
@@ -69,7 +69,9 @@ async function stageRelease(run: Run, host: HostRun, pack: typeof packRelease): 
 
 function createUnpackError(host: string, stderr: string): HostError {
   const cause = extractErrorCause(stderr);
-  return new HostError(host, `unpacking the agent failed: ${cause}`, [suggestRemedy(cause) ?? 'Apply again.']);
+  return new HostError(host, `unpacking the agent failed: ${cause}`, [
+    suggestRemedy(cause) ?? 'Run the command again.',
+  ]);
 }
 
 /**
@@ -98,8 +100,8 @@ async function prepareUploadFolder(
   const host = target.wanted.host;
   if (failed) {
     const cause = extractErrorCause(failed.stderr);
-    throw new HostError(host, `${AGENT_PATHS.root} cannot be made: ${cause}`, [
-      suggestRemedy(cause) ?? 'Mend that there.',
+    throw new HostError(host, `cannot create ${AGENT_PATHS.root}: ${cause}`, [
+      suggestRemedy(cause) ?? 'Fix this on the host, then try again.',
     ]);
   }
   const free = Number(steps.at(-1)?.stdout.trim().split('\n').at(-1)?.split(/\s+/)[3]);
@@ -107,8 +109,8 @@ async function prepareUploadFolder(
     const [freeMib, neededMib] = [Math.floor(free / 1024), Math.ceil(neededKib / 1024)];
     throw new HostError(
       host,
-      `no room for the agent: ${AGENT_PATHS.root} has ${freeMib} MiB free and ${neededMib} MiB are needed`,
-      ['Free some space there and apply again.'],
+      `not enough disk space for the agent: ${AGENT_PATHS.root} has ${freeMib} MiB free, but ${neededMib} MiB are needed`,
+      ['Free disk space on the host, then apply again.'],
     );
   }
 }

@@ -42,7 +42,7 @@ export function listRemainingModules({ target, facts }: HostWithFacts): string[]
 /** Plans the removal of the record that `lvsctl migrate` wrote when it stopped keepalived. */
 function planKeepalivedRecordRemoval({ files }: HostWithFacts['facts']): Change[] {
   if (!files[MANAGED_PATHS.keepalived]?.managed) return [];
-  return [{ sign: '-', what: MANAGED_PATHS.keepalived, why: 'keepalived stays as it is: stopped' }];
+  return [{ sign: '-', what: MANAGED_PATHS.keepalived, why: 'keepalived stays stopped' }];
 }
 
 /** @param only - the hosts to remove while the rest of the cluster keeps running, or null for all hosts */
@@ -65,7 +65,7 @@ export async function destroyHosts(
 
 async function destroyDirector(run: Run, host: HostRun, config: Config): Promise<boolean> {
   if (planDestroy(host, run.shared).length === 0) return true;
-  reportActivity(run, host, 'the agent ends');
+  reportActivity(run, host, 'stopping the agent');
   // Start a stopped agent: only the agent knows which IPVS services are its own and can remove them.
   if (host.facts.agent?.state == null && host.facts.agent?.current != null) {
     const text = `[ ! -e ${quote(AGENT_PATHS.config)} ] || systemctl start lvs-agent.service 2>/dev/null\n:`;
@@ -91,7 +91,7 @@ async function destroyHost(run: Run, host: HostRun): Promise<boolean> {
   ];
   if (!(await runSteps(run, host, finalSteps))) return false;
   host.changed += finalSteps.length;
-  run.emit({ type: 'changed', host: host.target.wanted.host, what: 'nothing of lvsctl is left', changes });
+  run.emit({ type: 'changed', host: host.target.wanted.host, what: 'lvsctl removed', changes });
   return true;
 }
 

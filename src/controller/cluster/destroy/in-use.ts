@@ -17,7 +17,9 @@ export function findInUseReasons(
 ): InUseReason[] {
   const isLast = config.directors.every(({ name }) => hosts.includes(name));
   if (isLast)
-    return [{ why: 'no director would be left', hint: 'without --limit the whole service ends, in its order' }];
+    return [
+      { why: 'no director would remain', hint: 'to remove the whole cluster, run lvsctl destroy without --limit' },
+    ];
   return hosts.flatMap((host) => [
     ...states.flatMap((state) => checkRealserverInUse(config, state, host)),
     ...states.filter(({ director }) => director === host).flatMap(checkDirectorInUse),
@@ -29,11 +31,11 @@ function checkRealserverInUse({ services: all }: Config, state: AgentState, real
   const names = services.map(({ name }) => name);
   const { director } = state;
   if (!isDrainedAt(state, { realserver, services: names, isWhole: true }))
-    return [{ why: `${realserver} is not drained at ${director}`, hint: `lvsctl drain ${realserver} --wait` }];
+    return [{ why: `${realserver} is not drained on ${director}`, hint: `lvsctl drain ${realserver} --wait` }];
   const { active, inactive, persistent } = countConnections(state, realserver, names);
   if (active + inactive + persistent === 0) return [];
   const left = formatRemaining([{ director, active, inactive, persistent }]);
-  return [{ why: `${realserver} is not empty: ${left}`, hint: `lvsctl drain ${realserver} --wait` }];
+  return [{ why: `${realserver} still has connections: ${left}`, hint: `lvsctl drain ${realserver} --wait` }];
 }
 
 function checkDirectorInUse({ director, vrrp }: AgentState): InUseReason[] {
@@ -42,7 +44,7 @@ function checkDirectorInUse({ director, vrrp }: AgentState): InUseReason[] {
     if (lameDuckUntil === undefined) return [];
     return {
       why: `${director} still serves connections of ${name}`,
-      hint: 'wait until lvsctl status calls it a lame duck no more',
+      hint: 'wait until lvsctl status no longer shows it as a lame duck',
     };
   });
 }

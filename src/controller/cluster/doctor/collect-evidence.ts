@@ -82,7 +82,7 @@ async function resolveDnsNames({ dns }: Config): Promise<ClusterEvidence['names'
     const reason = lookups.flatMap((result) =>
       result.status === 'rejected' ? [(result.reason as Error).message] : [],
     )[0];
-    return [name, addresses.length > 0 ? addresses : (reason ?? 'it has no address')] as const;
+    return [name, addresses.length > 0 ? addresses : (reason ?? 'no address records')] as const;
   });
   return Object.fromEntries(await Promise.all(found));
 }
@@ -112,7 +112,7 @@ function tryConnect(host: Address, port: number): Promise<string | null> {
       socket.destroy();
       resolve(error);
     };
-    socket.on('connect', end(null)).on('timeout', end('no answer within 2 s'));
+    socket.on('connect', end(null)).on('timeout', end('timed out after 2 s'));
     socket.on('error', (error) => end(error.message)());
   });
 }

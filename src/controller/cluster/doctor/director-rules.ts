@@ -7,14 +7,14 @@ import type { Finding } from './finding.ts';
 
 export function diagnoseDns({ config, names }: ClusterEvidence): Finding[] {
   return Object.entries(config.dns).flatMap(([name, wanted]) => {
-    const found = names[name] ?? 'it was not asked';
+    const found = names[name] ?? 'the name was not looked up';
     const missing = typeof found === 'string' ? wanted : wanted.filter((address) => !found.includes(address));
     if (missing.length === 0) return [];
-    const seen = typeof found === 'string' ? found : `a resolver gives ${found.join(', ')} here`;
+    const seen = typeof found === 'string' ? found : `on this machine it resolves to ${found.join(', ')}`;
     return [
       {
         ...({ step: 'dns', severity: 'problem', host: null, service: null, seen } as const),
-        what: `${name} does not lead to ${missing.join(', ')}`,
+        what: `${name} does not resolve to ${missing.join(', ')}`,
         mend: ['lvsctl export dns   # prints the records that the zone needs'],
       },
     ];
@@ -43,8 +43,8 @@ export function diagnoseVipOwnership(evidence: ClusterEvidence): Finding[] {
       return [
         {
           ...base,
-          what: `nobody has the addresses of ${instance.name}`,
-          seen: summary || 'no agent tells of it',
+          what: `${instance.name} has no MASTER, so no director has its VIPs`,
+          seen: summary || 'no agent reports this instance',
           mend: [`lvsctl events --instance ${instance.name}`, 'lvsctl apply'],
         },
       ];
@@ -52,9 +52,9 @@ export function diagnoseVipOwnership(evidence: ClusterEvidence): Finding[] {
       return [
         {
           ...base,
-          what: `${masters.join(' and ')} both have the addresses of ${instance.name}`,
+          what: `split brain: ${instance.name} has several MASTERs (${masters.join(' and ')})`,
           seen: summary,
-          mend: ['let VRRP (IP protocol 112) pass between the directors: network and firewalls'],
+          mend: ['allow VRRP (IP protocol 112) between the directors in the network and in their firewalls'],
         },
       ];
     return diagnoseMissingVips(instance.name, masters[0] ?? '', directors);
@@ -69,7 +69,7 @@ function diagnoseMissingVips(instance: string, master: string, directors: readon
     .filter((vip) => !assigned.includes(vip))
     .map((vip) => ({
       ...({ step: 'owner', severity: 'problem', host: master, service: null } as const),
-      what: `${vip} is not on ${master}, although it is MASTER of ${instance}`,
+      what: `${master} is MASTER of ${instance} but does not have the VIP ${vip}`,
       seen: 'ip address show',
       mend: [`ssh ${master} systemctl restart lvs-vrrp`],
     }));
@@ -94,11 +94,11 @@ export function diagnoseArp(evidence: ClusterEvidence): Finding[] {
       return [
         {
           ...({ step: 'arp', severity: 'problem', host: responder ?? null, service: null } as const),
-          what: `${responder ?? 'a host that the topology does not know'} answers ARP for ${vip}, which is ${owners.join(', ')}'s`,
-          seen: `${host} got ${mac} for it`,
+          what: `${responder ?? 'a host outside the topology'} answers ARP for ${vip}, which belongs to ${owners.join(', ')}`,
+          seen: `${host} resolved the VIP to ${mac}`,
           mend:
             responder === undefined
-              ? [`find the host with ${mac} and take ${vip} off it`]
+              ? [`find the host with MAC address ${mac} and remove ${vip} from it`]
               : [`ssh ${responder} sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2`],
         },
       ];
@@ -134,10 +134,15 @@ export function diagnoseIpvsTable(evidence: ClusterEvidence): Finding[] {
     const base = { step: 'ipvs', severity: 'problem', host, service: null } as const;
     const { agent } = read.facts;
     if (!agent?.state) {
-      const why = agent?.silence ?? 'there is none';
-      const mend = [`ssh ${host} systemctl restart lvs-agent`, 'lvsctl apply   # where there is none yet'];
+      const why = agent?.silence ?? 'no agent is installed';
+      const mend = [`ssh ${host} systemctl restart lvs-agent`, 'lvsctl apply   # if the agent is not installed'];
       return [
-        { ...base, what: `the agent of ${host} does not answer: nobody checks realservers there`, seen: why, mend },
+        {
+          ...base,
+          what: `the agent on ${host} is not responding, so this director runs no health checks`,
+          seen: why,
+          mend,
+        },
       ];
     }
     const { ipvs } = agent.state;
@@ -148,8 +153,8 @@ export function diagnoseIpvsTable(evidence: ClusterEvidence): Finding[] {
         : [
             {
               ...base,
-              what: `the IPVS table of ${host} is not what it should be`,
-              seen: ipvs.error ?? 'its agent says so',
+              what: `the IPVS table on ${host} does not match the configuration`,
+              seen: ipvs.error ?? 'reported by the agent',
               mend: [`ssh ${host} journalctl -u lvs-agent -n 20`],
             },
           ]),
@@ -158,9 +163,9 @@ export function diagnoseIpvsTable(evidence: ClusterEvidence): Finding[] {
         : [
             {
               ...base,
-              what: `another program changes the IPVS table of ${host}; lvs-agent has put it right`,
+              what: `another program changed the IPVS table on ${host}; lvs-agent has restored it`,
               seen: `${new Date(externalChange.at).toISOString().slice(11, 19)} UTC: ${externalChange.message}`,
-              mend: ['stop what runs ipvsadm there: a script, a cron job, ldirectord'],
+              mend: ['stop the program that changes IPVS on this host, such as a script, a cron job or ldirectord'],
             },
           ]),
     ];

@@ -21,9 +21,7 @@ function diagnosePlanProblems({ host, wanted, plan }: HostEvidence): Finding[] {
   if (plan.failure !== null) {
     const { message, hints } = plan.failure;
     const mend = hints.length > 0 ? hints : [`ssh ${host}`];
-    return [
-      { step, severity: 'problem', host, service: null, what: `${host} cannot be looked at`, seen: message, mend },
-    ];
+    return [{ step, severity: 'problem', host, service: null, what: `cannot inspect ${host}`, seen: message, mend }];
   }
   const toFinding =
     (severity: Finding['severity']) =>
@@ -32,7 +30,7 @@ function diagnosePlanProblems({ host, wanted, plan }: HostEvidence): Finding[] {
       const [what = '', ...rest] = sentence.split('; ');
       const mend =
         commands.length > 0 ? commands.map((command) => `ssh ${host} ${command}`) : [rest.join('; ')].filter(Boolean);
-      return { step, severity, host, service: null, what: `${host}: ${what}`, seen: 'as for lvsctl plan', mend };
+      return { step, severity, host, service: null, what: `${host}: ${what}`, seen: 'also shown by lvsctl plan', mend };
     };
   return [...plan.problems.map(toFinding('problem')), ...plan.warnings.map(toFinding('remark'))];
 }
@@ -51,16 +49,21 @@ function diagnoseDrift({ host, wanted, read }: HostEvidence): Finding[] {
     const more = difference.changes.length > 3 ? ` and ${difference.changes.length - 3} more` : '';
     return {
       ...({ step: isRealserver ? 'realserver' : 'host', severity: 'problem', host, service: null } as const),
-      what: `${host} is not as the topology has it: ${first.join(', ')}${more}`,
-      seen: `${difference.name}, as for lvsctl plan`,
+      what: `${host} differs from the topology: ${first.join(', ')}${more}`,
+      seen: `${difference.name}, also shown by lvsctl plan`,
       mend: isClientVisible
-        ? [...listFixCommands(host, difference), `lvsctl apply --limit ${host}   # also for the next boot`]
+        ? [...listFixCommands(host, difference), `lvsctl apply --limit ${host}   # makes the fix survive a reboot`]
         : ['lvsctl apply'],
     };
   });
 }
 
-const CHANGE_LABELS = { '+': 'lacks', '~': 'has another', '-': 'still has', '!': 'changes' } as const;
+const CHANGE_LABELS = {
+  '+': 'missing',
+  '~': 'needs',
+  '-': 'should not have',
+  '!': 'needs a disruptive change of',
+} as const;
 
 function listFixCommands(host: string, { commands }: OperationDiff): string[] {
   const plain = commands
@@ -81,7 +84,7 @@ function diagnoseCapacity({ host, wanted, read }: HostEvidence): Finding[] {
       ? [
           {
             ...base,
-            what: `the firewall of ${host} tracks nearly as many connections as it may`,
+            what: `the conntrack table on ${host} is nearly full`,
             seen: `nf_conntrack_count is ${tracked.count} of ${tracked.most}`,
             mend: [`ssh ${host} sysctl -w net.netfilter.nf_conntrack_max=${tracked.most * 2}`],
           },
@@ -89,7 +92,7 @@ function diagnoseCapacity({ host, wanted, read }: HostEvidence): Finding[] {
       : []),
     ...lroInterfaces.map(([name]) => ({
       ...base,
-      what: `${name} of ${host} joins packets that are too large to be forwarded then`,
+      what: `${name} on ${host} merges incoming packets (LRO), which makes them too large to forward`,
       seen: 'ethtool -k: large-receive-offload is on',
       mend: [`ssh ${host} ethtool -K ${name} lro off`],
     })),
@@ -106,9 +109,9 @@ function diagnoseHashTableSize(host: string, { facts }: NonNullable<HostEvidence
   return [
     {
       ...({ step: 'host', severity: 'remark', host, service: null } as const),
-      what: `the connection table of ${host} has ${entries} entries in ${2 ** bits} buckets`,
-      seen: 'conn_tab_bits, and the counters of IPVS',
-      mend: ['set ipvs.connection_table_bits, and reboot the directors in turn'],
+      what: `the IPVS connection hash table on ${host} is too small: ${entries} entries in ${2 ** bits} buckets`,
+      seen: 'conn_tab_bits and the IPVS connection counters',
+      mend: ['increase ipvs.connection_table_bits, apply, and reboot the directors one at a time'],
     },
   ];
 }
@@ -133,8 +136,8 @@ function diagnoseMtu(hosts: readonly HostEvidence[]): Finding[] {
     return [
       {
         ...({ step: 'host', severity: 'problem', host: small.host, service: null } as const),
-        what: `${small.host} takes smaller packets than others on ${small.network}`,
-        seen: `the MTU of ${small.device} is ${small.mtu}, elsewhere it is ${largestMtu}`,
+        what: `${small.host} has a smaller MTU than other hosts on ${small.network}`,
+        seen: `the MTU of ${small.device} is ${small.mtu}, but other hosts use ${largestMtu}`,
         mend: [`ssh ${small.host} ip link set ${small.device} mtu ${largestMtu}`],
       },
     ];

@@ -42,8 +42,8 @@ function describeFailedCheck(
 ): Finding {
   return {
     ...({ step: 'checks', severity: 'problem', host: realserver, service } as const),
-    what: `${realserver} fails its check for ${service}: ${lastError ?? 'it does not pass'}`,
-    seen: `${check}, asked by ${[...new Set(seenBy)].join(', ')}`,
+    what: `${realserver} fails its check for service ${service}: ${lastError ?? 'no error details'}`,
+    seen: `${check}, checked by ${[...new Set(seenBy)].join(', ')}`,
     mend: [`lvsctl events --realserver ${realserver}`],
   };
 }
@@ -63,8 +63,8 @@ function diagnoseDrain(
   return [
     {
       ...({ step: 'checks', severity: 'remark', host: realserver, service } as const),
-      what: `${realserver} is drained, and gets no new connection`,
-      seen: `by ${override.owner}${override.reason === null ? '' : `: ${override.reason}`}`,
+      what: `${realserver} is drained and gets no new connections`,
+      seen: `drained by ${override.owner}${override.reason === null ? '' : `: ${override.reason}`}`,
       mend: [`lvsctl undrain ${realserver}`],
     },
   ];
@@ -106,9 +106,8 @@ function diagnoseListeningSocket(
       return [
         {
           ...({ step: 'realserver', severity: 'problem', host, service: service.name } as const),
-          what: `nothing listens on ${at} port ${port} of ${host}`,
-          seen:
-            where === '' ? `no socket there has ${protocol} port ${port}` : `who has the port listens on ${where} only`,
+          what: `nothing is listening on ${at} port ${port} on ${host}`,
+          seen: where === '' ? `no socket is bound to ${protocol} port ${port}` : `the port is bound only to ${where}`,
           mend: [`ssh ${host} systemctl --failed   # start the program that serves ${service.name}`],
         },
       ];
@@ -133,9 +132,9 @@ export function diagnoseReversePathFilter({ hosts }: ClusterEvidence): Finding[]
     return [
       {
         ...({ step: 'realserver', severity: 'problem', host, service: null } as const),
-        what: `${host} drops requests of clients that it would answer by ${defaultDevice}, for they come in by ${on}`,
-        seen: `rp_filter is 1 (strict) on ${on}, and the default route leads to ${defaultDevice}`,
-        mend: [`ssh ${host} sysctl -w net.ipv4.conf.${on}.rp_filter=2   # and so in realservers.${host}.sysctl`],
+        what: `${host} drops client requests because they arrive on ${on} but replies would leave through ${defaultDevice}`,
+        seen: `rp_filter is 1 (strict) on ${on}, and the default route uses ${defaultDevice}`,
+        mend: [`ssh ${host} sysctl -w net.ipv4.conf.${on}.rp_filter=2   # also set it in realservers.${host}.sysctl`],
       },
     ];
   });
@@ -149,9 +148,9 @@ export function diagnoseListenerProbes({ answers }: ClusterEvidence): Finding[] 
       : [
           {
             ...({ step: 'answer', severity: 'remark', host: null, service } as const),
-            what: `${listener} does not answer this machine, which may have no way there`,
+            what: `cannot connect to ${listener} from this machine`,
             seen: error,
-            mend: [`from a client: curl -v http://${listener}/`],
+            mend: [`test from a client, since this machine may have no route to the VIP: curl -v http://${listener}/`],
           },
         ],
   );

@@ -43,7 +43,7 @@ export function resolveDrainTargets(config: Config, { names, services }: DrainRe
   const unknownServices = (services ?? []).filter((service) => !known.includes(service));
   const matches = names.map((name) => ({ name, realservers: matchRealservers(config, name) }));
   const problems = [
-    ...unknownServices.map((stranger) => `there is no service ${stranger}${formatSuggestion(stranger, known)}`),
+    ...unknownServices.map((stranger) => `unknown service ${stranger}${formatSuggestion(stranger, known)}`),
     ...matches.flatMap(({ name, realservers }) => (realservers.length === 0 ? describeUnknownName(config, name) : [])),
   ];
   if (problems.length > 0)
@@ -55,15 +55,15 @@ export function resolveDrainTargets(config: Config, { names, services }: DrainRe
       .map((realserver) => ({ realserver, services: findServices(config, realserver, services), isWhole }))
       .filter((candidate) => candidate.services.length > 0);
     if (found.length === 0)
-      problems.push(`${services?.join(' and ') ?? 'no service'} has ${describeMissingRealserver(services)} ${name}`);
+      problems.push(
+        services === null
+          ? `${name} is not used by any service`
+          : `${name} is not used by service ${services.join(' or ')}`,
+      );
     for (const target of found) targets.set(target.realserver, target);
   }
   if (problems.length > 0) throw new UnknownNamesError(problems, [formatKnownNames(config, true)]);
   return [...targets.values()];
-}
-
-function describeMissingRealserver(services: DrainRequest['services']): string {
-  return services === null ? 'a realserver' : 'no realserver';
 }
 
 function matchRealservers({ realservers }: Config, name: string): string[] {
@@ -85,8 +85,8 @@ function findServices(config: Config, realserver: string, services: DrainRequest
 }
 
 function describeUnknownName(config: Config, name: string): string[] {
-  if (/[*?]/.test(name)) return [`no realserver is called ${name}`];
-  return [`there is no realserver or group ${name}${formatSuggestion(name, listRealserverAndGroupNames(config))}`];
+  if (/[*?]/.test(name)) return [`no realserver matches ${name}`];
+  return [`unknown realserver or group ${name}${formatSuggestion(name, listRealserverAndGroupNames(config))}`];
 }
 
 function listRealserverAndGroupNames({ realservers }: Config): string[] {
@@ -103,8 +103,8 @@ const MAX_LISTED_NAMES = 20;
 function formatKnownNames(config: Config, alsoServices: boolean): string {
   const names = listRealserverAndGroupNames(config);
   const more = names.length > MAX_LISTED_NAMES ? `, and ${names.length - MAX_LISTED_NAMES} more` : '';
-  const services = alsoServices ? `; services ${config.services.map(({ name }) => name).join(', ')}` : '';
-  return `the topology has ${names.slice(0, MAX_LISTED_NAMES).join(', ')}${more}${services}`;
+  const services = alsoServices ? `; services: ${config.services.map(({ name }) => name).join(', ')}` : '';
+  return `realservers and groups in the topology: ${names.slice(0, MAX_LISTED_NAMES).join(', ')}${more}${services}`;
 }
 
 /**
@@ -131,7 +131,7 @@ export function findDrainObjections(
     }
   }
   return [...at].map(([found, directors]) =>
-    directors.length === states.length ? found : `at ${directors.join(' and ')} ${found}`,
+    directors.length === states.length ? found : `on ${directors.join(' and ')}: ${found}`,
   );
 }
 
@@ -148,7 +148,7 @@ export function findDrainWarnings({ services, ipvs }: Config, targets: readonly 
   if (reusing.length === 0 || ipvs.sysctl['conn_reuse_mode'] !== '0') return [];
   const names = reusing.map(({ name }) => name).join(' and ');
   return [
-    `net.ipv4.vs.conn_reuse_mode is 0 in this topology: before Linux 5.16, clients of ${names} that use a source port again within two minutes may still get to a drained realserver`,
+    `the topology sets net.ipv4.vs.conn_reuse_mode to 0: before Linux 5.16, clients of ${names} that reuse a source port within two minutes may still reach a drained realserver`,
   ];
 }
 

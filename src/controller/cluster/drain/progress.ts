@@ -42,8 +42,8 @@ export function getDrainProgress(
 
 /** Formats the remaining connections, such as `12 active, 30 inactive on lb1; none on lb2`. */
 export function formatRemaining(left: readonly RemainingConnections[], unresponsive: readonly string[] = []): string {
-  const parts = left.map((item) => `${formatCounts(item)} at ${item.director}`);
-  return [...parts, ...unresponsive.map((director) => `${director} does not answer just now`)].join('; ');
+  const parts = left.map((item) => `${formatCounts(item)} on ${item.director}`);
+  return [...parts, ...unresponsive.map((director) => `${director} is not responding`)].join('; ');
 }
 
 function formatCounts({ active, inactive, persistent }: ConnectionCounts): string {
@@ -52,5 +52,5 @@ function formatCounts({ active, inactive, persistent }: ConnectionCounts): strin
     ...(inactive > 0 ? [`${inactive} inactive`] : []),
     ...(persistent > 0 ? [`${persistent} persistent`] : []),
   ];
-  return parts.length === 0 ? 'nothing' : parts.join(', ');
+  return parts.length === 0 ? 'none' : parts.join(', ');
 }

@@ -65,14 +65,14 @@ export function planFailover(config: Config, views: readonly DirectorView[], req
 type InstanceGroup = readonly InstanceConfig[];
 
 function createUnresponsiveError(director: string, silence: string): FailoverRefusedError {
-  return new FailoverRefusedError(`${director} must be asked, too, and does not answer: ${silence}`, [
-    'on the MASTER itself: lvs-agent ctl failover INSTANCE',
+  return new FailoverRefusedError(`failover requires all directors, but ${director} is not responding: ${silence}`, [
+    'to fail over anyway, run on the MASTER: lvs-agent ctl failover INSTANCE',
   ]);
 }
 
 function createUnmanagedError(director: string, program: string): FailoverRefusedError {
-  return new FailoverRefusedError(`${director} still runs ${program}, which takes no orders`, [
-    `lvsctl migrate ${director} puts lvs-agent in its place; until then, on the MASTER itself: lvs-agent ctl failover INSTANCE`,
+  return new FailoverRefusedError(`${director} still runs ${program}, which lvsctl cannot control`, [
+    `run lvsctl migrate ${director} first, or run on the MASTER: lvs-agent ctl failover INSTANCE`,
   ]);
 }
 
@@ -89,11 +89,11 @@ function validateNames({ instances, directors }: Config, { instance, to }: Failo
   if (instances.length === 0) throw new FailoverRefusedError('the topology has no VRRP instance', [], true);
   if (instance !== null && !instances.some(({ name }) => name === instance)) {
     const known = instances.map(({ name }) => name).join(', ');
-    throw new FailoverRefusedError(`there is no instance ${instance}`, [`the topology has ${known}`], true);
+    throw new FailoverRefusedError(`unknown VRRP instance ${instance}`, [`valid names: ${known}`], true);
   }
   if (to !== null && !directors.some(({ name }) => name === to)) {
     const known = directors.map(({ name }) => name).join(', ');
-    throw new FailoverRefusedError(`there is no director ${to}`, [`the topology has ${known}`], true);
+    throw new FailoverRefusedError(`unknown director ${to}`, [`valid names: ${known}`], true);
   }
 }
 
@@ -114,8 +114,8 @@ function selectGroups(config: Config, { instance, to, back }: FailoverRequest): 
   if (instanceGroups.length === 1) return instanceGroups;
   const names = config.instances.map(({ name }) => name).join(', ');
   throw new FailoverRefusedError(
-    `there are ${instanceGroups.length} roles that could move: say which`,
-    [`one of ${names}`],
+    `there are ${instanceGroups.length} instances or sync groups: specify which one to move`,
+    [`valid names: ${names}`],
     true,
   );
 }
@@ -139,7 +139,7 @@ function planGroup(
   const names = group.map(({ name }) => name);
   const from = findMaster(group, states);
   const target = to ?? (back ? group[0]?.speakers[0]?.director : undefined) ?? chooseSuccessor(group, states, from);
-  if (target === from) return `${target} is MASTER of ${names.join(' and ')} already`;
+  if (target === from) return `${target} is already MASTER of ${names.join(' and ')}`;
   for (const instance of group) checkSuccessor(instance, states, from, target);
   return {
     instances: names,
@@ -159,13 +159,13 @@ function findMaster(group: InstanceGroup, states: ReadonlyMap<string, AgentState
     if (found.length === 0) throw new FailoverRefusedError(`${name} has no MASTER, so there is nothing to hand over`);
     if (found.length > 1)
       throw new FailoverRefusedError(`${name} has ${found.length} MASTERs: ${found.join(' and ')}`, [
-        'they do not hear each other; check the network between them',
+        "they do not receive each other's advertisements; check the network between them",
       ]);
   }
   const [one, ...more] = new Set(masters.flat());
   if (one === undefined || more.length > 0) {
     const names = group.map(({ name }) => name).join(' and ');
-    throw new FailoverRefusedError(`${names} are of one sync group and at different directors just now`, [
+    throw new FailoverRefusedError(`${names} are in one sync group but currently have different MASTERs`, [
       'try again in a moment',
     ]);
   }
@@ -185,7 +185,7 @@ function chooseSuccessor(group: InstanceGroup, states: ReadonlyMap<string, Agent
   const isEligible = (director: string): boolean =>
     group.every((config) => findTakeoverBlocker(config, states, from, director) === null);
   const best = candidates.find(isEligible) ?? candidates[0];
-  if (best === undefined) throw new FailoverRefusedError(`no other director takes part in ${first?.name}`);
+  if (best === undefined) throw new FailoverRefusedError(`no other director runs ${first?.name}`);
   return best;
 }
 
@@ -198,7 +198,7 @@ function checkSuccessor(
   const why = findTakeoverBlocker(instance, states, from, to);
   if (why !== null)
     throw new FailoverRefusedError(
-      `${to} cannot take ${instance.name}: ${why}`,
+      `${to} cannot become MASTER of ${instance.name}: ${why}`,
       buildHoldHints(states.get(to), to, instance.name),
     );
 }
@@ -210,7 +210,7 @@ function buildHoldHints(state: AgentState | undefined, director: string, name: s
   );
   return held.length === 0
     ? []
-    : [`on ${director}: lvs-agent ctl release ends the hold of ${held.map(({ owner }) => owner).join(' and ')}`];
+    : [`to end the hold of ${held.map(({ owner }) => owner).join(' and ')}, run on ${director}: lvs-agent ctl release`];
 }
 
 /** Returns why director `to` cannot become MASTER of the instance, or null if it can. */
@@ -221,18 +221,17 @@ export function findTakeoverBlocker(
   to: string,
 ): string | null {
   const [old, state] = [states.get(from), states.get(to)];
-  if (!runsInstance(instance, to)) return 'it takes no part in it';
-  if (old === undefined || state === undefined) return 'its agent does not answer';
-  if (!old.vrrp.alive) return `the VRRP process of ${from} does not answer`;
-  if (!state.vrrp.alive) return 'its VRRP process does not answer';
+  if (!runsInstance(instance, to)) return 'it is not a member of this instance';
+  if (old === undefined || state === undefined) return 'its agent is not responding';
+  if (!old.vrrp.alive) return `the VRRP process on ${from} is not responding`;
+  if (!state.vrrp.alive) return 'its VRRP process is not responding';
   if (state.config.generation !== old.config.generation || state.config.hash !== old.config.hash)
-    return `it has configuration ${state.config.generation}, ${from} has ${old.config.generation}; lvsctl apply mends that`;
-  if (!state.ipvs.inSync)
-    return `its IPVS table is not as it should be${state.ipvs.error ? `: ${state.ipvs.error}` : ''}`;
+    return `its configuration (generation ${state.config.generation}) differs from that of ${from} (generation ${old.config.generation}); run lvsctl apply first`;
+  if (!state.ipvs.inSync) return `its IPVS table is not up to date${state.ipvs.error ? `: ${state.ipvs.error}` : ''}`;
   const found = findInstance(state, instance.name);
-  if (found === undefined) return 'its agent does not know it';
-  if (found.state !== 'BACKUP') return `it is ${found.state} (${found.cause})`;
-  return found.waitingFor === null ? null : `it waits for ${found.waitingFor}`;
+  if (found === undefined) return 'its agent does not report this instance';
+  if (found.state !== 'BACKUP') return `its state is ${found.state} (${found.cause})`;
+  return found.waitingFor === null ? null : `it is waiting for ${found.waitingFor}`;
 }
 
 function classifyListeners({ services }: Config, group: InstanceGroup): Pick<FailoverMove, 'relayed' | 'translated'> {

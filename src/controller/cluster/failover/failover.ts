@@ -103,7 +103,7 @@ async function waitForConnectionSync({
     const isWhole = onOldMaster.isWhole && known.isWhole;
     const count = findUnsyncedConnections(isWhole ? known : NO_CONNECTIONS, onOldMaster, []).length;
     if (count === 0 || time.now() > deadline) return count;
-    doing(move.to, `does not know ${formatConnectionCount(count)} of ${move.from} yet`);
+    doing(move.to, `waiting for ${formatConnectionCount(count)} to sync from ${move.from}`);
     await time.pause(SYNC_POLL_MS);
   }
 }
@@ -119,7 +119,7 @@ async function holdOtherBackups({ move, directors }: HandOverOptions): Promise<(
         ),
       ),
     );
-  await postToAll('/v1/hold', { forMs: HOLD_MS, reason: `${move.to} takes it` });
+  await postToAll('/v1/hold', { forMs: HOLD_MS, reason: `failover to ${move.to}` });
   return async () => {
     await postToAll('/v1/release', {}).catch(() => undefined); // The holds also expire by themselves.
   };
@@ -133,7 +133,7 @@ async function transferRole(options: HandOverOptions): Promise<TransferResult> {
   const { move, directors, doing, time = SYSTEM_POLL_CLOCK } = options;
   const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
   const [first = ''] = move.instances;
-  doing(move.from, `hands ${move.instances.join(' and ')} over to ${move.to}`);
+  doing(move.from, `handing ${move.instances.join(' and ')} over to ${move.to}`);
   await old.post('/v1/yield', { instance: first });
   const startMs = time.now();
   let watched = NEW_HAND_OVER;
@@ -149,15 +149,15 @@ async function transferRole(options: HandOverOptions): Promise<TransferResult> {
         `${move.from} is still MASTER of ${first}: ${instance?.cause}; ${describeSuccessorState(after, first)}`,
       );
     if (elapsedMs > TAKEOVER_TIMEOUT_MS && instance?.handingOver === undefined)
-      return toFailedResult(`${move.to} did not take ${first}: ${describeSuccessorState(after, first)}`);
+      return toFailedResult(`${move.to} did not become MASTER of ${first}: ${describeSuccessorState(after, first)}`);
     await time.pause(POLL_MS);
   }
 }
 
 function describeSuccessorState(state: AgentState, name: string): string {
   const instance = findInstance(state, name);
-  if (instance === undefined) return `${state.director} does not know it`;
-  const why = instance.waitingFor === null ? instance.cause : `waits for ${instance.waitingFor}`;
+  if (instance === undefined) return `${state.director} does not report this instance`;
+  const why = instance.waitingFor === null ? instance.cause : `waiting for ${instance.waitingFor}`;
   return `${state.director} is ${instance.state} (${why})`;
 }
 
@@ -180,7 +180,7 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<numb
     if (left === 0 || time.now() > deadline || stopping()) return left;
     doing(
       move.to,
-      `does not know ${formatConnectionCount(left)} of ${move.from} yet, and relays ${left === 1 ? 'it' : 'them'}`,
+      `relaying ${formatConnectionCount(left)} to ${move.from} until ${left === 1 ? 'it is' : 'they are'} synced`,
     );
     await time.pause(CONNECTIONS_POLL_MS);
   }

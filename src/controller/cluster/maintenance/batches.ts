@@ -48,7 +48,7 @@ function createUnknownNamesError(
     suggestion === null ? message : `${message}; did you mean ${suggestion}?`,
   );
   return new UnknownNamesError(sentences, [
-    `the topology has ${[...new Set(hosts.map(({ name }) => name))].join(', ')}`,
+    `hosts in the topology: ${[...new Set(hosts.map(({ name }) => name))].join(', ')}`,
   ]);
 }
 

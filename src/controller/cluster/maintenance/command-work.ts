@@ -58,11 +58,11 @@ async function runOnHost(session: HostSession, command: string, context: WorkCon
     for (;;) {
       const output = await session.run(START_SCRIPT, command, getEpochSeconds());
       const [status = '', ...other] = output.trimEnd().split('\n');
-      if (status === 'done') return { outcome: 'done', note: 'was done before the last run ended' };
+      if (status === 'done') return { outcome: 'done', note: 'the command already succeeded in an earlier run' };
       if (status !== 'busy') break;
       if (context.signal.aborted || time.now() > deadline)
-        throw new HostError(session.host, `still runs: ${other.join(' ')}`);
-      doing(session.host, `waits until this has ended there: ${other.join(' ')}`);
+        throw new HostError(session.host, `an earlier maintenance command is still running: ${other.join(' ')}`);
+      doing(session.host, `waiting for an earlier command to finish: ${other.join(' ')}`);
       await time.pause(POLL_MS);
     }
     return await waitForCommand(session, context, deadline);
@@ -73,7 +73,7 @@ async function runOnHost(session: HostSession, command: string, context: WorkCon
 
 const ABANDONED: WorkResult = {
   outcome: 'left',
-  note: 'nobody waits for its command any more, which may still run',
+  note: 'stopped waiting for the command, which may still be running',
 };
 
 /** Waits until the command has exited and the host is up, across any number of reboots. */
@@ -96,8 +96,8 @@ async function waitForCommand(
       const state = classifyCommandStatus(status, bootId);
       const end = toWorkResult(host, state, lineBuffer.last);
       if (end !== null) return end;
-      doing(host, state.kind === 'rebooting' ? 'shuts down' : 'works');
-    } else doing(host, 'does not answer: it reboots, or the way to it is cut');
+      doing(host, state.kind === 'rebooting' ? 'shutting down' : 'running the command');
+    } else doing(host, 'not responding: the host is rebooting or unreachable');
     if (signal.aborted) return ABANDONED;
     if (time.now() > deadline) throw createTimeoutError(host, status, timeoutMs);
     await time.pause(POLL_MS);
@@ -105,8 +105,8 @@ async function waitForCommand(
 }
 
 function createTimeoutError(host: string, status: CommandStatus | null, timeoutMs: number): HostError {
-  const why = status === null ? 'did not come back' : 'did not end';
-  const hint = `${WORK_FOLDER}/output there has what it said`;
+  const why = status === null ? 'the host did not come back' : 'the command did not finish';
+  const hint = `the command's output is in ${WORK_FOLDER}/output on the host`;
   return new HostError(host, `${why} within ${Math.round(timeoutMs / 1000)} s`, [hint]);
 }
 
@@ -126,20 +126,22 @@ async function pollCommand(session: HostSession, position: number): Promise<Comm
 function toWorkResult(host: string, state: CommandState, last: readonly string[]): WorkResult | null {
   if (state.kind === 'running' || state.kind === 'rebooting') return null;
   const { hasRebooted } = state;
-  if (state.kind === 'ended' && state.status === 0)
-    return { outcome: 'done', note: hasRebooted ? 'has rebooted' : null };
+  if (state.kind === 'ended' && state.status === 0) return { outcome: 'done', note: hasRebooted ? 'rebooted' : null };
   const why =
     state.kind === 'ended'
-      ? `the command ended with ${state.status}`
+      ? `the command exited with code ${state.status}`
       : hasRebooted
-        ? 'it went down before the command had ended'
+        ? 'the host went down before the command finished'
         : 'the command was killed';
   const failure = {
     host,
     kind: 'failed' as const,
     message: `${host}: ${why}${last.length > 0 ? `: ${last.at(-1)}` : ''}`,
   };
-  return { outcome: 'failed', failure: { ...failure, hints: [`${WORK_FOLDER}/output there has what it said`] } };
+  return {
+    outcome: 'failed',
+    failure: { ...failure, hints: [`the command's output is in ${WORK_FOLDER}/output on the host`] },
+  };
 }
 
 /** Splits chunks of output into complete lines. */

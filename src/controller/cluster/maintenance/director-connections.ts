@@ -41,9 +41,11 @@ export async function fetchAllViews(directors: DirectorConnections, time: PollCl
     if (time.now() > deadline) {
       const why =
         unresponsive.foreign === undefined ? unresponsive.silence : `it still runs ${unresponsive.foreign.program}`;
-      throw new HostError(unresponsive.director, `must be asked, too, and does not answer: ${why}`, [
-        'without it, by hand: lvsctl drain RS --wait, the work, lvsctl undrain RS',
-      ]);
+      throw new HostError(
+        unresponsive.director,
+        `maintenance requires all directors, but this one is not responding: ${why}`,
+        ['to continue without it, run lvsctl drain REALSERVER --wait, do the work, then run lvsctl undrain REALSERVER'],
+      );
     }
     await time.pause(POLL_MS);
   }

@@ -56,15 +56,16 @@ export async function drainForMaintenance(
     // A director that failed during the drain may still be sending traffic, so retry until all respond.
     if (notEmpty === undefined && failures.length === 0) return null;
     if (notEmpty !== undefined && notEmpty.outcome !== 'unknown') return describeIncompleteDrain(notEmpty, waitMs);
-    if (time.now() > deadline) return failures[0]?.message ?? 'no director can be asked';
+    if (time.now() > deadline) return failures[0]?.message ?? 'no director is responding';
   }
 }
 
 function describeIncompleteDrain({ realserver, outcome, left }: RealserverDrainResult, waitMs: number): string {
   if (outcome === 'timeout')
-    return `${realserver} is not empty after ${Math.round(waitMs / 1000)} s: ${formatRemaining(left)}`;
-  if (outcome === 'ended') return `somebody has taken the drain of ${realserver} back`;
-  return `${realserver} was not waited for any longer: ${formatRemaining(left)}`;
+    return `${realserver} still has connections after ${Math.round(waitMs / 1000)} s: ${formatRemaining(left)}`;
+  if (outcome === 'ended')
+    return `cannot continue: ${realserver} is no longer drained; see \`lvsctl events --realserver ${realserver}\``;
+  return `interrupted while ${realserver} was draining: ${formatRemaining(left)}`;
 }
 
 /**
@@ -80,7 +81,7 @@ export async function undrainAfterMaintenance(
   const notes: string[] = [];
   for (const target of subjects) {
     const { ours, others } = getDrainOwnership(states, target.realserver);
-    if (others.length > 0) notes.push(`${target.realserver} stays drained by ${others[0]?.owner}`);
+    if (others.length > 0) notes.push(`${target.realserver} stays drained because ${others[0]?.owner} also drained it`);
     if (ours !== null && ours.length === 0) continue;
     const { failures } = await undrain({ subjects: [target], services: ours, directors: crew.agents(), time });
     const [failure] = failures;

@@ -26,7 +26,7 @@ export async function evacuateDirector(
 ): Promise<{ why: string; hints: readonly string[] } | null> {
   const { config, crew, director, time } = options;
   if (config.directors.length === 1)
-    return { why: `${director} is the only director: nobody would serve meanwhile`, hints: [] };
+    return { why: `${director} is the only director, so maintenance would cause an outage`, hints: [] };
   for (;;) {
     const views = await fetchAllViews(crew, time);
     const role = listMasterInstances(views, director)[0];
@@ -46,7 +46,8 @@ export async function evacuateDirector(
           mayLose: async () => false,
         });
         const why = describeIncompleteHandOver(result, move.to);
-        if (why !== null) return { why: `${director} still has to serve: ${why}`, hints: [`lvsctl failover ${role}`] };
+        if (why !== null)
+          return { why: `cannot take ${director} out of service: ${why}`, hints: [`lvsctl failover ${role}`] };
       }
     } catch (error) {
       if (!(error instanceof FailoverRefusedError)) throw error;
@@ -57,8 +58,8 @@ export async function evacuateDirector(
 
 function describeIncompleteHandOver(result: Awaited<ReturnType<typeof handOver>>, to: string): string | null {
   if (result.outcome === 'failed') return result.message;
-  if (result.outcome === 'refused') return `${formatConnectionCount(result.lost)} would be lost (NAT)`;
-  return (result.left ?? 0) > 0 ? `${to} does not know ${formatConnectionCount(result.left ?? 0)} yet` : null;
+  if (result.outcome === 'refused') return `a failover would lose ${formatConnectionCount(result.lost)} (NAT)`;
+  return (result.left ?? 0) > 0 ? `${formatConnectionCount(result.left ?? 0)} not yet synced to ${to}` : null;
 }
 
 function listMasterInstances(views: readonly DirectorView[], director: string): string[] {
@@ -71,14 +72,16 @@ function findInstanceWithoutMaster(config: Config, views: readonly DirectorView[
     views.flatMap((view) => (view.director === director ? [] : listMasterInstances(views, view.director))),
   );
   const orphan = config.instances.find(({ name }) => !served.has(name));
-  return orphan === undefined ? null : { why: `${orphan.name} has no other MASTER than ${director} may be`, hints: [] };
+  return orphan === undefined
+    ? null
+    : { why: `cannot take ${director} out of service: no other director is MASTER of ${orphan.name}`, hints: [] };
 }
 
 /** Returns why the director could not become MASTER of all its instances, or null if it has recovered. */
 export function findDirectorProblem(config: Config, views: readonly DirectorView[], director: string): string | null {
   const states = new Map(views.flatMap((view) => (view.state === null ? [] : [[view.director, view.state] as const])));
   const view = views.find((directorView) => directorView.director === director);
-  if (view?.state == null) return view?.silence ?? 'its agent does not answer';
+  if (view?.state == null) return view?.silence ?? 'its agent is not responding';
   for (const instance of config.instances) {
     if (!instance.speakers.some((speaker) => speaker.director === director)) continue;
     const master = [...states.keys()].find((name) => listMasterInstances(views, name).includes(instance.name));
@@ -88,5 +91,5 @@ export function findDirectorProblem(config: Config, views: readonly DirectorView
     const why = findTakeoverBlocker(instance, states, master, director);
     if (why !== null) return why;
   }
-  return view.state.ipvs.inSync ? null : 'its IPVS table is not as it should be yet';
+  return view.state.ipvs.inSync ? null : 'its IPVS table is not up to date yet';
 }

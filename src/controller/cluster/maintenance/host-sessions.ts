@@ -40,13 +40,17 @@ export class HostSession {
 
   /** @returns the script's standard output */
   async run(script: string, ...args: readonly string[]): Promise<string> {
-    if (this.#target === undefined) throw new HostError(this.host, 'nobody knows how to reach it');
+    if (this.#target === undefined) throw new HostError(this.host, 'no SSH connection settings for this host');
     this.#connection ??= await this.#connect(this.#target, { ...this.#abort, connectTimeoutMs: CONNECT_TIMEOUT_MS });
     const argv = ['/bin/sh', '-c', script, 'sh', this.#folder, ...args];
     const steps = [{ name: 'maintenance', commands: [{ kind: 'run', argv } as const] }];
     try {
       const result = await this.#connection.runScript(steps, { ...this.#abort, timeoutMs: 15_000 });
-      if (result.failed !== null) throw new HostError(this.host, result.failed.stderr.trim() || 'a script failed');
+      if (result.failed !== null)
+        throw new HostError(
+          this.host,
+          result.failed.stderr.trim() || 'a maintenance script failed without an error message',
+        );
       return result.steps[0]?.stdout ?? '';
     } catch (error) {
       if (!(error instanceof HostError)) await this.close();

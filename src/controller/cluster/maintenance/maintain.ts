@@ -110,7 +110,7 @@ async function findAlreadyFinished({
     findMaintenanceDrains(await fetchAllStates(crew, time)).map(({ realserver }) => realserver),
   );
   const done = hosts.filter(({ name }) => finished.has(name) && !stillDrained.has(name));
-  for (const { name } of done) tell.done(name, 'was done by the run that did not come to its end', 'good');
+  for (const { name } of done) tell.done(name, 'already finished by an earlier, interrupted run', 'good');
   return done.map(({ name }) => ({ host: name, outcome: 'done', failure: null, seconds: 0 }));
 }
 
@@ -126,7 +126,11 @@ function checkFailureLimit(
   if (stopping()) return { kind: 'interrupted', why: 'interrupted', hints: [] };
   const failed = done.filter(({ outcome }) => outcome !== 'done').length;
   if (failed <= maxFail) return null;
-  return { kind: 'policy', why: `${failed} failed, and --max-fail is ${maxFail}`, hints: [] };
+  return {
+    kind: 'policy',
+    why: `${failed} ${failed === 1 ? 'host' : 'hosts'} failed, which exceeds --max-fail ${maxFail}`,
+    hints: [],
+  };
 }
 
 async function runBatch(
@@ -136,7 +140,8 @@ async function runBatch(
 ): Promise<BatchResult> {
   const { hosts, objections } = await waitForNextBatch(run, waiting, size);
   if (run.stopping()) return { hosts: [], stop: { kind: 'interrupted', why: 'interrupted', hints: [] } };
-  if (hosts.length === 0) return { hosts: [], stop: createPolicyStop(`nobody may go out: ${objections.join('; ')}`) };
+  if (hosts.length === 0)
+    return { hosts: [], stop: createPolicyStop(`no host can be taken out of service: ${objections.join('; ')}`) };
   const startMs = run.time.now();
   const stop = await takeOutOfService(run, hosts);
   if (stop !== null) {
@@ -169,7 +174,7 @@ async function waitForNextBatch(run: MaintenanceOptions, waiting: readonly Maint
     const states = await fetchAllStates(run.crew, run.time);
     const next = chooseNextBatch(run.config, states, sortForMaintenance(waiting, states), size);
     if (next.hosts.length > 0 || run.stopping() || run.time.now() > deadline) return next;
-    run.tell.doing(waiting[0]?.name ?? '', `waits: ${next.objections.join('; ')}`);
+    run.tell.doing(waiting[0]?.name ?? '', `waiting: ${next.objections.join('; ')}`);
     await run.time.pause(POLL_MS);
   }
 }
@@ -183,7 +188,7 @@ async function takeOutOfService(run: MaintenanceOptions, hosts: readonly Maintai
     listDrainTargets(hosts),
   );
   if (stopping()) return { kind: 'interrupted', why: drainProblem ?? 'interrupted', hints: [] };
-  if (drainProblem !== null) return createPolicyStop(drainProblem, ['--timeout waits longer']);
+  if (drainProblem !== null) return createPolicyStop(drainProblem, ['use --timeout to wait longer']);
   for (const { name } of hosts.filter(({ isDirector }) => isDirector)) {
     const blocker = await evacuateDirector({ ...context, director: name });
     if (blocker !== null) return createPolicyStop(blocker.why, blocker.hints);
@@ -204,14 +209,14 @@ async function returnToService(
   };
   if (end === undefined || end.outcome === 'left')
     return result('left', {
-      ...createHostFailure(name, end?.note ?? 'nothing is known of its work'),
+      ...createHostFailure(name, end?.note ?? 'the result of the work is unknown'),
       kind: 'interrupted',
     });
   if (end.outcome === 'failed') return result('failed', end.failure);
   if (end.note !== null) run.tell.doing(name, end.note);
   try {
     const why = await waitUntilHealthy(run, host);
-    if (why !== null) return result('unhealthy', createHostFailure(name, `is not healthy after the work: ${why}`));
+    if (why !== null) return result('unhealthy', createHostFailure(name, `not healthy after maintenance: ${why}`));
     for (const note of await undrainAfterMaintenance(run.crew, run.time, listDrainTargets([host]))) run.tell.line(note);
     return result('done', null);
   } catch (error) {
@@ -228,7 +233,7 @@ async function waitUntilHealthy(run: MaintenanceOptions, host: MaintainedHost): 
     const views = await crew.views();
     const problems = views.map((view) => {
       const { director, state, silence } = view;
-      if (state === null) return `${director} does not answer: ${silence}`;
+      if (state === null) return `${director} is not responding: ${silence}`;
       backAt.set(director, backAt.get(director) ?? state.at);
       return host.subject && findHealthProblem(config, state, host.subject, backAt.get(director) ?? state.at);
     });
@@ -236,7 +241,7 @@ async function waitUntilHealthy(run: MaintenanceOptions, host: MaintainedHost): 
     const why = directorProblem ?? problems.find((candidate) => candidate !== null) ?? null;
     if (why === null) return null;
     if (time.now() > deadline || run.signal.aborted) return why;
-    run.tell.doing(host.name, `waits until it is healthy: ${why}`);
+    run.tell.doing(host.name, `waiting until healthy: ${why}`);
     await time.pause(POLL_MS);
   }
 }

@@ -32,12 +32,12 @@ function findServiceHealthProblem(
   const checks = service.realservers.find(({ name }) => name === realserver)?.checks ?? [];
   const probeMs = Math.max(0, ...checks.map(({ timing }) => timing.intervalMs + timing.timeoutMs));
   const found = state.checks.filter((check) => check.service === service.name && check.realserver === realserver);
-  if (found.length < checks.length) return `${state.director} does not check it yet`;
+  if (found.length < checks.length) return `${state.director} has not started checking it yet`;
   const bad = found.find(({ verdict, lastError }) => verdict !== 'up' || lastError !== null);
   if (bad !== undefined) {
-    const how = bad.lastError === null ? `is ${bad.verdict}` : `fails: ${bad.lastError}`;
-    return `${bad.check} ${how} at ${state.director}`;
+    const how = bad.lastError === null ? `is ${bad.verdict}` : `is failing (${bad.lastError})`;
+    return `check ${bad.check} ${how} on ${state.director}`;
   }
   const isStale = state.at < backAtMs + probeMs && found.some(({ since }) => since < backAtMs);
-  return isStale ? `${state.director} has not checked it again yet` : null;
+  return isStale ? `${state.director} has no new check result yet` : null;
 }

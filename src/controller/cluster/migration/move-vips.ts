@@ -32,7 +32,7 @@ export async function preemptKeepalived(work: MigrationContext, raisedRun: Run, 
   const successor = findSuccessor(work);
   if (successor === undefined) return true;
   const name = getHostName(successor);
-  reportActivity(run, successor, `takes ${formatMovingInstances(work)} over`);
+  reportActivity(run, successor, `taking over ${formatMovingInstances(work)}`);
   if (
     !(await runSteps(run, successor, [
       buildConfigStep(withRaisedPriority(buildMixedConfig(config, work.keepalived), name), name, raisedRun),
@@ -40,12 +40,16 @@ export async function preemptKeepalived(work: MigrationContext, raisedRun: Run, 
   )
     return false;
   if (await waitForAddresses(work, [successor, host], () => holdsAll(work, successor) && !holdsAny(work, host))) {
-    run.emit({ type: 'changed', host: name, what: `holds ${formatMovingInstances(work)}`, changes: [] });
+    run.emit({ type: 'changed', host: name, what: `became MASTER of ${formatMovingInstances(work)}`, changes: [] });
     return true;
   }
   await applyDirector(finalRun, successor);
-  const failure = `it did not take ${formatMovingInstances(work)} over; keepalived goes on on ${getHostName(host)}.`;
-  return failHost(run, successor, createHostFailure(name, failure, ['lvsctl status says whether it hears keepalived']));
+  const failure = `did not take over ${formatMovingInstances(work)}; keepalived keeps running on ${getHostName(host)}.`;
+  return failHost(
+    run,
+    successor,
+    createHostFailure(name, failure, ["run lvsctl status to check whether it receives keepalived's advertisements"]),
+  );
 }
 
 /** Makes this director's agent step down. The successor takes the VIPs before the agent releases them. */
@@ -58,7 +62,7 @@ export async function stepDown(work: MigrationContext): Promise<boolean> {
   if (!hasSteppedDown) return false;
   const isTaken = (): boolean => !holdsAny(work, host) && (successor === undefined || holdsAll(work, successor));
   if (await waitForAddresses(work, successor === undefined ? [host] : [host, successor], isTaken)) return true;
-  const failure = `nobody took ${formatMovingInstances(work)} over, so lvs-agent goes on here.`;
+  const failure = `no director took over ${formatMovingInstances(work)}, so lvs-agent keeps running on this host.`;
   return failHost(run, host, createHostFailure(getHostName(host), failure, [formatJournalHint(migration.taker)]));
 }
 
@@ -66,7 +70,7 @@ export async function stepDown(work: MigrationContext): Promise<boolean> {
 async function stepDownToKeepalived({ migration, run, host }: MigrationContext): Promise<boolean> {
   for (const instance of migration.moving) {
     if (!isMaster(host, instance)) continue;
-    reportActivity(run, host, `gives ${instance} away`);
+    reportActivity(run, host, `stepping down as MASTER of ${instance}`);
     const request = buildAgentRequest('POST', '/v1/yield', `${JSON.stringify({ instance })}\n`);
     if (!(await runSteps(run, host, [{ name: AGENT_STEP, commands: [request] }]))) return false;
   }
@@ -74,7 +78,7 @@ async function stepDownToKeepalived({ migration, run, host }: MigrationContext):
 }
 
 export function formatJournalHint(successor: string | null): string {
-  return `look at the journal of keepalived on ${successor ?? 'the other director'}`;
+  return `run on ${successor ?? 'the other director'}: journalctl -u keepalived`;
 }
 
 function isMaster({ facts }: HostRun, instance: string): boolean {
@@ -101,6 +105,12 @@ export async function verifySingleMaster(work: MigrationContext): Promise<boolea
   const instance = findInvalidInstance() ?? '';
   const holders = owners(instance);
   const failure =
-    holders.length === 0 ? `nobody holds ${instance}.` : `${holders.join(' and ')} both hold ${instance}.`;
-  return failHost(run, host, createHostFailure(getHostName(host), failure, ['lvsctl status says what each hears']));
+    holders.length === 0
+      ? `no director has the VIPs of ${instance}.`
+      : `several directors have the VIPs of ${instance}: ${holders.join(' and ')}.`;
+  return failHost(
+    run,
+    host,
+    createHostFailure(getHostName(host), failure, ['run lvsctl status to see the VRRP state of each director']),
+  );
 }

@@ -132,21 +132,23 @@ function listRefusals(
   );
   return [
     ...(back && !own.wasKeepalived && own.speaks !== 'keepalived'
-      ? [`${director}: lvsctl has not stopped a keepalived there, so there is none to go back to.`]
+      ? [`${director}: cannot go back to keepalived, because lvsctl did not migrate this director.`]
       : []),
     ...(!back && own.speaks === 'nobody' && !own.wasKeepalived
-      ? [`${director}: keepalived does not run there; apply sets up a director that runs nothing.`]
+      ? [
+          `${director}: keepalived is not running, so there is nothing to migrate; use lvsctl apply to set up this director.`,
+        ]
       : []),
     ...stale.map(
       (side) =>
-        `${side.director}: its agent does not run this topology; apply it there first (lvsctl apply --limit ${side.director}).`,
+        `${side.director}: the agent runs a different topology; run lvsctl apply --limit ${side.director} first.`,
     ),
     ...(unread.length > 0 && !partial
-      ? [`${unread.join(' and ')} cannot be read; --partial goes on all the same.`]
+      ? [`cannot read ${unread.join(' and ')}; use --partial to continue anyway.`]
       : []),
     ...(strategy === 'alone' && !partial
       ? [
-          `${director}: nobody else speaks VRRP now and could take ${formatVips(request, own.holds)}; start the other director, or say --partial (${formatOutageWithoutPeer(request, own.holds)}).`,
+          `${director}: no other director is running VRRP to take over ${formatVips(request, own.holds)}; start the other director, or use --partial (${formatOutageWithoutPeer(request, own.holds)}).`,
         ]
       : []),
   ];
@@ -163,14 +165,16 @@ function listWarnings(
     const other = successor === null ? 'the other director' : successor.director;
     const first = sides.some((side) => side.director === other && side.speaks === 'keepalived');
     return [
-      `${formatVips(request, moving)}: about ${formatSkewTime(request, successor, moving)} without an owner, from keepalived's farewell until ${other} takes over, and connections that it has not synced are cut${first ? `; migrate ${other} first and there is none` : ''}.`,
+      `${formatVips(request, moving)}: unreachable for about ${formatSkewTime(request, successor, moving)} after keepalived stops, until ${other} takes over; connections that were not synced are lost${first ? `; migrate ${other} first to avoid this outage` : ''}.`,
     ];
   }
   if (strategy === 'alone')
-    return [`${formatVips(request, moving)}: ${formatOutageWithoutPeer(request, moving)}, for nobody else is there.`];
+    return [
+      `${formatVips(request, moving)}: ${formatOutageWithoutPeer(request, moving)}, because no other director is available.`,
+    ];
   if (strategy === 'yield' && successor?.speaks === 'keepalived')
     return [
-      `${formatVips(request, moving)}: at most ${formatSkewTime(request, successor, moving)} until ${successor.director}'s keepalived takes over from ${director}; it knows the connections that were synced.`,
+      `${formatVips(request, moving)}: keepalived on ${successor.director} takes over from ${director} within ${formatSkewTime(request, successor, moving)}; only synced connections survive.`,
     ];
   return [];
 }
@@ -184,33 +188,33 @@ function describeSteps(
   const { back, director, sides } = request;
   const names = moving.join(' and ');
   const own = sides.find((side) => side.director === director);
-  const raised = `${successor?.director}: takes ${names} over while ${director} still serves (priority ${TAKEOVER_PRIORITY} for as long as it takes)`;
+  const raised = `${successor?.director}: take over ${names} while ${director} is still serving (temporary priority ${TAKEOVER_PRIORITY})`;
   const transferSteps: Readonly<Record<MigrationStrategy, readonly string[]>> = {
     none: [],
     raise: [raised],
-    yield: [`${director}: lvs-agent gives ${names} to ${successor?.director ?? 'the other director'}`],
+    yield: [`${director}: hand ${names} over to ${successor?.director ?? 'the other director'}`],
     stop: [],
     alone: [],
   };
   if (back) {
     return [
       ...transferSteps[strategy],
-      `${director}: lvs-agent stopped, its units, files and sysctls as they were before; the release stays in /opt/lvs-agent`,
-      `${director}: keepalived started, and enabled if it was`,
+      `${director}: stop lvs-agent and restore the previous units, files and sysctls; the release stays in /opt/lvs-agent`,
+      `${director}: start keepalived, and enable it if it was enabled before`,
     ];
   }
   return [
-    `${director}: the agent's release, files and sysctls put in place; keepalived goes on`,
+    `${director}: install the agent's release, files and sysctls while keepalived keeps running`,
     ...transferSteps[strategy],
     ...(own?.speaks === 'nobody'
       ? []
       : [
           strategy === 'stop'
-            ? `${director}: keepalived stopped and disabled; ${successor?.director ?? 'the other director'} takes ${names} over`
-            : `${director}: keepalived stopped and disabled`,
+            ? `${director}: stop and disable keepalived; ${successor?.director ?? 'the other director'} takes over ${names}`
+            : `${director}: stop and disable keepalived`,
         ]),
-    `${director}: lvs-agent started, and waited for until it has settled and every check has a verdict`,
-    ...(strategy === 'raise' ? [`${successor?.director}: back to its own priority`] : []),
+    `${director}: start lvs-agent, and wait until it is ready and every check has a result`,
+    ...(strategy === 'raise' ? [`${successor?.director}: restore the configured priority`] : []),
   ];
 }
 
@@ -251,5 +255,5 @@ function formatOutageWithoutPeer({ config }: MigrationRequest, moving: readonly 
       .filter(({ name }) => moving.includes(name))
       .map((instance) => 3 * instance.advertIntervalMs + getSkewTimeMs(instance, instance.speakers[0])),
   );
-  return `some ${Math.ceil(longest / 1000) + 2} s without an owner`;
+  return `an outage of about ${Math.ceil(longest / 1000) + 2} s`;
 }

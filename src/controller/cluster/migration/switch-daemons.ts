@@ -37,7 +37,7 @@ export async function installAgentFiles({ run, host }: MigrationContext): Promis
   const { steps } = planHostChanges(host.target.wanted, host.facts, buildHostContext(host.facts, run.shared));
   const first = steps.filter(({ name }) => name !== AGENT_STEP);
   if (first.length === 0) return true;
-  reportActivity(run, host, 'release, files and sysctls');
+  reportActivity(run, host, 'installing release, files and sysctls');
   if (!(await runSteps(run, host, first))) return false;
   host.changed += first.length;
   return true;
@@ -48,28 +48,28 @@ export async function stopKeepalived(work: MigrationContext): Promise<boolean> {
   const { migration, run, host } = work;
   const { enabled = false } = host.facts.units[KEEPALIVED_UNIT] ?? {};
   if (!isKeepalivedRunning(host.facts) && !enabled) return true;
-  reportActivity(run, host, 'keepalived stops');
+  reportActivity(run, host, 'stopping keepalived');
   const commands = buildStopKeepalivedCommands(host.facts, run.shared.digest);
   if (!(await runSteps(run, host, [{ name: 'keepalived', commands }]))) return false;
   host.changed += 1;
   const successor = findSuccessor(work);
   if (migration.way !== 'stop' || successor === undefined) return true;
   if (await waitForAddresses(work, [successor], () => holdsAny(work, successor))) return true;
-  reportActivity(run, host, 'keepalived starts again');
+  reportActivity(run, host, 'restarting keepalived');
   await runSteps(run, host, [{ name: 'keepalived', commands: buildStartKeepalivedCommands(host.facts) }]);
-  const failure = `${migration.taker} did not take over, so keepalived runs here again.`;
+  const failure = `${migration.taker} did not take over, so keepalived was restarted on this host.`;
   return failHost(run, host, createHostFailure(getHostName(host), failure, [formatJournalHint(migration.taker)]));
 }
 
 export async function startAgent({ run, host }: MigrationContext): Promise<boolean> {
   const { steps } = planHostChanges(host.target.wanted, host.facts, buildHostContext(host.facts, run.shared));
   if (steps.length > 0) {
-    reportActivity(run, host, 'lvs-agent starts');
+    reportActivity(run, host, 'starting lvs-agent');
     if (!(await runSteps(run, host, steps))) return false;
     host.changed += steps.length;
   }
   if (!(await waitUntilReady(run, host))) return false;
-  run.emit({ type: 'changed', host: getHostName(host), what: 'lvs-agent speaks', changes: [] });
+  run.emit({ type: 'changed', host: getHostName(host), what: 'lvs-agent is running', changes: [] });
   return true;
 }
 
@@ -82,7 +82,7 @@ export async function waitForFirstCheckResults({ run, host }: MigrationContext):
   for (;;) {
     const pending = host.facts.agent?.state?.checks.find(({ verdict }) => verdict === 'unknown');
     if (pending === undefined || Date.now() > deadline || run.stopping()) return true;
-    reportActivity(run, host, `the first verdict of ${pending.check} is not in`);
+    reportActivity(run, host, `check ${pending.check} has no result yet`);
     await pause(POLL_MS);
     if (!(await refreshAgent(run, host))) return false;
   }
@@ -104,7 +104,7 @@ export async function restoreKeepalived({ config, run, host }: MigrationContext)
     host.facts,
     buildHostContext(host.facts, run.shared),
   );
-  reportActivity(run, host, 'lvs-agent ends, keepalived starts');
+  reportActivity(run, host, 'stopping lvs-agent and starting keepalived');
   // An agent that does not respond is stopped without the shutdown configuration.
   const isResponding = host.facts.agent?.state != null;
   const shutdownSteps = isResponding
@@ -114,14 +114,14 @@ export async function restoreKeepalived({ config, run, host }: MigrationContext)
   if (!(await runSteps(run, host, all))) return false;
   host.changed += all.length;
   if (!isKeepalivedRunning(host.facts)) {
-    const failure = 'keepalived does not run although it was started.';
+    const failure = 'keepalived was started but is not running.';
     return failHost(
       run,
       host,
-      createHostFailure(getHostName(host), failure, ['journalctl -u keepalived there says more']),
+      createHostFailure(getHostName(host), failure, ['for details, run on the director: journalctl -u keepalived']),
     );
   }
-  run.emit({ type: 'changed', host: getHostName(host), what: 'keepalived speaks', changes: [] });
+  run.emit({ type: 'changed', host: getHostName(host), what: 'keepalived is running', changes: [] });
   return true;
 }
 

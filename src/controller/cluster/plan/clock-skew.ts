@@ -29,7 +29,7 @@ export function findClockSkewProblems(readings: readonly HostSnapshot[]): Readon
       const direction = one.minOffsetMs > other.maxOffsetMs ? 'ahead of' : 'behind';
       problems.set(
         one.host,
-        `its clock is at least ${Math.round(skewMs / 100) / 10} s ${direction} that of ${other.host}, and signed advertisements of ${name} may be ${windowMs / 1000} s old or early; set the clocks of both (timedatectl set-ntp true, or chronyc makestep) and apply again.`,
+        `its clock is at least ${Math.round(skewMs / 100) / 10} s ${direction} that of ${other.host}, and signed advertisements of ${name} are rejected beyond a difference of ${windowMs / 1000} s; synchronise both clocks (timedatectl set-ntp true, or chronyc makestep) and apply again.`,
       );
     }
   }

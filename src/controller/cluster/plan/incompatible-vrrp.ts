@@ -78,7 +78,13 @@ export function listPinChanges(
       findVrrpIncompatibilities(before, instance.speech),
     );
     if (pin === undefined || why.length === 0) return [];
-    return [{ sign: '!', what: `VRRP ${instance.name}: ${why.join(', ')}`, why: 'rolls through a pinned BACKUP' }];
+    return [
+      {
+        sign: '!',
+        what: `VRRP ${instance.name}: ${why.join(', ')}`,
+        why: 'incompatible change: BACKUPs are held until all directors are updated',
+      },
+    ];
   });
 }
 
@@ -90,12 +96,12 @@ export function listPinProblems(pins: readonly Pin[]): string[] {
       ...(leftOut.length === 0
         ? []
         : [
-            `VRRP ${instance} changes so that its directors understand each other only when all have changed (${what}); do not leave out ${leftOut.join(', ')}.`,
+            `the change to VRRP ${instance} (${what}) must be applied to all its current directors together, but this run leaves out ${leftOut.join(', ')}; keep all of them in the topology and do not exclude any with --limit.`,
           ]),
       ...(unmanaged.length === 0
         ? []
         : [
-            `VRRP ${instance} changes so that the keepalived of ${names} no longer understands it (${what}), and both would be MASTER; lvsctl migrate ${unmanaged[0]} first, with the topology as it was.`,
+            `the change to VRRP ${instance} (${what}) is incompatible with keepalived on ${names}, and would cause two MASTERs; run lvsctl migrate ${unmanaged[0]} with the previous topology first.`,
           ]),
     ];
   });

@@ -75,7 +75,7 @@ function planUnreadableHost(
     services.length === 0
       ? []
       : [
-          `the directors would send it requests of ${services.join(', ')}, for which it is not prepared, so nothing is applied; bring it back, or give it weight 0 until it is.`,
+          `this host cannot be read, but the directors would start sending it traffic for ${services.join(', ')}, so nothing is applied; make it reachable, or set its weight to 0 for now.`,
         ];
   return {
     host: wanted.host,

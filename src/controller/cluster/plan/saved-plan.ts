@@ -46,9 +46,9 @@ export function parseSavedPlan(text: string): SavedPlan | { readonly problem: st
     const parsed = savedPlan.safeParse(JSON.parse(text));
     if (parsed.success) return parsed.data;
     const [issue] = parsed.error.issues;
-    return { problem: `${issue?.path.join('.') || 'the whole'}: ${issue?.message}` };
+    return { problem: `${issue?.path.join('.') || 'top level'}: ${issue?.message}` };
   } catch {
-    return { problem: 'it is no JSON; was it cut off?' };
+    return { problem: 'not valid JSON; the file may be truncated' };
   }
 }
 
@@ -72,18 +72,18 @@ export function describePlanDrift(before: SavedPlan['hosts'], now: SavedPlan['ho
   const names = [...new Set([...before, ...now].map(({ host }) => host))];
   return names.flatMap((name) => {
     const [saved, current] = [before, now].map((hosts) => hosts.find(({ host }) => host === name));
-    if (saved === undefined) return [`${name} has come`];
-    if (current === undefined) return [`${name} was planned for, and is not there now`];
+    if (saved === undefined) return [`${name} was not in the plan`];
+    if (current === undefined) return [`${name} was in the plan but is no longer part of the run`];
     if (saved.commands === current.commands && serializeChanges(saved.changes) === serializeChanges(current.changes))
       return [];
     const added = current.changes.filter((change) => !saved.changes.some(isSameChange(change)));
     const dropped = saved.changes.filter((change) => !current.changes.some(isSameChange(change)));
     const differences = [
-      ...added.map(({ sign, what, why }) => `now also ${sign} ${what} (${why})`),
-      ...dropped.map(({ sign, what }) => `no longer ${sign} ${what}`),
+      ...added.map(({ sign, what, why }) => `new change: ${sign} ${what} (${why})`),
+      ...dropped.map(({ sign, what }) => `no longer needed: ${sign} ${what}`),
     ];
     return [
-      `${name}: ${differences.slice(0, MAX_LISTED_CHANGES).join('; ') || 'the same by other commands: lvsctl or what is there has changed'}`,
+      `${name}: ${differences.slice(0, MAX_LISTED_CHANGES).join('; ') || 'the same changes now need different commands, because lvsctl or the host has changed'}`,
     ];
   });
 }

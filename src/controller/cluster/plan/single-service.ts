@@ -26,7 +26,7 @@ export function parseRunningConfig(text: string, digest: Digest): Config | null 
 export function mergeSingleService(running: Config, topology: Config, name: string): Config | SingleServiceProblem {
   const wanted = topology.services.find((service) => service.name === name);
   if (wanted === undefined && !running.services.some((service) => service.name === name)) {
-    return { problem: `neither the topology nor the cluster has a service ${name}` };
+    return { problem: `service ${name} is neither in the topology nor running on the cluster` };
   }
   const others = running.services.filter((service) => service.name !== name);
   const vips = [
@@ -35,11 +35,12 @@ export function mergeSingleService(running: Config, topology: Config, name: stri
   ];
   const held = vips.map(({ address }) => address);
   const unassigned = wanted?.listen.find(({ address }) => !held.includes(address));
-  if (unassigned) return { problem: `it listens on ${unassigned.address}, which no director holds yet` };
+  if (unassigned)
+    return { problem: `it listens on ${unassigned.address}, which is not a VIP of the running cluster yet` };
   const conflicting = others.find(({ listen }) =>
     listen.some((listener) => wanted?.listen.some(isSameListener(listener)) ?? false),
   );
-  if (conflicting) return { problem: `service ${conflicting.name} still has its listener` };
+  if (conflicting) return { problem: `service ${conflicting.name} still uses the same address and port` };
   const used = new Set(wanted?.realservers.map((realserver) => realserver.name));
   const known = new Set(running.realservers.map((realserver) => realserver.name));
   const at = running.services.findIndex((service) => service.name === name);

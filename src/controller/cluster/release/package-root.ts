@@ -9,6 +9,6 @@ import { dirname, join } from 'node:path';
 export function findPackageRoot(from: string = import.meta.dirname): string {
   for (let folder = from; ; folder = dirname(folder)) {
     if (existsSync(join(folder, 'package.json')) && existsSync(join(folder, 'bin', 'lvsctl'))) return folder;
-    if (folder === dirname(folder)) throw new Error(`no lvsctl package around ${from}`);
+    if (folder === dirname(folder)) throw new Error(`cannot find the lvsctl package folder above ${from}`);
   }
 }

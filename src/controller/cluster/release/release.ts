@@ -52,7 +52,8 @@ export class ReleaseMissingError extends Error {
 
 /** The `lvs-agent` command on a director, used by operators and by lvsctl. */
 const AGENT_WRAPPER_SCRIPT = `#!/bin/sh
-# lvs-agent stdio: the control socket on stdin and stdout; lvs-agent ctl …: break-glass on the director itself.
+# lvs-agent stdio   connects stdin and stdout to the agent's control socket
+# lvs-agent ctl     controls the agent locally, for use when lvsctl is not available
 here=/opt/lvs-agent/current
 case \${1:-} in
   stdio) exec "$here/stdio" /run/lvs-agent/control.sock ;;
@@ -95,7 +96,7 @@ function listSourceFiles(
     .find(existsSync);
   if (node === undefined) {
     throw new ReleaseMissingError(
-      `Node for ${architecture} is not installed here, so no agent can be sent to such a host; run lvsctl on a machine of that architecture.`,
+      `cannot build the agent for ${architecture} hosts because Node for ${architecture} is not installed on this machine; run lvsctl on a machine with that architecture.`,
     );
   }
   return [
@@ -181,6 +182,6 @@ export async function packRelease(release: Release, withNode: boolean): Promise<
 async function toTarEntry({ name, path, text, mode, sha256 }: ReleaseFile): Promise<TarEntry> {
   const content = path === null ? new TextEncoder().encode(text) : await readFile(path);
   if (hashBytes(content) !== sha256)
-    throw new ReleaseMissingError(`${basename(path ?? name)} changed while it was read`);
+    throw new ReleaseMissingError(`${basename(path ?? name)} changed while the agent release was being packed`);
   return { name, mode, content };
 }

@@ -27,7 +27,8 @@ export function* generateTarBlocks(entries: readonly TarEntry[]): Generator<Uint
 function buildHeader({ name, mode, content }: TarEntry): Uint8Array {
   const bytes = new Uint8Array(BLOCK_BYTES);
   const put = (offset: number, text: string) => bytes.set(new TextEncoder().encode(text), offset);
-  if (new TextEncoder().encode(name).length > 100) throw new RangeError(`${name}: longer than a ustar name may be`);
+  if (new TextEncoder().encode(name).length > 100)
+    throw new RangeError(`${name}: a ustar file name is limited to 100 bytes`);
   put(0, name);
   put(100, formatOctal(mode, 8));
   put(108, formatOctal(0, 8));

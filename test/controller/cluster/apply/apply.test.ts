@@ -190,7 +190,7 @@ describe('apply', { timeout: 60_000 }, () => {
       host: 'lb1',
       kind: 'failed',
       message: 'lb1: VRRP instance public is in FAULT: 10.77.1.100 is in use by 02:00:00:00:00:99.',
-      hints: [expect.stringContaining('take the address off'), expect.stringContaining('journalctl')],
+      hints: [expect.stringContaining('remove the address from'), expect.stringContaining('journalctl')],
     });
   });
 

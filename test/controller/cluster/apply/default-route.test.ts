@@ -73,8 +73,8 @@ it('fails and names the gateway if the run is aborted before confirmation', asyn
   const aborter = new AbortController();
   const { run, host } = createRun(async () => {
     aborter.abort();
-    throw new Error('no way');
+    throw new Error('no route to host');
   });
   expect(await switchDefaultRoute({ ...run, signal: aborter.signal }, host)).toBe(false);
-  expect(host.failure?.message).toMatch(/nobody could reach it while its default route went by 10\.77\.2\.1/);
+  expect(host.failure?.message).toMatch(/unreachable with the default route via 10\.77\.2\.1/);
 });

@@ -30,11 +30,15 @@ const lost: HostSnapshot = {
 
 describe('chooseExchangeKey', () => {
   it.each<[string, readonly HostSnapshot[], ReturnType<typeof chooseExchangeKey>]>([
-    ['a new one where none has any', [directorWithKey(null), directorWithKey(null)], { id: null, file: null }],
-    ['the only one', [directorWithKey(null), directorWithKey('k1')], { id: 'k1', file: null }],
-    ['that of the first of two', [directorWithKey('k1'), directorWithKey('k2')], { id: 'k1', file: null }],
-    ['that of most', [directorWithKey('k1'), directorWithKey('k2'), directorWithKey('k2')], { id: 'k2', file: null }],
-    ['that of the one which can be read', [lost, directorWithKey('k2')], { id: 'k2', file: null }],
+    ['a new key if no director has one', [directorWithKey(null), directorWithKey(null)], { id: null, file: null }],
+    ['the only existing key', [directorWithKey(null), directorWithKey('k1')], { id: 'k1', file: null }],
+    ["the first director's key on a tie", [directorWithKey('k1'), directorWithKey('k2')], { id: 'k1', file: null }],
+    [
+      'the key that most directors have',
+      [directorWithKey('k1'), directorWithKey('k2'), directorWithKey('k2')],
+      { id: 'k2', file: null },
+    ],
+    ['the key of the only readable director', [lost, directorWithKey('k2')], { id: 'k2', file: null }],
   ])('chooses %s', (_title, readings, expected) => {
     expect(chooseExchangeKey(readings, readings.length)).toEqual(expected);
   });

@@ -35,20 +35,20 @@ const keepalived = (host: string): HostPlan => ({ ...plan(host, null, ['keepaliv
 
 describe('an apply', () => {
   it.each<[string, HostPlan[], without: boolean, withPartial: boolean]>([
+    ['proceeds if only a realserver is unreachable', [plan('lb1'), plan('web1', 'unreachable')], false, false],
+    ['needs --partial if a director is unreachable', [plan('lb1'), plan('lb2', 'unreachable')], true, false],
+    ['is blocked if a director refuses the login', [plan('lb1'), plan('lb2', 'refused')], true, true],
+    ['is blocked if a director is reachable but cannot be read', [plan('lb1'), plan('lb2', 'failed')], true, true],
+    ['is blocked if no director is reachable', [plan('lb1', 'unreachable'), plan('web1')], true, true],
     [
-      'goes on with all directors, whatever realservers are there',
-      [plan('lb1'), plan('web1', 'unreachable')],
-      false,
-      false,
+      'is blocked if a host has a problem',
+      [plan('lb1'), plan('lb2', 'unreachable'), plan('web1', null, ['x'])],
+      true,
+      true,
     ],
-    ['goes on without one that is not there only when told to', [plan('lb1'), plan('lb2', 'unreachable')], true, false],
-    ['is stuck where one refuses', [plan('lb1'), plan('lb2', 'refused')], true, true],
-    ['is stuck where one answers and cannot be read', [plan('lb1'), plan('lb2', 'failed')], true, true],
-    ['is stuck where none is there', [plan('lb1', 'unreachable'), plan('web1')], true, true],
-    ['is stuck at a problem', [plan('lb1'), plan('lb2', 'unreachable'), plan('web1', null, ['x'])], true, true],
-    ['leaves one alone that runs keepalived, only when told to', [plan('lb1'), keepalived('lb2')], true, false],
-    ['is stuck where all run keepalived', [keepalived('lb1'), keepalived('lb2')], true, true],
-    ['of realservers alone goes on', [plan('web1')], false, false],
+    ['needs --partial if a director runs keepalived', [plan('lb1'), keepalived('lb2')], true, false],
+    ['is blocked if all directors run keepalived', [keepalived('lb1'), keepalived('lb2')], true, true],
+    ['proceeds with only realservers', [plan('web1')], false, false],
   ])('%s', (_title, plans, without, withPartial) => {
     expect([isApplyBlocked(plans, false), isApplyBlocked(plans, true)]).toEqual([without, withPartial]);
     expect(needsPartialFlag(plans)).toBe(without && !withPartial);

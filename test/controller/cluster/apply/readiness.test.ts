@@ -23,37 +23,40 @@ function unknownFor(ms: number): AgentState {
 describe('a director is ready', () => {
   it.each<[string, AgentState]>([
     ['as MASTER', agentState()],
-    ['as BACKUP that hears a MASTER', vrrp({ state: 'BACKUP', master: '10.77.1.12' })],
-    ['with a check that has had its ten seconds', unknownFor(10_000)],
-    ['in FAULT, which waiting does not mend', vrrp({ state: 'FAULT' })],
+    ['as a BACKUP that receives advertisements', vrrp({ state: 'BACKUP', master: '10.77.1.12' })],
+    ['once a check has had no result for 10 s', unknownFor(10_000)],
+    ['in FAULT, since waiting would not help', vrrp({ state: 'FAULT' })],
   ])('%s', (_title, state) => {
     expect(check(state)).toEqual({ settled: true });
   });
 
   it.each<[string, AgentState | null]>([
-    ['the agent does not answer: it is not running', null],
-    ['has not taken the configuration', agentState({ config: { hash: 'old', generation: 2, error: null } })],
+    ['the agent is not responding: it is not running', null],
+    ['has not loaded the new configuration', agentState({ config: { hash: 'old', generation: 2, error: null } })],
     ['still runs release aa', agentState({ release: 'aa' })],
     [
-      'IPVS is not programmed yet: no ip_vs',
+      'the IPVS table is not up to date yet: no ip_vs',
       agentState({ ipvs: { ...agentState().ipvs, inSync: false, error: 'no ip_vs' } }),
     ],
-    ['the VRRP process does not answer', agentState({ vrrp: { ...agentState().vrrp, alive: false } })],
-    ['the first verdict of http 10.77.1.21:80 / is not in', unknownFor(9_999)],
-    ['has not begun', vrrp({ state: 'INIT' })],
-    ['has not begun', vrrp({ name: 'other' })],
-    ['hears no MASTER and waits for the first verdicts', vrrp({ state: 'BACKUP', waitingFor: 'the first verdicts' })],
+    ['the VRRP process is not responding', agentState({ vrrp: { ...agentState().vrrp, alive: false } })],
+    ['check http 10.77.1.21:80 / has no result yet', unknownFor(9_999)],
+    ['has not started', vrrp({ state: 'INIT' })],
+    ['has not started', vrrp({ name: 'other' })],
+    [
+      'receives no advertisements from a MASTER and is waiting for the first check results',
+      vrrp({ state: 'BACKUP', waitingFor: 'the first check results' }),
+    ],
   ])('not yet: %s', (why, state) => {
     expect(check(state)).toMatchObject({ settled: false, final: false, why: expect.stringContaining(why) });
   });
 
   const owners = [{ address: '10.77.1.100', interface: 'eth1', mac: '02:00:00:00:00:99' }];
-  const cause = '10.77.1.100 on eth1 is in use by 02:00:00:00:00:99, which answers for it and is no director';
+  const cause = '10.77.1.100 on eth1 is in use by 02:00:00:00:00:99, which is not a director';
   const inUse = (sinceMs: number) => vrrp({ state: 'FAULT', cause, owners, since: agentState().at - sinceMs });
 
   it('not while another host uses the VIP, which becomes final after 10 s', () => {
     const why = `VRRP instance public is in FAULT: ${cause}`;
-    const hints = [expect.stringContaining('take the address off the host with that MAC')];
+    const hints = [expect.stringContaining('remove the address from the host with that MAC')];
     expect(check(inUse(9_999))).toEqual({ settled: false, final: false, why, hints });
     expect(check(inUse(10_000))).toEqual({ settled: false, final: true, why, hints });
   });

@@ -20,8 +20,8 @@ it('a realserver may be removed once it is drained and has no connections on any
   );
   const empty = buildDrainState('lb1', { http: { web1: {}, web2: { weight: 0 } } }, { overrides: [drained] });
   expect(reasons([serving, full], 'web2')).toEqual([
-    'web2 is not drained at lb1',
-    'web2 is not empty: 2 active, 1 inactive at lb2',
+    'web2 is not drained on lb1',
+    'web2 still has connections: 2 active, 1 inactive on lb2',
   ]);
   expect(reasons([empty], 'web2')).toEqual([]);
 });
@@ -40,5 +40,5 @@ it('a director may be removed if it is not MASTER and another director remains',
   ];
   expect(reasons(states('MASTER'), 'lb1')).toEqual(['lb1 is MASTER of public']);
   expect(reasons(states('BACKUP'), 'lb1')).toEqual([]);
-  expect(reasons(states('BACKUP'), 'lb1', 'lb2')).toEqual(['no director would be left']);
+  expect(reasons(states('BACKUP'), 'lb1', 'lb2')).toEqual(['no director would remain']);
 });

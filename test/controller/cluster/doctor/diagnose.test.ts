@@ -24,7 +24,7 @@ const TOPOLOGIES = resolve(import.meta.dirname, '../../../../inventory/topologie
 
 function config(): Config {
   const loaded = loadTopology(readFileSync(resolve(TOPOLOGIES, 'dr.yaml'), 'utf8'), 'dr.yaml', TOPOLOGIES);
-  if ('problems' in loaded) throw new Error('it does not validate');
+  if ('problems' in loaded) throw new Error('dr.yaml is invalid');
   return loaded.config;
 }
 
@@ -135,7 +135,7 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
   [
     'a VIP that is not on lo',
     { web1: { facts: without('10.77.1.100') } },
-    /^realserver: web1 is not as the topology has it: lacks VIP 10\.77\.1\.100\/32 on lo \(not there\) → ssh web1 ip addr add 10\.77\.1\.100\/32 dev lo/,
+    /^realserver: web1 differs from the topology: missing VIP 10\.77\.1\.100\/32 on lo \(not there\) → ssh web1 ip addr add 10\.77\.1\.100\/32 dev lo/,
   ],
   [
     'arp_ignore 0',
@@ -147,12 +147,12 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
         }),
       },
     },
-    /^realserver: web2 .* has another sysctl net\.ipv4\.conf\.all\.arp_ignore = 1 \(is 0; nobody else .*\) → ssh web2 sysctl -q -w net\.ipv4\.conf\.all\.arp_ignore=1$/,
+    /^realserver: web2 .* needs sysctl net\.ipv4\.conf\.all\.arp_ignore = 1 \(is 0; nobody else .*\) → ssh web2 sysctl -q -w net\.ipv4\.conf\.all\.arp_ignore=1$/,
   ],
   [
-    'a server that does not run',
+    'a stopped server',
     { web1: { vitals: (vitals) => ({ ...vitals, listening: [] }) } },
-    /^realserver: nothing listens on 10\.77\.1\.100 port 80 of web1 → ssh web1 systemctl --failed/,
+    /^realserver: nothing is listening on 10\.77\.1\.100 port 80 on web1 → ssh web1 systemctl --failed/,
   ],
   [
     'a firewall',
@@ -160,7 +160,7 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
     /^realserver: web1: its firewall \(iptables-legacy, chain INPUT\) drops what it needs → ssh web1 iptables-legacy -I INPUT -p tcp --dport 80 -j ACCEPT$/,
   ],
   [
-    'a stranger in the IPVS table',
+    'an external change to the IPVS table',
     {
       lb1: {
         events: [
@@ -176,25 +176,25 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
         ],
       },
     },
-    /^ipvs: another program changes the IPVS table of lb1; lvs-agent has put it right → stop what runs ipvsadm/,
+    /^ipvs: another program changed the IPVS table on lb1; lvs-agent has restored it → stop the program that changes IPVS/,
   ],
   [
-    'an agent that does not run',
+    'a missing agent',
     { lb2: { facts: (hostFacts) => ({ ...hostFacts, agent: null }) } },
-    /^ipvs: the agent of lb2 does not answer/,
+    /^ipvs: the agent on lb2 is not responding/,
   ],
   [
     'two MASTERs',
     { lb2: { state: { vrrp: { alive: true, latenessMs: { last: 0, worst: 0 }, instances: [instanceState()] } } } },
-    /^owner: lb1 and lb2 both have the addresses of public/,
+    /^owner: split brain: public has several MASTERs \(lb1 and lb2\)/,
   ],
   [
     'a realserver that answers ARP',
     { lb2: { vitals: (vitals) => ({ ...vitals, neighbours: { '10.77.1.100': '02:00:00:00:00:02' } }) } },
-    /^arp: web1 answers ARP for 10\.77\.1\.100, which is lb1's → ssh web1 sysctl -w net\.ipv4\.conf\.all\.arp_ignore=1/,
+    /^arp: web1 answers ARP for 10\.77\.1\.100, which belongs to lb1 → ssh web1 sysctl -w net\.ipv4\.conf\.all\.arp_ignore=1/,
   ],
   [
-    'a check that fails',
+    'a failing check',
     {
       lb1: {
         state: {
@@ -212,22 +212,22 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
         },
       },
     },
-    /^checks: web1 fails its check for http: status 500 → lvsctl events --realserver web1$/,
+    /^checks: web1 fails its check for service http: status 500 → lvsctl events --realserver web1$/,
   ],
   [
-    'connection tracking that is nearly full',
+    'a nearly full conntrack table',
     { lb1: { vitals: (vitals) => ({ ...vitals, tracked: { count: 900, most: 1_000 } }) } },
-    /^host: the firewall of lb1 tracks nearly as many connections as it may → ssh lb1 sysctl -w net\.netfilter\.nf_conntrack_max=2000$/,
+    /^host: the conntrack table on lb1 is nearly full → ssh lb1 sysctl -w net\.netfilter\.nf_conntrack_max=2000$/,
   ],
   [
     'a smaller MTU',
     {
       web2: { vitals: (vitals) => ({ ...vitals, interfaces: { eth1: { ...vitals.interfaces['eth1']!, mtu: 1400 } } }) },
     },
-    /^host: web2 takes smaller packets than others on 10\.77\.1\/24 → ssh web2 ip link set eth1 mtu 1500$/,
+    /^host: web2 has a smaller MTU than other hosts on 10\.77\.1\/24 → ssh web2 ip link set eth1 mtu 1500$/,
   ],
   [
-    'a strict filter, and another way back',
+    'a strict rp_filter with asymmetric routing',
     {
       web1: {
         vitals: (vitals) => ({
@@ -237,7 +237,7 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
         }),
       },
     },
-    /^realserver: web1 drops requests of clients that it would answer by eth0, for they come in by eth1 → ssh web1 sysctl -w/,
+    /^realserver: web1 drops client requests because they arrive on eth1 but replies would leave through eth0 → ssh web1 sysctl -w/,
   ],
 ])('reports only %s', (_what, changes, expected) => {
   expect(found(changes)).toEqual([expect.stringMatching(expected)]);
@@ -248,13 +248,13 @@ it('checks that DNS names resolve to their VIPs', () => {
   const diagnoseNames = (names: ClusterEvidence['names']) => found({}, { config: whole, names });
   expect(diagnoseNames({ 'www.example.com': ['10.77.1.100'] })).toEqual([]);
   expect(diagnoseNames({ 'www.example.com': ['192.0.2.1'] })[0]).toMatch(
-    /^dns: www\.example\.com does not lead to 10\.77\.1\.100 → lvsctl export dns/,
+    /^dns: www\.example\.com does not resolve to 10\.77\.1\.100 → lvsctl export dns/,
   );
   expect(diagnoseNames({ 'www.example.com': 'ENOTFOUND' })).toHaveLength(1);
 });
 
 it('reports a VIP that the controller cannot reach as a notice', () => {
-  const answers = [{ service: 'http', listener: '10.77.1.100:80', error: 'no answer within 2 s' }];
+  const answers = [{ service: 'http', listener: '10.77.1.100:80', error: 'timed out after 2 s' }];
   expect(diagnose(buildEvidence({}, { answers }), null)).toMatchObject([{ step: 'answer', severity: 'remark' }]);
 });
 

@@ -46,24 +46,24 @@ describe('resolveDrainTargets', () => {
     ['a realserver', { names: ['web2'] }, ['web2: http,https']],
     ['a group', { names: ['front'] }, ['web1: http', 'web2: http,https']],
     ['a pattern', { names: ['?b*'] }, ['db1: db']],
-    ['each once', { names: ['web1', 'front', 'web*'] }, ['web1: http', 'web2: http,https']],
-    ['in one service only', { names: ['front'], services: ['https'] }, ['web2: https']],
+    ['overlapping names, without duplicates', { names: ['web1', 'front', 'web*'] }, ['web1: http', 'web2: http,https']],
+    ['a group limited to one service', { names: ['front'], services: ['https'] }, ['web2: https']],
   ])('%s', (_what, request, expected) => {
     expect(describeTargets(request)).toEqual(expected);
   });
 
   it.each<[Partial<DrainRequest>, string]>([
-    [{ names: ['web11'] }, 'there is no realserver or group web11; did you mean web1?'],
-    [{ names: ['x*'] }, 'no realserver is called x*'],
-    [{ names: ['w.b1'] }, 'there is no realserver or group w.b1; did you mean web1?'],
-    [{ names: ['web1'], services: ['htp'] }, 'there is no service htp; did you mean http?'],
+    [{ names: ['web11'] }, 'unknown realserver or group web11; did you mean web1?'],
+    [{ names: ['x*'] }, 'no realserver matches x*'],
+    [{ names: ['w.b1'] }, 'unknown realserver or group w.b1; did you mean web1?'],
+    [{ names: ['web1'], services: ['htp'] }, 'unknown service htp; did you mean http?'],
     [
       { names: ['fornt', 'web1'], services: ['ftp'] },
-      'there is no service ftp; there is no realserver or group fornt; did you mean front?',
+      'unknown service ftp; unknown realserver or group fornt; did you mean front?',
     ],
-    [{ names: ['web1'], services: ['https'] }, 'https has no realserver web1'],
-    [{ names: ['spare'] }, 'no service has a realserver spare'],
-    [{ names: ['unused'] }, 'no service has a realserver unused'],
+    [{ names: ['web1'], services: ['https'] }, 'web1 is not used by service https'],
+    [{ names: ['spare'] }, 'spare is not used by any service'],
+    [{ names: ['unused'] }, 'unused is not used by any service'],
   ])('%j: %s', (request, message) => {
     expect(() => describeTargets(request)).toThrow(message);
     expect(() => describeTargets(request)).toThrow(UnknownNamesError);
@@ -73,7 +73,9 @@ describe('resolveDrainTargets', () => {
     const wrong = () => describeTargets({ names: ['x'], services: ['y'] });
     expect(wrong).toThrow(
       expect.objectContaining({
-        hints: ['the topology has web1, front, web2, db1, spare, unused; services http, https, db'],
+        hints: [
+          'realservers and groups in the topology: web1, front, web2, db1, spare, unused; services: http, https, db',
+        ],
       }),
     );
   });
@@ -96,7 +98,7 @@ describe('findDrainObjections', () => {
   it('names the director if only one would lose quorum', () => {
     const lb2 = buildDrainState('lb2', { http: { web1: {}, web2: { weight: 0 } }, https: {}, db: {} });
     expect(findDrainObjections(config, [lb1, lb2], targets('web1'))).toEqual([
-      'at lb2 http would keep weight 0 of 1, and its quorum is 1',
+      'on lb2: http would keep weight 0 of 1, and its quorum is 1',
     ]);
   });
 
@@ -109,7 +111,7 @@ describe('findDrainObjections', () => {
     const again = buildDrainState('lb2', { http: { web1: { weight: 0 }, web2: {} } }, { overrides: [drained] });
     expect(findDrainObjections(hashed, [again], targets('web1'))).toEqual([]);
     expect(findDrainObjections(hashed, [lb1, again], targets('web1'))).toEqual([
-      expect.stringMatching(/^at lb1 http is scheduled by dh/),
+      expect.stringMatching(/^on lb1: http is scheduled by dh/),
     ]);
   });
 });
@@ -120,7 +122,7 @@ describe('findDrainWarnings', () => {
     const sysctl = { ...config.ipvs.sysctl, conn_reuse_mode: '0' };
     const careless = { ...config, ipvs: { ...config.ipvs, sysctl } };
     expect(findDrainWarnings(careless, targets('web1'))).toEqual([
-      expect.stringMatching(/conn_reuse_mode is 0 .*clients of http /),
+      expect.stringMatching(/conn_reuse_mode to 0: .*clients of http /),
     ]);
     const kernelsOwn = { ...config.ipvs, sysctl: { ...sysctl, conn_reuse_mode: '1' } };
     expect(findDrainWarnings({ ...config, ipvs: kernelsOwn }, targets('web1'))).toEqual([]);

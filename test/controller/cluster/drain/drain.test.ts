@@ -48,14 +48,14 @@ class FakeAgent implements DirectorAgent {
   }
 
   async established(): Promise<never> {
-    throw new Error('nobody asks for connections one by one');
+    throw new Error('a drain must not list individual connections');
   }
 }
 
 const WEB1: DrainTarget = { realserver: 'web1', services: ['http'], isWhole: true };
 const WEB2: DrainTarget = { ...WEB1, realserver: 'web2' };
 const order = (...realservers: string[]): DrainBody => ({ realservers, services: null, reason: 'disk', until: null });
-const agentDown = (name: string) => new HostError(name, 'the agent gives no state: it is not running');
+const agentDown = (name: string) => new HostError(name, "cannot read the agent's state: it is not running");
 const lost = (name: string) => Object.assign(new Error(`${name}: the connection broke`), { code: 4 });
 
 function cluster() {
@@ -109,7 +109,7 @@ describe('drain without waiting', () => {
   it('succeeds on the other directors if one rejects it', async () => {
     const { lb1, lb2, run } = cluster();
     lb2.onPost = () => {
-      throw new HostError('lb2', 'the agent refused: no service has a realserver web1 (status 404)');
+      throw new HostError('lb2', 'the agent request failed: unknown realserver web1 (status 404)');
     };
     const { realservers, failures } = await run({ waitMs: null });
     expect(lb1.overrides).toHaveLength(1);
@@ -120,11 +120,11 @@ describe('drain without waiting', () => {
   it('reports a director whose kernel still has a non-zero weight', async () => {
     const { lb1, run } = cluster();
     lb1.counts = { web1: { weight: 1 } };
-    const ipvs = { ...buildDrainState('lb1', { http: { web1: {} } }).ipvs, error: 'ip_vs is not there' };
+    const ipvs = { ...buildDrainState('lb1', { http: { web1: {} } }).ipvs, error: 'ip_vs is not loaded' };
     lb1.more = { ipvs };
     const { failures } = await run({ waitMs: null });
     expect(failures).toMatchObject([
-      { kind: 'failed', knows: true, message: 'lb1: web1 still has weight 1: ip_vs is not there' },
+      { kind: 'failed', knows: true, message: 'lb1: web1 still has weight 1: ip_vs is not loaded' },
     ]);
   });
 });
@@ -144,8 +144,8 @@ describe('drain with waiting', () => {
       lb1.counts = { web1: {} };
     });
     expect((await run()).realservers).toMatchObject([{ outcome: 'empty', seconds: 9 }]);
-    expect(said[0]).toBe('web1: 1 active at lb1; 1 inactive at lb2');
-    expect(said.at(-1)).toBe('web1: 1 inactive at lb1; nothing at lb2');
+    expect(said[0]).toBe('web1: 1 active on lb1; 1 inactive on lb2');
+    expect(said.at(-1)).toBe('web1: 1 inactive on lb1; none on lb2');
   });
 
   it('completes separately for each realserver', async () => {
@@ -206,7 +206,7 @@ describe('drain with waiting', () => {
     lb1.errors = Array.from({ length: 4 }, () => agentDown('lb1'));
     const { realservers, failures } = await run();
     expect({ realservers, failures }).toMatchObject({ realservers: [{ outcome: 'empty', seconds: 4 }], failures: [] });
-    expect(said[0]).toBe('web1: nothing at lb2; lb1 does not answer just now');
+    expect(said[0]).toBe('web1: none on lb2; lb1 is not responding');
   });
 
   it('drops and reports an agent that stays unresponsive', async () => {
@@ -299,6 +299,6 @@ describe('undrain', () => {
 it('formats the remaining connections', () => {
   const left = { director: 'lb1', active: 1, inactive: 2, persistent: 3 };
   expect(formatRemaining([left, { ...left, director: 'lb2', active: 0, inactive: 0, persistent: 0 }])).toBe(
-    '1 active, 2 inactive, 3 persistent at lb1; nothing at lb2',
+    '1 active, 2 inactive, 3 persistent on lb1; none on lb2',
   );
 });

@@ -59,7 +59,7 @@ function getRefusal(request: Partial<FailoverRequest>, found?: DirectorView[]): 
     if (error instanceof FailoverRefusedError) return [error.message, error.hints, error.isUsage];
     throw error;
   }
-  throw new Error('it was planned');
+  throw new Error('expected the failover to be refused');
 }
 
 describe('planned moves', () => {
@@ -74,7 +74,7 @@ describe('planned moves', () => {
     const found = views(AT_LB1, { public: { state: 'FAULT', cause: 'interface eth1 is down' } });
     expect(moves({ instance: 'public' }, found)).toEqual(['public lb1→lb3']);
     expect(getRefusal({ instance: 'public', to: 'lb2' }, found)[0]).toBe(
-      'lb2 cannot take public: it is FAULT (interface eth1 is down)',
+      'lb2 cannot become MASTER of public: its state is FAULT (interface eth1 is down)',
     );
   });
 
@@ -86,7 +86,7 @@ describe('planned moves', () => {
     expect(moves({ to: 'lb2' })).toEqual(['public lb1→lb2', 'second lb1→lb2', 'outside+inside lb1→lb2']);
     expect(moves({ to: 'lb3' })).toEqual(['public lb1→lb3']);
     const half = plan({ to: 'lb2' }, views({ public: MASTER, outside: MASTER, inside: MASTER }, { second: MASTER }));
-    expect([half.moves.length, half.notes]).toEqual([2, ['lb2 is MASTER of second already']]);
+    expect([half.moves.length, half.notes]).toEqual([2, ['lb2 is already MASTER of second']]);
   });
 
   it('with --back, return all instances, or the named one, to the preferred director', () => {
@@ -95,7 +95,7 @@ describe('planned moves', () => {
     expect(moves({ back: true })).toEqual(['second lb1→lb2']);
     expect(plan({ back: true, instance: 'public' })).toEqual({
       moves: [],
-      notes: ['lb1 is MASTER of public already'],
+      notes: ['lb1 is already MASTER of public'],
     });
   });
 
@@ -125,20 +125,20 @@ describe('refused failovers', () => {
     view('lb3', {}, 90),
   ];
   it.each<[string, Partial<FailoverRequest>, DirectorView[] | undefined, string, boolean]>([
-    ['nothing named where there are several', {}, undefined, 'there are 3 roles that could move: say which', true],
-    ['an unknown instance', { instance: 'x' }, undefined, 'there is no instance x', true],
-    ['an unknown director', { to: 'lb9' }, undefined, 'there is no director lb9', true],
-    ['a director that takes no part', { instance: 'second', to: 'lb3' }, undefined, 'lb3 cannot take second: it takes no part in it', false],
+    ['no instance name when there are several', {}, undefined, 'there are 3 instances or sync groups: specify which one to move', true],
+    ['an unknown instance', { instance: 'x' }, undefined, 'unknown VRRP instance x', true],
+    ['an unknown director', { to: 'lb9' }, undefined, 'unknown director lb9', true],
+    ['a director that does not run the instance', { instance: 'second', to: 'lb3' }, undefined, 'lb3 cannot become MASTER of second: it is not a member of this instance', false],
     ['no MASTER', { instance: 'public' }, views({}), 'public has no MASTER, so there is nothing to hand over', false],
     ['two MASTERs', { instance: 'public' }, views(AT_LB1, { public: MASTER }), 'public has 2 MASTERs: lb1 and lb2', false],
-    ['a group in two places', { instance: 'outside' }, views({ outside: MASTER }, { inside: MASTER }), 'outside and inside are of one sync group and at different directors just now', false],
-    ['a gate', { instance: 'public', to: 'lb2' }, lb2({}, { public: { waitingFor: 'the first verdicts of the checks' } }), 'lb2 cannot take public: it waits for the first verdicts of the checks', false],
-    ['a member of the group at its gate', { instance: 'outside' }, lb2({}, { inside: { waitingFor: 'x' } }), 'lb2 cannot take inside: it waits for x', false],
-    ['another configuration', { instance: 'public', to: 'lb2' }, lb2({ config: { hash: 'f00d', generation: 2, error: null } }), 'lb2 cannot take public: it has configuration 2, lb1 has 3; lvsctl apply mends that', false],
-    ['an IPVS table that is not right', { instance: 'public', to: 'lb2' }, lb2({ ipvs: { ...agentState().ipvs, inSync: false, error: 'no module' } }), 'lb2 cannot take public: its IPVS table is not as it should be: no module', false],
-    ['a VRRP process that is silent', { instance: 'public', to: 'lb2' }, lb2({ vrrp: { ...agentState().vrrp, alive: false, instances: [] } }), 'lb2 cannot take public: its VRRP process does not answer', false],
-    ['a director that still runs keepalived', { instance: 'public', to: 'lb2' }, [...views().slice(0, 2), { director: 'lb3', state: null, silence: null, foreign: { program: 'keepalived' as const, addresses: [] } }], 'lb3 still runs keepalived, which takes no orders', false],
-    ['an agent that is silent', { instance: 'public', to: 'lb2' }, [...views().slice(0, 2), { director: 'lb3', state: null, silence: 'the agent gives no state' }], 'lb3 must be asked, too, and does not answer: the agent gives no state', false],
+    ['a sync group with two MASTERs', { instance: 'outside' }, views({ outside: MASTER }, { inside: MASTER }), 'outside and inside are in one sync group but currently have different MASTERs', false],
+    ['a director that is waiting at the start gate', { instance: 'public', to: 'lb2' }, lb2({}, { public: { waitingFor: 'the first check results' } }), 'lb2 cannot become MASTER of public: it is waiting for the first check results', false],
+    ['a sync group member that is waiting at the start gate', { instance: 'outside' }, lb2({}, { inside: { waitingFor: 'x' } }), 'lb2 cannot become MASTER of inside: it is waiting for x', false],
+    ['a different configuration', { instance: 'public', to: 'lb2' }, lb2({ config: { hash: 'f00d', generation: 2, error: null } }), 'lb2 cannot become MASTER of public: its configuration (generation 2) differs from that of lb1 (generation 3); run lvsctl apply first', false],
+    ['an IPVS table that is out of date', { instance: 'public', to: 'lb2' }, lb2({ ipvs: { ...agentState().ipvs, inSync: false, error: 'no module' } }), 'lb2 cannot become MASTER of public: its IPVS table is not up to date: no module', false],
+    ['an unresponsive VRRP process', { instance: 'public', to: 'lb2' }, lb2({ vrrp: { ...agentState().vrrp, alive: false, instances: [] } }), 'lb2 cannot become MASTER of public: its VRRP process is not responding', false],
+    ['a director that still runs keepalived', { instance: 'public', to: 'lb2' }, [...views().slice(0, 2), { director: 'lb3', state: null, silence: null, foreign: { program: 'keepalived' as const, addresses: [] } }], 'lb3 still runs keepalived, which lvsctl cannot control', false],
+    ['an unresponsive agent', { instance: 'public', to: 'lb2' }, [...views().slice(0, 2), { director: 'lb3', state: null, silence: 'connection refused' }], 'failover requires all directors, but lb3 is not responding: connection refused', false],
   ])('%s', (_what, request, found, message, isUsage) => {
     const [actual, , usage] = getRefusal(request, found);
     expect([actual, usage]).toEqual([message, isUsage]);
@@ -149,13 +149,13 @@ describe('refused failovers', () => {
     const held = (owner: string) =>
       lb2({ holds: [{ ...hold, owner }] }, { public: { waitingFor: 'the end of a hold by ann (kernel update)' } });
     expect(getRefusal({ instance: 'public', to: 'lb2' }, held('ann'))[1]).toEqual([
-      'on lb2: lvs-agent ctl release ends the hold of ann',
+      'to end the hold of ann, run on lb2: lvs-agent ctl release',
     ]);
     expect(getRefusal({ instance: 'public', to: 'lb2' }, held('lvs-agent'))[1]).toEqual([]);
   });
 
   it('list the valid names in the hint', () => {
-    expect(getRefusal({ instance: 'x' })[1]).toEqual(['the topology has public, second, outside, inside']);
-    expect(getRefusal({ to: 'lb9' })[1]).toEqual(['the topology has lb1, lb2, lb3']);
+    expect(getRefusal({ instance: 'x' })[1]).toEqual(['valid names: public, second, outside, inside']);
+    expect(getRefusal({ to: 'lb9' })[1]).toEqual(['valid names: lb1, lb2, lb3']);
   });
 });

@@ -40,7 +40,7 @@ class FakeAgent implements DirectorAgent {
   async established(): Promise<EstablishedConnections> {
     const [now = {}, ...later] = this.connections;
     if (later.length > 0) this.connections = later;
-    return { connections: new Map(Object.entries(now)), isWhole: !('cut off' in now) };
+    return { connections: new Map(Object.entries(now)), isWhole: !('truncated' in now) };
   }
 }
 
@@ -129,8 +129,8 @@ describe('DR hand-over', () => {
   });
 
   it.each<[string, Partial<HandOverOptions>]>([
-    ['when the time is over', { waitMs: 1 }],
-    ['when it is interrupted', { stopping: () => true }],
+    ['after a timeout', { waitMs: 1 }],
+    ['after an interrupt', { stopping: () => true }],
   ])('returns the number of unsynced connections %s, and keeps relaying', async (_when, options) => {
     const { log, lb1, run } = cluster();
     lb1.connections = [{ a: '0A4D0115', b: '0A4D0115' }];
@@ -140,7 +140,7 @@ describe('DR hand-over', () => {
 
   it('returns no count if the connection list was truncated', async () => {
     const { lb1, run } = cluster();
-    lb1.connections = [{ 'cut off': '0A4D0115' }];
+    lb1.connections = [{ truncated: '0A4D0115' }];
     expect(await run(DR)).toMatchObject({ outcome: 'done', left: null });
   });
 
@@ -148,12 +148,12 @@ describe('DR hand-over', () => {
     const { lb1, lb2, lb3, run } = cluster();
     const give = lb1.onPost;
     lb1.onPost = (path) => {
-      if (path.endsWith('/end')) throw new HostError('lb1', 'the agent refused: there is no such path (status 404)');
+      if (path.endsWith('/end')) throw new HostError('lb1', 'the agent request failed: unknown path (status 404)');
       give(path);
     };
     lb2.onPost = lb1.onPost;
     lb3.onPost = () => {
-      throw new HostError('lb3', 'the agent refused: there is no /v1/hold (status 404)');
+      throw new HostError('lb3', 'the agent request failed: unknown path /v1/hold (status 404)');
     };
     expect(await run(DR)).toMatchObject({ outcome: 'done', left: 0 });
   });
@@ -165,14 +165,14 @@ describe('hand-over that the successor does not complete', () => {
     lb1.onPost = () => {
       lb1.instance = { state: 'MASTER', handingOver: { since: 1, deadline: 2, cause: 'x' } };
       soon(() => {
-        lb1.instance = { state: 'MASTER', cause: 'still MASTER: nobody took it over within 4996 ms' };
+        lb1.instance = { state: 'MASTER', cause: 'no successor took over within 4996 ms' };
       });
     };
-    lb2.instance = { state: 'BACKUP', waitingFor: 'the first verdicts of the checks' };
+    lb2.instance = { state: 'BACKUP', waitingFor: 'the first check results' };
     expect(await run(DR)).toEqual({
       outcome: 'failed',
       message:
-        'lb1 is still MASTER of public: still MASTER: nobody took it over within 4996 ms; lb2 is BACKUP (waits for the first verdicts of the checks)',
+        'lb1 is still MASTER of public: no successor took over within 4996 ms; lb2 is BACKUP (waiting for the first check results)',
     });
     expect(log.at(-1)).toBe('lb3 /v1/release of lvsctl failover');
   });
@@ -195,8 +195,8 @@ describe('NAT hand-over', () => {
 
   it('assumes that all connections are lost if the lists were truncated', async () => {
     const { lb1, lb2, run } = cluster();
-    lb1.connections = [{ 'cut off': '0A4D0115' }];
-    lb2.connections = [{ 'cut off': '0A4D0115' }];
+    lb1.connections = [{ truncated: '0A4D0115' }];
+    lb2.connections = [{ truncated: '0A4D0115' }];
     expect(await run(NAT, { mayLose: async () => false })).toEqual({ outcome: 'refused', lost: 1 });
   });
 

@@ -65,16 +65,16 @@ describe('a detached command', () => {
 describe('command status', () => {
   const seen = { bootId: 'a', status: null, isRunning: false, isGoingDown: false, output: '', position: 0 };
   it.each([
-    ['it runs', { isRunning: true }, { kind: 'running' }],
-    ['the host goes down after it', { status: 0, isGoingDown: true }, { kind: 'rebooting' }],
-    ['it has ended', { status: 3 }, { kind: 'ended', status: 3, hasRebooted: false }],
+    ['is running while the process exists', { isRunning: true }, { kind: 'running' }],
+    ['is rebooting if the host shuts down after the command', { status: 0, isGoingDown: true }, { kind: 'rebooting' }],
+    ['has ended once there is an exit status', { status: 3 }, { kind: 'ended', status: 3, hasRebooted: false }],
     [
-      'it has ended, and the host is up again',
+      'has ended after a reboot if the boot ID changed',
       { bootId: 'b', status: 0 },
       { kind: 'ended', status: 0, hasRebooted: true },
     ],
-    ['it was killed', {}, { kind: 'broken-off', hasRebooted: false }],
-    ['the power went in its middle', { bootId: 'b' }, { kind: 'broken-off', hasRebooted: true }],
+    ['is broken off if the command was killed', {}, { kind: 'broken-off', hasRebooted: false }],
+    ['is broken off if the host lost power', { bootId: 'b' }, { kind: 'broken-off', hasRebooted: true }],
   ])('%s', (_title, change, judgement) => {
     expect(classifyCommandStatus({ ...seen, ...change }, 'a')).toEqual(judgement);
   });

@@ -6,7 +6,7 @@ import { FakeMaintenanceCluster } from './fake-cluster.ts';
 
 const broken = (host: string): WorkResult => ({
   outcome: 'failed',
-  failure: createHostFailure(host, 'the command ended with 100'),
+  failure: createHostFailure(host, 'the command exited with code 100'),
 });
 
 describe('maintenance of realservers', () => {
@@ -50,7 +50,7 @@ describe('maintenance of realservers', () => {
     const { stop, notBegun } = await cluster.maintain(['web1']);
     expect(stop).toMatchObject({
       kind: 'policy',
-      why: expect.stringMatching(/^nobody may go out: http would keep weight 0/),
+      why: expect.stringMatching(/^no host can be taken out of service: http would keep weight 0/),
     });
     expect([notBegun, cluster.out(), cluster.log]).toEqual([['web1'], [], []]);
   });
@@ -61,7 +61,7 @@ describe('maintenance of realservers', () => {
     const { stop } = await cluster.maintain(['web1', 'web2'], { timeoutMs: 30_000 });
     expect(stop).toMatchObject({
       kind: 'policy',
-      why: expect.stringMatching(/^web1 is not empty after 30 s: 2 active/),
+      why: expect.stringMatching(/^web1 still has connections after 30 s: 2 active/),
     });
     expect([cluster.out(), cluster.log]).toEqual([[], []]);
   });
@@ -84,7 +84,7 @@ describe('maintenance of realservers', () => {
     cluster.onWork = () => cluster.unhealthy.set('web2', 'connection refused');
     const { hosts } = await cluster.maintain(['web2']);
     expect(hosts).toMatchObject([
-      { outcome: 'unhealthy', failure: { message: expect.stringMatching(/connection refused at lb1$/) } },
+      { outcome: 'unhealthy', failure: { message: expect.stringMatching(/\(connection refused\) on lb1$/) } },
     ]);
     expect(cluster.out()).toEqual(['web2']);
   });
@@ -138,7 +138,7 @@ describe('existing drains', () => {
     cluster.drainedBy('bob@ops', 'web1', 'bad disk');
     expect((await cluster.maintain(['web1'])).stop).toBeNull();
     expect(cluster.overrides).toMatchObject([{ owner: 'bob@ops', reason: 'bad disk' }]);
-    expect(cluster.log).toContain('web1 stays drained by bob@ops');
+    expect(cluster.log).toContain('web1 stays drained because bob@ops also drained it');
   });
 
   it('resumes a killed run, starting with drained hosts and skipping finished ones', async () => {
@@ -165,6 +165,8 @@ describe('maintenance of directors', () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.unresponsive.add('lb2');
     const { stop } = await cluster.maintain(['web1']);
-    expect(stop?.why).toBe(new HostError('lb2', 'must be asked, too, and does not answer: no answer').message);
+    expect(stop?.why).toBe(
+      new HostError('lb2', 'maintenance requires all directors, but this one is not responding: no answer').message,
+    );
   });
 });

@@ -80,7 +80,7 @@ describe('migrating the MASTER', () => {
     const plan = await pair.plan('lb1');
     expect(plan).toMatchObject({ way: 'stop', taker: 'lb2' });
     expect(plan.warnings).toEqual([
-      "10.77.1.100: about 0.6 s without an owner, from keepalived's farewell until lb2 takes over, and connections that it has not synced are cut; migrate lb2 first and there is none.",
+      '10.77.1.100: unreachable for about 0.6 s after keepalived stops, until lb2 takes over; connections that were not synced are lost; migrate lb2 first to avoid this outage.',
     ]);
     expect(await pair.migrate('lb1')).toBe('done');
     expect(pair.owners).toEqual(['lb1', 'lb2']);
@@ -179,7 +179,7 @@ describe('apply to the migrated director of a mixed pair', () => {
       );
       const plan = planHosts(view.readings, view.shared).find(({ host }) => host === 'lb2');
       expect(
-        plan?.problems.filter((problem) => problem.includes('the keepalived of lb1 no longer understands it')),
+        plan?.problems.filter((problem) => problem.includes('is incompatible with keepalived on lb1')),
       ).toHaveLength(why === undefined ? 0 : 1);
     }
   });
@@ -191,7 +191,7 @@ describe('migration is refused for', () => {
     pair.cluster.host('lb2').active.delete('keepalived.service');
     pair.cluster.host('lb2').active.add('lvs-agent.service');
     expect((await pair.plan('lb2', true)).refusals).toEqual([
-      'lb2: lvsctl has not stopped a keepalived there, so there is none to go back to.',
+      'lb2: cannot go back to keepalived, because lvsctl did not migrate this director.',
     ]);
   });
 
@@ -199,7 +199,7 @@ describe('migration is refused for', () => {
     const pair = new MigrationPair();
     pair.cluster.host('lb2').active.clear();
     expect((await pair.plan('lb2')).refusals).toEqual([
-      'lb2: keepalived does not run there; apply sets up a director that runs nothing.',
+      'lb2: keepalived is not running, so there is nothing to migrate; use lvsctl apply to set up this director.',
     ]);
   });
 
@@ -207,7 +207,7 @@ describe('migration is refused for', () => {
     const pair = new MigrationPair();
     pair.cluster.host('lb2').active.clear();
     expect((await pair.plan('lb1')).refusals[0]).toMatch(
-      /^lb1: nobody else speaks VRRP now and could take 10\.77\.1\.100/,
+      /^lb1: no other director is running VRRP to take over 10\.77\.1\.100/,
     );
     expect(await pair.plan('lb1', false, true)).toMatchObject({ way: 'alone', refusals: [] });
   });
@@ -218,7 +218,7 @@ describe('migration is refused for', () => {
     const other = new MigrationPair('lb1', { ...loadExampleTopology('dr'), cluster: 'other' });
     Object.assign(other, { cluster: pair.cluster });
     expect((await other.plan('lb1')).refusals).toEqual([
-      'lb2: its agent does not run this topology; apply it there first (lvsctl apply --limit lb2).',
+      'lb2: the agent runs a different topology; run lvsctl apply --limit lb2 first.',
     ]);
   });
 });
@@ -239,8 +239,8 @@ describe('when lvsctl is killed at any point', () => {
   const CASES: [string, Name, boolean][] = [
     ['of the BACKUP', 'lb2', false],
     ['of the MASTER', 'lb1', false],
-    ['of the director that was MASTER, back', 'lb1', true],
-    ['of the MASTER back', 'lb2', true],
+    ['of the former MASTER back to keepalived', 'lb1', true],
+    ['of the MASTER back to keepalived', 'lb2', true],
   ];
 
   it.each(CASES)('the migration %s resumes on the next run', async (_what, director, back) => {

@@ -46,9 +46,9 @@ describe('plan', () => {
       shared,
     );
     expect(formatPlan(plans, createStyle(false), false)).toContain(
-      '  ! VRRP public: transport unicast → multicast  (rolls through a pinned BACKUP)\n',
+      '  ! VRRP public: transport unicast → multicast  (incompatible change: BACKUPs are held until all directors are updated)\n',
     );
-    expect(plans.flatMap(({ problems }) => problems.filter((problem) => problem.includes('leave out')))).toEqual([]);
+    expect(plans.flatMap(({ problems }) => problems.filter((problem) => problem.includes('leaves out')))).toEqual([]);
   });
 
   it('marks nothing for compatible changes or a new virtual router', async () => {
@@ -75,7 +75,9 @@ describe('plan', () => {
     ]);
     const [plan] = planHosts(readings, { ...shared, pins });
     expect(plan?.problems).toContainEqual(
-      expect.stringMatching(/^VRRP public changes so that .* do not leave out lb1\.$/),
+      expect.stringMatching(
+        /^the change to VRRP public .* but this run leaves out lb1; keep all of them in the topology/,
+      ),
     );
   });
 
@@ -162,7 +164,7 @@ describe('apply', () => {
     const { ended, hosts } = await old.apply(multicast);
     expect(ended).toBe('failed');
     expect(hosts.flatMap(({ failure }) => failure?.message ?? [])).toEqual([
-      'lb2: its agent is of a release that cannot hold an instance.',
+      'lb2: cannot hold this director as BACKUP because its agent is too old.',
     ]);
     expect(old.log.filter((line) => /^lb.: (?!managed)/.test(line) && line.includes('agent'))).toEqual([]);
   });

@@ -60,7 +60,7 @@ describe('planHosts', () => {
     expect(plan).toMatchObject({
       host: 'web1',
       failure: { kind: 'unreachable' },
-      problems: [expect.stringMatching(/of http,/)],
+      problems: [expect.stringMatching(/traffic for http,/)],
     });
     expect(planHosts([away], SHARED)[0]?.problems).toEqual([]);
   });
@@ -74,11 +74,11 @@ describe('planHosts', () => {
 describe('the configuration generation', () => {
   const NOW = 1_795_000_000;
   it.each<[string, readonly HostSnapshot[], number]>([
-    ['the first one', [read(lb1, freshFacts()), lost], 1],
-    ['one more than any has seen', [at(4, 'old'), at(7, 'older')], 8],
-    ['that of the director which has it already', [at(9, 'f00d'), at(4, 'other')], 9],
-    ['a new one when another one came in between', [at(4, 'f00d'), at(9, 'other')], 10],
-    ['the same again when nothing has changed', [at(5, 'f00d'), at(5, 'f00d')], 5],
+    ['1 on a new cluster', [read(lb1, freshFacts()), lost], 1],
+    ['one more than the newest on any director', [at(4, 'old'), at(7, 'older')], 8],
+    ['reused if the newest generation is this configuration', [at(9, 'f00d'), at(4, 'other')], 9],
+    ['incremented if a different configuration is newer', [at(4, 'f00d'), at(9, 'other')], 10],
+    ['unchanged if the configuration is unchanged', [at(5, 'f00d'), at(5, 'f00d')], 5],
   ])('is %s', (_title, readings, expected) => {
     expect(chooseGeneration(readings, 'f00d', readings.length - 1, NOW)).toBe(expected);
   });

@@ -23,7 +23,7 @@ function plan(change: Partial<HostPlan> = {}): HostPlan {
     failure: null,
     changes: [CHANGE],
     files: [],
-    steps: [{ name: 'agent', commands: [{ kind: 'write', path: '/a', mode: 0o600, content: { secret: 'geheim' } }] }],
+    steps: [{ name: 'agent', commands: [{ kind: 'write', path: '/a', mode: 0o600, content: { secret: 'hunter2' } }] }],
     ...change,
   };
 }
@@ -57,7 +57,7 @@ describe('a saved plan', () => {
       steps: [{ name: 'agent', commands: [{ kind: 'write', path: '/a', mode: 0o600, content: { secret: 'x' } }] }],
     });
     expect(toSavedHosts([other], digest)).toEqual(SAVED.hosts);
-    expect(TEXT).not.toContain('geheim');
+    expect(TEXT).not.toContain('hunter2');
   });
 
   it('is current while the changes and commands are the same', () => {
@@ -65,12 +65,12 @@ describe('a saved plan', () => {
   });
 
   it.each([
-    [plan({ changes: [] }), 'web1: no longer + VIP 10.0.0.1/32 on lo'],
+    [plan({ changes: [] }), 'web1: no longer needed: + VIP 10.0.0.1/32 on lo'],
     [
       plan({ changes: [CHANGE, { sign: '~', what: 'sysctl a = 1', why: 'is 0' }] }),
-      'web1: now also ~ sysctl a = 1 (is 0)',
+      'web1: new change: ~ sysctl a = 1 (is 0)',
     ],
-    [plan({ steps: [] }), 'web1: the same by other commands: lvsctl or what is there has changed'],
+    [plan({ steps: [] }), 'web1: the same changes now need different commands, because lvsctl or the host has changed'],
   ])('describes how the plan has changed', (now, words) => {
     expect(describePlanDrift(SAVED.hosts, toSavedHosts([now], digest))).toEqual([words]);
   });
@@ -78,8 +78,8 @@ describe('a saved plan', () => {
   it('reports added and removed hosts', () => {
     const now = toSavedHosts([plan({ host: 'web2' })], digest);
     expect(describePlanDrift(SAVED.hosts, now)).toEqual([
-      'web1 was planned for, and is not there now',
-      'web2 has come',
+      'web1 was in the plan but is no longer part of the run',
+      'web2 was not in the plan',
     ]);
   });
 

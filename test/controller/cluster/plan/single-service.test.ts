@@ -47,9 +47,9 @@ describe('applying a single service', () => {
   });
 
   it.each([
-    ['nobody', BEFORE, 'neither the topology nor the cluster has a service nobody'],
-    ['web', loadExampleTopology('nat'), 'it listens on 10.77.1.101, which no director holds yet'],
-    ['new', { ...BEFORE, services: [{ ...HTTP!, name: 'new' }] }, 'service http still has its listener'],
+    ['missing', BEFORE, 'service missing is neither in the topology nor running on the cluster'],
+    ['web', loadExampleTopology('nat'), 'it listens on 10.77.1.101, which is not a VIP of the running cluster yet'],
+    ['new', { ...BEFORE, services: [{ ...HTTP!, name: 'new' }] }, 'service http still uses the same address and port'],
   ])('is refused for service %s', (name, wanted, problem) => {
     expect(mergeSingleService(BEFORE, wanted, name)).toEqual({ problem });
   });
