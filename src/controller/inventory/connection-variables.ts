@@ -1,4 +1,4 @@
-/** The variables of Ansible that say how a host is reached, by all their names, checked where they stand. */
+/** Ansible's connection variables (`ansible_host`, `ansible_port`, …): their aliases and their validation. */
 
 import type { ValueParser } from '../../model/config/parser/combinators.ts';
 import { createNodeError, type Raw } from '../../model/config/parser/raw-tree.ts';
@@ -7,7 +7,7 @@ import type { Finding } from '../../model/config/problem.ts';
 import type { InventoryHost } from './host.ts';
 import { parseSshArguments } from './ssh-arguments.ts';
 
-/** `{{ NAME }}`; whatever else a template may hold is not evaluated here. */
+/** Matches `{{ NAME }}`, the only template syntax that connection variables support. */
 const REFERENCE = /\{\{\s*([A-Za-z_]\w*)\s*\}\}/g;
 
 const textSchema: ValueParser<string> = scalar<string>('text', { type: 'string' }, ({ value }) => {
@@ -27,7 +27,7 @@ const sshArgumentsSchema: ValueParser<string> = {
   },
 };
 
-/** Quoted numbers are common in inventories, and Ansible takes them. */
+/** Accepts quoted numbers, because they are common in inventories and Ansible accepts them. */
 const portSchema: ValueParser<number> = scalar<number>(
   'a port from 1 to 65535',
   { type: ['integer', 'string'] },
@@ -37,7 +37,7 @@ const portSchema: ValueParser<number> = scalar<number>(
   },
 );
 
-/** yes and no are YAML 1.1, which Ansible reads. */
+/** Accepts `yes` and `no`, because Ansible reads YAML 1.1. */
 const booleanSchema: ValueParser<boolean> = scalar<boolean>('true or false', { type: 'boolean' }, ({ value }) => {
   if (typeof value === 'boolean') return value;
   const word = typeof value === 'string' ? value.toLowerCase() : '';
@@ -45,7 +45,7 @@ const booleanSchema: ValueParser<boolean> = scalar<boolean>('true or false', { t
   return ['no', 'false', 'off'].includes(word) ? false : undefined;
 });
 
-/** Names of one meaning, the one that wins first. */
+/** The variable names for each connection setting, highest precedence first. */
 export const CONNECTION_VARIABLES = {
   host: ['ansible_host', 'ansible_ssh_host'],
   port: ['ansible_port', 'ansible_ssh_port'],
@@ -85,7 +85,7 @@ const SCHEMAS_BY_VARIABLE = new Map(
   ),
 );
 
-/** Findings about a variable if it says how a host is reached; other variables may be anything. */
+/** Validates a variable if it is a connection variable. Other variables may have any value. */
 export function checkConnectionVariable(name: string, raw: Raw, findings: Finding[]): void {
   SCHEMAS_BY_VARIABLE.get(name)?.parse(raw, findings);
 }
@@ -94,7 +94,10 @@ export function isTrue(value: unknown): boolean {
   return value === true || (typeof value === 'string' && ['yes', 'true', 'on'].includes(value.toLowerCase()));
 }
 
-/** The text with the host's variables in the place of `{{ NAME }}`; undefined when one is unknown or no single value. */
+/**
+ * Replaces each `{{ NAME }}` with the host's variable. Returns undefined if a variable is missing or is not a string or
+ * number.
+ */
 export function substituteVariables(text: string, host: InventoryHost): string | undefined {
   const variables = new Map([...Object.entries(host.vars), ['inventory_hostname', host.name]]);
   const values = [...text.matchAll(REFERENCE)].map(([, name = '']) => variables.get(name));
@@ -102,7 +105,7 @@ export function substituteVariables(text: string, host: InventoryHost): string |
   return text.replace(REFERENCE, () => String(values.shift()));
 }
 
-/** Says which connection variables of a host refer to what it does not have. */
+/** Returns an error message for each connection variable that refers to a variable that the host does not have. */
 export function findBrokenReferences(host: InventoryHost): readonly string[] {
   return Object.entries(host.vars).flatMap(([name, value]) =>
     SCHEMAS_BY_VARIABLE.has(name) && typeof value === 'string' && substituteVariables(value, host) === undefined

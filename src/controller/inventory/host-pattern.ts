@@ -1,18 +1,19 @@
 /**
- * Host patterns as Ansible reads them: `web:db:&eu:!web3`, also with commas; names, groups, globs (`web*`, `db[12]`),
- * `~regex`, `web[0]`, `web[-1]`, `web[0:3]` (both ends included), `all`, and `@name` for a set that the caller knows,
- * such as `@failed`. Whatever the order, what is wanted comes first, `&` narrows it, `!` takes away. Unlike Ansible, a
- * name that nothing has is an error: a typing error must not end in silence.
+ * Matches Ansible host patterns such as `web:db:&eu:!web3` (commas also separate terms). A term is a host, a group, a
+ * glob (`web*`, `db[12]`), `~regex`, a subscript (`web[0]`, `web[-1]`, `web[0:3]` with both ends included), `all`, or
+ * `@name` for a set supplied by the caller, such as `@failed`. Regardless of their order, plain terms are combined
+ * first, then `&` intersects and `!` excludes. Unlike in Ansible, an unknown name is an error, so that a typo is not
+ * silently ignored.
  */
 import { suggestName } from '../../model/config/suggest-name.ts';
 
-/** Group → its hosts in order. `all` holds every host. */
+/** Maps each group to its hosts, in order. The group `all` contains every host. */
 export type Groups = ReadonlyMap<string, readonly string[]>;
 
 export interface PatternProblem {
-  /** The part of the pattern that is wrong, as written. */
+  /** The invalid term of the pattern, as written. */
   readonly part: string;
-  /** What is wrong with it, the part included. */
+  /** The error message, which includes the term. */
   readonly message: string;
   readonly suggestion: string | null;
 }
@@ -20,9 +21,9 @@ export interface PatternProblem {
 export type HostMatch = { readonly hosts: readonly string[] } | { readonly problems: readonly PatternProblem[] };
 
 /**
- * @param sets what `@name` stands for.
- * @returns the hosts, each once, in the order in which the pattern and its groups name them; none is no error when the
- * parts are right by themselves.
+ * @param sets the host sets that `@name` can refer to
+ * @returns the matching hosts without duplicates, in the order of the pattern and its groups. An empty result is not an
+ * error if every term is valid.
  */
 export function matchHosts(pattern: string, groups: Groups, sets: Groups = new Map()): HostMatch {
   const known: KnownNames = { groups, hosts: groups.get('all') ?? [], sets };
@@ -42,7 +43,7 @@ export function matchHosts(pattern: string, groups: Groups, sets: Groups = new M
   return { hosts };
 }
 
-/** The groups of hosts that name theirs, as {@link matchHosts} wants them; every host is in `all`. */
+/** Builds the group index that {@link matchHosts} needs. Every host is added to `all`. */
 export function indexHostsByGroup(
   hosts: readonly { readonly name: string; readonly groups: readonly string[] }[],
 ): Groups {
@@ -76,7 +77,10 @@ function omitGlobFlag({ message, suggestion }: { message: string; suggestion: st
   return { message, suggestion };
 }
 
-/** A colon separates unless it stands in brackets, in an IPv6 address that is a host, or in a regex of a comma list. */
+/**
+ * A colon separates terms, except inside brackets, in a host named by an IPv6 address, or in a regex in a
+ * comma-separated pattern.
+ */
 function splitPattern(pattern: string, known: KnownNames): PatternTerm[] {
   const hasCommas = pattern.includes(',');
   const isSingleTerm = (text: string) =>
@@ -107,7 +111,7 @@ function findHosts(text: string, known: KnownNames): TermMatch {
   return { message: `'${text}' lies outside of '${base}', which has ${count}; counting begins at 0`, suggestion: null };
 }
 
-/** The last one is included; nothing stands for the end. */
+/** Converts the inclusive end of a subscript to an exclusive index. An omitted end means the end of the list. */
 function toSliceEnd(last: string | undefined, length: number): number {
   if (last === undefined || last === '') return length;
   return Number(last) < 0 ? length + Number(last) + 1 : Number(last) + 1;
@@ -147,7 +151,7 @@ function reportUnknownName(text: string, { groups, hosts }: KnownNames): TermMat
   };
 }
 
-/** As Python's `re.match`: from the beginning, not necessarily to the end. */
+/** Like Python's `re.match`, the regex is anchored at the start but not at the end. */
 function compileRegex(text: string): RegExp | undefined {
   try {
     return new RegExp(`^(?:${text.replaceAll('(?P<', '(?<')})`);
@@ -156,7 +160,9 @@ function compileRegex(text: string): RegExp | undefined {
   }
 }
 
-/** As Python's `fnmatch`: `*`, `?`, `[abc]`, `[!a-c]`; a bracket that is not closed is a letter. */
+/**
+ * Supports the syntax of Python's `fnmatch`: `*`, `?`, `[abc]`, `[!a-c]`. An unclosed bracket is a literal character.
+ */
 function compileGlob(text: string): RegExp | undefined {
   const source = text.replace(/\[(!?)(\]?[^\]]*)\]|[\s\S]/g, (piece, not?: string, inside?: string) => {
     if (inside !== undefined) return `[${not ? '^' : ''}${inside.replace(/[\\\][^]/g, '\\$&')}]`;

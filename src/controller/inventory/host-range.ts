@@ -1,7 +1,7 @@
-/** Host ranges of Ansible inventories: `web[01:50].example.com`, `db[a:f]`, `n[0:10:2]`. */
+/** Expands host ranges in Ansible inventories: `web[01:50].example.com`, `db[a:f]`, `n[0:10:2]`. */
 
 const RANGE = /\[([^[\]]*)\]/;
-/** Ranges multiply; nobody means more hosts than this. */
+/** Several ranges in one name multiply. A larger result is assumed to be a mistake. */
 const MAX_HOSTS = 100_000;
 
 export interface ExpandedHosts {
@@ -9,7 +9,10 @@ export interface ExpandedHosts {
   readonly port: number | null;
 }
 
-/** `web[01:50]:2222`, `[2001:db8::1]:22`: hosts, and a port for all of them. An IPv6 address has a port only behind brackets. */
+/**
+ * Parses hosts with an optional shared port: `web[01:50]:2222`, `[2001:db8::1]:22`. An IPv6 address needs brackets to
+ * have a port.
+ */
 export function expandHosts(pattern: string): ExpandedHosts | { readonly because: string } {
   const [, bracketed, plain, digits] =
     /^(?:\[([^[\]]*:[^[\]]*:[^[\]]*)\]|((?:[^:[\]]|\[[^\]]*\])+)):(\d{1,5})$/.exec(pattern) ?? [];
@@ -25,7 +28,7 @@ export function expandHosts(pattern: string): ExpandedHosts | { readonly because
   return 'because' in names ? names : { names, port };
 }
 
-/** All names that a pattern stands for, or a sentence saying what is wrong with it. */
+/** Returns all names that the pattern expands to, or the reason why it is invalid. */
 export function expandRange(pattern: string): readonly string[] | { readonly because: string } {
   let names = [pattern];
   while (names[0] !== undefined && RANGE.test(names[0])) {
@@ -49,7 +52,7 @@ function parseRange(text: string): readonly string[] | { readonly because: strin
   return { because: `has the range [${text}], which is neither of numbers nor of single letters` };
 }
 
-/** A leading zero sets the width: [01:10] is 01 … 10. */
+/** A leading zero sets the width: [01:10] expands to 01 … 10. */
 function expandNumbers(first: string, last: string, step: number, text: string) {
   const [low, high] = [Number(first), Number(last)];
   if (low > high) return { because: `has the range [${text}], whose end is below its beginning` };

@@ -1,9 +1,9 @@
-/** A host as the inventory and the topology describe it; ~/.ssh/config fills in what is null. */
+/** Types for hosts and inventories. Connection settings that are null are later filled in from ~/.ssh/config. */
 import type { Groups } from './host-pattern.ts';
 
 export interface Host {
   readonly name: string;
-  /** What is dialled, and looked up in ~/.ssh/config; the name unless something else is written. */
+  /** The address to connect to, also used for the lookup in ~/.ssh/config. Defaults to the host name. */
   readonly address: string;
   readonly port: number | null;
   readonly user: string | null;
@@ -11,20 +11,20 @@ export interface Host {
   readonly identity: string | null;
   /** Login password (ansible_password). */
   readonly password: string | null;
-  /** Run by sh, with %h, %p, %r, %n still in it. */
+  /** Command for sh. The tokens %h, %p, %r and %n are not expanded yet. */
   readonly proxyCommand: string | null;
-  /** [user@]host[:port], several joined by commas, the first one dialled first. */
+  /** Comma-separated jump hosts in connection order, each as [user@]host[:port]. */
   readonly jump: string | null;
-  /** ~ is not expanded; null: the usual two. */
+  /** ~ is not expanded. Null selects the two default known_hosts files. */
   readonly knownHostsFiles: readonly string[] | null;
   readonly hostKeyPolicy: 'strict' | 'accept-new' | 'off' | null;
   readonly identitiesOnly: boolean | null;
-  /** openssh: the system's ssh(1) carries the connection; local: it is this machine, and there is none. */
+  /** `openssh` connects with the system's ssh(1). `local` runs commands on this machine without SSH. */
   readonly transport: 'ssh2' | 'openssh' | 'local' | null;
-  /** null: none when the user is root, else sudo. */
+  /** How to become root. Null means `none` if the user is root, otherwise `sudo`. */
   readonly become: 'none' | 'sudo' | 'doas' | null;
   readonly becomePassword: string | null;
-  /** Inventory variables after precedence all < parent < child < host. */
+  /** Inventory variables, merged in the order all < parent group < child group < host. */
   readonly vars: Readonly<Record<string, unknown>>;
   /** Inventory groups (`all` included), then `directors`, `realservers` and the topology's groups. */
   readonly groups: readonly string[];
@@ -33,13 +33,13 @@ export interface Host {
 export interface InventoryHost {
   readonly name: string;
   readonly vars: Readonly<Record<string, unknown>>;
-  /** From `all` down to the innermost. */
+  /** Ordered from `all` down to the most deeply nested group. */
   readonly groups: readonly string[];
 }
 
 export interface Inventory {
   readonly file: string;
   readonly hosts: readonly InventoryHost[];
-  /** `all` and `ungrouped` included; the hosts in Ansible's order. */
+  /** Includes `all` and `ungrouped`. Each group lists its hosts in the same order as Ansible. */
   readonly groups: Groups;
 }

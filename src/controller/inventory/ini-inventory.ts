@@ -1,4 +1,4 @@
-/** Ansible's INI inventories: `[group]` with a host a line, `[group:vars]`, `[group:children]`. */
+/** Parses Ansible's INI inventory format: `[group]` with one host per line, `[group:vars]` and `[group:children]`. */
 
 import type { Raw } from '../../model/config/parser/raw-tree.ts';
 import type { Finding } from '../../model/config/problem.ts';
@@ -14,7 +14,7 @@ interface Section {
   readonly kind: string;
 }
 
-/** One line without the blanks around it. */
+/** One line of the file, without leading and trailing whitespace. */
 interface Line {
   readonly text: string;
   readonly line: number;
@@ -25,12 +25,12 @@ interface ParseContext {
   readonly file: string;
   readonly inventory: ParsedInventory;
   readonly findings: Finding[];
-  /** Groups that were only mentioned, and where: they have to be somewhere. */
+  /** References to groups, with their positions. Each group must be declared somewhere in the inventory. */
   readonly references: { readonly name: string; readonly line: Line; readonly message: string }[];
   readonly declared: Set<string>;
 }
 
-/** @returns what is wrong with the file */
+/** @returns the errors found in the file */
 export function parseIniInventory(text: string, file: string, inventory: ParsedInventory): readonly Finding[] {
   const context: ParseContext = {
     file,
@@ -157,7 +157,7 @@ function parseHostVariable({ text, at: offset }: IniWord, line: Line, context: P
   return [[name, value]];
 }
 
-/** As if it stood in YAML, at its place. */
+/** Wraps the value as a YAML node with its position, so that the same validation applies to both formats. */
 function checkIniVariable(name: string, value: unknown, line: Line, offset: number, { findings }: ParseContext): void {
   const position = { line: line.line, column: line.column + offset };
   const isScalar = value === null || ['string', 'number', 'boolean'].includes(typeof value);

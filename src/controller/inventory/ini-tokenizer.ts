@@ -1,14 +1,17 @@
-/** A host's line of an INI inventory → words, as Python's shlex splits them: quotes, backslashes, and `#` begins a comment. */
+/**
+ * Splits a host line of an INI inventory into words like Python's shlex: it handles quotes, backslashes and `#`
+ * comments.
+ */
 
 export interface IniWord {
   readonly text: string;
-  /** Counted from 0. */
+  /** Zero-based offset in the line. */
   readonly at: number;
 }
 
 const TOKEN = /(\s+)|(#.*)|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s#'"\\]+)|(.)/g;
 
-/** @returns where the quote or the backslash stands that nothing closes, if there is one */
+/** @returns the words, or the offset of an unclosed quote or a trailing backslash */
 export function splitIniWords(line: string): readonly IniWord[] | { readonly openAt: number } {
   const words: IniWord[] = [];
   let word = null as IniWord | null;

@@ -1,6 +1,6 @@
 /**
- * Ansible's inventories → hosts with their groups and variables. Pure; every error has its place. Not read: what needs Ansible
- * itself, such as plugins and programs that print an inventory.
+ * Loads Ansible inventories (INI or YAML) into hosts with their groups and variables. Does no I/O, and every error has
+ * a file position. Inventory plugins and inventory scripts are not supported, because they need Ansible.
  */
 import { type Problem, sortFindings } from '../../model/config/problem.ts';
 import type { Inventory } from './host.ts';
@@ -17,15 +17,15 @@ export interface InventoryFile {
 
 export type LoadedInventory = { readonly inventory: Inventory } | { readonly problems: readonly Problem[] };
 
-/** One file by itself. */
+/** Loads a single inventory file, without group_vars or host_vars. */
 export function loadInventory(text: string, file: string): LoadedInventory {
   return loadInventories([{ path: file, text }], [], file);
 }
 
 /**
- * Several files are one inventory, the later winning.
- * @param vars files of group_vars and host_vars; those that concern no group and no host are not looked into
- * @param name what the inventory is called in messages
+ * Merges several files into one inventory. Later files override earlier ones.
+ * @param vars files from group_vars and host_vars; files that match no group or host are not parsed
+ * @param name the name of the inventory in error messages
  */
 export function loadInventories(
   files: readonly InventoryFile[],
@@ -42,7 +42,7 @@ export function loadInventories(
   return problems.length > 0 ? { problems } : assembleInventory(parsed, indexVarsFiles(vars), name);
 }
 
-/** By the name's ending, else by the first line that says something. */
+/** Detects the format from the file extension, or else from the first line that is not blank or a comment. */
 function isYaml(text: string, path: string): boolean {
   if (/\.(?:ya?ml|json)$/.test(path)) return true;
   if (/\.(?:ini|cfg)$/.test(path)) return false;

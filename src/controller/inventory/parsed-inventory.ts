@@ -1,4 +1,6 @@
-/** What the files of an inventory say, gathered in the order in which they are read; {@link file://./assemble.ts} makes hosts of it. */
+/**
+ * The groups, hosts and variables collected while inventory files are parsed, before variable precedence is applied.
+ */
 import type { Position } from '../../model/config/problem.ts';
 
 export interface FilePosition extends Position {
@@ -8,9 +10,9 @@ export interface FilePosition extends Position {
 export interface InventoryGroup {
   readonly vars: Map<string, unknown>;
   readonly hosts: Set<string>;
-  /** Each with the place that says so. */
+  /** The child groups, each with the position where it is declared. */
   readonly children: Map<string, FilePosition>;
-  /** ansible_group_priority: of groups equally deep the higher one wins. */
+  /** ansible_group_priority: between groups of equal depth, the higher priority wins. */
   priority: number;
 }
 
@@ -19,7 +21,7 @@ export interface ParsedInventory {
   readonly hostVars: Map<string, Map<string, unknown>>;
 }
 
-/** As Ansible begins: two groups that always are. */
+/** Creates an inventory with only Ansible's two implicit groups, `all` and `ungrouped`. */
 export function createParsedInventory(): ParsedInventory {
   const parsed = { groups: new Map(), hostVars: new Map() };
   getOrCreateGroup('all', parsed).children.set('ungrouped', { file: '', line: 1, column: 1 });
@@ -47,7 +49,7 @@ export function addHost(
   hostVars.set(name, existing);
 }
 
-/** ansible_group_priority is no variable of the hosts. */
+/** ansible_group_priority is stored as the group's priority, so hosts do not inherit it as a variable. */
 export function setGroupVariable(group: InventoryGroup, name: string, value: unknown): void {
   if (name === 'ansible_group_priority') group.priority = Number(value);
   else group.vars.set(name, value);

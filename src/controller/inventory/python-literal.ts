@@ -1,6 +1,7 @@
 /**
- * Values of INI inventories: Ansible takes what Python's `ast.literal_eval` understands as that value, and anything else as
- * text. So `True`, `5`, `['a', 'b']` and `{'x': 1}` have types; `true`, `yes`, `0644` and `10.0.0.1` are texts.
+ * Parses values in INI inventories. Like Ansible, it converts whatever Python's `ast.literal_eval` accepts and keeps
+ * anything else as a string. So `True`, `5`, `['a', 'b']` and `{'x': 1}` are typed, while `true`, `yes`, `0644` and
+ * `10.0.0.1` are strings.
  */
 
 const MAX_DEPTH = 32;
@@ -9,7 +10,7 @@ const NUMBER =
 const STRING = /[bBuUrR]?(?:'((?:[^'\\\n]|\\[\s\S])*)'|"((?:[^"\\\n]|\\[\s\S])*)")/y;
 const CONSTANTS: Readonly<Record<string, boolean | null>> = { True: true, False: false, None: null };
 
-/** Thrown inside this file alone: the text is no literal. */
+/** Signals that the text is not a Python literal. Caught within this file. */
 class NotALiteralError extends Error {}
 
 export function parseIniValue(text: string): unknown {
@@ -23,7 +24,7 @@ export function parseIniValue(text: string): unknown {
   }
 }
 
-/** A cursor over the text. */
+/** A recursive descent parser for Python literals. */
 class LiteralParser {
   readonly #text: string;
   #position = 0;
@@ -32,7 +33,7 @@ class LiteralParser {
     this.#text = text;
   }
 
-  /** A comment may follow. */
+  /** A trailing comment counts as the end of the input. */
   isAtEnd(): boolean {
     return /^\s*(?:#.*)?$/.test(this.#text.slice(this.#position));
   }
@@ -49,7 +50,7 @@ class LiteralParser {
     return parseNumber(this.#match(NUMBER)?.[0]);
   }
 
-  /** Texts beside one another are one. */
+  /** Adjacent string literals are concatenated, as in Python. */
   #parseStrings(first: RegExpExecArray): string {
     let all = '';
     for (let one: RegExpExecArray | null = first; one !== null; one = this.#match(STRING)) {
@@ -103,7 +104,7 @@ class LiteralParser {
 
 function parseNumber(text: string | undefined): number {
   const digits = text?.replaceAll('_', '');
-  // Python refuses 0644, so that nobody takes it for octal.
+  // Python rejects leading zeros such as 0644, because they could be mistaken for octal.
   if (digits === undefined || /^[-+]?0\d*[1-9]\d*$/.test(digits)) throw new NotALiteralError();
   const value = Number(digits.replace(/^[-+]/, ''));
   if (Number.isNaN(value)) throw new NotALiteralError();

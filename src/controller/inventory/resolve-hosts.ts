@@ -1,12 +1,12 @@
-/** Topology and inventory → how each host of the topology is reached. */
+/** Combines the topology and the inventory into the connection settings of each host. */
 import type { Config, SshConfig } from '../../model/config/config.ts';
 import { CONNECTION_VARIABLES, isTrue, substituteVariables } from './connection-variables.ts';
 import type { Host, Inventory, InventoryHost } from './host.ts';
 import { parseSshArguments } from './ssh-arguments.ts';
 
 /**
- * Directors first, then realservers, each name once. A host's own `ssh` in the topology wins over the inventory, which
- * wins over the topology's top-level `ssh`.
+ * Returns the topology's hosts without duplicates: directors first, then realservers. A host's own `ssh` section in the
+ * topology overrides the inventory, which overrides the topology's top-level `ssh` section.
  */
 export function resolveHosts(config: Config, inventory: Inventory | null): Host[] {
   const known = new Map((inventory?.hosts ?? []).map((host) => [host.name, host]));
@@ -27,14 +27,15 @@ export function resolveHosts(config: Config, inventory: Inventory | null): Host[
   );
 }
 
-/** The hosts of an inventory by themselves, as playbooks use them. */
+/** Returns the hosts of an inventory without a topology, for use by playbooks. */
 export function resolveInventoryHosts(inventory: Inventory | null): Host[] {
   return (inventory?.hosts ?? []).map((host) => mergeHostSettings(host.name, [], [getInventorySettings(host)], host));
 }
 
 /**
- * The hosts of a topology, then the other hosts of its inventory. Who is among `directors` and `realservers` is said by the topology
- * alone: an inventory's groups of these names may hold spares, or the hosts of another cluster.
+ * Returns the topology's hosts, followed by the remaining hosts of the inventory. Only the topology decides membership
+ * of `directors` and `realservers`, because inventory groups with these names may contain spare hosts or hosts of
+ * another cluster.
  */
 export function resolveAllHosts(config: Config, inventory: Inventory | null): Host[] {
   const topologyHosts = resolveHosts(config, inventory);
@@ -66,7 +67,7 @@ const UNSET: Omit<Host, 'name' | 'address' | 'vars' | 'groups'> = {
   becomePassword: null,
 };
 
-/** The first of `settings` that says something wins. */
+/** For each setting, the first entry of `settings` that has a value wins. */
 function mergeHostSettings(
   name: string,
   groups: readonly string[],
@@ -84,7 +85,7 @@ function mergeHostSettings(
   };
 }
 
-/** Whoever has a group of the topology is not `ungrouped`. */
+/** A host that belongs to a topology group is removed from `ungrouped`. */
 function mergeGroups(inventory: readonly string[], topology: readonly string[]): readonly string[] {
   const all = new Set([...inventory, ...topology]);
   if (topology.length > 0) all.delete('ungrouped');
@@ -105,7 +106,7 @@ function getVariable(host: InventoryHost, setting: keyof typeof CONNECTION_VARIA
   return typeof value === 'string' ? substituteVariables(value, host) : value;
 }
 
-/** Types were checked where the variables stand. */
+/** The types of the variables were already validated when the inventory was parsed. */
 function getInventorySettings(host: InventoryHost | undefined): ConnectionSettings {
   if (host === undefined) return {};
   const words = CONNECTION_VARIABLES.arguments.map((name) =>
@@ -145,7 +146,7 @@ function getHostKeyChecking(host: InventoryHost): string | undefined {
   return checking === undefined || isTrue(checking) ? undefined : 'no';
 }
 
-/** `ask` is strict: nobody is there to be asked. */
+/** `ask` is treated as strict, because lvsctl does not prompt for host keys. */
 function toHostKeyPolicy(value: string | undefined): Host['hostKeyPolicy'] {
   const word = value?.toLowerCase();
   if (word === undefined) return null;
@@ -153,7 +154,7 @@ function toHostKeyPolicy(value: string | undefined): Host['hostKeyPolicy'] {
   return word === 'no' || word === 'off' ? 'off' : 'strict';
 }
 
-/** lvsctl needs root whatever `ansible_become` says of other tasks: false only chooses nothing. */
+/** lvsctl always needs root, so `ansible_become: false` only leaves the method unset. */
 function getBecomeMethod(host: InventoryHost): Host['become'] {
   const method = getVariable(host, 'becomeMethod');
   if (method === 'sudo' || method === 'doas') return method;

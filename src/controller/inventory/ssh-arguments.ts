@@ -1,15 +1,18 @@
-/** What stands in ansible_ssh_common_args and its like: arguments of ssh(1), from which the settings of ssh_config(5) are taken. */
+/** Converts ssh(1) arguments, as found in ansible_ssh_common_args and similar variables, into ssh_config(5) options. */
 
 export interface SshArguments {
-  /** By lower-case keyword; as in OpenSSH, the first mention wins. */
+  /** Keyed by lower-case keyword. As in OpenSSH, the first occurrence wins. */
   readonly options: ReadonlyMap<string, string>;
-  /** Sentences about arguments that cannot be followed. */
+  /** Error messages for unsupported or malformed arguments. */
   readonly problems: readonly string[];
 }
 
-/** Flags without a value; none changes how a host is reached (4, 6: the address decides). */
+/**
+ * Flags without a value. They are ignored, because none affects how a host is reached (for -4 and -6, the address
+ * decides).
+ */
 const FLAGS = /^-[1246AaCfGgKkMNnqsTtVvXxYy]+$/;
-/** Letters that stand for a keyword. */
+/** Short options and their ssh_config keywords. */
 const KEYWORDS_BY_FLAG: Readonly<Record<string, string>> = {
   J: 'proxyjump',
   i: 'identityfile',
@@ -48,7 +51,10 @@ function describeBadArgument(word: string, letter: string | undefined, value: st
 const WORD = /\s*((?:'[^']*'|"(?:[^"\\]|\\[\s\S])*"|\\[\s\S]|[^\s'"\\])+)\s*/y;
 const QUOTED = /'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|\\([\s\S])/g;
 
-/** Words as a POSIX shell splits them: quotes and backslashes, no expansions. Undefined when a quote is not closed. */
+/**
+ * Splits words like a POSIX shell, with quotes and backslashes but no expansions. Returns undefined if a quote is not
+ * closed.
+ */
 export function splitWords(text: string): readonly string[] | undefined {
   const words: string[] = [];
   const pattern = new RegExp(WORD);
@@ -61,7 +67,7 @@ export function splitWords(text: string): readonly string[] | undefined {
   return words;
 }
 
-/** Between double quotes a backslash escapes only what would be special there (POSIX 2.2.3). */
+/** Inside double quotes, a backslash escapes only the characters that are special there (POSIX 2.2.3). */
 function unescapeDoubleQuoted(double: string | undefined): string | undefined {
   return double?.replace(/\\(["\\$`])/g, '$1');
 }

@@ -1,7 +1,8 @@
 /**
- * Groups, hosts and variables as they were written → hosts with the variables that count. Weakest first, as in Ansible: the
- * inventory's groups from `all` down, group_vars/all, group_vars of the other groups, the host's line, host_vars. Of groups
- * equally deep the one with the higher ansible_group_priority wins, then the later name.
+ * Builds the final hosts from the parsed inventory by applying Ansible's variable precedence. From lowest to highest:
+ * group variables in the inventory (from `all` down), group_vars/all, group_vars of the other groups, host variables in
+ * the inventory, host_vars. Between groups of equal depth, the higher ansible_group_priority wins, then the name that
+ * sorts last.
  */
 import type { Problem } from '../../model/config/problem.ts';
 import { findBrokenReferences } from './connection-variables.ts';
@@ -36,7 +37,7 @@ export function assembleInventory(
   return problems.length > 0 ? { problems } : { inventory: { file, hosts, groups: members } };
 }
 
-/** Variables meet only here, so that there is no line to name. */
+/** These problems appear only after variables are merged, so they have no line number of their own. */
 function toFileProblem(file: string, message: string): Problem {
   return { file, line: 1, column: 1, path: '', message, expected: null, suggestion: null, severity: 'error' };
 }
@@ -57,7 +58,7 @@ function collectHostVariables(
   ];
 }
 
-/** Every group without a parent lies in `all`. */
+/** Makes every group that has no parent a child of `all`. */
 function attachTopLevelGroups(groups: ReadonlyMap<string, InventoryGroup>): void {
   const childNames = new Set([...groups.values()].flatMap(({ children }) => [...children.keys()]));
   for (const name of groups.keys()) {
@@ -67,7 +68,7 @@ function attachTopLevelGroups(groups: ReadonlyMap<string, InventoryGroup>): void
   }
 }
 
-/** `ungrouped` holds the hosts that no group but `all` has. */
+/** Fills `ungrouped` with the hosts that belong to no group except `all`. */
 function fillUngrouped(groups: ReadonlyMap<string, InventoryGroup>): void {
   const ungrouped = groups.get('ungrouped')?.hosts;
   const others = [...groups].filter(([name]) => name !== 'all' && name !== 'ungrouped');
@@ -76,7 +77,7 @@ function fillUngrouped(groups: ReadonlyMap<string, InventoryGroup>): void {
   for (const host of grouped) ungrouped?.delete(host);
 }
 
-/** Each group's hosts, its own first, then those of the groups inside, level by level. */
+/** Returns the hosts of each group: its direct hosts first, then those of its child groups, level by level. */
 function resolveGroupMembers(groups: ReadonlyMap<string, InventoryGroup>): Groups {
   return new Map(
     [...groups.keys()].map((name) => {
@@ -99,7 +100,9 @@ function indexGroupsByHost(members: Groups): ReadonlyMap<string, readonly string
   return groups;
 }
 
-/** Steps from `all` by the longest way, which is what precedence goes by. There is no loop any more. */
+/**
+ * Returns each group's depth: the longest path from `all`, which determines precedence. The groups must have no cycle.
+ */
 function computeGroupDepths(groups: ReadonlyMap<string, InventoryGroup>): ReadonlyMap<string, number> {
   const depths = new Map([['all', 0]]);
   for (const name of sortChildrenFirst(groups).reverse()) {
@@ -110,7 +113,7 @@ function computeGroupDepths(groups: ReadonlyMap<string, InventoryGroup>): Readon
   return depths;
 }
 
-/** Children before their parents; to be read backwards. */
+/** Sorts the groups topologically, with children before their parents. */
 function sortChildrenFirst(groups: ReadonlyMap<string, InventoryGroup>): string[] {
   const done = new Set<string>();
   const visit = (name: string): void => {
@@ -122,7 +125,7 @@ function sortChildrenFirst(groups: ReadonlyMap<string, InventoryGroup>): string[
   return [...done];
 }
 
-/** A group that lies inside itself, at the place that makes it so. */
+/** Finds a group that contains itself, and reports the position of the entry that closes the cycle. */
 function findGroupCycle(groups: ReadonlyMap<string, InventoryGroup>): Problem | null {
   const done = new Set<string>();
   const visit = (name: string, ancestors: ReadonlySet<string>): Problem | null => {

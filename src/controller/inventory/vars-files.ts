@@ -1,36 +1,42 @@
-/** group_vars/ and host_vars/: variables in files of their own, beside an inventory or a playbook. */
+/** Reads variables from the group_vars/ and host_vars/ directories next to an inventory or a playbook. */
 
 import { createNodeError, describeNode } from '../../model/config/parser/raw-tree.ts';
 import { parseYamlDocument } from '../../model/config/parser/yaml-document.ts';
 import { type Problem, sortFindings } from '../../model/config/problem.ts';
 import { parseVars } from './yaml-inventory.ts';
 
-/** A file below group_vars or host_vars. */
+/** A file under group_vars or host_vars. */
 export interface VarsFile {
   readonly path: string;
   readonly text: string;
   readonly kind: 'group_vars' | 'host_vars';
-  /** The folder in which group_vars and host_vars stand. */
+  /** The directory that contains group_vars and host_vars. */
   readonly folder: string;
-  /** The file or folder right below group_vars: `web`, `web.yml`. A folder's files come in the order in which they count. */
+  /**
+   * The file or directory directly under group_vars or host_vars, such as `web` or `web.yml`. The files of a directory
+   * are listed in precedence order.
+   */
   readonly entry: string;
 }
 
 type Vars = readonly [string, unknown][];
 
 export interface VarsFiles {
-  /** In the order of precedence, the weakest first. */
+  /** Ordered from lowest to highest precedence. */
   readonly folders: readonly string[];
-  /** What stands there for a group or a host. */
+  /** Returns the variables that a folder defines for a group or a host. */
   readonly get: (kind: VarsFile['kind'], folder: string, name: string) => Vars;
-  /** What is wrong with the files that were asked for. */
+  /** Errors in the files that have been read so far. */
   readonly problems: readonly Problem[];
 }
 
-/** Of several the first counts, as in Ansible: `web/` hides `web.yml`. */
+/** As in Ansible, only the first match is used: `web/` hides `web.yml`. */
 const EXTENSIONS = ['', '.yml', '.yaml', '.json'];
 
-/** Files are read when they are asked for: others may belong to other inventories, and hold what is not for us. */
+/**
+ * Parses files on demand, because unused files may belong to other inventories and have content that lvsctl cannot
+ * read.
+ */
 export function indexVarsFiles(files: readonly VarsFile[]): VarsFiles {
   const entries = Map.groupBy(files, ({ kind, folder, entry }) => JSON.stringify([kind, folder, entry]));
   const cache = new Map<string, Vars>();

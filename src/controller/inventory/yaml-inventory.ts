@@ -1,4 +1,4 @@
-/** Ansible's YAML inventories: groups by name, each with hosts, vars and children. */
+/** Parses Ansible's YAML inventory format: a mapping of groups, each with `hosts`, `vars` and `children`. */
 
 import { createNodeError, describeNode, type Raw, type RawMap } from '../../model/config/parser/raw-tree.ts';
 import { parseYamlDocument } from '../../model/config/parser/yaml-document.ts';
@@ -20,7 +20,7 @@ interface ParseContext {
   readonly findings: Finding[];
 }
 
-/** @returns what is wrong with the file */
+/** @returns the errors found in the file */
 export function parseYamlInventory(text: string, file: string, inventory: ParsedInventory): readonly Finding[] {
   const { root, findings } = parseYamlDocument(text, 'ansible');
   const context: ParseContext = { file, inventory, findings: [...findings] };
@@ -70,7 +70,7 @@ function parseGroup(name: string, raw: Raw, context: ParseContext): void {
   }
 }
 
-/** `hosts: web1` is `hosts: { web1: }`. */
+/** `hosts: web1` is short for `hosts: { web1: }`. */
 function parseScalarSection(section: string, raw: Raw, group: InventoryGroup, context: ParseContext): void {
   if (section !== 'vars' && raw.kind === 'scalar' && typeof raw.value === 'string') {
     const position = raw.position;
@@ -95,7 +95,7 @@ function parseSection(section: string, raw: RawMap, group: InventoryGroup, conte
   }
 }
 
-/** The same value, found where its key stands. */
+/** Returns the node with its position moved to its key, so that errors point at the key. */
 function atKey(raw: Raw): Raw {
   return { ...raw, position: raw.keyPosition ?? raw.position };
 }
@@ -116,7 +116,7 @@ function parseHosts(raw: RawMap, group: InventoryGroup, context: ParseContext): 
 
 const NO_HOSTS = { names: [], port: null };
 
-/** The hosts that an entry stands for; none when it is wrong. */
+/** Returns the hosts that an entry expands to, or no hosts if the entry is invalid. */
 function expandHostEntry(pattern: string, child: Raw, findings: Finding[]) {
   if (/[\s=]/.test(pattern)) {
     const expected = 'the YAML form: NAME: { ansible_host: 192.0.2.1 }';
@@ -135,7 +135,7 @@ function expandHostEntry(pattern: string, child: Raw, findings: Finding[]) {
   return NO_HOSTS;
 }
 
-/** A Raw as plain JSON; own properties only, whatever the keys are called. */
+/** Converts a YAML node to plain JSON. Every key becomes an own property, including `__proto__`. */
 function toPlainValue(raw: Raw): unknown {
   if (raw.kind === 'scalar') return raw.value;
   if (raw.kind === 'list') return raw.items.map(toPlainValue);

@@ -1,12 +1,12 @@
-/** A playbook knows its drains by their reason, and leaves those of others as they are. Pure. */
+/** A playbook identifies its own drains by their reason and leaves other drains in place. Does no I/O. */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { findActiveDrain } from '../../model/status/drain.ts';
 import type { DrainTarget } from '../cluster/drain/drain-plan.ts';
 
 /**
- * Without the services in which it is out for good by another reason: a drain in all services could only be taken back together
- * with those.
+ * Removes the services in which the realserver is already drained indefinitely for another reason. A drain that covered
+ * all services could only be removed together with those other drains.
  */
 export function excludeForeignDrains(
   states: readonly AgentState[],
@@ -25,15 +25,18 @@ export function excludeForeignDrains(
 
 export interface UndrainDecision {
   readonly target: DrainTarget;
-  /** What the directors are told. null: all; empty: nothing; null among them: the drain in every service alone. */
+  /**
+   * The drains to remove on the directors. Null means all and an empty list means none. A null entry means only the
+   * drain that covers all services.
+   */
   readonly services: readonly (string | null)[] | null;
-  /** It is drained in every service, and only some are meant. */
+  /** True if one drain covers all services but only some services were requested. */
   readonly isRefused: boolean;
-  /** Who keeps it out all the same, and why; null: nobody. */
+  /** Names the owner and reason of another drain that remains in place. Null if there is none. */
   readonly stillDrainedMessage: string | null;
 }
 
-/** @param reason null: whatever it was drained for */
+/** @param reason remove only drains with this reason; null matches any reason */
 export function decideUndrain(
   states: readonly AgentState[],
   target: DrainTarget,

@@ -1,10 +1,14 @@
-/** Whether a host of the cluster is as it should be, by what the directors say: null, or why not in one clause. Pure. */
+/** Decides from the directors' reported state whether a host is healthy, for the `wait_healthy` module. Does no I/O. */
 import type { Config } from '../../model/config/config.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import type { DirectorView } from '../../model/status/status-tables.ts';
 import { findHealthProblem as whyUnhealthy } from '../cluster/maintenance/realserver-health.ts';
 
-/** @param fromMs - when each director was asked first, by its own clock: what its checks found before does not count */
+/**
+ * Returns a short description of why the host is unhealthy, or null if it is healthy.
+ * @param fromMs - the time of the first poll of each director, on that director's clock; older check results are
+ * ignored
+ */
 export function findHealthProblem(
   config: Config,
   views: readonly DirectorView[],
@@ -20,7 +24,7 @@ export function findHealthProblem(
   return directorProblem ?? findRealserverProblem(config, states, host, fromMs);
 }
 
-/** Every check at every director has passed. */
+/** A realserver is healthy if all its checks pass on every director. */
 function findRealserverProblem(
   config: Config,
   states: readonly AgentState[],
@@ -34,7 +38,10 @@ function findRealserverProblem(
   );
 }
 
-/** Its agent could take every role that it takes part in, and nobody is missing where it serves. */
+/**
+ * A director is healthy if its agent could become MASTER of each of its VRRP instances, and each instance has exactly
+ * one MASTER.
+ */
 function findDirectorProblem({ instances }: Config, states: readonly AgentState[], host: string): string | null {
   const state = states.find(({ director }) => director === host);
   if (state === undefined) return 'its agent does not answer';

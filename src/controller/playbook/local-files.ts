@@ -1,4 +1,4 @@
-/** The files of this machine that playbooks name. */
+/** Reads playbooks, and the files that their tasks refer to, from the controller's file system. */
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { LocalFile } from './definition/module.ts';
@@ -21,7 +21,7 @@ export const DISK_FILES: FileReader = {
   },
 };
 
-/** Looks for a file as Ansible does: in `files/` or `templates/` beside the playbook, then beside it. */
+/** Like Ansible, looks in `files/` or `templates/` next to the playbook first, then in the playbook's own directory. */
 export function createLocalFileFinder(playbook: string): (name: string, folders: readonly string[]) => LocalFile {
   const playbookFolder = dirname(resolve(playbook));
   return (name, folders) => {
@@ -36,7 +36,7 @@ export function createLocalFileFinder(playbook: string): (name: string, folders:
   };
 }
 
-/** @param above the folders that it is in, as they are without links */
+/** @param ancestors the real paths of the enclosing directories, used to detect symbolic link loops */
 function readLocalFile(path: string, ancestors: readonly string[] = []): LocalFile | null {
   try {
     const { mode, isFolder } = statLocalFile(path);
@@ -53,12 +53,12 @@ function readLocalFile(path: string, ancestors: readonly string[] = []): LocalFi
 
 function statLocalFile(path: string) {
   const stats = statSync(path);
-  // Nobody would write into it while it is read.
+  // Reading a pipe that has no writer would block forever.
   if (stats.isFIFO()) throw new Error(`${path} is a pipe`);
   return { mode: stats.mode & 0o777, isFolder: stats.isDirectory() };
 }
 
-/** A folder is sent whole or not at all. */
+/** Aborts reading a directory, so that an incomplete directory is never copied. */
 class FolderError extends Error {}
 
 function* readFolder(folder: string, ancestors: readonly string[]): Generator<readonly [string, LocalFile]> {

@@ -1,4 +1,4 @@
-/** What `ansible-inventory -i X --list > X.json` printed, beside what we make of the same inventory. */
+/** Compares a loaded inventory with the output of `ansible-inventory -i X --list > X.json`. */
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import type { Inventory } from '../../../src/controller/inventory/host.ts';
@@ -8,7 +8,7 @@ interface Listed {
   readonly children?: readonly string[];
 }
 
-/** The same hosts with the same variables, and the same members of each group, in the same order. */
+/** Expects the same host variables and the same members in each group. */
 export function expectSameAsAnsible({ hosts, groups }: Inventory, file: string): void {
   const { _meta: meta, ...listed } = JSON.parse(readFileSync(file, 'utf8'));
   const known = hosts.filter(({ vars }) => Object.keys(vars).length > 0);

@@ -61,9 +61,9 @@ describe('matchHosts', () => {
       'localhost',
       "'localhost' is not in the inventory: this machine is a host when the inventory has it, with ansible_connection: local",
     ],
-  ])('%s is refused', (pattern, expected) => expect(hosts(pattern)).toBe(expected));
+  ])('rejects %s', (pattern, expected) => expect(hosts(pattern)).toBe(expected));
 
-  it('never throws, and gives only hosts that there are', () => {
+  it('never throws and returns only known hosts', () => {
     const piece = fc.constantFrom('web', 'lb1', '~', '[', ']', '!', '&', ':', ',', '*', '?', '(', '0', '-1', '@', ' ');
     fc.assert(
       fc.property(fc.array(piece), (pieces) => {
@@ -75,7 +75,7 @@ describe('matchHosts', () => {
   });
 });
 
-it('groupsOf puts every host into all', () => {
+it('indexHostsByGroup adds every host to the group all', () => {
   const groups = indexHostsByGroup([
     { name: 'web1', groups: ['all', 'web'] },
     { name: 'lb1', groups: [] },

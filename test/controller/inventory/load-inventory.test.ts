@@ -17,7 +17,7 @@ function loadOrThrow(text: string): Inventory {
   return loaded.inventory;
 }
 
-describe('loadInventory says what is wrong, at its line and column', () => {
+describe('loadInventory reports errors with their line and column', () => {
   const cases = ['yaml', 'ini'].flatMap((kind) =>
     loadCases(`cases/*.${kind}`, import.meta.dirname).map((item) => [item.title, kind, item] as const),
   );
@@ -28,7 +28,7 @@ describe('loadInventory says what is wrong, at its line and column', () => {
   });
 });
 
-describe('what Ansible 2.14 makes of the same file', () => {
+describe('loadInventory gives the same result as Ansible 2.14', () => {
   const folder = resolve(import.meta.dirname, 'golden');
 
   it.each([
@@ -41,7 +41,7 @@ describe('what Ansible 2.14 makes of the same file', () => {
   });
 });
 
-describe('what Ansible 2.14 matches by a pattern', () => {
+describe('matchHosts selects the same hosts as Ansible 2.14', () => {
   const folder = resolve(import.meta.dirname, 'golden');
   const { groups } = loadOrThrow(readFileSync(resolve(folder, 'hosts.ini'), 'utf8'));
   const [, ...lines] = readFileSync(resolve(folder, 'patterns.tsv'), 'utf8').trim().split('\n');
@@ -52,7 +52,7 @@ describe('what Ansible 2.14 matches by a pattern', () => {
 });
 
 describe('groups and variables', () => {
-  it('all < parent < child < host, whatever the order in the file', () => {
+  it('applies the precedence all < parent < child < host regardless of file order', () => {
     const { hosts } = loadOrThrow(`
 all:
   children:
@@ -65,7 +65,7 @@ all:
     ]);
   });
 
-  it('a group and a host may stand in several places', () => {
+  it('merges a group or a host that is defined in several places', () => {
     const { hosts } = loadOrThrow(`
 web: { hosts: { web1: { x: 1 } }, vars: { color: red } }
 eu: { children: { web: { hosts: { web2: } } }, vars: { region: eu } }
@@ -78,7 +78,7 @@ all: { hosts: { web1: { y: 2 }, alone: } }
     ]);
   });
 
-  it('any other variable may be anything', () => {
+  it('accepts any value for variables that are not connection variables', () => {
     const [host] = loadOrThrow('all: { hosts: { w: { list: [1, { a: ~ }], __proto__: x, text: "{{ y }}" } } }').hosts;
     expect(host?.vars['list']).toEqual([1, { a: null }]);
     expect(Object.hasOwn(host?.vars ?? {}, '__proto__')).toBe(true);
@@ -88,7 +88,7 @@ all: { hosts: { web1: { y: 2 }, alone: } }
   it.each([
     ['lab', ['lb1', 'lb2', 'web1', 'web2', 'web3']],
     ['example', ['lb1', 'lb2', 'lb3', 'web1', 'web2', 'web3']],
-  ])('reads the %s inventory that ships', (name, hosts) => {
+  ])('loads the bundled %s inventory', (name, hosts) => {
     const text = readFileSync(resolve(import.meta.dirname, `../../../inventory/${name}.yaml`), 'utf8');
     expect(loadOrThrow(text).hosts.map((host) => host.name)).toEqual(hosts);
   });
@@ -118,7 +118,7 @@ describe('ssh arguments', () => {
     expect(parsed.problems).toEqual([]);
   });
 
-  it('splits what a shell would have quoted, for any words', () => {
+  it('splits any shell-quoted words back into the original words', () => {
     const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
     fc.assert(
       fc.property(fc.array(fc.string()), (words) => {
@@ -151,7 +151,7 @@ describe('mutated inventories', () => {
   it.each([
     ['yaml', read('../../../inventory/lab.yaml')],
     ['ini', read('golden/hosts.ini')],
-  ])('%s: end in hosts or in problems with a place', (kind, text) => {
+  ])('%s: loading returns either hosts or errors with a position', (kind, text) => {
     const edit = fc.tuple(fc.nat(text.length), fc.nat(8), fc.constantFrom(...pieces));
     fc.assert(
       fc.property(fc.array(edit, { minLength: 1, maxLength: 3 }), (edits) => {

@@ -24,8 +24,8 @@ function hosts(inventoryText: string | null, resolve = resolveHosts): Map<string
   return new Map(resolve(topology.config, inventory?.inventory ?? null).map((host) => [host.name, host]));
 }
 
-describe('hostsBeside', () => {
-  it('has the other hosts of an inventory, and takes none for a director or realserver that the topology does not', () => {
+describe('resolveAllHosts', () => {
+  it('includes inventory-only hosts, but takes directors and realservers only from the topology', () => {
     const found = hosts('[realservers]\nweb1\nweb9\n[directors]\nweb1\nlb9\n[spare]\nweb9\n', resolveAllHosts);
     const members = (group: string) =>
       [...found.values()].filter(({ groups }) => groups.includes(group)).map(({ name }) => name);
@@ -34,7 +34,7 @@ describe('hostsBeside', () => {
 });
 
 describe('resolveHosts', () => {
-  it('without an inventory: the name is the address, and the topology says the rest', () => {
+  it("uses the host name as the address and the topology's settings when there is no inventory", () => {
     expect(hosts(null).get('web1')).toEqual({
       name: 'web1',
       address: 'web1',
@@ -55,7 +55,7 @@ describe('resolveHosts', () => {
     });
   });
 
-  it('the inventory wins over the defaults of the topology, and a host of the topology over the inventory', () => {
+  it('lets the inventory override topology defaults, and per-host topology settings override the inventory', () => {
     const found = hosts(
       'all: { vars: { ansible_user: inv }, hosts: { lb1: { ansible_host: 192.0.2.1 }, lb2: { ansible_host: 192.0.2.2, ansible_port: "22" } } }',
     );
@@ -88,7 +88,7 @@ describe('resolveHosts', () => {
     expect(hosts(`all: { hosts: { web1: ${vars} } }`).get('web1')).toMatchObject(expected);
   });
 
-  it('gives the hosts of an inventory by themselves, too', () => {
+  it('resolves the hosts of an inventory without a topology', () => {
     const loaded = loadInventory('web: { hosts: { "w[1:2]": { ansible_port: 5 } } }', 'i');
     if ('problems' in loaded) throw new Error('wrong');
     expect(resolveInventoryHosts(loaded.inventory).map(({ name, port, groups }) => [name, port, groups])).toEqual([

@@ -1,4 +1,4 @@
-/** The playbooks that come with lvsctl: each is sound, and site.yaml does what an apply does. */
+/** Checks that the bundled playbooks are valid, and that site.yaml is equivalent to `lvsctl apply`. */
 
 import { globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -35,7 +35,7 @@ const PHASES: Readonly<Record<string, ApplyPhase>> = {
   'realserver finish': 'rest',
 };
 
-/** The parts of an apply that site.yaml has, in its order. */
+/** Returns the apply phases that site.yaml runs, in order. */
 function getSitePhases(): ApplyPhase[] {
   const tasks = read('site.yaml').plays.flatMap(({ sections }) => sections.flat()) as Task[];
   return tasks.map(({ moduleName, args }) => PHASES[`${moduleName} ${args.get('phase')?.value ?? ''}`]!);
@@ -43,7 +43,7 @@ function getSitePhases(): ApplyPhase[] {
 
 describe('playbooks/', () => {
   it.each(globSync('*.yaml', { cwd: FOLDER }).sort())(
-    '%s is sound, and says what it does and how it is called',
+    '%s is valid and starts with a description and a usage example',
     (name) => {
       expect(read(name).plays.length).toBeGreaterThan(0);
       const [first = '', ...lines] = readFileSync(resolve(FOLDER, name), 'utf8').split('\n');
@@ -53,7 +53,7 @@ describe('playbooks/', () => {
   );
 
   it.each(['dr', 'nat', 'tun', 'dual-master'] as const)(
-    'site.yaml plans and does for %s what apply does',
+    'site.yaml plans and makes the same changes as apply for the %s topology',
     async (name) => {
       const config = loadExampleTopology(name);
       const [whole, inParts] = [new SimulatedCluster(), new SimulatedCluster()];

@@ -7,7 +7,7 @@ import { agentState } from '../host/facts/agent-state-fixture.ts';
 const CONFIG = loadExampleTopology('dr');
 const FROM = new Map([['lb1', 100_000]]);
 
-/** What lb1 says of web1 so long after it was asked first. */
+/** Returns the health problem of web1 according to lb1, `ms` after the first poll. */
 function problemAfter(ms: number, checks: readonly Partial<CheckState>[]): string | null {
   const check = {
     service: 'http',
@@ -21,7 +21,7 @@ function problemAfter(ms: number, checks: readonly Partial<CheckState>[]): strin
   return findHealthProblem(CONFIG, [{ director: 'lb1', state, silence: null }], 'web1', FROM);
 }
 
-it('a realserver is well when its checks have passed since it was asked for, not by what was true before a reboot', () => {
+it('treats a realserver as healthy only if its checks passed after the wait began', () => {
   expect(problemAfter(0, [{}])).toBe('lb1 has not checked it again yet');
   expect(problemAfter(8_000, [{}])).toBeNull();
   expect(problemAfter(500, [{ since: 100_400 }])).toBeNull();

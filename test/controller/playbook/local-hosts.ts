@@ -1,4 +1,4 @@
-/** Hosts that are all this machine: their scripts are run by sh here, so that whole playbooks are tried without SSH. */
+/** Runs whole playbooks without SSH. Every host is simulated by a local sh process. */
 import { spawn } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { createLocalFileFinder, DISK_FILES } from '../../../src/controller/playbook/local-files.ts';
@@ -17,7 +17,7 @@ import { formatProblem } from '../../../src/model/config/problem.ts';
 
 const NONCE = '0'.repeat(32);
 
-/** @param trips counts round trips by host */
+/** @param roundTrips receives one entry for each round trip */
 export function localConnection(host: HostConnection, roundTrips: string[]): Connection {
   const functions: Step[] = [];
   return {
@@ -50,9 +50,9 @@ export function localConnection(host: HostConnection, roundTrips: string[]): Con
 
 export interface PlayedResult extends PlaybookOutcome {
   readonly events: readonly PlayEvent[];
-  /** `host: step, step`, one a round trip. */
+  /** One entry per round trip, formatted as `host: step, step`. */
   readonly roundTrips: readonly string[];
-  /** `task host status[ item]`, as told. */
+  /** One entry per result event, formatted as `task host status[ item]`. */
   readonly results: readonly string[];
 }
 
@@ -64,17 +64,17 @@ export function host(
   return { name, groups: ['all', ...groups], vars, connection: { name, user: 'root' } as HostConnection };
 }
 
-/** Other files of the playbook by name, beside it. */
+/** `files` holds the contents of additional files next to the playbook, keyed by name. */
 export interface TestPlayOptions extends Partial<PlayOptions> {
   readonly hosts?: readonly PlayHost[];
   readonly here?: PlayHost;
   readonly files?: Readonly<Record<string, string>>;
   readonly limit?: readonly string[];
-  /** Hosts that do not answer. */
+  /** Hosts whose connection attempts fail. */
   readonly unreachable?: readonly string[];
 }
 
-/** @throws when the playbook has problems, with all of them */
+/** @throws if the playbook is invalid; the message lists all errors */
 export async function play(text: string, overrides: TestPlayOptions = {}): Promise<PlayedResult> {
   const { hosts = [host('web1')], here = null, files = {}, limit = null, unreachable = [], ...options } = overrides;
   const all: Readonly<Record<string, string>> = { 'play.yml': text, ...files };

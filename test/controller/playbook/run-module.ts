@@ -1,4 +1,4 @@
-/** Runs a module's task on this machine by sh, as the engine does on a host. */
+/** Runs a single host module in a local sh process, the same way as the engine does on a host. */
 import { spawnSync } from 'node:child_process';
 import type { HostModule, ModuleResult } from '../../../src/controller/playbook/definition/module.ts';
 import { buildTaskStep, FUNCTIONS_STEP } from '../../../src/controller/playbook/host-scripts/task-step.ts';
@@ -15,7 +15,7 @@ export interface RunModuleOptions {
   readonly shell?: readonly string[];
 }
 
-/** @param args with defaults filled in and types as the module's table says; the engine does that for playbooks */
+/** @param args must already have the types that the module declares; only defaults are filled in here */
 export function runModule(name: string, args: Record<string, unknown>, options: RunModuleOptions = {}): ModuleResult {
   const { check = false, shell: [shell = 'sh', ...flags] = ['sh'] } = options;
   const module = MODULES_BY_NAME.get(name) as HostModule;

@@ -1,56 +1,58 @@
-/** What playbooks may do to the cluster of a topology; whoever runs a playbook brings it along. */
+/**
+ * The cluster operations that playbook modules can use. The command that runs the playbook supplies the implementation.
+ */
 import type { ApplyPhase } from '../../cluster/apply/phases.ts';
 import type { ModuleResult } from './module.ts';
 
-/** One a host. */
+/** One result per host name. */
 export type ResultsByHost = ReadonlyMap<string, ModuleResult>;
 
 interface CheckModeOption {
-  /** Change nothing, and tell what would change. */
+  /** Check mode: report what would change without changing anything. */
   readonly check: boolean;
 }
 
 export interface DrainTaskOptions extends CheckModeOption {
-  /** null: all. */
+  /** Null means all services. */
   readonly services: readonly string[] | null;
-  /** Until they are empty. */
+  /** Wait until the realservers have no connections left. */
   readonly wait: boolean;
-  /** null: the services' own. */
+  /** Null means the drain timeout configured for the services. */
   readonly timeoutMs: number | null;
   readonly reason: string;
-  /** Also where a quorum would be lost. */
+  /** Drain even if a service would lose its quorum. */
   readonly force: boolean;
 }
 
 export interface UndrainTaskOptions extends CheckModeOption {
-  /** null: all. */
+  /** Null means all services. */
   readonly services: readonly string[] | null;
-  /** Only what was drained for it; null: whatever for. */
+  /** Remove only drains with this reason. Null removes drains with any reason. */
   readonly reason: string | null;
 }
 
 export interface FailoverTaskOptions extends CheckModeOption {
-  /** null: every role that it has. */
+  /** Null means every VRRP instance for which the director is MASTER. */
   readonly instance: string | null;
   readonly to: string | null;
   readonly back: boolean;
-  /** How long the successor's knowledge of connections is waited for. */
+  /** How long to wait until the connections are synchronized to the new MASTER. */
   readonly waitMs: number;
 }
 
 export interface ClusterOperations {
-  /** @param removals as `--allow-removals` */
+  /** @param removals the equivalent of `--allow-removals` */
   readonly apply: (
     part: ApplyPhase,
     hosts: readonly string[],
     check: boolean,
     removals?: number,
   ) => Promise<ResultsByHost>;
-  /** What apply did there goes, while the others go on serving. */
+  /** Removes what apply installed on these hosts, while the other hosts keep serving. */
   readonly undo: (hosts: readonly string[], check: boolean) => Promise<ResultsByHost>;
   readonly drain: (realservers: readonly string[], options: DrainTaskOptions) => Promise<ResultsByHost>;
   readonly undrain: (realservers: readonly string[], options: UndrainTaskOptions) => Promise<ResultsByHost>;
   readonly failover: (director: string, options: FailoverTaskOptions) => Promise<ModuleResult>;
-  /** @returns host → why it is not well, for those that are not by then */
+  /** @returns the reason for each host that is still unhealthy after the timeout */
   readonly waitUntilHealthy: (hosts: readonly string[], timeoutMs: number) => Promise<ReadonlyMap<string, string>>;
 }

@@ -1,4 +1,7 @@
-/** A value → the type that a module wants, as Ansible converts it: `"yes"` is true, `"8080"` a number, `a,b` a list. */
+/**
+ * Converts module arguments to their declared types like Ansible does: `"yes"` becomes true, `"8080"` a number and
+ * `a,b` a list.
+ */
 
 import { repr } from '../jinja/python-values.ts';
 import type { ModuleArgument } from './module-argument.ts';
@@ -60,7 +63,7 @@ function coerceRegex(value: unknown): Coerced {
     : { value: toText(value) };
 }
 
-/** YAML has made a number of `0644` already, which is octal there; of `644` it has made what nobody means. */
+/** A numeric mode is already decoded, because YAML 1.1 reads `0644` as octal. See {@link isDecimalMode} for `644`. */
 function coerceMode(value: unknown): Coerced {
   const expected = "a mode such as '0644' or u=rw,g=r";
   if (typeof value === 'number') {
@@ -73,7 +76,9 @@ function coerceMode(value: unknown): Coerced {
   return /^[ugoa]*(?:[-+=][rwxXstugo]*)+(?:,[ugoa]*(?:[-+=][rwxXstugo]*)+)*$/.test(value) ? { value } : { expected };
 }
 
-/** `644`: decimal, and nobody means that. */
+/**
+ * Detects a mode without a leading zero, such as `644`. YAML reads it as decimal, which is almost certainly a mistake.
+ */
 export function isDecimalMode(source: string): boolean {
   return /^[1-7][0-7]{2}$/.test(source);
 }

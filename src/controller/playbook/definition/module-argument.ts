@@ -1,23 +1,25 @@
-/** What a module's arguments are declared by: validation, did-you-mean, defaults and their types come of the same table. */
+/**
+ * Declares a module's arguments. One table provides validation, spelling suggestions, defaults and TypeScript types.
+ */
 
-/** What the value is to the module, after `{{ }}` has been replaced. */
+/** The TypeScript type that a module receives for each argument type, after templates are expanded. */
 interface ArgumentTypes {
   str: string;
   bool: boolean;
   int: number;
   float: number;
-  /** Texts; one text with commas is several, as in Ansible. */
+  /** A list of strings. As in Ansible, a single string is split at commas. */
   list: readonly string[];
   dict: Readonly<Record<string, unknown>>;
-  /** For chmod(1): octal digits with a leading zero, or symbolic. */
+  /** A mode for chmod(1): octal with a leading zero, or symbolic. */
   mode: string;
-  /** The same, or `preserve`: as the file has it that is copied. */
+  /** Like `mode`, but also accepts `preserve`, which keeps the mode of the source file. */
   copiedMode: string;
-  /** Python's, of what grep knows, too. */
+  /** A Python regular expression, limited to the syntax that can be translated for grep. */
   regex: string;
-  /** As it stands in the playbook. */
+  /** Any value, without type conversion. */
   raw: unknown;
-  /** One or several expressions, as written: the module evaluates them itself. */
+  /** One or more unevaluated expressions. The module evaluates them itself. */
   expressions: readonly string[];
 }
 
@@ -26,7 +28,7 @@ export interface ModuleArgument {
   readonly required?: true;
   readonly default?: ArgumentTypes[keyof ArgumentTypes];
   readonly choices?: readonly string[];
-  /** Other names by which Ansible knows it. */
+  /** Alternative names that Ansible accepts for the argument. */
   readonly aliases?: readonly string[];
 }
 
@@ -38,7 +40,7 @@ type ArgumentValue<Declaration extends ModuleArgument> = Declaration extends {
   ? Choice
   : ArgumentTypes[Declaration['type']];
 
-/** The values that a module gets for its table: what is neither required nor has a default may be undefined. */
+/** The argument values that a module receives. An optional argument without a default may be undefined. */
 export type ArgumentValues<Table extends ArgumentTable> = {
   readonly [Name in keyof Table]: Table[Name] extends { readonly required: true } | { readonly default: unknown }
     ? ArgumentValue<Table[Name]>

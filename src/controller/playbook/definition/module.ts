@@ -1,14 +1,15 @@
 /**
- * What a module of playbooks is: a table of arguments, and one of four ways to work.
+ * Defines playbook modules. A module has an argument table and is one of four kinds:
  *
- * - **host**: arguments → the text of one step for sh on the host → a result. Both functions are pure; reading, comparing and
- *   writing are one step, which says whether it changed anything, and in check mode only looks. Several tasks share a round trip.
- * - **access**: needs the connection itself, such as a reboot.
- * - **controller**: works here, not on the host.
- * - **cluster**: works on the cluster of the topology, for all hosts of the task at once.
+ * - **host**: builds one sh step from the arguments, and a result from the step's output. Both functions are pure. The
+ * step reads, compares and writes, reports whether it changed anything, and only reads in check mode. Several tasks can
+ * share a round trip.
+ * - **access**: controls the SSH connection itself, for example to reboot.
+ * - **controller**: runs on the controller, not on the host.
+ * - **cluster**: operates on the topology's cluster, for all hosts of the task at once.
  *
- * A module's file stands in `modules/` and is listed in `registry.ts`; the engine does everything else: `{{ }}`, types, defaults,
- * loops, become, environment, retries, `stdout_lines`, no_log.
+ * Each module has a file in `modules/` and is listed in `modules/module-registry.ts`. The engine handles everything
+ * else: templates, types, defaults, loops, become, environment, retries, `stdout_lines` and no_log.
  */
 import type { ShellText } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
@@ -16,116 +17,122 @@ import type { TemplateOptions } from '../jinja/template-lexer.ts';
 import type { ClusterOperations } from './cluster-operations.ts';
 import type { ArgumentTable, ArgumentValues } from './module-argument.ts';
 
-/** What `register` keeps; beside these whatever Ansible's module returns, by its names. */
+/** The result that `register` stores. Additional fields have the same names as in the corresponding Ansible module. */
 export interface ModuleResult {
   readonly changed: boolean;
   readonly failed?: boolean;
   readonly skipped?: boolean;
-  /** One sentence; where it failed, why. (debug: whatever was given.) */
+  /** A one-sentence message, or the cause of a failure. For `debug` it can be any value. */
   readonly msg?: unknown;
-  /** What people see below the line of the host; not registered. */
+  /** A value that is printed below the host's result line. `register` does not store it. */
   readonly shown?: unknown;
   readonly rc?: number;
-  /** Of modules for the cluster: what the command of that name would have ended with. */
+  /** For cluster modules: the exit code that the equivalent lvsctl command would return. */
   readonly exit_code?: ModuleExitCode;
   /** The engine adds `stdout_lines` and `stderr_lines`. */
   readonly stdout?: string;
   readonly stderr?: string;
   /** Shown by --diff. */
   readonly diff?: FileDiff;
-  /** Variables that the host has from now on. */
+  /** Variables to set for the host for the rest of the run. */
   readonly ansible_facts?: Readonly<Record<string, unknown>>;
   readonly [key: string]: unknown;
 }
 
-/** Policy, unreachable, bad input, lock, refused login. */
+/** In order: refused by policy, host unreachable, invalid input, cluster locked, login refused. */
 export const MODULE_EXIT_CODES = [3, 4, 5, 6, 7] as const;
 export type ModuleExitCode = (typeof MODULE_EXIT_CODES)[number];
 
 export interface FileDiff {
   readonly before: string;
   readonly after: string;
-  /** What it is about: a path. */
+  /** The path of the file. */
   readonly name?: string;
 }
 
-/** A file on this machine that a task sends. */
+/** A file or directory on the controller that a task sends to a host. */
 export interface LocalFile {
   readonly path: string;
-  /** null: it is no text. */
+  /** Null for a binary file or a directory. */
   readonly text: string | null;
   readonly base64: string;
   readonly mode: number;
-  /** Of a folder, which is no text: all that is in it by its path from there, folders before what is in them. */
+  /** For a directory: all entries by relative path, with each directory before its contents. */
   readonly entries?: ReadonlyMap<string, LocalFile>;
 }
 
 interface ModuleDeclaration<Table extends ArgumentTable> {
-  /** Ansible's short name; `ansible.builtin.NAME` is known by itself. */
+  /** Ansible's short name. `ansible.builtin.NAME` is accepted automatically. */
   readonly name: string;
-  /** Further names, with their collections: `ansible.posix.sysctl`. */
+  /** Additional names, including the collection: `ansible.posix.sysctl`. */
   readonly aliases?: readonly string[];
   readonly arguments: Table;
-  /** The argument that takes the text of `NAME: text`, if there is one. */
+  /** The argument that receives the text of the free-form syntax `NAME: text`. */
   readonly freeForm?: keyof Table & string;
-  /** The argument that names a template of this machine: it is checked before anything runs. */
+  /** The argument that names a local template file. The template is validated before the playbook runs. */
   readonly template?: keyof Table & string;
-  /** Whether arguments that are not in the table are taken, too (set_fact): `others` of the context. */
+  /** Accepts arguments that are not in the table (set_fact). They are passed as `extraArguments` in the context. */
   readonly acceptsAnyArgument?: true;
-  /** Done for the first host, and so for all. */
+  /** Runs only for the first host, and the result applies to all hosts. */
   readonly once?: true;
-  /** What arguments cannot be together, as a sentence, from the names of those that were written; null: all is well. */
+  /** Checks which arguments were given together. Returns an error message, or null if the combination is valid. */
   readonly conflict?: (written: ReadonlySet<string>) => string | null;
 }
 
 export interface TaskContext {
-  /** Only look, change nothing. */
+  /** Check mode: change nothing. */
   readonly check: boolean;
-  /** Whether the difference is asked for. */
+  /** Whether the result should include a diff. */
   readonly diff: boolean;
-  /** With the variables of task and host. @throws TemplateError */
+  /** Evaluates an expression with the variables of the task and the host. @throws TemplateError */
   readonly evaluate: (expression: string) => unknown;
-  /** The text with its `{{ }}` and `{% %}` replaced. @throws TemplateError */
+  /** Renders a template with the variables of the task and the host. @throws TemplateError */
   readonly render: (template: string, options?: TemplateOptions) => string;
-  /** Arguments beside the table's (`open`). */
+  /** Arguments that are not in the table; see `acceptsAnyArgument`. */
   readonly others: Readonly<Record<string, unknown>>;
 }
 
 export interface HostContext extends TaskContext {
-  /** A file that `files` named. */
+  /** Returns a local file that the module's `files` function listed. */
   readonly file: (name: string) => LocalFile;
 }
 
 export interface HostModule<Table extends ArgumentTable = ArgumentTable> extends ModuleDeclaration<Table> {
   readonly kind: 'host';
-  /** Files of this machine that the step needs; looked for beside the playbook, in `folder` (files, templates) first. */
+  /**
+   * The local files that the step needs. Each is looked up next to the playbook, first in `folder` (files or
+   * templates).
+   */
   readonly files?: (args: ArgumentValues<Table>) => readonly { readonly name: string; readonly folder: string }[];
   /**
-   * What it does is seen on its own host alone (a file, a setting): other hosts are not waited for before and after it, and
-   * several such tasks share a round trip. Where it fails, its exit code must not be 0.
+   * The module affects only its own host (a file or a setting). Hosts then do not wait for each other before or after
+   * the task, and several such tasks share a round trip. The step must exit with a non-zero code when it fails.
    */
   readonly hostLocal?: true;
   /**
-   * Runs in a subshell of its own as the task's user, with nothing on stdin: may `exit`, `cd` and `set`. The functions of
-   * host-functions.ts are there. Its exit code is no failure by itself: `result` decides.
-   * A string instead: the task has failed with this sentence, and nothing is run.
+   * Builds the step. It runs in its own subshell as the task's user with empty stdin, so it may use `exit`, `cd` and
+   * `set`, and the functions of shell-functions.ts. A non-zero exit code is a failure only if `result` treats it as
+   * one. If a plain string is returned, the task fails with that message and nothing runs.
    */
   readonly step: (args: ArgumentValues<Table>, context: HostContext) => ShellText | string;
   readonly result: (output: StepResult, args: ArgumentValues<Table>, context: HostContext) => ModuleResult;
-  /** How long the step may take. @default 30 minutes */
+  /** The time limit for the step. @default 30 minutes */
   readonly timeoutMs?: (args: ArgumentValues<Table>) => number;
 }
 
-/** The connection of one host, for modules that end it or wait for it. */
+/** The connection to one host, for modules that close it or wait for it. */
 export interface ConnectionContext extends TaskContext {
-  /** Runs a text as root, with the functions of host-functions.ts. @throws when the connection is lost */
+  /** Runs a script as root, with the functions of shell-functions.ts. @throws if the connection is lost */
   readonly run: (text: ShellText, options?: { readonly timeoutMs?: number }) => Promise<StepResult>;
-  /** Gives the connection up and makes a new one; one attempt. @throws when the host does not answer within the time. */
+  /**
+   * Closes the connection and makes one attempt to open a new one. @throws if the host does not respond within the
+   * timeout
+   */
   readonly reconnect: (options: { readonly timeoutMs: number }) => Promise<void>;
   readonly pause: (ms: number) => Promise<void>;
-  /** A clock that only goes forward. */
+  /** A monotonic clock. */
   readonly nowMs: () => number;
-  /** A line that people see while it lasts. */
+  /** Shows a progress message while the task runs. */
   readonly reportProgress: (text: string) => void;
 }
 
@@ -136,13 +143,16 @@ export interface ConnectionModule<Table extends ArgumentTable = ArgumentTable> e
 
 export interface ControllerContext extends TaskContext {
   readonly host: string;
-  /** How many -v. */
+  /** The number of -v flags. */
   readonly verbosity: number;
-  /** The value of an expression. @throws TemplateError, also for what is not there */
+  /**
+   * Evaluates an expression. Unlike `evaluate`, an undefined variable is not replaced with a placeholder. @throws
+   * TemplateError
+   */
   readonly judge: (expression: string) => unknown;
-  /** Asks whoever runs the playbook. */
+  /** Prompts the operator for input. */
   readonly ask: (question: string, isPrivate: boolean) => Promise<string | null>;
-  /** Ends early, by an exception, when the run is given up. */
+  /** Sleeps. Rejects early if the run is aborted. */
   readonly pause: (ms: number) => Promise<void>;
 }
 
@@ -151,7 +161,7 @@ export interface ControllerModule<Table extends ArgumentTable = ArgumentTable> e
   readonly run: (args: ArgumentValues<Table>, context: ControllerContext) => ModuleResult | Promise<ModuleResult>;
 }
 
-/** What the modules of lvsctl itself work with: the cluster that the topology describes. All hosts of the task at once. */
+/** The context of lvsctl's own modules, which operate on the topology's cluster for all hosts of the task at once. */
 export interface ClusterContext extends TaskContext {
   readonly hosts: readonly string[];
   readonly cluster: ClusterOperations;
@@ -159,13 +169,13 @@ export interface ClusterContext extends TaskContext {
 
 export interface ClusterModule<Table extends ArgumentTable = ArgumentTable> extends ModuleDeclaration<Table> {
   readonly kind: 'cluster';
-  /** One result a host. */
+  /** Returns one result per host. */
   readonly run: (args: ArgumentValues<Table>, context: ClusterContext) => Promise<ReadonlyMap<string, ModuleResult>>;
 }
 
 export type Module = HostModule | ConnectionModule | ControllerModule | ClusterModule;
 
-/** These only lend the argument table's types to the functions beside it. */
+/** The `define…Module` functions exist only to infer the argument types from the argument table. */
 export function defineHostModule<const Table extends ArgumentTable>(module: Omit<HostModule<Table>, 'kind'>): Module {
   return { kind: 'host', ...module } as unknown as Module;
 }

@@ -1,4 +1,7 @@
-/** A playbook as values: everything is checked, files are read, and what blocks and imports give to their tasks is with the tasks. */
+/**
+ * The parsed and validated playbook. All included files are loaded, and tasks carry the settings inherited from blocks
+ * and imports.
+ */
 import type { Position } from '../../../model/config/problem.ts';
 import type { Module } from './module.ts';
 
@@ -8,16 +11,19 @@ export interface SourcePosition extends Position {
 
 export type Variables = Readonly<Record<string, unknown>>;
 
-/** An expression, or a truth that needs none. */
+/** A condition, such as `when`. Constants such as `true` are also stored as expressions. */
 export interface Condition {
   readonly expression: string;
   readonly place: SourcePosition;
 }
 
-/** A keyword's value that may hold `{{ }}`. */
+/** The value of a keyword, which may contain unexpanded `{{ }}` templates. */
 export type Templated = unknown;
 
-/** What a task has from itself, its blocks, its imports and its play; the innermost wins, lists add up. */
+/**
+ * The keywords that a task sets or inherits from its blocks, imports and play. The innermost value wins, and lists are
+ * concatenated.
+ */
 export interface TaskSettings {
   readonly when: readonly Condition[];
   readonly tags: readonly string[];
@@ -38,7 +44,7 @@ export interface TaskSettings {
 
 export interface Loop {
   readonly over: Templated;
-  /** with_items: lists inside of the list are opened. */
+  /** True for with_items, which flattens nested lists by one level. */
   readonly flat: boolean;
   readonly variable: string;
   readonly indexVariable: string | null;
@@ -55,7 +61,7 @@ interface PlayItemBase {
 
 export interface Task extends PlayItemBase {
   readonly kind: 'task';
-  /** As written. */
+  /** The module name as written in the playbook. */
   readonly moduleName: string;
   readonly module: Module;
   readonly args: ReadonlyMap<string, WrittenArgument>;
@@ -67,7 +73,7 @@ export interface Task extends PlayItemBase {
   readonly retries: Templated;
   readonly delaySeconds: Templated;
   readonly notify: readonly Templated[];
-  /** Of handlers. */
+  /** Used only by handlers. */
   readonly listen: readonly string[];
 }
 
@@ -83,16 +89,16 @@ export interface Block extends PlayItemBase {
   readonly always: readonly PlayItem[];
 }
 
-/** include_tasks; import_tasks is resolved while reading. */
+/** An include_tasks entry. import_tasks has no type, because the parser inlines its tasks. */
 export interface Include extends PlayItemBase {
   readonly kind: 'include';
   readonly file: Templated;
-  /** By path: every file that `file` may come to. */
+  /** The tasks of every file that `file` can expand to, keyed by path. */
   readonly files: ReadonlyMap<string, readonly PlayItem[]>;
   readonly loop: Loop | null;
 }
 
-/** What speaks to the engine itself. */
+/** A `meta` task, which controls the engine instead of running a module. */
 export interface Meta extends PlayItemBase {
   readonly kind: 'meta';
   readonly action: 'flush_handlers' | 'end_host' | 'end_play' | 'clear_host_errors' | 'noop' | 'reset_connection';
@@ -100,24 +106,24 @@ export interface Meta extends PlayItemBase {
 
 export type PlayItem = Task | Block | Include | Meta;
 
-/** How many hosts at a time: a number, or a share of all. */
+/** The size of a `serial` batch: a number of hosts, or a fraction of all hosts. */
 export type BatchSize = { readonly hosts: number } | { readonly share: number };
 
 export interface Play {
   readonly place: SourcePosition;
   readonly name: string | null;
-  /** A pattern, with `{{ }}` still in it. */
+  /** A host pattern. Its templates are not expanded yet. */
   readonly hosts: string;
   readonly hostsPlace: SourcePosition;
   readonly gatherFacts: Templated;
   readonly vars: Variables;
   readonly varsFiles: readonly VarsFile[];
   readonly prompts: readonly Prompt[];
-  /** All hosts at once where it is empty; a text has `{{ }}` in it. */
+  /** Batch sizes. An empty list means all hosts at once. A string is an unexpanded template. */
   readonly serial: readonly (BatchSize | string)[];
   readonly maxFailPercentage: number | null;
   readonly forceHandlers: boolean;
-  /** pre_tasks, tasks, post_tasks: handlers run behind each. */
+  /** pre_tasks, tasks and post_tasks. Notified handlers run after each section. */
   readonly sections: readonly (readonly PlayItem[])[];
   readonly handlers: readonly PlayItem[];
   readonly tags: readonly string[];
@@ -139,6 +145,6 @@ export interface Prompt {
 export interface Playbook {
   readonly file: string;
   readonly plays: readonly Play[];
-  /** Every text that was read, to see which facts are spoken of. */
+  /** The source text of every file read, used to detect whether the playbook refers to facts. */
   readonly texts: readonly string[];
 }

@@ -1,14 +1,20 @@
 /**
- * Python's regular expressions → POSIX extended ones, which grep and sed on the host know: lineinfile and wait_for look at files
- * there, and no Python is. What has no counterpart (looking ahead or behind) is refused before anything runs.
+ * Translates Python regular expressions to POSIX extended ones. lineinfile and wait_for search files with grep and sed,
+ * because hosts need not have Python. Syntax without a POSIX equivalent (lookahead, lookbehind) is rejected before the
+ * playbook runs.
  */
 
 export interface PosixRegex {
   readonly pattern: string;
   readonly ignoresCase: boolean;
-  /** Python's group, by number and by name → the group here: `(?:…)` is one, too. */
+  /**
+   * Maps Python group numbers and names to POSIX group numbers. They differ because `(?:…)` becomes a capturing group.
+   */
   readonly groups: ReadonlyMap<string, number>;
-  /** Has `*?` or its like: what it matches is found all the same, but not how much of it. */
+  /**
+   * The regex has a lazy quantifier such as `*?`. The translation matches the same lines, but the matched text can be
+   * longer.
+   */
   readonly isLazy: boolean;
 }
 
@@ -29,7 +35,7 @@ const CLASSES: Readonly<Record<string, string>> = {
 };
 const BRACKET_CLASSES: Readonly<Record<string, string>> = { d: '0-9', s: '[:space:]', w: '[:alnum:]_', t: '\t' };
 
-/** A string instead: why it cannot be used. */
+/** Returns the translated regex, or an error message if it cannot be translated. */
 export function toPosixRegex(python: string): PosixRegex | string {
   const [, flags = '', body = ''] = /^(?:\(\?([ims]+)\))?([\s\S]*)$/.exec(python) ?? [];
   if (isInvalidRegex(body)) return 'this is no regular expression';
@@ -83,7 +89,10 @@ function translateEscape(item: string, groups: ReadonlyMap<string, number>): str
   return /[.[\]()*+?{}|^$\\]/.test(item) ? `\\${item}` : item;
 }
 
-/** `]` comes first there, `^` not first, `-` last, and a backslash is only itself. */
+/**
+ * In a POSIX bracket expression, `]` must be first, `^` must not be first, `-` must be last, and a backslash is
+ * literal.
+ */
 function translateBracket(isNegated: boolean, inside: string): string | null {
   const parts = [...inside.matchAll(/\\([\s\S])|[\s\S]/g)].map(([whole, escaped]) =>
     translateBracketItem(escaped ?? whole, escaped),
@@ -97,7 +106,7 @@ function translateBracket(isNegated: boolean, inside: string): string | null {
   return `[${isNegated ? '^' : ''}${first}${middle}${carets}${last}]`;
 }
 
-/** One that was escaped, and so is no range. */
+/** Marks an escaped dash, which is a literal character and not a range. */
 const DASH = '\\-';
 
 function translateBracketItem(item: string, escaped: string | undefined): string | null {
@@ -105,17 +114,21 @@ function translateBracketItem(item: string, escaped: string | undefined): string
   return escaped !== undefined && /\w/.test(escaped) ? (BRACKET_CLASSES[escaped] ?? null) : item;
 }
 
-/** grep's options beside -E, and its pattern. What was not checked before (`{{ }}`) matches as it is. */
+/**
+ * Returns the options to add to `grep -E`, and the pattern. A regex that cannot be translated is passed to grep
+ * unchanged.
+ */
 export function toGrepArguments(python: string): readonly [options: string, pattern: string] {
   const regex = toPosixRegex(python);
   return typeof regex === 'string' ? ['', python] : [regex.ignoresCase ? 'i' : '', regex.pattern];
 }
 
-/** No pattern and no line holds it. */
+/** A character that does not occur in patterns or lines. */
 const SED_DELIMITER = '\u0001';
 
 /**
- * A command for sed that puts `template` between two newlines in place of what `python` matches; `\1` and `\g<name>` are groups.
+ * Builds a sed command that replaces the match of `python` with `template`, surrounded by newlines. In the template,
+ * `\1` and `\g<name>` refer to groups.
  */
 export function toSedReplacement(
   python: string,

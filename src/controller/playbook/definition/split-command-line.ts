@@ -1,8 +1,8 @@
-/** A command line → its words, as sh splits them, without replacing anything (Python's shlex does so for Ansible). */
+/** Splits a command line into words like sh, but without expansions. Ansible uses Python's shlex for this. */
 
 const TOKEN = /\\([\s\S])|'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|([^\s\\'"]+)|(\s+)|([\s\S])/g;
 
-/** @returns null when a quote is not closed. */
+/** @returns the words, or null if a quote is not closed */
 export function splitCommandLine(line: string): string[] | null {
   const words: string[] = [];
   let word: string | null = null;

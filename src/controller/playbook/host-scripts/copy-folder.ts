@@ -1,4 +1,6 @@
-/** Folders, as `copy` puts them on a host: file by file, each only where it differs; what else is there stays. */
+/**
+ * Directory support for the `copy` module. Only files that differ are written, and extra files on the host are kept.
+ */
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
 import type { LocalFile, ModuleResult } from '../definition/module.ts';
@@ -13,7 +15,7 @@ import {
   setWriteOptions,
 } from './write-file.ts';
 
-/** `$from` is a folder of the host with all this in it, until the step ends. */
+/** Recreates the entries in a temporary directory `$from` on the host, which is removed when the step ends. */
 export function unpackFolder(below: ReadonlyMap<string, LocalFile>): ShellText {
   const entries = [...below].map(([name, file]) => ({ path: sh`"$from"/${name}`, file }));
   const folders = entries.filter(({ file }) => file.entries !== undefined);
@@ -33,11 +35,11 @@ export function unpackFolder(below: ReadonlyMap<string, LocalFile>): ShellText {
 type CopyFolderOptions = Omit<FileArguments, 'mode'> &
   FolderArguments & {
     readonly mode?: string | undefined;
-    /** Modes and links are as in the source: so Ansible does with folders of the host itself. */
+    /** Preserve modes and symbolic links, as Ansible does for directories with `remote_src`. */
     readonly preserve?: true;
   };
 
-/** Brings what is in the folder `$from` to `$dest`: below its own name, or with a slash at the end of `src` right into it. */
+/** Copies the directory `$from` into `$dest`. If `src` ends with a slash, only its contents are copied. */
 export function copyFolder(src: string, { preserve, ...args }: CopyFolderOptions): ShellText {
   const { mode = preserve ? 'preserve' : '', directory_mode, owner, group, force } = args;
   const name = src.endsWith('/') ? '' : (src.split('/').at(-1) ?? '');
@@ -94,7 +96,10 @@ say wrote ''
 printf '%s' "$names"`,
 };
 
-/** What {@link copyFolder} has done; null: it was no folder. For the difference there are the names of the files that are new. */
+/**
+ * Returns the result of {@link copyFolder}, or null if the source was not a directory. The diff lists the names of the
+ * written files.
+ */
 export function toFolderResult(output: StepResult): ModuleResult | null {
   const fields = parseStepOutput(output.stdout);
   const dest = fields.get('below');

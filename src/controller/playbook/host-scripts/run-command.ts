@@ -1,14 +1,17 @@
-/** What command, shell, script and raw have in common: when they run, and what they tell. */
+/** Shell fragments and result parsing shared by the command, shell, script and raw modules. */
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
 import type { ModuleResult } from '../definition/module.ts';
 import { quoteHostPath } from './write-file.ts';
 
-/** No program says this by itself: only the steps here, as their whole output. */
+/**
+ * A step prints one of these markers as its only output when it does not run the command. Real programs do not print
+ * them.
+ */
 const SKIPPED_MARKER = '\u0001lvsctl-skipped ';
 const CHECK_MODE_MARKER = '\u0001lvsctl-checked';
 
-/** Ends the step where `creates` is there already, or `removes` is not. Patterns are the shell's. */
+/** Exits the step if the `creates` path exists or the `removes` path does not. Both may be shell globs. */
 export function skipIfDone({
   creates,
   removes,
@@ -24,17 +27,20 @@ export function skipIfDone({
   );
 }
 
-/** Where the task runs: what `creates` and `removes` name is looked for from there. */
+/** Applies `chdir`. Relative `creates` and `removes` paths are resolved from that directory. */
 export function changeDirectory({ chdir }: { chdir?: string | undefined }): ShellText | null {
   return chdir === undefined ? null : sh`cd -- ${quoteHostPath(chdir)} || exit`;
 }
 
-/** Runs a text by a shell that reads it from its environment: in argv everybody on the host could read it. */
+/**
+ * Passes the script to the shell through the environment, because every user on the host can read command-line
+ * arguments.
+ */
 export function runInShell(text: string, shell: string): ShellText {
   return sh`lvs_text=${text} ${shell} -c 'lvs_run=$lvs_text; unset lvs_text; eval "$lvs_run"'`;
 }
 
-/** In check mode the step ends here. */
+/** Exits the step before the command runs. Used in check mode. */
 export const EXIT_IN_CHECK_MODE: ShellText = sh`printf %s ${CHECK_MODE_MARKER}; exit 0`;
 
 export function toCommandResult({ exitCode, stdout, stderr }: StepResult): ModuleResult {
@@ -51,7 +57,7 @@ export function toCommandResult({ exitCode, stdout, stderr }: StepResult): Modul
   return exitCode === 0 ? result : { ...result, failed: true, msg: `it ended with ${exitCode}` };
 }
 
-/** Quoted, but for the characters of a pattern. */
+/** Quotes a path for the shell, but leaves its glob characters unquoted. */
 function quoteGlob(pattern: string): ShellText {
   const parts = pattern.split(/([*?]+|\[[^\]/]+\])/);
   return { shell: parts.map((part, index) => (index % 2 === 1 ? part : part && sh`${part}`.shell)).join('') };

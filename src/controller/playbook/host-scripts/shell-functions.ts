@@ -1,14 +1,15 @@
 /**
- * Functions that every module's step may call, beside those of src/controller/transport/shell/prelude.ts, and how what they say is read. POSIX sh for
- * dash, bash and busybox. `$lvs_check` is 1 in check mode: the functions here change nothing then, and say what they would.
+ * Shell functions that every module's step can call, in addition to those of the shell prelude, and the parser for
+ * their output. The code is POSIX sh and runs in dash, bash and busybox. In check mode `$lvs_check` is 1, and the
+ * functions only report changes.
  */
 
 /**
- * What a step says: lines `KEY VALUE`, and texts, whose lines begin with `|`:
+ * A step prints `KEY VALUE` lines. A multi-line value follows its key, with `|` before each line:
  *
- *     changed 1
- *     before
- *     |first line
+ * changed 1
+ * before
+ * |first line
  */
 export const HOST_FUNCTIONS = `
 # say KEY [VALUE]
@@ -134,14 +135,14 @@ spoilt() {
 }
 `;
 
-/** What a step said, by key; a key that was said twice has its last value. */
+/** Parses the `KEY VALUE` output of a step. If a key is repeated, its last value wins. */
 export function parseStepOutput(stdout: string): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
   let key = '';
   let text: string[] = [];
   for (const line of stdout.replace(/\n$/, '').split('\n')) {
     if (line.startsWith('|')) text.push(line.slice(1));
-    // Behind a text, an empty line stands for its last newline.
+    // After a multi-line value, an empty line represents its trailing newline.
     else if (line === '') text.push('');
     else {
       const space = line.indexOf(' ');

@@ -1,4 +1,6 @@
-/** A module's text → the step that is sent: as the task's user, with its environment, in a subshell of its own. */
+/**
+ * Wraps a module's script in a step that runs in its own subshell, as the task's user and with the task's environment.
+ */
 import { PRELUDE } from '../../transport/shell/prelude.ts';
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import type { Step } from '../../transport/shell/step.ts';
@@ -9,13 +11,16 @@ export interface TaskStepOptions {
   readonly check: boolean;
   readonly diff: boolean;
   readonly environment: Readonly<Record<string, string>>;
-  /** null: root, as whom the connection's shell runs. */
+  /** Null runs the step as the user of the connection's shell, normally root. */
   readonly user: string | null;
-  /** Writes down which handlers are to run: called by the step when it changes something, or before it begins. */
+  /**
+   * A script that records the notified handlers on the host. It runs when the step reports a change, or at the start if
+   * `isEarly` is set.
+   */
   readonly note?: { readonly text: ShellText; readonly isEarly: boolean } | null;
 }
 
-/** Goes first over every connection: the functions that steps call. */
+/** Defines the shell functions that steps call. It is sent first on every connection. */
 export const FUNCTIONS_STEP: Step = { name: 'functions', text: HOST_FUNCTIONS };
 
 export function buildTaskStep(
@@ -23,7 +28,7 @@ export function buildTaskStep(
   { name, check, diff, environment, user, note = null }: TaskStepOptions,
 ): Step {
   const settings = joinShellLines(
-    // What a login has, and not the narrow one of the provisioner's own files.
+    // Use the usual login umask instead of the restrictive one that lvsctl uses for its own files.
     sh`umask 022; cd "${HOME}" 2>/dev/null || cd /; lvs_check=${check ? 1 : 0}; lvs_diff=${diff ? 1 : 0}`,
     ...Object.entries(environment).map(([key, value]) => sh`export ${{ shell: key }}=${value}`),
     note === null || user !== null ? null : sh`lvs_note() { ${note.text}; }`,
@@ -35,7 +40,10 @@ export function buildTaskStep(
 
 const HOME: ShellText = { shell: '$HOME' };
 
-/** The text comes by stdin: in argv everybody could read it. Its own stdin is nothing, as everywhere. */
+/**
+ * The script is passed on stdin, because every user can read command-line arguments. The script's own stdin is
+ * /dev/null.
+ */
 function runAsUser(text: ShellText, user: string): ShellText {
   const script = `{\n${PRELUDE}\n${HOST_FUNCTIONS}\n(\n${text.shell}\n) </dev/null\nexit\n}\n`;
   return sh`printf %s ${script} | su -s /bin/sh ${user}`;

@@ -1,4 +1,4 @@
-/** What modules that write files have in common: copy, template, lineinfile … */
+/** Shell fragments shared by the modules that write files, such as copy, template and lineinfile. */
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
 import type { LocalFile, ModuleResult } from '../definition/module.ts';
@@ -6,13 +6,13 @@ import { toPythonJson } from '../jinja/data-filters.ts';
 import { toText } from '../jinja/python-values.ts';
 import { parseStepOutput } from './shell-functions.ts';
 
-/** A path on the host, as one word: `~/x` is below the home of the task's user. */
+/** Quotes a remote path as one shell word. `~/x` is relative to the home directory of the task's user. */
 export function quoteHostPath(path: string): ShellText {
   if (path === '~' || path.startsWith('~/')) return sh`"$HOME"${path.slice(1)}`;
   return path.startsWith('/') ? sh`${path}` : sh`"$PWD"/${path}`;
 }
 
-/** A command that prints a local file, or a text; a list or a mapping as JSON, as Ansible does. */
+/** Returns a command that prints a local file or a string. As in Ansible, a list or a mapping is printed as JSON. */
 export function printContent(source: unknown): ShellText {
   if (isLocalFile(source)) {
     return source.text === null ? sh`printf %s ${source.base64} | base64 -d` : sh`printf %s ${source.text}`;
@@ -24,18 +24,20 @@ function isLocalFile(source: unknown): source is LocalFile {
   return typeof source === 'object' && source !== null && 'base64' in source;
 }
 
-/** Behind `dest=`: a folder means the file of this name in it; with a slash at its end it is made if it is not there. */
+/**
+ * If `$dest` is a directory, appends the source's file name to it. A `$dest` with a trailing slash is created if it is
+ * missing.
+ */
 export function resolveDestInFolder(src: string, { directory_mode, owner, group }: FolderArguments): ShellText {
   const name = src.split('/').at(-1) ?? '';
   return sh`into_folder ${name} ${directory_mode ?? ''} ${owner ?? ''} ${group ?? ''}`;
 }
 
-/** For chmod(1). */
 export function formatOctalMode(mode: number): string {
   return `0${mode.toString(8)}`;
 }
 
-/** Arguments as variables of the shell: true is 1, false 0, what was not given empty. */
+/** Assigns arguments to shell variables. True becomes 1, false becomes 0, and undefined becomes the empty string. */
 export function assignVariables(values: Readonly<Record<string, string | number | boolean | undefined>>): ShellText {
   return joinShellLines(
     ...Object.entries(values).map(([name, value]) => {
@@ -45,7 +47,9 @@ export function assignVariables(values: Readonly<Record<string, string | number 
   );
 }
 
-/** Why a step that calls `fail` has failed; nothing if it has not. */
+/**
+ * Returns the failure fields for a step that uses the shell function `fail`, or an empty object if the step succeeded.
+ */
 export function parseFailure({ stdout, stderr, exitCode }: StepResult): { failed?: true; msg?: string } {
   if (exitCode === 0) return {};
   const messages = [parseStepOutput(stdout).get('failed'), stderr.trim()].filter(Boolean);
@@ -53,7 +57,7 @@ export function parseFailure({ stdout, stderr, exitCode }: StepResult): { failed
 }
 
 export interface FolderArguments {
-  /** Of folders that are made on the way. */
+  /** The mode for parent directories that have to be created. */
   readonly directory_mode?: string | undefined;
   readonly owner?: string | undefined;
   readonly group?: string | undefined;
@@ -64,13 +68,13 @@ export interface FileArguments {
   readonly owner?: string | undefined;
   readonly group?: string | undefined;
   readonly backup?: boolean;
-  /** false: a file that is there stays as it is. */
+  /** If false, an existing file is left unchanged. */
   readonly force?: boolean;
-  /** A command with %s for the new file. */
+  /** A command that validates the new file. %s is replaced with its path. */
   readonly validate?: string | undefined;
 }
 
-/** The file `$dest` gets what `content` prints, and its attributes. */
+/** Writes the output of the `content` command to the file `$dest`, then sets its mode, owner and group. */
 export function writeFileScript(content: ShellText, args: FileArguments): ShellText {
   const { mode, owner, group, force = true } = args;
   return joinShellLines(
@@ -85,7 +89,7 @@ export function writeFileScript(content: ShellText, args: FileArguments): ShellT
   );
 }
 
-/** What `put_file` does besides writing. */
+/** Sets the shell variables that enable backup and validation in `put_file`. */
 export function setWriteOptions({ backup, validate }: FileArguments): ShellText {
   const validator = validate?.split('%s').join('"$1"');
   return joinShellLines(
@@ -94,7 +98,7 @@ export function setWriteOptions({ backup, validate }: FileArguments): ShellText 
   );
 }
 
-/** @param after the new content, for the difference; null: it is not known here */
+/** @param after the new content for the diff, or null if the controller does not know it */
 export function toFileResult(output: StepResult, after: string | null): ModuleResult {
   const fields = parseStepOutput(output.stdout);
   const dest = fields.get('dest') ?? '';

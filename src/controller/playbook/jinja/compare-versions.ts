@@ -1,4 +1,4 @@
-/** Versions part by part: numbers as numbers, and a number after a word (1.0rc1 is before 1.0). */
+/** Compares versions part by part. Numbers compare numerically and sort after words, so 1.0rc1 is older than 1.0. */
 export function compareVersions(left: string, right: string): number {
   const splitVersion = (version: string): readonly string[] => version.replace(/^v/, '').match(/\d+|[a-z]+/gi) ?? [];
   const [a, b] = [splitVersion(left), splitVersion(right)];

@@ -1,4 +1,4 @@
-/** Filters of mappings, and between data and text: JSON, YAML, base64, hashes, paths. */
+/** Jinja filters for defaults, mappings, JSON, YAML, base64, hashes and paths. */
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import { parse, stringify } from 'yaml';
@@ -92,7 +92,7 @@ function mergeDicts(left: Dict, right: Dict, isDeep: boolean): Dict {
   return result;
 }
 
-/** Python's spacing: `{"a": [1, 2]}`. */
+/** Formats JSON with Python's spacing: `{"a": [1, 2]}`. */
 export function toPythonJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(toPythonJson).join(', ')}]`;
   if (value instanceof Undefined) throw new TemplateError(`${value.name} is not defined`);
@@ -102,7 +102,7 @@ export function toPythonJson(value: unknown): string {
     .join(', ')}}`;
 }
 
-/** Keys in order, as Ansible has it there. */
+/** Formats indented JSON with sorted keys, like Ansible's `to_nice_json`. */
 function toNiceJson(value: unknown, indent: number, margin: string): string {
   const inner = margin + ' '.repeat(indent);
   const lines = Array.isArray(value)

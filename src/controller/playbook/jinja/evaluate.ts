@@ -1,4 +1,7 @@
-/** An expression's tree → its value. Names are looked up when they are needed, so that what is not used need not exist. */
+/**
+ * Evaluates a parsed Jinja expression. Variables are looked up lazily, so a variable that is not reached need not
+ * exist.
+ */
 
 import type { Call, Expression } from './expression-parser.ts';
 import type { CallArguments } from './filter-arguments.ts';
@@ -20,10 +23,10 @@ import {
 } from './python-values.ts';
 import { TemplateError } from './template-error.ts';
 
-/** undefined: there is no such variable. */
+/** Looks up a variable. Returns undefined if it does not exist. */
 export type Scope = (name: string) => unknown;
 
-/** A function of templates, as a value: a macro, `lookup`. */
+/** A function that templates can call, such as a macro or `lookup`. */
 export interface Callable {
   readonly call: (args: CallArguments) => unknown;
 }
@@ -162,7 +165,7 @@ const ARITHMETIC: Readonly<Record<string, (a: number, b: number) => number>> = {
   '**': (a, b) => a ** b,
   '/': (a, b) => a / requireNonZero(b),
   '//': (a, b) => Math.floor(a / requireNonZero(b)),
-  // As in Python, of the divisor's sign.
+  // As in Python, the result has the sign of the divisor.
   '%': (a, b) => a - b * Math.floor(a / requireNonZero(b)),
 };
 

@@ -1,9 +1,9 @@
-/** The text between `{{` and `}}` → its tokens, with where each begins. */
+/** Splits a Jinja expression into tokens with their offsets. */
 import { TemplateError } from './template-error.ts';
 
 export interface Token {
   readonly kind: 'name' | 'number' | 'string' | 'sign' | 'end';
-  /** Of a string: its value, escapes replaced. */
+  /** For a string literal, the value with its escape sequences decoded. */
   readonly text: string;
   readonly offset: number;
 }
@@ -11,7 +11,7 @@ export interface Token {
 const TOKEN =
   /\s+|([A-Za-z_]\w*)|(\d+(?:_\d+)*(?:\.\d+(?:[eE][+-]?\d+)?|[eE][+-]?\d+)?)|'((?:[^'\\]|\\[\s\S])*)'|"((?:[^"\\]|\\[\s\S])*)"|(\*\*|\/\/|[=!<>]=|[-+*/%~|.,:()[\]{}<>=])/y;
 
-/** @param from where `text` begins in the template: offsets count from there */
+/** @param from the offset of `text` in the template, which is added to the token offsets */
 export function tokenizeExpression(text: string, from = 0): Token[] {
   const tokens: Token[] = [];
   TOKEN.lastIndex = 0;
@@ -36,7 +36,7 @@ function describeBadCharacter(character: string): string {
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', '0': '\0', a: '\x07', b: '\b', f: '\f' };
 
-/** As Python reads them; `\d` and what else it does not know stays as it is, which regular expressions live by. */
+/** Decodes escape sequences like Python. Unknown ones such as `\d` are kept, which regular expressions rely on. */
 function unescapeString(text: string): string {
   return text.replace(/\\(?:x([\da-fA-F]{2})|u([\da-fA-F]{4})|([\s\S]))/g, (all, hex, unicode, item) => {
     const code: string | undefined = hex ?? unicode;

@@ -1,6 +1,6 @@
 /**
- * Jinja's expressions → a tree, by its grammar (jinja2/parser.py): `if … else`, or, and, not, comparisons, `+ -`, `~`,
- * `* / // %`, signs, `**`, then attributes, calls, filters and tests, which bind closest.
+ * Parses Jinja expressions with the grammar of jinja2/parser.py. From lowest to highest precedence: `if … else`, or,
+ * and, not, comparisons, `+ -`, `~`, `* / // %`, unary signs, `**`, and finally attributes, calls, filters and tests.
  */
 
 import type { Token } from './expression-lexer.ts';
@@ -24,7 +24,7 @@ type ExpressionNode =
   | ({ readonly kind: 'call'; readonly of: Expression } & Call)
   | ({ readonly kind: 'filter' | 'test'; readonly name: string; readonly of: Expression } & Call);
 
-/** `offset` is where it begins in the template. */
+/** `offset` is the position of the expression in the template. */
 export type Expression = ExpressionNode & { readonly offset: number };
 
 const LOGICAL_OPERATORS: readonly (readonly string[])[] = [['or'], ['and']];
@@ -39,7 +39,7 @@ const CONSTANTS: Readonly<Record<string, boolean | null>> = {
   None: null,
   null: null,
 };
-/** Deeper than anybody writes; keeps recursion far from the stack's end. */
+/** Limits nesting to prevent a stack overflow. Real expressions stay far below this depth. */
 const MAX_DEPTH = 100;
 
 export class ExpressionParser {
@@ -55,7 +55,7 @@ export class ExpressionParser {
     return this.#tokens[Math.min(this.#position, this.#tokens.length - 1)] as Token;
   }
 
-  /** Takes the next token if it is this sign or word. */
+  /** Consumes the next token if it is the given operator or keyword. */
   take(text: string): boolean {
     const { kind, text: found } = this.next;
     if (found !== text || kind === 'string' || kind === 'end') return false;
@@ -78,7 +78,7 @@ export class ExpressionParser {
     if (this.next.kind !== 'end') this.#unexpected('the end of the expression');
   }
 
-  /** Several with commas between are a list. */
+  /** Parses one expression, or a comma-separated sequence of expressions as a list. */
   tuple(): Expression {
     const { offset } = this.next;
     const first = this.expression();
@@ -101,7 +101,7 @@ export class ExpressionParser {
     return left;
   }
 
-  /** Without `if`, which belongs to the loop: `for x in y if z`. */
+  /** Parses an expression without a trailing `if`, which in `for x in y if z` belongs to the loop. */
   withoutCondition(): Expression {
     return this.#logical(0);
   }
@@ -128,7 +128,7 @@ export class ExpressionParser {
     return { kind: 'not', of: this.#not(), offset };
   }
 
-  /** `a < b < c` is `a < b and b < c`. */
+  /** Comparisons chain: `a < b < c` means `a < b and b < c`. */
   #comparison(): Expression {
     const { offset } = this.next;
     let left = this.#arithmetic(0);
@@ -183,7 +183,7 @@ export class ExpressionParser {
     return { kind: 'value', value, offset };
   }
 
-  /** Strings side by side are one. */
+  /** Adjacent string literals are concatenated. */
   #strings(): Expression {
     const { offset } = this.next;
     let value = '';
@@ -224,14 +224,14 @@ export class ExpressionParser {
     }
   }
 
-  /** `a.b`, and `a.0` for the first of a list. */
+  /** Parses the key after a dot: `a.b`, or `a.0` for a list index. */
   #attribute(): Expression {
     const { kind, text, offset } = this.next;
     if (kind === 'number' && /^\d+$/.test(text)) return this.#constant(Number(text), offset);
     return { kind: 'value', value: this.name(), offset };
   }
 
-  /** Filters and tests are known by the names of their collections, too: `ansible.builtin.b64encode`. */
+  /** Filter and test names may include their collection: `ansible.builtin.b64encode`. */
   #dottedName(): string {
     let name = this.name();
     while (this.take('.')) name += `.${this.name()}`;
@@ -269,7 +269,7 @@ export class ExpressionParser {
     return this.take('(') ? this.#call() : { args: [], named: [] };
   }
 
-  /** `x is divisibleby 3` and `x is in y` take one value without brackets. */
+  /** A test can take one argument without parentheses: `x is divisibleby 3`, `x is in y`. */
   #test(of: Expression, offset: number): Expression {
     const isNegated = this.take('not');
     const name = this.#dottedName();

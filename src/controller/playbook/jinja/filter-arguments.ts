@@ -1,7 +1,7 @@
-/** What filters and tests are: functions of a value and what stands in their brackets. */
+/** The signature of Jinja filters and tests, and accessors for their arguments. */
 import { toText } from './python-values.ts';
 
-/** What stands in the brackets. */
+/** The positional and keyword arguments of a call. */
 export interface CallArguments {
   readonly args: readonly unknown[];
   readonly named: Readonly<Record<string, unknown>>;
@@ -10,7 +10,7 @@ export interface CallArguments {
 export type Filter = (value: unknown, args: CallArguments) => unknown;
 export type Filters = Readonly<Record<string, Filter>>;
 
-/** The argument by its place or its name. */
+/** Returns an argument that may be passed by position or by name. */
 export function getArgument(
   { args, named }: CallArguments,
   index: number,

@@ -1,4 +1,4 @@
-/** Every filter by its name. Those that apply other filters and tests to the items of a list stand here. */
+/** The table of all Jinja filters. Also defines the filters that apply another filter or a test to each list item. */
 
 import { DATA_FILTERS } from './data-filters.ts';
 import { type CallArguments, type Filter, type Filters, getArgument } from './filter-arguments.ts';
@@ -31,7 +31,7 @@ function mapItems(value: unknown, call: CallArguments): unknown[] {
   return toItems(value).map((item) => apply(item, { args, named: call.named }));
 }
 
-/** select, reject: by a test of the item. */
+/** Creates `select` and `reject`, which apply a test to each item. */
 const createSelectFilter =
   (isWanted: boolean): Filter =>
   (value, { args: [name, ...args], named }) => {
@@ -39,7 +39,7 @@ const createSelectFilter =
     return toItems(value).filter((candidate) => Boolean(test(candidate, { args, named })) === isWanted);
   };
 
-/** selectattr, rejectattr: by a test of one attribute. */
+/** Creates `selectattr` and `rejectattr`, which apply a test to one attribute of each item. */
 const createSelectAttrFilter =
   (isWanted: boolean): Filter =>
   (value, { args: [key, name, ...args], named }) => {

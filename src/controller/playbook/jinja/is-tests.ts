@@ -1,4 +1,4 @@
-/** What stands behind `is`. */
+/** Jinja tests, as used in `value is TEST`. */
 
 import { compareVersions } from './compare-versions.ts';
 import { type CallArguments, type Filters, getArgument, getTextArgument } from './filter-arguments.ts';
@@ -7,7 +7,7 @@ import { compilePythonRegex } from './regex-filters.ts';
 
 const hasResultFlag = (name: string) => (value: unknown) => isTruthy(getResultField(value, name));
 
-/** Of a registered result; what it does not say is no. */
+/** Reads a field of a registered result. A missing field counts as false. */
 function getResultField(result: unknown, name: string): unknown {
   const value = getItem(result, name);
   return value instanceof Undefined && !(result instanceof Undefined) ? false : value;

@@ -1,4 +1,4 @@
-/** Filters of lists and numbers. */
+/** Jinja filters for lists and numbers. */
 
 import { type CallArguments, type Filters, getArgument } from './filter-arguments.ts';
 import { compare, getItem, isEqual, isIn, isTruthy, repr, toItems, toText, Undefined } from './python-values.ts';
@@ -79,7 +79,7 @@ export const LIST_FILTERS: Filters = {
 };
 
 function removeDuplicates(items: readonly unknown[]): unknown[] {
-  // Texts and numbers, which most are, are compared all at once.
+  // Fast path for the common case of a list of strings.
   if (items.every((item) => typeof item === 'string')) return [...new Set(items)];
   return items.filter((item, at) => items.findIndex((other) => isEqual(item, other)) === at);
 }
@@ -95,7 +95,7 @@ function getItemKey(item: unknown, call: CallArguments, index: number): unknown 
   return name === undefined ? item : getAttribute(item, toText(name));
 }
 
-/** `a.b` of an item, as `map(attribute=…)` and its like take it. */
+/** Resolves a dotted path such as `a.b` on an item, for `map(attribute=…)` and similar filters. */
 export function getAttribute(item: unknown, path: string): unknown {
   const value = path.split('.').reduce<unknown>((of, key) => getItem(of, key), item);
   if (value instanceof Undefined && !path.includes('.') && typeof item !== 'object')

@@ -1,4 +1,4 @@
-/** The methods of Python's texts, mappings and lists that playbooks call. */
+/** The Python string, dict and list methods that templates can call. */
 
 import { type Dict, getEntries, isDict, isEqual, repr, toItems, toText } from './python-values.ts';
 import { TemplateError } from './template-error.ts';
@@ -54,7 +54,7 @@ const LIST_METHODS: Readonly<Record<string, Method<readonly unknown[]>>> = {
   count: (list, item) => list.filter((candidate) => isEqual(candidate, item)).length,
 };
 
-/** undefined: it has no such method. */
+/** Returns the method bound to the receiver, or undefined if there is no such method. */
 export function findMethod(receiver: unknown, name: string): ((...args: readonly unknown[]) => unknown) | undefined {
   const bind = <Receiver>(methods: Readonly<Record<string, Method<Receiver>>>, value: Receiver) => {
     const method = Object.hasOwn(methods, name) ? methods[name] : undefined;
@@ -78,7 +78,7 @@ export function stripText(text: string, characters: unknown, side: 'both' | 'sta
   return text.slice(from, to);
 }
 
-/** Without a separator at blanks, of which none are left. */
+/** Without a separator, splits at runs of whitespace and drops empty parts, like Python's `str.split()`. */
 export function splitText(text: string, separator: unknown, maxSplit?: unknown): string[] {
   const parts = separator === null ? text.split(/\s+/).filter((part) => part !== '') : text.split(toText(separator));
   if (typeof maxSplit !== 'number' || maxSplit < 0 || parts.length <= maxSplit + 1) return parts;

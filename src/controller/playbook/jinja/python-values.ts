@@ -1,10 +1,10 @@
-/** Values as Python has them: what is true, what is equal, and how they read as text. */
+/** Python semantics for template values: truthiness, equality, ordering, indexing and conversion to text. */
 import { TemplateError } from './template-error.ts';
 
-/** A name or key that is not there: an error as soon as it is used, but for `default` and `is defined`. */
+/** A missing variable or key. Using it is an error, except with `default` and `is defined`. */
 export class Undefined {
   readonly name: string;
-  /** What a missing `else` comes to: nothing when it is printed, and false. */
+  /** True for the result of an inline `if` without `else`. It prints as an empty string and counts as false. */
   readonly isBlank: boolean;
 
   constructor(name: string, isBlank = false) {
@@ -13,7 +13,7 @@ export class Undefined {
   }
 }
 
-/** A mapping whose values are made when they are asked for: hostvars. */
+/** A mapping whose values are computed on access. Used for `hostvars`. */
 export interface LazyDict {
   readonly lazyKeys: () => readonly string[];
   readonly lazyGet: (key: string) => unknown;
@@ -29,7 +29,7 @@ export function isLazy(value: unknown): value is LazyDict {
   return isDict(value) && typeof value['lazyGet'] === 'function';
 }
 
-/** @throws TemplateError for what is not there */
+/** @throws TemplateError if the value is undefined */
 export function requireDefined(value: unknown): unknown {
   if (value instanceof Undefined) throw new TemplateError(`${value.name} is not defined`);
   return value;
@@ -47,14 +47,14 @@ export function isTruthy(value: unknown): boolean {
   return isDict(value) ? Object.keys(value).length > 0 : Boolean(value);
 }
 
-/** `str()`: what stands in the text where a value is printed; nothing for none, as in Ansible. */
+/** Python's `str()`, except that None becomes an empty string, as in Ansible. */
 export function toText(value: unknown): string {
   if (value === null || isBlank(value)) return '';
   requireDefined(value);
   return typeof value === 'string' ? value : repr(value);
 }
 
-/** `repr()`: how a value reads inside of a list. */
+/** Python's `repr()`, which formats the items of lists and mappings. */
 export function repr(value: unknown): string {
   requireDefined(value);
   if (value === null) return 'None';
@@ -79,7 +79,7 @@ export function getEntries(value: Dict | LazyDict): [string, unknown][] {
   return isLazy(value) ? value.lazyKeys().map((key) => [key, value.lazyGet(key)]) : Object.entries(value);
 }
 
-/** What a loop goes through, and what `in`, `list` and `length` see. */
+/** Returns the items that iteration yields: list items, the characters of a string, or the keys of a mapping. */
 export function toItems(value: unknown): readonly unknown[] {
   requireDefined(value);
   if (Array.isArray(value)) return value;
@@ -104,7 +104,7 @@ export function isEqual(left: unknown, right: unknown): boolean {
   return typeof left !== typeof right && isNumeric(left) && isNumeric(right) && Number(left) === Number(right);
 }
 
-/** `in`: of a list, of the keys of a mapping, or a part of a text. */
+/** Python's `in` operator: tests for a list item, a mapping key or a substring. */
 export function isIn(item: unknown, container: unknown): boolean {
   if (typeof container === 'string') return container.includes(toText(item));
   return toItems(container).some((candidate) => isEqual(candidate, item));
@@ -114,7 +114,9 @@ function isNumeric(value: unknown): boolean {
   return typeof value === 'number' || typeof value === 'boolean';
 }
 
-/** Negative, zero or positive; texts with texts, numbers with numbers, lists item by item. */
+/**
+ * Returns a negative number, zero or a positive number. Compares two strings, two numbers, or two lists item by item.
+ */
 export function compare(left: unknown, right: unknown): number {
   requireDefined(left);
   requireDefined(right);
@@ -128,9 +130,9 @@ export function compare(left: unknown, right: unknown): number {
   throw new TemplateError(`${repr(left)} and ${repr(right)} cannot be compared`);
 }
 
-/** One key of a mapping, one item of a list, one character of a text; {@link Undefined} where there is none. */
+/** Indexes a mapping, a list or a string. Returns {@link Undefined} if the key or index does not exist. */
 export function getItem(value: unknown, key: unknown): unknown {
-  // What lies in something that is not there is not there either, so that `a.b.c | default(…)` works, as in Ansible.
+  // Indexing an undefined value yields undefined, so that `a.b.c | default(…)` works as in Ansible.
   if (value instanceof Undefined) return value;
   if (Array.isArray(value) || typeof value === 'string') {
     const index = typeof key === 'number' ? key : /^-?\d+$/.test(String(key)) ? Number(key) : Number.NaN;

@@ -1,4 +1,4 @@
-/** Filters of regular expressions, which are Python's. */
+/** Jinja filters that use Python regular expressions. */
 
 import { type CallArguments, type Filters, getArgument, getTextArgument } from './filter-arguments.ts';
 import { isTruthy, toText } from './python-values.ts';
@@ -39,7 +39,7 @@ function getRegexFlags(call: CallArguments, index: number): string {
   return `g${isMulti ? 'm' : ''}${isTruthy(getArgument(call, index, 'ignorecase', false)) ? 'i' : ''}`;
 }
 
-/** Python's syntax where it differs: names of groups, both ends of a text, and flags at the beginning. */
+/** Translates the Python syntax that differs from JavaScript: named groups, `\A`, `\Z` and leading inline flags. */
 export function compilePythonRegex(pattern: string, flags: string): RegExp {
   const [, inlineFlags = '', rest = ''] = /^(?:\(\?([ims]+)\))?([\s\S]*)$/.exec(pattern) ?? [];
   const source = rest
@@ -56,7 +56,7 @@ export function compilePythonRegex(pattern: string, flags: string): RegExp {
 
 const ESCAPED: Readonly<Record<string, string>> = { n: '\n', t: '\t', '\\': '\\' };
 
-/** `\1` and `\g<name>` stand for groups. */
+/** In the replacement text, `\1` and `\g<name>` refer to groups. */
 function compileReplacement(text: string): (match: readonly unknown[]) => string {
   return (match) => {
     const named = match.at(-1);

@@ -1,4 +1,7 @@
-/** A template's nodes → text. Variables that a loop sets end with its turn, as in Jinja; a namespace outlives it. */
+/**
+ * Renders a parsed Jinja template. As in Jinja, variables set in a loop last for one iteration, but namespace
+ * attributes persist.
+ */
 
 import { type Callable, evaluate, type Scope } from './evaluate.ts';
 import type { Expression } from './expression-parser.ts';
@@ -7,13 +10,13 @@ import { isDict, isTruthy, requireDefined, toItems, toText } from './python-valu
 import { TemplateError } from './template-error.ts';
 import type { TemplateNode } from './template-parser.ts';
 
-/** Beyond this nobody has meant it. */
+/** Maximum output size in characters. Larger output is assumed to come from a runaway loop. */
 const MAX_OUTPUT_LENGTH = 5_000_000;
 
 interface Frame {
   readonly scope: Scope;
   readonly locals: Map<string, unknown>;
-  /** Characters so far, in all frames. */
+  /** The number of characters rendered so far, shared by all frames. */
   readonly spent: { characters: number };
 }
 
@@ -67,7 +70,7 @@ function isTrue(expression: Expression, scope: Scope): boolean {
   return withErrorOffset(expression, () => isTruthy(evaluate(expression, scope)));
 }
 
-/** An error that came up in a value happened where the expression stands. */
+/** Gives errors that have no position yet the offset of the expression. */
 function withErrorOffset<Result>({ offset }: Expression, work: () => Result): Result {
   try {
     return work();

@@ -1,4 +1,4 @@
-/** Filters of texts. */
+/** Jinja filters for strings. */
 
 import { type Filters, getArgument, getTextArgument } from './filter-arguments.ts';
 import { splitText, stripText, toTitleCase } from './python-methods.ts';
@@ -50,7 +50,7 @@ export const TEXT_FILTERS: Filters = {
   },
 };
 
-/** As C's printf, for what playbooks write: `%s %d %05.2f %x`. */
+/** Implements the printf conversions that are common in playbooks: `%s %d %05.2f %x`. */
 function formatPrintf(text: string, args: readonly unknown[]): string {
   let next = 0;
   return text.replace(/%(?:%|([-0+ ]*)(\d*)(?:\.(\d+))?([a-zA-Z]))/g, (all, flags, width, digits, kind) => {

@@ -1,7 +1,7 @@
-/** What is wrong in a template or an expression, and where in its text. */
+/** An error in a template or an expression, with its position. */
 
 export class TemplateError extends Error {
-  /** In characters from the beginning of the template; null: it came up in a value. */
+  /** Character offset from the start of the template. Null if the error came from a value and has no position yet. */
   readonly offset: number | null;
 
   constructor(message: string, offset: number | null = null) {

@@ -1,13 +1,14 @@
 /**
- * A template's text cut into text, `{{ }}` and `{% %}`; comments are gone, and what `{% raw %}` holds is text. As in Ansible a
- * newline behind a statement belongs to it (trim_blocks); `-` takes all blanks on its side away.
+ * Splits a Jinja template into text, `{{ }}` and `{% %}` tokens. Comments are dropped, and the content of `{% raw %}`
+ * becomes text. As in Ansible, the newline after a statement is removed (trim_blocks). A `-` in a tag removes all
+ * whitespace on that side.
  */
 import { TemplateError } from './template-error.ts';
 
 export interface TemplateOptions {
-  /** Whether a newline behind a statement belongs to it. @default true */
+  /** Remove the first newline after a statement. @default true */
   readonly trimBlocks?: boolean;
-  /** Whether blanks before a statement that begins its line belong to it. @default false */
+  /** Remove the indentation before a statement that starts a line. @default false */
   readonly lstripBlocks?: boolean;
 }
 
@@ -20,7 +21,9 @@ export interface TemplateToken {
 const OPEN = /\{\{|\{%|\{#/g;
 const CLOSE: Readonly<Record<string, string>> = { '{{': '}}', '{%': '%}', '{#': '#}' };
 
-/** Where `close` stands; in an expression not inside of a text or a mapping. -1: nowhere. */
+/**
+ * Returns the offset of the `close` delimiter, or -1. In an expression, string literals and dict literals are skipped.
+ */
 function findClosingDelimiter(text: string, from: number, close: string): number {
   if (close === '#}') return text.indexOf(close, from);
   let depth = 0;
@@ -44,10 +47,10 @@ function findClosingQuote(text: string, from: number, quote: string): number {
   return -1;
 }
 
-/** One `{{ }}`, `{% %}` or `{# #}`. */
+/** One `{{ }}`, `{% %}` or `{# #}` tag. */
 interface Tag {
   readonly kind: string;
-  /** `-` or `+` behind the opening and before the closing sign; empty: none. */
+  /** The whitespace control character (`-` or `+`) at the start and the end of the tag. Empty if there is none. */
   readonly before: string;
   readonly after: string;
   readonly from: number;

@@ -1,4 +1,4 @@
-/** A template's text → nodes: text, `{{ }}`, and the statements if, for, set and macro. */
+/** Parses a Jinja template into nodes: literal text, `{{ }}` output, and the statements if, for, set and macro. */
 
 import { tokenizeExpression } from './expression-lexer.ts';
 import { type Expression, ExpressionParser } from './expression-parser.ts';
@@ -57,7 +57,7 @@ interface EndTag {
 const END_TAGS = ['elif', 'else', 'endif', 'endfor', 'endset', 'endmacro'];
 const MAX_DEPTH = 50;
 
-/** Nodes up to the statement that ends them, which is one of `ends`. */
+/** Parses nodes until it reaches one of the tags in `ends`. */
 function parseNodesUntil(
   reader: Reader,
   ends: readonly string[],
@@ -132,7 +132,7 @@ function parseNames(parser: ExpressionParser): string[] {
   return names;
 }
 
-/** `{% set x = 1 %}`, `{% set space.x = 1 %}` (a namespace), `{% set x %}…{% endset %}`. */
+/** Parses `{% set x = 1 %}`, `{% set ns.x = 1 %}` (a namespace attribute) and `{% set x %}…{% endset %}`. */
 function parseSet(parser: ExpressionParser, reader: Reader, offset: number): TemplateNode {
   const [first = '', ...more] = parseNames(parser);
   const names = [parser.take('.') ? `${first}.${parser.name()}` : first, ...more];

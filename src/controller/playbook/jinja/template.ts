@@ -1,10 +1,10 @@
 /**
- * Values with templates in them → values. A text that is one `{{ }}` keeps the type of what stands in it.
+ * The entry points of the Jinja engine. A string that consists of a single `{{ }}` keeps the type of its expression.
  *
- * The templates are our own, since files must come out as Ansible writes them, and mistakes must be found before anything runs.
- * minijinja-js 2.11 was tried: mappings lose their order on the way in (`{% for %}` goes by the alphabet) and true is printed as
- * `true`, not `True`, neither of which can be set from JavaScript; filters are known only once they are reached, a mistake has a
- * line and no column, and an exception in a filter of ours ends its WebAssembly for good.
+ * lvsctl has its own engine because files must render exactly as in Ansible, and mistakes must be found before any task
+ * runs. minijinja-js 2.11 does not meet these needs. It sorts mapping keys and prints `true` instead of `True`, and
+ * neither can be configured from JavaScript. It detects unknown filters only when it reaches them and reports no column
+ * for errors. An exception in a custom filter permanently breaks its WebAssembly instance.
  */
 import { evaluate, type Scope } from './evaluate.ts';
 import type { Expression } from './expression-parser.ts';
@@ -24,7 +24,11 @@ function getCached<Value>(cache: Map<string, Value>, text: string, make: (text: 
   return made;
 }
 
-/** @throws TemplateError. May be {@link Undefined}, which is an error only where it is used. */
+/**
+ * Expands the templates in a string, list or mapping. May return {@link Undefined}, which is an error only when it is
+ * used.
+ * @throws TemplateError
+ */
 export function expandTemplates(value: unknown, scope: Scope): unknown {
   if (typeof value === 'string') return /\{[{%#]/.test(value) ? expandString(value, scope) : value;
   if (Array.isArray(value)) return value.map((item) => expandTemplates(item, scope));
@@ -40,7 +44,7 @@ function expandString(text: string, scope: Scope): unknown {
   return isBlank(value) ? '' : value;
 }
 
-/** A whole file as a template. */
+/** Renders the text of a template file. */
 export function renderTemplate(text: string, scope: Scope, options: TemplateOptions): string {
   return renderNodes(parseTemplate(text, options), scope);
 }
@@ -49,7 +53,7 @@ export function evaluateExpression(expression: string, scope: Scope): unknown {
   return evaluate(getCached(expressions, expression, parseExpression), scope);
 }
 
-/** Whether a condition holds. @throws TemplateError, also for what is not there */
+/** @throws TemplateError, also if the condition uses an undefined variable */
 export function evaluateCondition(expression: string, scope: Scope): boolean {
   return isTruthy(evaluateExpression(expression, scope));
 }
@@ -58,7 +62,7 @@ export function isUndefined(value: unknown): value is Undefined {
   return value instanceof Undefined;
 }
 
-/** Of a keyword that is true or false, or comes to it. @throws TemplateError */
+/** Evaluates a boolean keyword, whose value may be a template. @throws TemplateError */
 export function evaluateFlag(value: unknown, scope: Scope): boolean {
   const result = expandTemplates(value, scope);
   return typeof result === 'string' ? /^(?:yes|true|on|1)$/i.test(result.trim()) : isTruthy(result);

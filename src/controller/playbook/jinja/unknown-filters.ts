@@ -1,4 +1,4 @@
-/** Filters and tests that a template or expression wants and that are not here, known without running it. */
+/** Finds unsupported filters and tests in a template or an expression without evaluating it. */
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import type { Expression } from './expression-parser.ts';
 import { FILTERS } from './filter-registry.ts';
@@ -31,7 +31,7 @@ function getNodeExpressions(node: TemplateNode): Expression[] {
   }
 }
 
-/** The expression and everything in it. */
+/** Yields the expression and all its subexpressions. */
 function* walkExpression(expression: Expression): Generator<Expression> {
   yield expression;
   for (const part of getOperands(expression)) yield* walkExpression(part);
@@ -62,7 +62,7 @@ function getOperands(expression: Expression): readonly Expression[] {
   }
 }
 
-/** The first filter or test that is not known here. */
+/** Returns an error for the first unsupported filter or test, or null if there is none. */
 export function findUnknownFilter(expressions: readonly Expression[]): TemplateError | null {
   for (const expression of expressions.flatMap((expression) => [...walkExpression(expression)])) {
     if (expression.kind !== 'filter' && expression.kind !== 'test') continue;

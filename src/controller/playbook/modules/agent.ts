@@ -1,4 +1,4 @@
-/** Sends directors the release of lvs-agent that this lvsctl has; `director` makes them use it. */
+/** The `agent` module uploads this lvsctl's lvs-agent release to directors. The `director` module activates it. */
 import { defineClusterModule } from '../definition/module.ts';
 
 export const agent = defineClusterModule({

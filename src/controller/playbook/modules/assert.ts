@@ -1,4 +1,4 @@
-/** Fails unless every expression holds. */
+/** The `assert` module fails unless every expression is true. */
 
 import { defineControllerModule } from '../definition/module.ts';
 import { isTruthy } from '../jinja/python-values.ts';

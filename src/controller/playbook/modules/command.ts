@@ -1,4 +1,4 @@
-/** Runs a program without a shell. */
+/** The `command` module runs a program without a shell. */
 import { renderForShell } from '../../transport/shell/render-command.ts';
 import { joinShellLines } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';

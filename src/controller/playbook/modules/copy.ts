@@ -1,4 +1,4 @@
-/** Puts a file, a folder or a text on the host. */
+/** The `copy` module copies a file, a directory or inline content to the host. */
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';
 import { copyFolder, toFolderResult, unpackFolder } from '../host-scripts/copy-folder.ts';

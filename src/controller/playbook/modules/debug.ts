@@ -1,4 +1,4 @@
-/** Shows a text or a value. */
+/** The `debug` module prints a message or the value of an expression. */
 import { defineControllerModule } from '../definition/module.ts';
 
 export const debug = defineControllerModule({

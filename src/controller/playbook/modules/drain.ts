@@ -1,15 +1,21 @@
-/** Takes realservers out at every director and waits until they are empty, as `lvsctl drain --wait`. */
+/**
+ * The `drain` module drains realservers on every director and waits for their connections to end, like `lvsctl drain
+ * --wait`.
+ */
 import { defineClusterModule } from '../definition/module.ts';
 
 export const drain = defineClusterModule({
   name: 'drain',
   arguments: {
     wait: { type: 'bool', default: true },
-    /** Seconds; absent: the services' own drain.timeout. */
+    /** In seconds. Defaults to the drain.timeout of the services. */
     timeout: { type: 'int' },
     services: { type: 'list' },
     reason: { type: 'str' },
-    /** Also where clients would be refused; and with a director away at the others, though the task fails. */
+    /**
+     * Drain even if clients would be refused. If a director is unreachable, drain on the other directors, although the
+     * task still fails.
+     */
     force: { type: 'bool', default: false },
   },
   run: ({ wait, timeout, services, reason, force }, { check, hosts, cluster }) =>

@@ -1,4 +1,4 @@
-/** Fails with a sentence. */
+/** The `fail` module fails the task with a message. */
 import { defineControllerModule } from '../definition/module.ts';
 
 export const fail = defineControllerModule({

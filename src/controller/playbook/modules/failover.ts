@@ -1,4 +1,7 @@
-/** Hands every role of a director over to another one, make before break, as `lvsctl failover`; or gives roles back. */
+/**
+ * The `failover` module moves a director's MASTER roles to another director, or back, like `lvsctl failover` (make
+ * before break).
+ */
 import { defineClusterModule, type ModuleResult } from '../definition/module.ts';
 
 export const failover = defineClusterModule({
@@ -6,16 +9,16 @@ export const failover = defineClusterModule({
   arguments: {
     instance: { type: 'str' },
     to: { type: 'str' },
-    /** The roles go to the directors that the topology prefers, whoever the hosts are. */
+    /** Move the roles to the directors that the topology prefers, regardless of the task's hosts. */
     back: { type: 'bool', default: false },
-    /** Seconds until the successor knows every connection. */
+    /** Seconds to wait until all connections are synchronized to the new MASTER. */
     timeout: { type: 'int', default: 120 },
   },
   conflict: (written) => (written.has('to') && written.has('back') ? 'takes to or back, not both' : null),
   async run({ instance, to, back, timeout }, { check, hosts, cluster }) {
     const results = new Map<string, ModuleResult>();
     const options = { instance: instance ?? null, to: to ?? null, back, waitMs: timeout * 1000, check };
-    // One after another: what one gives away the next may get.
+    // Fail over one host at a time, because the next host may receive the roles of the previous one.
     for (const host of hosts) results.set(host, await cluster.failover(host, options));
     return results;
   },

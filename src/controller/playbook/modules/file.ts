@@ -1,4 +1,4 @@
-/** Makes folders, links and empty files, takes them away, and sets modes and owners. */
+/** The `file` module creates and removes directories, links and empty files, and sets their mode and owner. */
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';
 import { parseStepOutput } from '../host-scripts/shell-functions.ts';
@@ -9,7 +9,7 @@ export const file = defineHostModule({
   hostLocal: true,
   arguments: {
     path: { type: 'str', required: true, aliases: ['dest', 'name'] },
-    /** Absent: what is there gets its mode and owner. */
+    /** If omitted, only the mode and owner of the existing path are set. */
     state: { type: 'str', choices: ['absent', 'directory', 'file', 'hard', 'link', 'touch'] },
     src: { type: 'str' },
     mode: { type: 'mode' },

@@ -1,4 +1,7 @@
-/** Sees to one line of a file. It is found as Ansible finds it: by a regular expression or a text, the last match unless told otherwise. */
+/**
+ * The `lineinfile` module adds, replaces or removes a line. Like Ansible, it matches by regex or string and uses the
+ * last match by default.
+ */
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';
 import { toGrepArguments, toSedReplacement } from '../definition/posix-regex.ts';

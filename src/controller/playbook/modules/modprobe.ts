@@ -1,4 +1,4 @@
-/** Loads modules of the kernel, now and at every boot. */
+/** The `modprobe` module loads or unloads a kernel module, and can make it load at boot. */
 import { joinShellLines, type ShellText } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';
 import { parseStepOutput } from '../host-scripts/shell-functions.ts';

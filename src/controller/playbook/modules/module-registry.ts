@@ -1,4 +1,4 @@
-/** Every module of playbooks by all its names. */
+/** Looks up playbook modules by name or alias. */
 import type { Module } from '../definition/module.ts';
 import { agent } from './agent.ts';
 import { assert } from './assert.ts';
@@ -30,7 +30,7 @@ import { waitFor } from './wait-for.ts';
 import { waitForConnection } from './wait-for-connection.ts';
 import { waitHealthy } from './wait-healthy.ts';
 
-/** Ansible's, and those that work on the cluster of the topology. */
+/** The Ansible-compatible modules, followed by lvsctl's cluster modules. */
 const MODULES: readonly Module[] = [
   command,
   shell,
@@ -64,7 +64,7 @@ const MODULES: readonly Module[] = [
   waitHealthy,
 ];
 
-/** As Ansible finds them: by the short name, and by the name with its collection. */
+/** As in Ansible, each module is available by its short name and by its fully qualified name. */
 export const MODULES_BY_NAME: ReadonlyMap<string, Module> = new Map(
   MODULES.flatMap((module) => {
     const names = [module.name, `ansible.builtin.${module.name}`, `ansible.legacy.${module.name}`];

@@ -1,4 +1,4 @@
-/** Packages, by whichever package manager the host has. */
+/** The `package` module installs or removes packages with the host's package manager. */
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';
 import { parseStepOutput } from '../host-scripts/shell-functions.ts';

@@ -1,4 +1,4 @@
-/** Waits for some time, or until somebody has answered: once for all hosts. */
+/** The `pause` module waits for a given time or for operator input. It runs once for all hosts. */
 import { defineControllerModule } from '../definition/module.ts';
 
 export const pause = defineControllerModule({

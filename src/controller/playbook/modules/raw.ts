@@ -1,4 +1,4 @@
-/** Runs a text by the login's shell, and nothing around it. */
+/** The `raw` module runs a command line in a shell, without `chdir`, `creates` or `removes`. */
 import { joinShellLines } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';
 import { EXIT_IN_CHECK_MODE, runInShell, toCommandResult } from '../host-scripts/run-command.ts';

@@ -1,12 +1,13 @@
-/** Makes realservers what the topology says: the realservers' part of an apply; or what they were before the first one. */
+/** The `realserver` module runs a realserver phase of an apply, or removes everything that apply installed. */
 import { defineClusterModule } from '../definition/module.ts';
 
 export const realserver = defineClusterModule({
   name: 'realserver',
   arguments: {
     /**
-     * prepare: what they gain, before the directors know them. finish: return routes, and what they need no more. remove: they
-     * leave the cluster, drained and empty.
+     * `prepare` adds configuration before the directors use the realservers. `finish` sets return routes and removes
+     * obsolete configuration. `remove` takes realservers out of the cluster; they must be drained and have no
+     * connections.
      */
     phase: { type: 'str', choices: ['prepare', 'finish', 'remove'], default: 'prepare' },
   },

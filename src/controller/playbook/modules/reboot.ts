@@ -1,4 +1,4 @@
-/** Reboots the host and waits until it is back: until it says another boot id, not only until it answers. */
+/** The `reboot` module reboots the host and waits until it responds with a new boot ID. */
 import { sh } from '../../transport/shell/sh-template.ts';
 import { type ConnectionContext, defineConnectionModule } from '../definition/module.ts';
 
@@ -18,7 +18,7 @@ export const reboot = defineConnectionModule({
     const before = await readBootId(host);
     const startMs = host.nowMs();
     const elapsed = () => Math.floor((host.nowMs() - startMs) / 1000);
-    // Behind our back, so that this shell ends in peace.
+    // Reboot from a detached process after a delay, so that this step can exit cleanly.
     const command = `sleep ${1 + args.pre_reboot_delay}; ${args.reboot_command}`;
     await host.run(sh`setsid sh -c ${command} >/dev/null 2>&1 </dev/null &`);
     host.reportProgress('reboots');

@@ -1,4 +1,4 @@
-/** Sends a program of this machine, runs it on the host, and takes it away again. */
+/** The `script` module uploads a local script, runs it on the host and deletes it. */
 import { joinShellLines, sh } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';
 import { splitCommandLine } from '../definition/split-command-line.ts';

@@ -1,4 +1,4 @@
-/** Services of systemd: whether they run now, and whether they do after a boot. */
+/** The `service` and `systemd` modules start, stop, enable and disable systemd units. */
 import { joinShellLines, type ShellText } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
 import { defineHostModule, type ModuleResult } from '../definition/module.ts';

@@ -1,4 +1,4 @@
-/** Gives the host variables for the rest of the run. */
+/** The `set_fact` module sets host variables for the rest of the run. */
 import { defineControllerModule } from '../definition/module.ts';
 
 export const setFact = defineControllerModule({
@@ -11,7 +11,7 @@ export const setFact = defineControllerModule({
   }),
 });
 
-/** As Ansible has it: the words for true and false are no texts here. */
+/** As in Ansible, the strings true, false, yes and no become booleans. */
 function convertBooleanWord(value: unknown): unknown {
   if (typeof value !== 'string' || !/^(?:true|false|yes|no)$/i.test(value)) return value;
   return /^(?:true|yes)$/i.test(value);

@@ -1,4 +1,4 @@
-/** Runs a text by a shell of the host. */
+/** The `shell` module runs a script in a shell on the host. */
 import { joinShellLines, sh } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';
 import {

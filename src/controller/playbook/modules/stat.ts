@@ -1,4 +1,4 @@
-/** What there is at a path of the host. */
+/** The `stat` module returns the metadata of a path on the host. */
 import { joinShellLines, sh } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
 import { defineHostModule } from '../definition/module.ts';

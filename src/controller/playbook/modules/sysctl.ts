@@ -1,4 +1,4 @@
-/** Settings of the kernel, in a file for every boot and in the running kernel. */
+/** The `sysctl` module sets a kernel parameter in a configuration file and in the running kernel. */
 import { joinShellLines, type ShellText } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';
 import { parseStepOutput } from '../host-scripts/shell-functions.ts';
@@ -40,13 +40,16 @@ function normalizeValue(value: string): string {
   return /^(?:false|no|off)$/i.test(value) ? '0' : value.trim();
 }
 
-/** `net.ipv4.ip_forward`, or with slashes where a name of a network interface has a point. */
+/**
+ * Accepts the dotted form (`net.ipv4.ip_forward`) and the form with slashes, which is needed if an interface name
+ * contains a dot.
+ */
 function toProcPath(name: string): string {
   const swapped = name.replace(/[./]/g, (item) => (item === '.' ? '/' : '.'));
   return `/proc/sys/${/^[^./]*\//.test(name) ? name : swapped}`;
 }
 
-/** The file comes out as Ansible writes it: \`key=value\`, other lines as they are. */
+/** Writes the file in the same format as Ansible: settings as `key=value`, and other lines unchanged. */
 const SCRIPT: ShellText = {
   shell: `
 each_line() {

@@ -1,4 +1,4 @@
-/** Puts a file on the host that is made of a template here. */
+/** The `template` module renders a Jinja template on the controller and writes the result to a file on the host. */
 import { joinShellLines, sh } from '../../transport/shell/sh-template.ts';
 import { defineHostModule, type HostContext } from '../definition/module.ts';
 import {

@@ -1,11 +1,11 @@
-/** Gives realservers their weight back at every director, as `lvsctl undrain`. */
+/** The `undrain` module restores the weight of realservers on every director, like `lvsctl undrain`. */
 import { defineClusterModule } from '../definition/module.ts';
 
 export const undrain = defineClusterModule({
   name: 'undrain',
   arguments: {
     services: { type: 'list' },
-    /** Only what was drained for this reason. */
+    /** Remove only drains that have this reason. */
     reason: { type: 'str' },
   },
   run: ({ services, reason }, { check, hosts, cluster }) =>

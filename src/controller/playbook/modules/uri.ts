@@ -1,4 +1,7 @@
-/** Asks a web server from the host, by curl; what is sent goes in by stdin, since argv can be read by everybody there. */
+/**
+ * The `uri` module sends an HTTP request from the host with curl. The request is passed on stdin, because every user on
+ * the host can read command-line arguments.
+ */
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
 import { defineHostModule } from '../definition/module.ts';
@@ -51,7 +54,7 @@ interface Request {
   readonly unix_socket: string | undefined;
 }
 
-/** Lines of `curl --config`. */
+/** Builds the input for `curl --config`. */
 function buildCurlConfig(request: Request): string {
   const { method, headers, follow_redirects, url_username, url_password, unix_socket } = request;
   const follows = /all|yes/.test(follow_redirects) || (follow_redirects === 'safe' && /^(?:GET|HEAD)$/i.test(method));

@@ -1,4 +1,4 @@
-/** Waits until the host lets us in again. */
+/** The `wait_for_connection` module waits until a new connection to the host succeeds. */
 import { defineConnectionModule } from '../definition/module.ts';
 
 export const waitForConnection = defineConnectionModule({

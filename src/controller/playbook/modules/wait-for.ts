@@ -1,4 +1,7 @@
-/** Waits on the host until a port answers, a file is there or says something, or until that is over; or until nobody is connected. */
+/**
+ * The `wait_for` module waits on the host for a port to open, close or drain, or for a file or a pattern in it to
+ * appear or disappear.
+ */
 import { joinShellLines, type ShellText } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';
 import { toGrepArguments } from '../definition/posix-regex.ts';

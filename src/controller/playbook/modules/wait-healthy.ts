@@ -1,4 +1,4 @@
-/** Waits until the directors find the hosts well: realservers by their checks, directors as able to serve. */
+/** The `wait_healthy` module waits until realservers pass their health checks and directors are ready to serve. */
 import { defineClusterModule } from '../definition/module.ts';
 
 export const waitHealthy = defineClusterModule({

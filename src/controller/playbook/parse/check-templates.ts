@@ -1,4 +1,4 @@
-/** Templates and expressions of a playbook, judged before anything runs: syntax, and filters that are not here. */
+/** Checks templates and expressions for syntax errors and unsupported filters before the playbook runs. */
 import { dirname, isAbsolute, join } from 'node:path';
 import type { Raw } from '../../../model/config/parser/raw-tree.ts';
 import { toLineColumn } from '../jinja/line-column.ts';
@@ -7,7 +7,7 @@ import { parseExpression, parseTemplate } from '../jinja/template-parser.ts';
 import { collectExpressions, findUnknownFilter } from '../jinja/unknown-filters.ts';
 import { reportError, type SourceFile } from './source-file.ts';
 
-/** Every text in it. */
+/** Checks every string in the node, recursively. */
 export function checkTemplates(source: SourceFile, raw: Raw): void {
   if (raw.kind === 'list') for (const item of raw.items) checkTemplates(source, item);
   else if (raw.kind === 'map') for (const item of raw.entries.values()) checkTemplates(source, item);
@@ -17,7 +17,10 @@ export function checkTemplates(source: SourceFile, raw: Raw): void {
   }
 }
 
-/** Where the engine finds it later. One that is not there is told when it is wanted: the task may be skipped. */
+/**
+ * Looks for the template in the same places as the engine. A missing file is reported only at run time, because the
+ * task may be skipped.
+ */
 export function checkTemplateFile({ context }: SourceFile, name: string): void {
   const [main] = context.sources;
   if (main === undefined) return;
@@ -73,11 +76,12 @@ function checkSyntax(
   }
 }
 
-/** The exact column where the text stands on one line as it is written; else where it begins. */
+/** Points at the exact column for a single-line string. Otherwise keeps the position of the start of the node. */
 function withErrorColumn(raw: Raw, text: string, offset: number | null): Raw {
   if (offset === null || text.includes('\n') || raw.kind !== 'scalar') return raw;
   const { line, column } = raw.position;
-  // Whether it is quoted is not known any more; what begins like this must be.
+  // The node does not record whether it was quoted, but YAML requires quotes for strings that start with these
+  // characters.
   const quote = /^[[{'"%@`*&!|>#]/.test(raw.source) ? 1 : 0;
   return { ...raw, position: { line, column: column + quote + offset } };
 }

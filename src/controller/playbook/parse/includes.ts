@@ -1,4 +1,7 @@
-/** import_tasks and include_tasks: every file that may be meant is read and checked now, also where its name holds `{{ }}`. */
+/**
+ * Parses import_tasks and include_tasks. If the file name is a template, every file that could match is parsed and
+ * validated up front.
+ */
 import { dirname, join, resolve } from 'node:path';
 import type { Raw } from '../../../model/config/parser/raw-tree.ts';
 import type { Loop, PlayItem, Task, TaskSettings } from '../definition/playbook.ts';
@@ -11,7 +14,7 @@ export interface IncludeContext {
   readonly parentSettings: TaskSettings;
   readonly loop: Loop | null;
   readonly depth: number;
-  /** Reads the tasks of a file. */
+  /** Parses a task list. It is passed in to avoid a circular import. */
   readonly parseItems: (source: SourceFile, raw: Raw, parentSettings: TaskSettings, depth: number) => PlayItem[];
 }
 
@@ -29,7 +32,7 @@ export function parseInclude(kind: 'include_tasks' | 'import_tasks', raw: Raw, c
     else return parseTaskFile(context, fileName, fileName.value, context.base.settings);
     return [];
   }
-  // Conditions and variables of an include are its own: they are judged once, where it stands.
+  // Included tasks do not inherit the include's when, vars and tags. Those are evaluated once, on the include itself.
   const { when: _when, vars: _vars, tags: _tags, ...inherited } = context.base.settings;
   const includedSettings = {
     ...inherited,
@@ -65,7 +68,7 @@ function parseTaskFile(
   return opened.root === null ? [] : parseItems(opened.source, opened.root, settings, depth + 1);
 }
 
-/** `tasks/{{ os }}.yml` may be any file of that form. */
+/** Lists the files that a templated name could expand to: `tasks/{{ os }}.yml` matches `tasks/*.yml`. */
 export function findMatchingFiles(source: SourceFile, name: string): string[] {
   const folder = dirname(name);
   if (isTemplated(folder)) return [];
@@ -75,7 +78,7 @@ export function findMatchingFiles(source: SourceFile, name: string): string[] {
   return names.filter((candidate) => pattern.test(candidate)).map((item) => join(folder, item));
 }
 
-/** A playbook or a file of variables that happens to lie there is not what is meant. */
+/** Excludes playbooks and variable files that happen to match the name. */
 function isTaskFile(source: SourceFile, name: string): boolean {
   const text = source.context.files.read(resolve(dirname(source.path), name)) ?? '';
   return /^-/m.test(text) && !/^(?:- | {2})(?:hosts|import_playbook)\s*:/m.test(text);

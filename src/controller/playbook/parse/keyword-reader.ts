@@ -1,10 +1,10 @@
-/** Values of keywords: each is taken out of its mapping by its kind, and complained of where it does not fit. */
+/** Reads typed keyword values from a YAML mapping and reports values of the wrong type. */
 import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/raw-tree.ts';
 import type { Condition, Templated, Variables } from '../definition/playbook.ts';
 import { checkExpression, checkTemplates } from './check-templates.ts';
 import { getPosition, reportError, type SourceFile, toPlainValue } from './source-file.ts';
 
-/** Whether `{{ }}` in it is still to be replaced. */
+/** Returns true if the value is a string that contains template syntax. */
 export function isTemplated(value: unknown): value is string {
   return typeof value === 'string' && /\{\{|\{%/.test(value);
 }
@@ -22,7 +22,7 @@ export class KeywordReader {
     return this.#entries.get(key);
   }
 
-  /** Whatever it is, with its templates checked; undefined where it is not written. */
+  /** Returns a value of any type after checking its templates, or undefined if the key is absent. */
   value(key: string): Templated {
     const raw = this.raw(key);
     if (raw === undefined) return undefined;
@@ -39,7 +39,7 @@ export class KeywordReader {
     return null;
   }
 
-  /** true, false, or a template that comes to one. */
+  /** Reads a boolean, or a template that is evaluated later. */
   flag(key: string): Templated {
     const raw = this.raw(key);
     const value = this.value(key);
@@ -59,7 +59,7 @@ export class KeywordReader {
     return undefined;
   }
 
-  /** One or several; a text with commas is several. */
+  /** Reads a list of strings. A single string is split at commas. */
   texts(key: string): string[] {
     const raw = this.raw(key);
     if (raw === undefined || (raw.kind === 'scalar' && raw.value === null)) return [];
@@ -70,7 +70,7 @@ export class KeywordReader {
     return [];
   }
 
-  /** One expression or several that must all hold. */
+  /** Reads one expression, or a list of expressions that must all be true. */
   conditions(key: string): Condition[] | null {
     const raw = this.raw(key);
     if (raw === undefined) return null;
@@ -97,7 +97,7 @@ function getSourceText(raw: Raw): string {
   return raw.kind === 'scalar' ? raw.source : '';
 }
 
-/** `when: "{{ x }}"` is written often, though braces are not wanted there. */
+/** Accepts the common form `when: "{{ x }}"`, although conditions do not need braces. */
 function stripBraces(source: string): string {
   const [, inside] = /^\s*\{\{((?:(?!\}\}|\{\{)[\s\S])*)\}\}\s*$/.exec(source) ?? [];
   return inside ?? source;

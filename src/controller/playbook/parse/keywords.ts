@@ -1,6 +1,6 @@
-/** Which keywords there are, and for those of Ansible that are not here: why, and what to write instead. */
+/** The supported playbook keywords, and hints for the Ansible keywords and modules that lvsctl does not support. */
 
-/** Of tasks, blocks, includes and plays alike; what a block has, its tasks have. */
+/** Keywords shared by tasks, blocks, includes and plays. Tasks inherit them from their block. */
 export const SHARED_KEYWORDS = [
   'name',
   'when',
@@ -61,7 +61,7 @@ export const LOOP_CONTROL_KEYWORDS = ['loop_var', 'index_var', 'label', 'pause']
 const BECOME_HINT = 'how to become root stands in the inventory (ansible_become_method)';
 const LOOP_HINT = 'write it as loop: with a filter (loop: "{{ … }}")';
 
-/** Modules of Ansible, and what does the same here. */
+/** Unsupported Ansible modules, grouped by the hint that names a replacement. */
 const UNSUPPORTED_MODULES: Readonly<Record<string, readonly string[]>> = {
   'use package': ['apt', 'dnf', 'yum', 'apk', 'zypper', 'pacman', 'pip'],
   'use service': ['sysvinit', 'openrc'],
@@ -98,7 +98,7 @@ const UNSUPPORTED_MODULES: Readonly<Record<string, readonly string[]>> = {
   'use vars_files': ['include_vars'],
 };
 
-/** Why, by keyword. */
+/** The hint for each unsupported keyword or module. */
 export const UNSUPPORTED_HINTS: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
     Object.entries(UNSUPPORTED_MODULES).flatMap(([hint, names]) => names.map((name) => [name, hint])),

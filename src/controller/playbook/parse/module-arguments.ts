@@ -1,4 +1,4 @@
-/** A task's module and its arguments, against the module's table: all that can be known before it runs. */
+/** Parses a task's module arguments and validates them against the module's argument table before the playbook runs. */
 import { describeNode, type Raw } from '../../../model/config/parser/raw-tree.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import { coerceArgument, isDecimalMode } from '../definition/coerce-argument.ts';
@@ -12,7 +12,7 @@ import { getPosition, reportError, reportErrorAtKey, type SourceFile, toPlainVal
 
 type Arguments = Map<string, WrittenArgument>;
 
-/** @param more what the keyword `args` adds */
+/** @param argsKeyword the value of the task's `args` keyword, which supplies additional arguments */
 export function parseModuleArguments(
   source: SourceFile,
   module: Module,
@@ -38,7 +38,7 @@ export function parseModuleArguments(
   return args;
 }
 
-/** `copy: { src: a }`, `command: echo a`, `copy: src=a dest=b`. */
+/** Accepts three forms: `copy: { src: a }`, `command: echo a` and `copy: src=a dest=b`. */
 function parseInlineArguments(source: SourceFile, module: Module, raw: Raw): readonly (readonly [string, Raw])[] {
   if (raw.kind === 'map') return [...raw.entries];
   if (raw.kind === 'list') {
@@ -61,7 +61,7 @@ function parseInlineArguments(source: SourceFile, module: Module, raw: Raw): rea
 
 const FREE_FORM_OPTIONS = ['chdir', 'creates', 'removes', 'executable', 'stdin'];
 
-/** `command: make install chdir=/src creates=/usr/bin/x`: the options among the words are none of the command's. */
+/** Separates module options from the command, as in `command: make install chdir=/src creates=/usr/bin/x`. */
 function splitFreeForm(text: string, known: readonly string[]): { text: string; options: [string, string][] } {
   const options: [string, string][] = [];
   const rest = text.replace(/(^|\s)(\w+)=("[^"]*"|'[^']*'|\S+)/g, (all, _blank, key: string, value: string) => {

@@ -1,4 +1,4 @@
-/** Plays, and the playbook as a whole. */
+/** Parses and validates a playbook and its plays. */
 import { dirname, join, resolve } from 'node:path';
 import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/raw-tree.ts';
 import type { Problem } from '../../../model/config/problem.ts';
@@ -20,7 +20,7 @@ import {
   type SourceFile,
 } from './source-file.ts';
 
-/** @param file as people named it; everything else is found beside it */
+/** @param file the path as the user gave it; all other files are resolved relative to it */
 export function parsePlaybook(
   file: string,
   files: FileReader,
@@ -84,7 +84,8 @@ function parsePlay(source: SourceFile, raw: RawMap): Play {
   checkKeys(source, raw, PLAY_KEYWORDS);
   const fields = new KeywordReader(source, raw);
   const vars = fields.variables('vars');
-  // The play's own variables are below all others; what else it says is its tasks'.
+  // Tasks inherit the play's settings, except for its variables, which have lower precedence and are stored on the
+  // play.
   const settings = { ...parseSettings(fields, DEFAULT_SETTINGS), vars: [] };
   const hosts = raw.entries.get('hosts');
   if (hosts === undefined) reportError(source, raw, "'hosts' is missing", 'a group, a host, or a pattern of them');
@@ -118,7 +119,7 @@ function parseMaxFailPercentage(source: SourceFile, fields: KeywordReader): numb
   return null;
 }
 
-/** `2`, `25%`, `[1, 5, 50%]`, `{{ batch }}`. */
+/** Accepts `2`, `25%`, `[1, 5, 50%]` or a template such as `{{ batch }}`. */
 function parseSerial(source: SourceFile, fields: KeywordReader): Play['serial'] {
   const raw = fields.raw('serial');
   if (raw === undefined) return [];

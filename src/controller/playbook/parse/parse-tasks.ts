@@ -1,4 +1,4 @@
-/** Tasks, blocks and includes. What is given to a block or an import is handed down to its tasks here. */
+/** Parses tasks, blocks and includes. The settings of a block or an import are copied to its tasks here. */
 import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/raw-tree.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import type { Loop, PlayItem, Task, TaskSettings } from '../definition/playbook.ts';
@@ -117,7 +117,7 @@ function parseMeta(source: SourceFile, raw: Raw, base: Pick<Task, 'place' | 'nam
   return [];
 }
 
-/** The key that names what the task does; what is wrong with the others is told on the way. */
+/** Returns the key that names the task's module, and reports any unknown keys. */
 function findModuleKey(source: SourceFile, raw: RawMap): string | null {
   const others = [...raw.entries.keys()].filter((key) => !TASK_KEYWORDS.includes(key));
   const isKnown = (key: string) =>
@@ -158,7 +158,10 @@ function reportUnknownKey(source: SourceFile, raw: RawMap, key: string, known: r
     );
 }
 
-/** The innermost wins; conditions, tags, variables and environments add up. */
+/**
+ * Merges keywords with the inherited settings. The innermost value wins, but conditions, tags, variables and
+ * environments accumulate.
+ */
 export function parseSettings(fields: KeywordReader, inherited: TaskSettings): TaskSettings {
   return {
     when: [...inherited.when, ...(fields.conditions('when') ?? [])],

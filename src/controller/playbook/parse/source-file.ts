@@ -1,30 +1,30 @@
-/** The files of a playbook as they are read: what was found wrong in each, and where it stands. */
+/** Opens the source files of a playbook and collects the errors in each file, with their positions. */
 
 import { createNodeError, type Raw } from '../../../model/config/parser/raw-tree.ts';
 import { parseYamlDocument } from '../../../model/config/parser/yaml-document.ts';
 import { type Finding, type Position, type Problem, sortFindings } from '../../../model/config/problem.ts';
 import type { SourcePosition } from '../definition/playbook.ts';
 
-/** The seam to the disk: absolute paths. */
+/** File system access for the parser. All paths are absolute. */
 export interface FileReader {
-  /** null: it cannot be read. */
+  /** Returns null if the file cannot be read. */
   readonly read: (path: string) => string | null;
-  /** Names in a folder; none where there is no folder. */
+  /** Returns the names in a directory, or an empty list if it does not exist. */
   readonly list: (folder: string) => readonly string[];
 }
 
-/** One file that is being read. */
+/** A file that is being parsed. */
 export interface SourceFile {
   readonly path: string;
-  /** As people named it. */
+  /** The path to show in messages, based on the path that the user gave. */
   readonly file: string;
   readonly findings: Finding[];
   readonly context: ParseContext;
-  /** Files that led here, to find one that includes itself. */
+  /** The chain of files that included this one, used to detect include cycles. */
   readonly includeChain: readonly string[];
 }
 
-/** What all files of one playbook share. */
+/** State shared by all files of one playbook. */
 export interface ParseContext {
   readonly files: FileReader;
   readonly sources: SourceFile[];
@@ -33,7 +33,10 @@ export interface ParseContext {
 
 const MAX_INCLUDE_DEPTH = 20;
 
-/** Reads a file and its YAML; what is wrong is noted at the place that named it, or in the file. */
+/**
+ * Reads a file and parses its YAML. Syntax errors are recorded in the file. Read errors and include cycles are returned
+ * to the caller.
+ */
 export function openSource(
   context: ParseContext,
   path: string,
@@ -58,7 +61,7 @@ export function collectProblems(context: ParseContext): Problem[] {
   const all = context.sources.flatMap(({ file, findings }) =>
     sortFindings(findings).map((finding) => ({ file, ...finding })),
   );
-  // A file that is used twice is read twice.
+  // A file that is included twice is parsed twice, so remove duplicate problems.
   return [...new Map(all.map((item) => [`${item.file}:${item.line}:${item.column}:${item.message}`, item])).values()];
 }
 
@@ -72,7 +75,7 @@ export function reportError(
   source.findings.push(createNodeError(raw, message, expected, suggestion));
 }
 
-/** The same, where the key stands. */
+/** Reports an error at the position of the node's key instead of its value. */
 export function reportErrorAtKey(
   source: SourceFile,
   raw: Raw,
@@ -87,7 +90,7 @@ export function getPosition({ file }: SourceFile, { position }: { readonly posit
   return { file, ...position };
 }
 
-/** A Raw as plain values; own properties only, whatever the keys are called. */
+/** Converts a YAML node to a plain value. Every key becomes an own property, including `__proto__`. */
 export function toPlainValue(raw: Raw): unknown {
   if (raw.kind === 'scalar') return raw.value;
   if (raw.kind === 'list') return raw.items.map(toPlainValue);

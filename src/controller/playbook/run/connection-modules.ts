@@ -1,4 +1,4 @@
-/** Modules that have the connection itself in hand: reboot, wait_for_connection. */
+/** Runs the modules that control the connection itself: reboot and wait_for_connection. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ConnectionContext, ConnectionModule, ModuleResult } from '../definition/module.ts';
 import { buildTaskStep } from '../host-scripts/task-step.ts';

@@ -1,4 +1,7 @@
-/** Does what was prepared for one host: plain steps together in one round trip, everything else one by one. */
+/**
+ * Executes prepared tasks on one host. Simple steps are sent together in one round trip, and everything else runs one
+ * at a time.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import { toHostFailure } from '../../cluster/failure.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
@@ -15,7 +18,7 @@ import { disconnect, STEP_TIMEOUT_MS, sendSteps } from './send-steps.ts';
 import { TaskError, withPosition } from './task-error.ts';
 import { applyResultConditions, combineLoopResults, isUntilMet, toRegisteredResult } from './task-result.ts';
 
-/** What is told of a piece or a task; the caller knows which task it is. */
+/** Reports the result of a task, or of one loop item if `item` is given. */
 export type ReportResult = (task: Task, status: TaskStatus, result: ModuleResult | null, item?: string) => void;
 
 export interface PreparedTask {
@@ -30,7 +33,7 @@ interface Execution {
   readonly results: Map<Invocation, ModuleResult>;
 }
 
-/** Ends early when the host fails. */
+/** Stops early if the host fails. */
 export async function executeTasks(
   stage: PlayBatch,
   state: HostState,
@@ -67,7 +70,7 @@ async function executeAll(execution: Execution, batch: readonly PreparedTask[]):
   };
   for (let next = 0; next < queue.length && execution.state.status === 'ok'; ) {
     const first = queue[next]?.piece as Invocation;
-    // A loop goes on behind an item that has failed; the tasks behind the loop must not ride along.
+    // A loop continues after a failed item, but the tasks after the loop must not be sent in the same round trip.
     const isFailing = queue[next]?.prepared.invocations.some((invocation) => execution.results.get(invocation)?.failed);
     const fits = (invocation: Invocation) =>
       isBatchable(invocation) &&
@@ -86,13 +89,16 @@ async function executeAll(execution: Execution, batch: readonly PreparedTask[]):
   }
 }
 
-/** Needs nothing but its step, or not even that. */
+/**
+ * An invocation can share a round trip if its result is already known, or if it is a single step without retries or
+ * pauses.
+ */
 function isBatchable(invocation: Invocation): boolean {
   if (invocation.result !== null) return true;
   return invocation.step !== null && invocation.task.until === null && !invocation.task.loop?.pauseSeconds;
 }
 
-/** @param pieces all at the same place */
+/** @param invocations must all run on the same host */
 async function runSteps(
   { stage }: Execution,
   invocations: readonly Invocation[],
@@ -100,7 +106,7 @@ async function runSteps(
 ): Promise<void> {
   const sent = invocations.flatMap(({ step }, index) => (step === null ? [] : [{ step, index }]));
   let reported = 0;
-  /** What needs no step has its turn, too. */
+  /** Reports the invocations that have no step (such as skipped ones), so that results stay in order. */
   const catchUp = (until: number): void => {
     for (; reported < until; reported += 1) {
       const invocation = invocations[reported] as Invocation;
@@ -139,7 +145,10 @@ function toModuleResult(stage: PlayBatch, { task, args, context }: Invocation, o
   return module.result(output, args as never, createHostContext(stage, module, args, context));
 }
 
-/** One piece by itself, again and again where the task says `until`. Attempts in vain fail, whatever failed_when says. */
+/**
+ * Runs one invocation and retries it until its `until` condition is true. Running out of retries fails the task,
+ * regardless of failed_when.
+ */
 async function runWithRetries(execution: Execution, invocation: Invocation): Promise<ModuleResult> {
   const { signal, emit } = execution.stage.run.options;
   const { task, scope } = invocation;
@@ -214,7 +223,7 @@ export function getStatus(result: ModuleResult): TaskStatus {
   return result.skipped ? 'skipped' : result.changed ? 'changed' : 'ok';
 }
 
-/** The task is over on this host. */
+/** Records the final result of a task on this host. */
 function finishTask(execution: Execution, { task, invocations }: PreparedTask): void {
   const { state, report, results } = execution;
   const combined = combineLoopResults(
@@ -250,7 +259,10 @@ function updateCounts({ counts }: HostState, status: TaskStatus, isChanged: bool
   if (isChanged && (status === 'changed' || status === 'ignored')) counts.changed += 1;
 }
 
-/** The connection, or something that should not be: the host is out. */
+/**
+ * Handles a lost connection or an unexpected error by removing the host from the run, unless ignore_unreachable
+ * applies.
+ */
 function handleHostError({ state, stage, report }: Execution, task: Task, at: HostState, error: unknown): void {
   const cause = toHostFailure(at.host.name, error);
   const isLost = !(error instanceof TaskError) && cause.kind !== 'failed';
@@ -260,7 +272,7 @@ function handleHostError({ state, stage, report }: Execution, task: Task, at: Ho
     unreachable: isLost,
     msg: [cause.message, ...cause.hints].join('. '),
   };
-  // Broken, or with a script that nobody waits for any more: it would keep us from ending.
+  // Close the connection. It is broken or still runs an abandoned script, and would keep the process from exiting.
   void disconnect(at);
   if (isLost && evaluateFlag(task.settings.ignoreUnreachable, () => undefined)) {
     report(task, 'ignored', result);

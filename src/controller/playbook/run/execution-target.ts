@@ -1,4 +1,4 @@
-/** Where a task is done, and as whom. */
+/** Determines the host (delegate_to) and the user (become) that a task runs with. */
 
 import type { Task, TaskSettings } from '../definition/playbook.ts';
 import type { Scope } from '../jinja/evaluate.ts';
@@ -9,7 +9,7 @@ import type { PlayBatch } from './run-context.ts';
 import { TaskError, withPosition } from './task-error.ts';
 import { OMIT } from './template-functions.ts';
 
-/** @throws TaskError: there is no such host */
+/** @throws TaskError if delegate_to names an unknown host */
 export function resolveDelegate(
   { run: { hosts } }: PlayBatch,
   state: HostState,
@@ -27,7 +27,10 @@ export function resolveDelegate(
   );
 }
 
-/** The user that the task runs as; null: as the connection's shell. Without `become` it is whoever logs in, as in Ansible. */
+/**
+ * Returns the user to switch to, or null to stay the user of the connection's shell. As in Ansible, a task without
+ * `become` runs as the login user.
+ */
 export function resolveTaskUser(
   { become, becomeUser }: TaskSettings,
   { host }: HostState,

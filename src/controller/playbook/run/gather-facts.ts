@@ -1,4 +1,7 @@
-/** Ansible's facts that playbooks use, in one look without Python; only where they are spoken of. */
+/**
+ * Gathers the commonly used Ansible facts with one shell script, without Python. Runs only if the playbook or the
+ * inventory refers to facts.
+ */
 
 import { toHostFailure } from '../../cluster/failure.ts';
 import { sh } from '../../transport/shell/sh-template.ts';

@@ -1,6 +1,7 @@
 /**
- * Handlers run in the order in which they stand, once a host, behind each section of a play. What was notified and could not run
- * is written down on the host (notes.ts), and runs with the next play that has it.
+ * Runs notified handlers after each section of a play, in definition order and once per host. A notification that could
+ * not be handled stays recorded on the host (see pending-handlers.ts), and the next play that defines the handler runs
+ * it.
  */
 import type { PlayItem, Task } from '../definition/playbook.ts';
 import { type HostState, isActive } from './host-state.ts';
@@ -36,7 +37,7 @@ async function clearNotifications({ run }: PlayBatch, state: HostState, names: R
     state.notified.delete(name);
     state.pendingHandlers.delete(name);
   }
-  // A note that stays only makes the handler run once more.
+  // Ignore errors: if the marker file is not removed, the handler merely runs once more.
   if (!run.options.check) await sendSteps(run.options, state, [buildClearHandlersStep(done)]).catch(() => undefined);
 }
 

@@ -1,4 +1,4 @@
-/** One host of a run: its connection, what is known of it, and how it stands. */
+/** The state of one host during a playbook run: its connection, variables and status. */
 
 import type { HostFailure } from '../../cluster/failure.ts';
 import type { Connection, HostConnection } from '../../transport/ssh/connection.ts';
@@ -6,7 +6,7 @@ import type { ModuleResult } from '../definition/module.ts';
 import type { Variables } from '../definition/playbook.ts';
 import type { RecapCounts } from './play-events.ts';
 
-/** As inventory or topology describe it. */
+/** A host as described by the inventory or the topology. */
 export interface PlayHost {
   readonly name: string;
   readonly vars: Variables;
@@ -16,31 +16,31 @@ export interface PlayHost {
 
 export interface HostState {
   readonly host: PlayHost;
-  /** Made when it is needed first. */
+  /** Opened on first use. */
   connection: Promise<Connection> | null;
-  /** null: not gathered. */
+  /** Null until facts are gathered. */
   facts: Variables | null;
-  /** Of set_fact and register: never taken for templates. */
+  /** Variables from `set_fact` and `register`. Their values are never expanded as templates. */
   readonly registered: Map<string, unknown>;
-  /** Variables that dynamic includes have given, innermost last. */
+  /** Variables from the active include_tasks entries, innermost last. */
   readonly includeVars: Variables[];
-  /** Names of results that are on their way. */
+  /** The `register` names of tasks that are prepared but have not run yet. */
   readonly pending: Set<string>;
-  /** failed and unreachable are out of the run; ended: out of this play, by meta. */
+  /** `failed` and `unreachable` remove the host from the run. `ended` removes it only from the current play. */
   status: 'ok' | 'failed' | 'unreachable' | 'ended';
-  /** It has ended by the error of another host, which is fatal for all: `rescue` and `always` are for it, too. */
+  /** The host was stopped because another host failed under any_errors_fatal. It still runs `rescue` and `always`. */
   isHalted: boolean;
-  /** What it failed by, for `rescue` and the end. */
+  /** The cause of the failure, used by `rescue` and the final summary. */
   failure: {
     readonly task: string;
     readonly name?: string | null;
     readonly result: ModuleResult;
     readonly cause: HostFailure | null;
-    /** The task says no_log: only a rescue may see why. */
+    /** The task has no_log, so only a `rescue` section may see the cause. */
     readonly isSecret?: boolean;
   } | null;
   readonly notified: Set<string>;
-  /** Handlers that an earlier run was to call there, and did not. */
+  /** Handlers that an earlier run notified on this host but did not run. */
   readonly pendingHandlers: Set<string>;
   readonly counts: RecapCounts;
 }

@@ -1,6 +1,6 @@
 /**
- * Tells results in the order of the tasks although hosts run ahead of each other: what belongs to a later task is held back until
- * every host is past the earlier one.
+ * Reports results in task order, although hosts run at different speeds. Events of a later task are buffered until
+ * every host has finished the earlier tasks.
  */
 import type { SourcePosition } from '../definition/playbook.ts';
 import type { PlayEvent } from './play-events.ts';
@@ -15,7 +15,7 @@ export class OrderedReporter {
   readonly #headers: readonly TaskHeader[];
   readonly #emit: (event: PlayEvent) => void;
   readonly #buffered: PlayEvent[][];
-  /** Host → the task that it is at. */
+  /** The index of the task that each host is running. */
   readonly #positions: Map<string, number>;
   #current = -1;
 
@@ -36,13 +36,13 @@ export class OrderedReporter {
     else this.#buffered[task]?.push(event);
   }
 
-  /** The host is done with the tasks before this one. */
+  /** Records that the host has finished all tasks before this index. */
   advanceHost(host: string, task: number): void {
     this.#positions.set(host, task);
     this.#flush();
   }
 
-  /** The host goes no further. */
+  /** Records that the host will run no more tasks. */
   finishHost(host: string): void {
     this.advanceHost(host, this.#headers.length);
   }

@@ -1,6 +1,7 @@
 /**
- * Handlers that were notified are written down on the host until they have run: a run that fails or is killed in between would
- * otherwise leave a service with its old configuration for ever, since the next run finds nothing to change.
+ * Records notified handlers in marker files on the host until they have run. Without this, a run that fails or is
+ * killed in between would leave a service with its old configuration, because the next run finds nothing to change and
+ * notifies no handler.
  */
 import { createHash } from 'node:crypto';
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
@@ -17,7 +18,7 @@ export function recordPendingHandlers(handlers: readonly string[]): ShellText {
   return joinShellLines(sh`[ -d ${FOLDER} ] || mkdir -p ${FOLDER}`, ...commands);
 }
 
-/** Reads what is written down; part of the first script over a connection. */
+/** Lists the recorded handlers. It is part of the first script on each connection. */
 export const READ_PENDING_HANDLERS_STEP: Step = {
   name: 'notified handlers',
   text: sh`for lvs_file in ${{ shell: `${FOLDER}/*` }}; do

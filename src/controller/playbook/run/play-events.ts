@@ -1,7 +1,7 @@
-/** What a run tells as it goes: shown to people, or one a line with --json. */
+/** The events that a playbook run emits. They are rendered for the operator, or printed one per line with --json. */
 import type { ModuleResult } from '../definition/module.ts';
 
-/** ignored: failed, and the playbook says to go on. */
+/** `ignored` means that the task failed but the playbook ignores the failure. */
 export type TaskStatus = 'ok' | 'changed' | 'skipped' | 'failed' | 'ignored' | 'unreachable';
 
 export type PlayEvent =
@@ -12,17 +12,17 @@ export type PlayEvent =
       readonly host: string;
       readonly task: string;
       readonly status: TaskStatus;
-      /** Of a loop: one item's result; the whole task's has none. */
+      /** The label of a loop item. Absent in the result of the whole task. */
       readonly item?: string;
-      /** null: the task says no_log. */
+      /** Null if the task has no_log. */
       readonly result: ModuleResult | null;
     }
-  /** A host begins a task; others may still be at an earlier one. */
+  /** A host has started a task. Other hosts may still be running an earlier task. */
   | { readonly type: 'at'; readonly host: string; readonly task: string }
   | { readonly type: 'doing'; readonly host: string; readonly what: string }
   | { readonly type: 'note'; readonly text: string };
 
-/** What is counted for PLAY RECAP. */
+/** The per-host counters shown in PLAY RECAP. */
 export interface RecapCounts {
   ok: number;
   changed: number;

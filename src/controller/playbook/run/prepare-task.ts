@@ -1,6 +1,6 @@
 /**
- * A task for one host → what is to be done for each item of its loop. Nothing is done here: what cannot be known yet
- * ({@link NotYet}) is prepared again later.
+ * Prepares a task for one host: evaluates its conditions and arguments for each loop item, without side effects. If
+ * that needs a result that is not available yet ({@link ResultPendingError}), the caller prepares the task again later.
  */
 import type { Step } from '../../transport/shell/step.ts';
 import { coerceArgument } from '../definition/coerce-argument.ts';
@@ -27,22 +27,22 @@ import { TaskError, withPosition } from './task-error.ts';
 import { OMIT } from './template-functions.ts';
 import { createScope } from './variable-scope.ts';
 
-/** One item of a task's loop, or the task itself. */
+/** One execution of a task: a single loop item, or the whole task if it has no loop. */
 export interface Invocation {
   readonly task: Task;
-  /** undefined: there is no loop. */
+  /** Undefined if the task has no loop. */
   readonly item?: unknown;
   readonly label: string | null;
   readonly loopVars: Variables;
-  /** Whose connection is used: another's with delegate_to. */
+  /** The host that runs the step. With delegate_to, it differs from the task's host. */
   readonly executor: HostState;
   readonly scope: Scope;
   readonly isCheckMode: boolean;
   readonly context: TaskContext;
   readonly args: Readonly<Record<string, unknown>>;
-  /** Known without doing anything: skipped, or wrong already. */
+  /** Set if the result is known without running anything, because the task is skipped or invalid. */
   readonly result: ModuleResult | null;
-  /** Of host modules. */
+  /** Set only for host modules. */
   readonly step: Step | null;
 }
 
@@ -50,7 +50,7 @@ export interface PrepareOptions {
   readonly areHostsInSync: boolean;
 }
 
-/** @throws NotYet */
+/** @throws ResultPendingError */
 export function prepareInvocations(
   stage: PlayBatch,
   state: HostState,
@@ -60,7 +60,8 @@ export function prepareInvocations(
   const scope = createScope(stage, state, { vars: task.settings.vars, areHostsInSync });
   if (task.loop === null) return [prepareInvocation(stage, state, task, {}, { areHostsInSync, label: null })];
   try {
-    // A loop over what is only there if the condition holds: the condition is looked at first, as far as it speaks of no item.
+    // The loop may use a variable that exists only when the condition is true. So a loop error is ignored below if
+    // `when` is false.
     const items = resolveLoopItems(task.loop, scope);
     return items.map((item, index) => {
       const loopVars = buildLoopVariables(task.loop as Loop, item, index);
@@ -180,7 +181,7 @@ export function failedResult(msg: string): ModuleResult {
   return { changed: false, failed: true, msg };
 }
 
-/** The arguments as the module's table types them, and what is beside it. */
+/** Expands the arguments and converts them to their declared types. Undeclared arguments are returned separately. */
 function resolveArguments({ module, args }: Task, scope: Scope) {
   const values: Record<string, unknown> = {};
   const others: Record<string, unknown> = {};
@@ -231,7 +232,7 @@ function buildStep(
     check: isCheckMode,
     diff: context.diff,
     user: resolveTaskUser(task.settings, executor, scope),
-    // It would call the handler there.
+    // Do not record handlers for a delegated task, because they would later run on the delegate host.
     note: task.settings.delegateTo === undefined ? buildHandlerRecord(task, scope) : null,
     environment: Object.fromEntries(
       environment.flatMap((item) => Object.entries(item).map(([key, value]) => [key, toText(value)])),
@@ -240,7 +241,9 @@ function buildStep(
   return { step: buildTaskStep(text, setting), result: null };
 }
 
-/** What is no command of the playbook's own says by itself when it changes something. */
+/**
+ * Host-local modules record the notified handlers when they report a change. Other modules record them before they run.
+ */
 function buildHandlerRecord(task: Task, scope: Scope) {
   const names = task.notify.map((item) => toText(expandTemplates(item, scope)));
   return names.length === 0

@@ -1,4 +1,4 @@
-/** What all parts of a run share. */
+/** The options and state shared by all parts of a playbook run. */
 import type { Connect } from '../../transport/ssh/connection.ts';
 import type { ClusterOperations } from '../definition/cluster-operations.ts';
 import type { LocalFile } from '../definition/module.ts';
@@ -8,24 +8,24 @@ import type { PlayEvent } from './play-events.ts';
 
 export interface PlayOptions {
   readonly connect: Connect;
-  /** -e: above all others. */
+  /** Variables from -e, which override all other variables. */
   readonly extraVars: Variables;
   readonly check: boolean;
   readonly diff: boolean;
   readonly verbosity: number;
-  /** null: all but `never`. */
+  /** Null selects all tasks except those tagged `never`. */
   readonly tags: readonly string[] | null;
   readonly skipTags: readonly string[];
   readonly emit: (event: PlayEvent) => void;
-  /** Everything is given up at once. */
+  /** Aborts the run immediately. */
   readonly signal: AbortSignal;
-  /** Nothing new is begun. */
+  /** Returns true after a graceful stop was requested. No new task starts then. */
   readonly stopping: () => boolean;
-  /** null: there is no topology. */
+  /** Null if the playbook runs without a topology. */
   readonly cluster: ClusterOperations | null;
-  /** A file beside the playbook. @throws Error in one sentence */
+  /** Reads a file relative to the playbook. @throws Error with a message for the operator */
   readonly localFile: (name: string, folders: readonly string[]) => LocalFile;
-  /** Answers of vars_prompt. */
+  /** Prompts the operator, for vars_prompt and the `pause` module. */
   readonly ask: (question: string, isPrivate: boolean) => Promise<string | null>;
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
@@ -33,10 +33,10 @@ export interface PlayOptions {
 export interface PlaybookRun {
   readonly options: PlayOptions;
   readonly playbook: Playbook;
-  /** All hosts that there are, in order. */
+  /** All known hosts, in order. */
   readonly hosts: ReadonlyMap<string, HostState>;
   readonly groups: Variables;
-  /** Whether facts are spoken of anywhere. */
+  /** Whether the playbook or the inventory refers to facts. */
   readonly needsFacts: boolean;
 }
 
@@ -44,11 +44,14 @@ export interface PlaybookRun {
 export interface PlayBatch {
   readonly run: PlaybookRun;
   readonly play: Play;
-  /** Below the tasks' own and vars_files: answers and vars. */
+  /** The vars_prompt answers and the play's vars. Task vars and vars_files override them. */
   readonly vars: readonly Variables[];
-  /** vars_files by host, highest first, once they are asked for: their names may speak of facts. */
+  /**
+   * The vars_files of each host, highest precedence first. They are resolved on first use, because their names may
+   * refer to facts.
+   */
   readonly files: Map<HostState, readonly Variables[]>;
-  /** All hosts that the play is for, and those of this batch. */
+  /** `targets` holds all hosts of the play, and `batch` the hosts of this batch. */
   readonly targets: readonly HostState[];
   readonly batch: readonly HostState[];
 }

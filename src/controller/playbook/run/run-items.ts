@@ -1,4 +1,4 @@
-/** Tasks, blocks and includes in their order, for all hosts of a batch. */
+/** Runs a list of tasks, blocks, includes and meta tasks in order, on all hosts of a batch. */
 import { join } from 'node:path';
 import type { Block, Include, Meta, PlayItem, Variables } from '../definition/playbook.ts';
 import { toText } from '../jinja/python-values.ts';
@@ -15,7 +15,7 @@ import { TaskError } from './task-error.ts';
 import { findSegment, runSegment } from './task-segments.ts';
 import { createScope } from './variable-scope.ts';
 
-/** Called after every task that others may have to stop for; true: the play is over. */
+/** Called between tasks. Returns true if the play must stop, for example because too many hosts have failed. */
 export type ShouldStop = () => boolean;
 
 export async function runItems(
@@ -56,7 +56,7 @@ async function runItem(
   }
 }
 
-/** any_errors_fatal: nobody goes on. */
+/** Stops all active hosts, for any_errors_fatal. */
 function halt(hosts: readonly HostState[]): void {
   for (const state of hosts.filter(isActive)) Object.assign(state, { status: 'ended', isHalted: true });
 }
@@ -74,7 +74,7 @@ async function runBlock(
     await runItems(stage, [...failedHosts, ...resume(hosts)], rescue, () => false);
   }
   if (always.length === 0) return;
-  // Who is out comes back for what is always done, and is out again afterwards.
+  // Reactivate failed hosts for the `always` section, then mark them as failed again.
   const failedStates = hosts.flatMap((state) => (state.status === 'failed' ? [{ state, failure: state.failure }] : []));
   for (const { state } of failedStates) state.status = 'ok';
   const halted = resume(hosts);
@@ -84,14 +84,14 @@ async function runBlock(
   halt(halted);
 }
 
-/** @returns those that were halted, and are not any more */
+/** @returns the halted hosts that were reactivated */
 function resume(hosts: readonly HostState[]): HostState[] {
   const halted = hosts.filter(({ isHalted }) => isHalted);
   for (const state of halted) Object.assign(state, { status: 'ok', isHalted: false });
   return halted;
 }
 
-/** Back into the run, with what it failed by at hand. */
+/** Reactivates a failed host and exposes its failure as `ansible_failed_task` and `ansible_failed_result`. */
 function rescueHost(state: HostState): void {
   const { failure, counts, registered } = state;
   registered.set('ansible_failed_task', { name: failure?.name ?? '' });
@@ -125,7 +125,7 @@ async function runInclude(
   }
 }
 
-/** The files that this host includes, one for each item of a loop. */
+/** Returns the files to include for this host, one per loop item. */
 function resolveIncludedFiles(stage: PlayBatch, state: HostState, include: Include): IncludedFile[] {
   const { settings, loop, files } = include;
   const resolveFile = (loopVars: Variables): IncludedFile[] => {

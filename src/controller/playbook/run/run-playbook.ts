@@ -1,4 +1,4 @@
-/** A playbook from its first play to its last: which hosts, how many at a time, and when it stops. */
+/** Runs the plays of a playbook: selects their hosts, splits them into batches and decides when to stop. */
 import { type Groups, indexHostsByGroup, matchHosts } from '../../inventory/host-pattern.ts';
 import type { ModuleExitCode } from '../definition/module.ts';
 import type { Play, Playbook, Variables } from '../definition/playbook.ts';
@@ -17,40 +17,43 @@ import { createScope } from './variable-scope.ts';
 export interface HostOutcome {
   readonly host: string;
   readonly counts: RecapCounts;
-  /** refused: host key or login. */
+  /** `refused` means that the host key or the login was rejected. */
   readonly outcome: 'done' | 'failed' | 'unreachable' | 'refused';
   readonly failure: string | null;
-  /** Where it has failed by something that has an exit code of its own. */
+  /** Set if the failure has a specific exit code. */
   readonly code?: ModuleExitCode;
 }
 
 export interface PlaybookOutcome {
   /**
-   * stopped: by ^C; policy: more hosts failed than the play allows; deserted: a play has lost all its hosts, or one by an error that
-   * is fatal for all, and those behind it were not begun.
+   * `stopped`: interrupted by Ctrl-C. `policy`: more hosts failed than the play allows. `deserted`: a play has no hosts
+   * left, because all failed or one failed under any_errors_fatal, so the later plays did not start.
    */
   readonly ended: 'done' | 'stopped' | 'policy' | 'deserted';
   readonly hosts: readonly HostOutcome[];
-  /** Hosts of the play that was ended early whose turn had not come. */
+  /** The hosts of the aborted play that had not started yet. */
   readonly notBegun: readonly string[];
 }
 
 export interface PlaybookHosts {
-  /** All hosts that there are. */
+  /** All known hosts. */
   readonly hosts: readonly PlayHost[];
-  /** Names of those that --limit leaves; null: all. */
+  /** The hosts selected by --limit, or null for all hosts. */
   readonly limit: readonly string[] | null;
-  /** This machine, where it is spoken of and is none of the hosts: in no group, and so not meant by `all`. */
+  /**
+   * The implicit localhost, if the playbook refers to it and the inventory does not define it. It is in no group, so
+   * `all` does not match it.
+   */
   readonly here?: PlayHost | null;
 }
 
-/** What patterns may name. */
+/** Returns the groups that host patterns can refer to, including the implicit localhost. */
 export function getPatternGroups({ hosts, here }: Pick<PlaybookHosts, 'hosts' | 'here'>): Groups {
   const groups = indexHostsByGroup(hosts);
   return here ? new Map([...groups, [here.name, [here.name]]]) : groups;
 }
 
-/** Runs a playbook on hosts; connections are made as they are needed, and ended. Never throws for a host. */
+/** Runs a playbook. Connections are opened on demand and closed at the end. Host failures are returned, not thrown. */
 export async function runPlaybook(
   playbook: Playbook,
   { limit, ...known }: PlaybookHosts,
@@ -107,7 +110,7 @@ function formatFailure({ result, isSecret }: NonNullable<HostState['failure']>):
   return isSecret ? 'failed (hidden: no_log)' : toText(result.msg ?? 'failed');
 }
 
-/** The hosts that a play is for; patterns were checked before. */
+/** Returns the hosts of a play. Its pattern was validated earlier. */
 function resolveTargets(run: PlaybookRun, play: Play, limit: readonly string[] | null): HostState[] {
   const found = matchHosts(
     resolveHostPattern(play, run.options.extraVars),
@@ -117,7 +120,10 @@ function resolveTargets(run: PlaybookRun, play: Play, limit: readonly string[] |
   return names.flatMap((name) => (limit === null || limit.includes(name) ? (run.hosts.get(name) ?? []) : []));
 }
 
-/** With what -e and the play itself say: hosts have no variables before they are known. */
+/**
+ * Expands the `hosts` pattern with the extra variables (-e) and the play's variables. Host variables are not available
+ * yet.
+ */
 export function resolveHostPattern({ hosts, vars }: Play, extraVars: Variables): string {
   const all: Variables = { ...vars, ...extraVars };
   const value = expandTemplates(hosts, (name) => (Object.hasOwn(all, name) ? all[name] : undefined));
@@ -125,8 +131,8 @@ export function resolveHostPattern({ hosts, vars }: Play, extraVars: Variables):
 }
 
 /**
- * Where hosts take turns, those whose turn it is are out of something meanwhile: they come to the end of the play also when it is to
- * stop.
+ * In a play with `serial`, the hosts of the current batch are typically drained or out of service. A graceful stop
+ * therefore lets them finish the play. Only an abort interrupts them.
  */
 function deferStopToBatchEnd(run: PlaybookRun, { serial }: Play): PlaybookRun {
   const { options } = run;
@@ -157,12 +163,12 @@ async function runPlay(
   return hasLostAllHosts(activeAtStart) ? 'deserted' : 'done';
 }
 
-/** Somebody has failed, and nobody is left. */
+/** Returns true if at least one host has failed and no host is still active. */
 function hasLostAllHosts(hosts: readonly HostState[]): boolean {
   return hosts.some(hasFailed) && !hosts.some(isActive);
 }
 
-/** Failed and unreachable hosts over all hosts that the play is for. */
+/** Compares the failed and unreachable hosts, as a percentage of all hosts of the play, with max_fail_percentage. */
 function hasTooManyFailed({ maxFailPercentage }: Play, targets: readonly HostState[]): boolean {
   const out = targets.filter(hasFailed).length;
   return maxFailPercentage !== null && (out / targets.length) * 100 > maxFailPercentage;

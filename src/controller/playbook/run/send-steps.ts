@@ -1,4 +1,7 @@
-/** Scripts to hosts: the first over a connection brings the functions along, and what an earlier run has left to do. */
+/**
+ * Sends steps to a host. The first script on a connection also defines the shell functions and reads the pending
+ * handlers.
+ */
 import type { Step, StepResult } from '../../transport/shell/step.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 import { FUNCTIONS_STEP } from '../host-scripts/task-step.ts';
@@ -6,7 +9,7 @@ import type { HostState } from './host-state.ts';
 import { READ_PENDING_HANDLERS_STEP } from './pending-handlers.ts';
 import type { PlayOptions } from './run-context.ts';
 
-/** For a package upgrade over a slow line; a connection that is lost is noticed by itself, after 25 s. */
+/** Long enough for a package upgrade over a slow link. A lost connection is detected separately, after 25 s. */
 export const STEP_TIMEOUT_MS = 1_800_000;
 const SETUP_STEPS = [FUNCTIONS_STEP, READ_PENDING_HANDLERS_STEP];
 
@@ -19,7 +22,7 @@ export interface SendOptions {
   readonly onStep?: (result: StepResult, index: number) => void;
 }
 
-/** Steps in one round trip, up to the first that fails. @throws ConnectionFailure */
+/** Runs the steps in one round trip and stops at the first failure. @throws ConnectionFailure */
 export async function sendSteps(
   { connect, signal }: ConnectOptions,
   state: HostState,
@@ -46,7 +49,7 @@ function splitLines(text: string): string[] {
   return text.split('\n').filter((line) => line !== '');
 }
 
-/** Ends the connection; the next script makes a new one. */
+/** Closes the connection. The next script opens a new one. */
 export async function disconnect(state: HostState): Promise<void> {
   const { connection } = state;
   state.connection = null;

@@ -1,4 +1,4 @@
-/** How many hosts of a play at a time. */
+/** Parses the `serial` setting and splits hosts into batches. */
 
 import type { BatchSize, Play, Variables } from '../definition/playbook.ts';
 import { toText } from '../jinja/python-values.ts';
@@ -7,7 +7,7 @@ import { TemplateError } from '../jinja/template-error.ts';
 
 export const BATCH_SIZE_SYNTAX = 'a number of hosts such as 2, a share such as 25%, or a list of them';
 
-/** `2`, `25%`; null: it is neither. */
+/** Parses a batch size such as `2` or `25%`. Returns null if the text is invalid. */
 export function parseBatchSize(text: string): BatchSize | null {
   const [, number, percent] = /^([1-9]\d{0,6})(%?)$/.exec(text.trim()) ?? [];
   if (number === undefined || (percent === '%' && Number(number) > 100)) return null;
@@ -15,7 +15,7 @@ export function parseBatchSize(text: string): BatchSize | null {
 }
 
 /**
- * What has no templates, and templates with what -e and the play itself say.
+ * Returns a play's batch sizes. Templates are expanded with the extra variables (-e) and the play's variables.
  * @throws TemplateError
  */
 export function resolveBatchSizes({ serial, vars }: Pick<Play, 'serial' | 'vars'>, extraVars: Variables): BatchSize[] {
@@ -31,7 +31,7 @@ export function resolveBatchSizes({ serial, vars }: Pick<Play, 'serial' | 'vars'
   });
 }
 
-/** `[1, 5, 50%]`: the last size goes on until all are done. */
+/** For sizes such as `[1, 5, 50%]`, the last size is repeated until all hosts are in a batch. */
 export function splitIntoBatches<Host>(sizes: readonly BatchSize[], hosts: readonly Host[]): Host[][] {
   if (sizes.length === 0 || hosts.length === 0) return [[...hosts]];
   const batches: Host[][] = [];

@@ -1,4 +1,4 @@
-/** Tasks that are not each host's own: run_once, delegate_to, and the modules that work on the whole cluster. */
+/** Runs the tasks that cannot be batched with other tasks: run_once, delegate_to and cluster modules. */
 import { toHostFailure } from '../../cluster/failure.ts';
 import { type ClusterModule, MODULE_EXIT_CODES, type ModuleResult } from '../definition/module.ts';
 import type { Task } from '../definition/playbook.ts';
@@ -40,7 +40,7 @@ export async function runStandaloneTask(
   if (isOnce) shareResult(first, hosts, task);
 }
 
-/** What one host has found out is known to all; what it failed by, too. */
+/** Copies the registered result, the facts and any failure of a run_once task to the other hosts. */
 function shareResult(first: HostState, hosts: readonly HostState[], { register, module, args }: Task): void {
   const names = [...(register === null ? [] : [register]), ...(module.name === 'set_fact' ? args.keys() : [])];
   for (const state of hosts) {
@@ -55,7 +55,7 @@ async function runForHost(stage: PlayBatch, state: HostState, task: Task, report
   await executeTasks(stage, state, [{ task, invocations }], { report });
 }
 
-/** All hosts whose condition holds at once, as far as their arguments are the same. */
+/** Calls the module once for each group of hosts that meet the task's condition and have identical arguments. */
 async function runForCluster(
   stage: PlayBatch,
   hosts: readonly HostState[],

@@ -1,7 +1,10 @@
-/** --tags and --skip-tags against the tags of a task. */
+/** Selects tasks according to --tags and --skip-tags. */
 import type { PlayOptions } from './run-context.ts';
 
-/** `always` runs unless it is skipped by name; `never` only when one of its tags is asked for. */
+/**
+ * A task tagged `always` runs unless it is skipped explicitly. A task tagged `never` runs only if one of its tags is
+ * requested.
+ */
 export function isSelectedByTags(
   tags: readonly string[],
   { tags: requested, skipTags }: Pick<PlayOptions, 'tags' | 'skipTags'>,

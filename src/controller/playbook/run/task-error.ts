@@ -1,6 +1,6 @@
 import type { SourcePosition } from '../definition/playbook.ts';
 
-/** Something in the playbook that turned out to be wrong while it ran. */
+/** A mistake in the playbook that can be detected only at run time. */
 export class TaskError extends Error {}
 
 export function withPosition({ file, line, column }: SourcePosition, message: string): string {

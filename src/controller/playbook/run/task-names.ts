@@ -1,4 +1,4 @@
-/** What tasks are called. */
+/** Resolves task names, which may contain templates. */
 
 import type { Task } from '../definition/playbook.ts';
 import { toText } from '../jinja/python-values.ts';
@@ -12,7 +12,7 @@ export function hasTemplatedName({ name }: Task): boolean {
   return /\{[{%]/.test(name ?? '');
 }
 
-/** As in Ansible, a name that cannot be made is nobody's error: it stays as it is written. */
+/** As in Ansible, a name whose template cannot be expanded is not an error and is used as written. */
 export function resolveTaskName(stage: PlayBatch, state: HostState, task: Task): string {
   try {
     const name = expandTemplates(getWrittenName(task), createScope(stage, state, { vars: task.settings.vars }));
@@ -23,7 +23,7 @@ export function resolveTaskName(stage: PlayBatch, state: HostState, task: Task):
   }
 }
 
-/** One for all hosts, by the variables of the first; those of a task with no_log are not shown. */
+/** Returns one name for all hosts, expanded with the first host's variables. Names of no_log tasks are not expanded. */
 export function getDisplayName(stage: PlayBatch, [first]: readonly HostState[], task: Task): string {
   return first === undefined || task.settings.noLog || !hasTemplatedName(task)
     ? getWrittenName(task)

@@ -1,10 +1,12 @@
-/** A module's result → the task's: with changed_when, failed_when, and what `register` keeps. Pure. */
+/**
+ * Turns a module's result into the task's result by applying changed_when, failed_when, until and loops. Does no I/O.
+ */
 import type { ModuleResult } from '../definition/module.ts';
 import type { Task } from '../definition/playbook.ts';
 import { areConditionsMet, failedResult, type Invocation } from './prepare-task.ts';
 import { TaskError } from './task-error.ts';
 
-/** @throws nothing: a condition that cannot be judged is a failure of the task. */
+/** Applies changed_when and failed_when. A condition that cannot be evaluated fails the task instead of throwing. */
 export function applyResultConditions(
   { task, scope }: Pick<Invocation, 'task' | 'scope'>,
   raw: ModuleResult,
@@ -51,7 +53,7 @@ function addOutputLines(result: ModuleResult): ModuleResult {
   };
 }
 
-/** What a loop's task comes to. */
+/** Combines the results of a loop's items into the result of the task. */
 export function combineLoopResults(
   task: Task,
   results: readonly (readonly [Invocation, ModuleResult])[],
@@ -73,7 +75,7 @@ export function combineLoopResults(
   };
 }
 
-/** Without what is only for people's eyes. */
+/** Removes the `shown` field, which is only for display. */
 export function toRegisteredResult({ shown: _shown, ...result }: ModuleResult): ModuleResult {
   return result;
 }

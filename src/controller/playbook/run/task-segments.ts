@@ -1,7 +1,8 @@
 /**
- * Tasks that follow each other, for all hosts at once. As in Ansible a host waits for the others after every task whose effect
- * they might see; what only touches its own host (files, settings, a look) follows without waiting, in the same round trip
- * unless it needs a result that is still on its way.
+ * Runs a segment: consecutive tasks that each host can run without waiting for the others. As in Ansible, hosts wait
+ * for each other before a task whose effect other hosts might see. Tasks that affect only their own host (files,
+ * settings, read-only commands) follow without waiting. They share a round trip, unless one needs the result of an
+ * earlier one.
  */
 import type { PlayItem, Task } from '../definition/playbook.ts';
 import { executeTasks, type PreparedTask, type ReportResult } from './execute-tasks.ts';
@@ -12,7 +13,10 @@ import type { PlayBatch } from './run-context.ts';
 import { getDisplayName, hasTemplatedName } from './task-names.ts';
 import { ResultPendingError } from './variable-scope.ts';
 
-/** How many of the items from `from` on go together: at least the first. */
+/**
+ * Returns the tasks, starting at index `from`, that form one segment. Returns none if the first item must run on its
+ * own.
+ */
 export function findSegment(items: readonly PlayItem[], from: number, hosts: number): Task[] {
   const tasks: Task[] = [];
   for (const item of items.slice(from)) {
@@ -24,13 +28,13 @@ export function findSegment(items: readonly PlayItem[], from: number, hosts: num
   return tasks;
 }
 
-/** Names are made before the first task runs, so one with variables does not follow a task that sets some. */
+/** Task names are expanded before the segment runs, so a templated name cannot follow a task that sets variables. */
 function mayFollow(before: readonly Task[], task: Task, hosts: number): boolean {
   const setsVariables = ({ register, module }: Task): boolean => register !== null || module.kind !== 'host';
   return (hosts === 1 || needsNoBarrier(task)) && !(hasTemplatedName(task) && before.some(setsVariables));
 }
 
-/** Done in a way of its own: once for all hosts, or elsewhere. */
+/** Returns true for a task that is not part of any segment, because it runs once for all hosts or on another host. */
 export function isStandalone({ module, settings }: Task): boolean {
   return (
     module.kind === 'cluster' ||
@@ -77,7 +81,7 @@ export async function runSegment(
   }
 }
 
-/** As far as the host comes without the others. @returns the task that it stands before */
+/** Runs as many tasks as the host can without waiting for the others. @returns the index of its next task */
 async function advanceHost(
   stage: PlayBatch,
   state: HostState,
@@ -109,7 +113,7 @@ async function advanceHost(
   return position;
 }
 
-/** What can go in one round trip: up to the first task that needs a result of those before it. */
+/** Prepares the tasks for one round trip. Stops before the first task that needs the result of an earlier one. */
 function prepareBatch(
   stage: PlayBatch,
   state: HostState,
@@ -135,7 +139,9 @@ function prepareBatch(
   return batch;
 }
 
-/** What comes after it depends on how it ends, and that is not the exit code's to say. */
+/**
+ * Returns true if the exit code alone does not determine the task's outcome, so later tasks must wait for its result.
+ */
 function endsBatch(
   { module, changedWhen, failedWhen, until }: Task,
   invocations: PreparedTask['invocations'],

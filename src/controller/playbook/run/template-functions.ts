@@ -1,11 +1,11 @@
-/** Functions that expressions may call. */
+/** The global functions that templates can call, such as `range` and `lookup`. */
 
 import type { Callable } from '../jinja/evaluate.ts';
 import { toText } from '../jinja/python-values.ts';
 import { TemplateError } from '../jinja/template-error.ts';
 import type { PlayOptions } from './run-context.ts';
 
-/** An argument with this value is as good as not written: `default(omit)`. */
+/** The value of `omit`. An argument with this value is treated as not given: `default(omit)`. */
 export const OMIT = '__omit_this_argument__';
 
 type LookupOptions = Pick<PlayOptions, 'environment' | 'localFile'>;

@@ -1,6 +1,7 @@
 /**
- * Where a name's value comes from, highest first, as Ansible has it: what the engine itself knows, -e, the loop's item, what an
- * include gave, set_fact and register, the task's and its blocks' vars, vars_files, answers, the play's vars, facts, the inventory.
+ * Resolves variables with Ansible's precedence. From highest to lowest: magic variables, -e, the loop item, include
+ * variables, set_fact and register, task and block vars, vars_files, vars_prompt answers, play vars, facts, the
+ * inventory.
  */
 import { dirname, join, resolve } from 'node:path';
 import type { Variables } from '../definition/playbook.ts';
@@ -12,15 +13,15 @@ import type { HostState } from './host-state.ts';
 import type { PlayBatch } from './run-context.ts';
 import { OMIT, TEMPLATE_FUNCTIONS } from './template-functions.ts';
 
-/** The value depends on what is still on its way: the task is prepared again when that has come. */
+/** A variable depends on a result that is not available yet. The task is prepared again once the result has arrived. */
 export class ResultPendingError extends Error {}
 
 export interface ScopeOptions {
   /** The task's own variables, outermost first. */
   readonly vars?: readonly Variables[];
-  /** The loop's item and what else only holds here; not templates. */
+  /** The loop item and related variables. Their values are not expanded as templates. */
   readonly loopVars?: Variables;
-  /** Whether other hosts stand still, so that their results may be read. */
+  /** Whether all hosts have reached this task, so that their results can be read through `hostvars`. */
   readonly areHostsInSync?: boolean;
 }
 
@@ -45,7 +46,7 @@ export function createScope(
       resolving.delete(name);
     }
   };
-  /** Highest first; the first that knows the name. */
+  /** Ordered from highest to lowest precedence. The first source that defines the name wins. */
   const sources: readonly ((name: string) => unknown)[] = [
     (name) => (Object.hasOwn(magic, name) ? magic[name]?.() : undefined),
     (name) => lookUp([extraVars], name, resolveValue),
@@ -69,12 +70,12 @@ export function createScope(
   return scope;
 }
 
-/** A later file wins. */
+/** Later files override earlier ones. */
 function loadVarsFiles(stage: PlayBatch, state: HostState): readonly Variables[] {
   const { files: known, play } = stage;
   const before = known.get(state);
   if (before !== undefined) return before;
-  // What the names speak of stands in none of the files.
+  // While the file names are expanded, lookups must not recurse into vars_files.
   known.set(state, []);
   try {
     const scope = createScope(stage, state);
@@ -135,7 +136,7 @@ function createMagicVariables(
   };
 }
 
-/** Facts without their prefix. */
+/** Removes the `ansible_` prefix from fact names. */
 function stripFactPrefix(facts: Variables): Variables {
   return Object.fromEntries(Object.entries(facts).map(([key, value]) => [key.replace(/^ansible_/, ''), value]));
 }

@@ -1,4 +1,7 @@
-/** grep must find the lines that Python's regular expressions find; JavaScript's are the same for what is here. */
+/**
+ * grep must match the same lines as the Python regex. JavaScript is the reference here, because it agrees with Python
+ * on these patterns.
+ */
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
@@ -32,7 +35,7 @@ function grepLines(pattern: string): string[] {
   return stdout.toString().split('\n').slice(0, -1);
 }
 
-/** Ansible's lineinfile and wait_for match bytes, not characters: `é` is two. */
+/** Ansible's lineinfile and wait_for match bytes, not characters, so `é` counts as two. */
 function expected(regex: RegExp): string[] {
   return LINES.filter((line) => regex.test(Buffer.from(line).toString('latin1')));
 }
@@ -85,7 +88,7 @@ describe('regular expressions', () => {
     },
   );
 
-  it('find what they find elsewhere', () => {
+  it('match the same lines in grep as in JavaScript', () => {
     const numRuns = inject('soak') ? 1000 : 25;
     fc.assert(
       fc.property(pattern, (text) => {
@@ -96,11 +99,11 @@ describe('regular expressions', () => {
     );
   });
 
-  it.each(['a(?=b)', '(?<!x)y', '[\\S]', 'a\\n', '('])('%s is refused', (text) => {
+  it.each(['a(?=b)', '(?<!x)y', '[\\S]', 'a\\n', '('])('rejects %s', (text) => {
     expect(toPosixRegex(text)).toBeTypeOf('string');
   });
 
-  it('replace by their groups', () => {
+  it('support group references in replacements', () => {
     expect(toSedReplacement('^(?:#)?(?P<key>\\w+) (\\d)', '\\g<key>=\\2 & \\\\')).toMatchObject({
       sed: expect.stringContaining('\\n\\2=\\3 \\& \\\\\\n'),
     });

@@ -1,4 +1,4 @@
-/** What Ansible (Jinja2 with Python's values) makes of the same expressions. */
+/** The expected values are those of Ansible (Jinja2 with Python values) for the same expressions. */
 import { describe, expect, it } from 'vitest';
 import { evaluateExpression } from '../../../../src/controller/playbook/jinja/template.ts';
 import { TemplateError } from '../../../../src/controller/playbook/jinja/template-error.ts';
@@ -68,12 +68,12 @@ describe('expressions', () => {
     ['text is regex("(")', 'is no regular expression'],
     [`${'('.repeat(500)}1`, 'nested too deeply'],
     ['"x" * 1000000000', 'too long'],
-  ])('%s is an error in words', (expression, words) => {
+  ])('%s fails with a readable error', (expression, words) => {
     expect(() => evaluateExpression(expression, scope)).toThrow(TemplateError);
     expect(() => evaluateExpression(expression, scope)).toThrow(words);
   });
 
-  it('reaches nothing but own keys', () => {
+  it('cannot access inherited JavaScript properties', () => {
     expect(evaluateExpression('settings.constructor is defined or settings["__proto__"] is defined', scope)).toBe(
       false,
     );

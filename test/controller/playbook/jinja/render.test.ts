@@ -6,11 +6,11 @@ const scope = (name: string): unknown => (Object.hasOwn(VARS, name) ? VARS[name]
 const render = (text: string, options = {}) => renderTemplate(text, scope, options);
 
 describe('templates', () => {
-  it('print values as Python does, mappings in their order', () => {
+  it('print values like Python and keep the order of mapping keys', () => {
     expect(render('{{ on }} {{ none }}|{{ items }} {{ servers }}')).toBe("True |['a', 'b'] {'web': 2, 'db': 1}");
   });
 
-  it('leave no line behind where a statement stood, as Ansible does', () => {
+  it('remove the newline after a statement, as Ansible does', () => {
     const text =
       '{% for name, count in servers.items() %}\n{{ loop.index }} {{ name }}={{ count }}\n{% endfor %}\nend\n';
     expect(render(text)).toBe('1 web=2\n2 db=1\nend\n');
@@ -20,12 +20,12 @@ describe('templates', () => {
     expect(render('a  {%- if on -%}  b  {%- endif %}')).toBe('ab');
   });
 
-  it('print nothing for a missing else', () => {
+  it('print nothing for a false inline if without else', () => {
     expect(render('a{{ 1 if not on }}b')).toBe('ab');
     expect(expandTemplates({ a: "{{ 'x' if not on }}" }, scope)).toEqual({ a: '' });
   });
 
-  it('know if, elif, else, set, namespaces, macros, raw and comments', () => {
+  it('support if, elif, else, set, namespaces, macros, raw and comments', () => {
     const text =
       '{% set ns = {"n": 0} %}{% for i in items if i != "a" %}{% set ns.n = ns.n + 1 %}{% else %}none{% endfor %}{{ ns.n }}' +
       '{% macro row(a, b="-") %}<{{ a }}{{ b }}>{% endmacro %}{{ row(1) }}{{ row(2, b=3) }}' +
@@ -33,7 +33,7 @@ describe('templates', () => {
     expect(render(text)).toBe('1<1-><23>{{ x }}2');
   });
 
-  it('keep the type of a value that stands alone, and go into lists and mappings', () => {
+  it('keep the type of a single expression, and are expanded inside lists and mappings', () => {
     expect(expandTemplates({ a: ['{{ servers.web }}', 'n{{ servers.web }}'] }, scope)).toEqual({ a: [2, 'n2'] });
   });
 
@@ -44,12 +44,12 @@ describe('templates', () => {
     ['{% include "x" %}', 'is not known here', 2],
     ['ab {{ items | nope }}', 'nope', null],
     ['ab {{ 1 + nope }}', "'nope' is not defined", 6],
-  ])('%s: an error with its place', (text, words, offset) => {
+  ])('report an error with its offset for %s', (text, words, offset) => {
     if (offset === null) return;
     expect(() => render(text)).toThrow(expect.objectContaining({ message: expect.stringContaining(words), offset }));
   });
 
-  it('end where nobody has meant it', () => {
+  it('fail when the output exceeds the size limit', () => {
     const text = '{% for a in range %}{% for b in range %}{{ b }}{% endfor %}{% endfor %}';
     const range = Array.from({ length: 5_000 }, (_one, index) => index);
     expect(() => renderTemplate(text, () => range, {})).toThrow('too long');

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { runModule } from '../run-module.ts';
 
 describe('command', () => {
-  it('runs words without a shell and tells how it ended', () => {
+  it('runs a program without a shell and reports its exit code and output', () => {
     expect(runModule('command', { cmd: `printf '%s|' "a b" $HOME *` })).toMatchObject({
       changed: true,
       rc: 0,
@@ -15,18 +15,18 @@ describe('command', () => {
     });
   });
 
-  it('does nothing where `creates` is there or `removes` is not, and nothing in check mode', () => {
+  it('does not run if `creates` exists, if `removes` is missing, or in check mode', () => {
     expect(runModule('command', { cmd: 'false', creates: '/etc/pass*' })).toMatchObject({ changed: false, rc: 0 });
     expect(runModule('command', { cmd: 'false', removes: '/no such' })).toMatchObject({ changed: false, rc: 0 });
     expect(runModule('command', { cmd: 'false' }, { check: true })).toMatchObject({ changed: true, msg: 'would run' });
   });
 
-  it('gives stdin and runs in another folder', () => {
+  it('supports stdin and chdir', () => {
     expect(runModule('command', { cmd: 'cat', stdin: 'in' })).toMatchObject({ stdout: 'in' });
     expect(runModule('command', { cmd: 'pwd', chdir: '/usr' })).toMatchObject({ stdout: '/usr' });
   });
 
-  it('refuses a line whose quote is open', () => {
+  it('fails on an unclosed quote', () => {
     expect(runModule('command', { cmd: "echo 'a" })).toMatchObject({ failed: true });
   });
 });

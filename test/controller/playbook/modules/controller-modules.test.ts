@@ -1,4 +1,4 @@
-/** Modules that work here, and templates, which are made here. */
+/** Tests the modules that run on the controller, and the template module, which renders there. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ const folder = mkdtempSync(join(tmpdir(), 'templates-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 const head = '- hosts: web\n  gather_facts: false\n  tasks:\n';
 
-it('set_fact, assert and fail', async () => {
+it('set_fact sets variables, assert checks conditions, and fail stops the host', async () => {
   const { events } = await play(`${head}
     - set_fact: { port: "{{ 80 + 1 }}", on: "yes", who: "{{ inventory_hostname }}" }
     - assert:
@@ -28,7 +28,7 @@ it('set_fact, assert and fail', async () => {
   ]);
 });
 
-it('pause asks once for all hosts', async () => {
+it('pause prompts once for all hosts', async () => {
   const prompts: string[] = [];
   const { events } = await play(
     `${head}    - { pause: { prompt: "Go on?" }, register: answer }\n    - debug: { var: answer.user_input }\n`,
@@ -44,7 +44,7 @@ it('pause asks once for all hosts', async () => {
   ]);
 });
 
-it('template says at which line of it something is wrong', async () => {
+it('template reports the line and column of an error', async () => {
   writeFileSync(
     join(folder, 'good.j2'),
     '# {{ ansible_managed }}\n{% for one in [1, 2] %}\nn={{ one }}\n{% endfor %}\n',

@@ -21,7 +21,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-/** Modes by path, and what is in files, in hexadecimal. */
+/** Maps each path to its mode and, for a file, its content in hexadecimal. */
 function readTree(top: string): Record<string, string> {
   const entries = readdirSync(top, { recursive: true, encoding: 'utf8' })
     .sort()
@@ -37,7 +37,7 @@ function readTree(top: string): Record<string, string> {
 }
 
 describe.each([[['dash']], [['bash', '--posix']]])('copy, run by %s', (shell) => {
-  it('writes what differs and says what was there; a second time nothing changes', () => {
+  it('writes changed content, reports a diff, and changes nothing on the second run', () => {
     const dest = join(folder, 'file');
     writeFileSync(dest, 'old\n');
     const args = { content: "new 'text' $HOME\n", dest, mode: '0600' };
@@ -51,7 +51,7 @@ describe.each([[['dash']], [['bash', '--posix']]])('copy, run by %s', (shell) =>
     expect(readdirSync(folder)).toEqual(['file']);
   });
 
-  it('sends bytes that are no text, into a folder, with a backup of what was there', () => {
+  it('copies a binary file into a directory and backs up the previous file', () => {
     const src = join(folder, 'src');
     const bytes = Buffer.from([0, 1, 2, 255, 10]);
     writeFileSync(src, bytes);
@@ -63,7 +63,7 @@ describe.each([[['dash']], [['bash', '--posix']]])('copy, run by %s', (shell) =>
     expect(readFileSync(String(again['backup_file']))).toEqual(bytes);
   });
 
-  it('leaves the old file when the new one is judged to be wrong, and says so', () => {
+  it('keeps the old file and fails when validation fails', () => {
     const dest = join(folder, 'file');
     writeFileSync(dest, 'old\n');
     const result = runModule('copy', { content: 'bad\n', dest, validate: 'grep -q good %s' }, { shell });
@@ -72,7 +72,7 @@ describe.each([[['dash']], [['bash', '--posix']]])('copy, run by %s', (shell) =>
     expect(readdirSync(folder)).toEqual(['file']);
   });
 
-  it('brings a folder below its name, or with a slash at its end what is in it, and writes what differs alone', () => {
+  it('copies a directory, or only its contents with a trailing slash, and writes only changed files', () => {
     const src = join(folder, 'site');
     mkdirSync(join(src, 'css/.hidden/empty'), { recursive: true });
     writeFileSync(join(src, 'index.html'), 'hello\n');
@@ -105,7 +105,7 @@ describe.each([[['dash']], [['bash', '--posix']]])('copy, run by %s', (shell) =>
     expect(statSync(join(whole.name, 'css/.hidden/run')).mode & 0o777).toBe(0o755);
   });
 
-  it('copies folders and files of the host itself, links as links', () => {
+  it('copies with remote_src and preserves symbolic links', () => {
     const src = join(folder, 'etc');
     mkdirSync(join(src, 'sites'), { recursive: true, mode: 0o750 });
     writeFileSync(join(src, 'sites/a'), 'a\n', { mode: 0o640 });
@@ -120,7 +120,7 @@ describe.each([[['dash']], [['bash', '--posix']]])('copy, run by %s', (shell) =>
     expect(readFileSync(gone.dest, 'utf8')).toBe('a\n');
   });
 
-  it('makes the folder that ends with a slash, and takes none for a file', () => {
+  it('creates a dest directory that ends with a slash, and refuses to overwrite a directory with a file', () => {
     const src = join(folder, 'a');
     writeFileSync(src, 'a\n', { mode: 0o600 });
     const dest = join(folder, 'new/er/');
@@ -130,7 +130,7 @@ describe.each([[['dash']], [['bash', '--posix']]])('copy, run by %s', (shell) =>
     expect(refused).toMatchObject({ failed: true, msg: `${join(folder, 'new')} is a folder` });
   });
 
-  it('says which folder is missing', () => {
+  it('names the missing parent directory', () => {
     const dest = join(folder, 'none/file');
     expect(runModule('copy', { content: 'x', dest }, { shell })).toMatchObject({
       failed: true,

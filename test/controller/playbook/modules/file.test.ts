@@ -11,7 +11,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-/** Told first, then done, then found done. */
+/** Expects a change in check mode, a change in the first real run, and no change in the second. */
 function expectIdempotent(args: Record<string, unknown>): ModuleResult {
   expect(runModule('file', args, { check: true })).toMatchObject({ changed: true });
   const result = runModule('file', args);
@@ -24,7 +24,7 @@ function expectIdempotent(args: Record<string, unknown>): ModuleResult {
 const mode = (path: string) => (statSync(path).mode & 0o7777).toString(8);
 
 describe('file', () => {
-  it('makes folders, and gives all that are new their mode', () => {
+  it('creates directories and applies the mode to every new one', () => {
     expectIdempotent({ path: `${folder}/a/b/`, state: 'directory', mode: '0750' });
     expect([mode(join(folder, 'a')), mode(join(folder, 'a/b'))]).toEqual(['750', '750']);
     writeFileSync(join(folder, 'a/b/c'), '');
@@ -32,7 +32,7 @@ describe('file', () => {
     expect(mode(join(folder, 'a/b/c'))).toBe('700');
   });
 
-  it('makes links, also in place of others', () => {
+  it('creates and replaces links', () => {
     writeFileSync(join(folder, 'x'), '');
     symlinkSync('nowhere', join(folder, 'link'));
     expectIdempotent({ path: join(folder, 'link'), src: 'x', state: 'link' });
@@ -44,7 +44,7 @@ describe('file', () => {
     expectIdempotent({ ...refused, force: true });
   });
 
-  it('takes away whatever is there, and touches what is not', () => {
+  it('removes a directory tree and touches a new file', () => {
     mkdirSync(join(folder, 'd/e'), { recursive: true });
     expectIdempotent({ path: join(folder, 'd'), state: 'absent' });
     expectIdempotent({
@@ -60,7 +60,7 @@ describe('file', () => {
 });
 
 describe('stat', () => {
-  it('tells what is there', () => {
+  it('returns the metadata of files and links', () => {
     const path = join(folder, 'x');
     writeFileSync(path, 'hi', { mode: 0o640 });
     expect(runModule('stat', { path: join(folder, 'none') })).toEqual({ changed: false, stat: { exists: false } });

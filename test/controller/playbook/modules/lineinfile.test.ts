@@ -8,7 +8,10 @@ const folder = mkdtempSync(join(tmpdir(), 'lineinfile-'));
 const path = join(folder, 'file');
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** Before, arguments, after (null: nothing changes): what ansible.builtin.lineinfile makes of the same. */
+/**
+ * Each case has the content before, the arguments, and the content that ansible.builtin.lineinfile produces (null if
+ * unchanged).
+ */
 const CASES: readonly (readonly [before: string, args: Record<string, unknown>, after: string | null])[] = [
   ['a\nb\n', { line: 'c' }, 'a\nb\nc\n'],
   ['a\nb\n', { line: 'a' }, null],
@@ -42,14 +45,14 @@ describe('lineinfile', () => {
     if (after !== null) expect(result.diff).toEqual({ before, after, name: path });
   });
 
-  it('changes nothing in check mode, and shows what it would', () => {
+  it('reports a diff without changing the file in check mode', () => {
     writeFileSync(path, 'a\n');
     const { changed, diff, msg } = runModule('lineinfile', { path, line: 'b' }, { check: true });
     expect([changed, diff, msg]).toEqual([true, { before: 'a\n', after: 'a\nb\n', name: path }, 'line added']);
     expect(readFileSync(path, 'utf8')).toBe('a\n');
   });
 
-  it('makes a file only when it may', () => {
+  it('creates a missing file only with create: true', () => {
     const other = join(folder, 'new/file');
     expect(runModule('lineinfile', { path: other, line: 'x' })).toMatchObject({ failed: true });
     expect(runModule('lineinfile', { path: other, line: 'x', create: true, mode: '0600' })).toMatchObject({

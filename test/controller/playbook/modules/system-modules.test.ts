@@ -1,4 +1,4 @@
-/** shell, raw, script, wait_for, uri, package and sysctl, as far as this machine may be changed by them. */
+/** Tests shell, raw, script, wait_for, uri, package and sysctl, without changing the system that runs the tests. */
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
@@ -16,7 +16,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-it('shell runs a text whole, which no process list shows', () => {
+it('shell runs a script without exposing it in the process list', () => {
   const cmd = "cd / && for i in 1 2; do echo \"$i'\"; done | tail -n 1; tr '\\0' ' ' </proc/$$/cmdline >&2";
   const result = runModule('shell', { cmd });
   expect(result).toMatchObject({ changed: true, rc: 0, stdout: "2'" });
@@ -29,7 +29,7 @@ it('shell runs a text whole, which no process list shows', () => {
   expect(runModule('raw', { cmd: 'echo a; echo b >&2' })).toMatchObject({ stdout: 'a', stderr: 'b' });
 });
 
-it('script runs a program of this machine there, and leaves nothing', () => {
+it('script runs a local script on the host and deletes it afterwards', () => {
   const path = join(folder, 'program');
   writeFileSync(path, '#!/bin/sh\necho "$0 $1|$2"\nexit 2\n');
   const result = runModule('script', { cmd: `${path} "a b" c` });
@@ -38,7 +38,7 @@ it('script runs a program of this machine there, and leaves nothing', () => {
   expect(runModule('stat', { path: program })).toMatchObject({ stat: { exists: false } });
 });
 
-it('sysctl keeps one line for a key, as Ansible writes it', () => {
+it("sysctl keeps one line per key, in Ansible's format", () => {
   const sysctl_file = join(folder, 'sysctl.conf');
   writeFileSync(sysctl_file, '# mine\nnet.a = 1\nkernel.b=2\nnet.a=3\n');
   const args = { name: 'net.a', value: ' 4 ', sysctl_file, reload: false };
@@ -50,7 +50,7 @@ it('sysctl keeps one line for a key, as Ansible writes it', () => {
   expect(readFileSync(sysctl_file, 'utf8')).toBe('# mine\nkernel.b=2\nkernel.new=1\n');
 });
 
-it('package finds what is there', () => {
+it('package detects which packages are installed', () => {
   expect(runModule('package', { name: ['dpkg', 'coreutils'] })).toEqual({ changed: false });
   expect(runModule('package', { name: ['dpkg', 'no-such-package'] }, { check: true })).toEqual({ changed: true });
   expect(runModule('package', { name: ['no-such-package'], state: 'absent' })).toEqual({ changed: false });
@@ -73,7 +73,7 @@ async function startServer(): Promise<string> {
 }
 
 describe('uri and wait_for', () => {
-  it('ask from the host', async () => {
+  it('send requests and probe ports from the host', async () => {
     const [address, port] = [await startServer(), 0];
     const { events } = await play(`- hosts: web
   gather_facts: false
@@ -113,7 +113,7 @@ describe('uri and wait_for', () => {
     ]);
   });
 
-  it('see who is connected', async () => {
+  it('detect open connections with state: drained', async () => {
     const port = Number((await startServer()).split(':')[1]);
     const client = connect(port, '127.0.0.1');
     await once(client, 'connect');

@@ -1,4 +1,4 @@
-/** Everything that is wrong with a playbook is told before it runs, with its place. */
+/** The parser must report every error in a playbook, with its position, before any task runs. */
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import { parsePlaybook } from '../../../../src/controller/playbook/parse/parse-playbook.ts';
@@ -15,8 +15,8 @@ const TASKS = `- hosts: web
   tasks:
 `;
 
-describe('a playbook', () => {
-  it('has all its errors told at once, each with its place and a way out', () => {
+describe('parsePlaybook', () => {
+  it('reports all errors at once, each with its position and a hint', () => {
     const found = problems({
       'play.yml': `- hosts: web
   serial: [1, 30%, few]
@@ -50,7 +50,7 @@ describe('a playbook', () => {
     ]);
   });
 
-  it('has the files that it includes checked, too, whichever a template may come to', () => {
+  it('validates included files, including every file that a templated name could match', () => {
     const found = problems({
       'play.yml': `${TASKS}    - include_tasks: "os-{{ ansible_os_family }}.yml"\n    - import_tasks: loop.yml\n`,
       'os-Debian.yml': '- command: ls\n  retires: 3\n',
@@ -64,7 +64,7 @@ describe('a playbook', () => {
     ]);
   });
 
-  it('is told what to use in place of a module that is not here', () => {
+  it('suggests a replacement for an unsupported module', () => {
     const tasks = '    - ansible.builtin.apt: { name: nginx }\n    - community.general.ini_file: { path: /x }\n';
     expect(problems({ 'play.yml': TASKS + tasks })).toEqual([
       "play.yml:3:7: [0].tasks[0].ansible.builtin.apt: 'ansible.builtin.apt' is not supported: use package",
@@ -72,7 +72,7 @@ describe('a playbook', () => {
     ]);
   });
 
-  it('has its templates and regular expressions checked', () => {
+  it('validates template files and regular expressions', () => {
     const found = problems({
       'play.yml': `${TASKS}    - template: { src: a.j2, dest: /a }\n    - lineinfile: { path: /a, regexp: "^a(?!b)", line: a }\n`,
       'templates/a.j2': 'fine\n{% if x %}{{ y | nofilter }}{% endif %}\n',
@@ -83,7 +83,7 @@ describe('a playbook', () => {
     ]);
   });
 
-  it('may be written in the short forms', () => {
+  it('accepts free-form and key=value arguments', () => {
     const text = `${TASKS}    - command: make install chdir=/src creates=/usr/bin/x\n    - copy: content=a dest=/a mode=0600\n    - debug: var=x.y\n`;
     expect(problems({ 'play.yml': text })).toEqual([]);
   });
@@ -126,7 +126,7 @@ describe('mutated playbooks', () => {
   };
   const numRuns = inject('soak') ? 10_000 : 500;
 
-  it('are read or refused, never more than that', () => {
+  it('are either parsed or rejected with a position, and never crash the parser', () => {
     expectLocatedProblems(VALID_PLAYBOOKS[0] ?? '');
     expect(problems({ 'play.yml': VALID_PLAYBOOKS[0] ?? '' })).toEqual([]);
     fc.assert(fc.property(withByteEdits(VALID_PLAYBOOKS), expectLocatedProblems), { numRuns });

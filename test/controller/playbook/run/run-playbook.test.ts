@@ -1,4 +1,4 @@
-/** Whole playbooks, with hosts that are this machine. */
+/** Runs whole playbooks against hosts that are simulated on this machine. */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ const [web1, web2, web3] = [host('web1'), host('web2'), host('web3')] as const;
 const head = (more = '') => `- hosts: web\n  gather_facts: false\n${more}  tasks:\n`;
 
 describe('tasks', () => {
-  it('that do not need each other share a round trip, and what needs a result waits for it', async () => {
+  it('share a round trip unless they need the result of an earlier task', async () => {
     const { roundTrips, results } = await play(`${head()}
     - { name: a, copy: { content: 1, dest: "${folder}/a" } }
     - { name: b, copy: { content: 2, dest: "${folder}/b" }, register: b }
@@ -26,7 +26,7 @@ describe('tasks', () => {
     expect(readFileSync(join(folder, 'c'), 'utf8')).toBe('True');
   });
 
-  it('are named by what is known when their turn comes, else as it is written', async () => {
+  it('expand their names with the current variables, or keep them as written', async () => {
     const { events } = await play(`${head()}
     - { name: "on {{ inventory_hostname }}", set_fact: { app: shop } }
     - { name: "start {{ app }}", command: echo 1, register: started }
@@ -40,7 +40,7 @@ describe('tasks', () => {
     expect([...new Set(events.flatMap((event) => (event.type === 'result' ? event.task : [])))]).toEqual(names);
   });
 
-  it('wait for all hosts where others might see the effect', async () => {
+  it('wait for all hosts when other hosts might see their effect', async () => {
     const log = join(folder, 'order');
     const line = (what: string) => `sh -c 'echo ${what} >>${log}'`;
     await play(
@@ -50,7 +50,7 @@ describe('tasks', () => {
     expect(readFileSync(log, 'utf8').split('\n').join(' ').trim()).toBe('stop stop stop migrate start start start');
   });
 
-  it('loop, with a label, and register one result for each item', async () => {
+  it('support loops with a label and register one result per item', async () => {
     const { results, events } = await play(`${head()}
     - name: echo
       command: echo {{ item.n }}
@@ -69,7 +69,7 @@ describe('tasks', () => {
     expect(events.at(-1)).toMatchObject({ result: { msg: '1 - 3' } });
   });
 
-  it('go again until they are well, and may say themselves what is changed and failed', async () => {
+  it('retry with until, and apply changed_when and failed_when', async () => {
     const { events, hosts } = await play(`${head()}
     - command: sh -c 'echo x >>${folder}/tries; wc -l <${folder}/tries'
       register: tries
@@ -86,7 +86,7 @@ describe('tasks', () => {
     expect(hosts).toMatchObject([{ outcome: 'done', counts: { ok: 2, changed: 0 } }]);
   });
 
-  it('change nothing in check mode, unless they say so, and tell what would run', async () => {
+  it('only report what would run in check mode, unless check_mode is false', async () => {
     const { events } = await play(
       `${head()}    - command: touch ${folder}/never\n    - { command: echo look, check_mode: false, changed_when: false }\n`,
       { check: true },
@@ -98,7 +98,7 @@ describe('tasks', () => {
     ]);
   });
 
-  it('keep secrets to themselves with no_log', async () => {
+  it('hide their output with no_log', async () => {
     const ran = await play(`${head()}
     - { command: echo s3cret, no_log: true }
     - { command: "echo {{ item }}", loop: [s3cret], no_log: true }
@@ -110,7 +110,7 @@ describe('tasks', () => {
 });
 
 describe('variables', () => {
-  it('come from the very file that vars_files names, or from none', async () => {
+  it('come only from the exact file that vars_files names', async () => {
     const text = `${head('  vars_files: ["{{ stage }}.vars"]\n')}    - assert: { that: db == stage }\n`;
     const prod = { 'prod.vars': 'db: prod' };
     const alike = await play(text, { files: { 'preprod.vars': 'db: preprod', ...prod }, extraVars: { stage: 'prod' } });
@@ -119,18 +119,18 @@ describe('variables', () => {
     expect(other.hosts[0]?.failure).toContain('vars_files: there is no file test.vars');
   });
 
-  it('may stand in the name of a handler', async () => {
+  it('can be used in the name of a handler', async () => {
     const handlers = '  handlers: [{ name: "restart {{ app }}", debug: { msg: a } }]\n';
     const text = `${head(handlers)}    - { debug: { msg: a }, changed_when: true, notify: "restart {{ app }}" }\n`;
     expect((await play(text, { extraVars: { app: 'shop' } })).results.at(-1)).toMatch(/^restart .* web1 ok$/);
   });
 
-  it('that are set once are set for all', async () => {
+  it('set by a run_once task are set on all hosts', async () => {
     const text = `${head()}    - { set_fact: { a: 1 }, run_once: true }\n    - assert: { that: a == 1 }\n`;
     expect((await play(text, { hosts: [web1, web2] })).hosts).toMatchObject([{ outcome: 'done' }, { outcome: 'done' }]);
   });
 
-  it("win as in Ansible: -e, set_fact's like, task, vars_files, play, inventory", async () => {
+  it("follow Ansible's precedence: -e, task, vars_files, play, inventory", async () => {
     const text = `- hosts: web
   gather_facts: false
   vars: { a: play, b: play, c: play, d: "{{ a }}+{{ e }}" }
@@ -145,7 +145,7 @@ describe('variables', () => {
     expect(events.at(-1)).toMatchObject({ result: { msg: 'task file extra task+host host' } });
   });
 
-  it('that are missing are an error with the place; what a host says is no template', async () => {
+  it('fail the task with a position when undefined, and command output is never expanded as a template', async () => {
     const { events } = await play(`${head()}
     - { command: "echo '{{ '{{' }} 1 + 1 }}'", register: said }
     - debug: { msg: "{{ said.stdout }}" }
@@ -159,7 +159,7 @@ describe('variables', () => {
 });
 
 describe('a host that fails', () => {
-  it('is out, and the others go on; a block may rescue it, and always has its say', async () => {
+  it('stops while the others continue, can be rescued, and still runs the always section', async () => {
     const { results, hosts } = await play(
       `${head()}
     - block:
@@ -187,7 +187,7 @@ describe('a host that fails', () => {
     expect(hosts[0]?.counts).toMatchObject({ rescued: 1, failed: 0 });
   });
 
-  it('ends a rolling play when more have failed than it allows, unreachable ones included', async () => {
+  it('aborts a serial play above max_fail_percentage, counting unreachable hosts', async () => {
     const text = `${head('  serial: 1\n  max_fail_percentage: 30\n')}    - command: "true"\n`;
     const { ended, hosts } = await play(text, { hosts: [web1, web2, web3], unreachable: ['web1'] });
     expect(ended).toBe('policy');
@@ -197,7 +197,7 @@ describe('a host that fails', () => {
   it.each([
     ['that was the last of its play', '', [web1]],
     ['by an error that is fatal for all', '  any_errors_fatal: true\n', [web1, web2]],
-  ])('%s keeps the plays behind it from beginning', async (_title, more, hosts) => {
+  ])('%s prevents later plays from starting', async (_title, more, hosts) => {
     const text = `${head(more)}    - { name: one, command: "test {{ inventory_hostname }} != web1" }\n    - { name: two, command: "true" }
 - { hosts: db, tasks: [{ name: behind, command: "true" }] }\n`;
     const { ended, results } = await play(text, { hosts: [...hosts, host('db1', ['db'])] });
@@ -206,7 +206,7 @@ describe('a host that fails', () => {
     expect((await play(text, { hosts: [web2, host('db1', ['db'])] })).results).toContain('behind db1 changed');
   });
 
-  it('leaves its handlers for the next play that has them', async () => {
+  it('keeps its notified handlers for the next play that defines them', async () => {
     const text = (fails: boolean) => `${head()}
     - { name: write, copy: { content: x, dest: "${folder}/conf" }, notify: restart }
     - { name: break, command: "${fails ? 'false' : 'true'}", changed_when: false }
@@ -220,7 +220,7 @@ describe('a host that fails', () => {
 });
 
 describe('plays', () => {
-  it('take their hosts in batches; the last size goes on', () => {
+  it('split their hosts into batches and repeat the last size', () => {
     const hosts = [1, 2, 3, 4, 5, 6, 7];
     const sizes = (serial: Parameters<typeof splitIntoBatches>[0]) =>
       splitIntoBatches(serial, hosts).map((item) => item.length);
@@ -230,7 +230,7 @@ describe('plays', () => {
     expect(sizes([{ share: 0.1 }])).toEqual([1, 1, 1, 1, 1, 1, 1]);
   });
 
-  it('do only what --tags names, and include what a host needs', async () => {
+  it('run only the tasks selected by tags, and include a different file per host', async () => {
     const text = `${head()}
     - { name: plain, command: "true" }
     - { name: config, command: "true", tags: [config] }
@@ -251,7 +251,7 @@ describe('plays', () => {
     expect(await names({ skipTags: ['config'] })).toEqual(['plain', 'ever']);
   });
 
-  it('run a task once for all, or elsewhere', async () => {
+  it('support run_once and delegate_to', async () => {
     const { roundTrips, events } = await play(
       `${head()}
     - { name: once, command: "echo {{ inventory_hostname }}", run_once: true, register: who }
@@ -264,7 +264,7 @@ describe('plays', () => {
     expect(events.slice(-2)).toMatchObject([{ result: { msg: 'web1 web1' } }, { result: { msg: 'web1 web2' } }]);
   });
 
-  it('go to another host for each item of a loop, and to this machine where it is meant by name', async () => {
+  it('delegate each loop item separately, and support the implicit localhost', async () => {
     const connection = { name: 'localhost', user: 'ops', become: 'none' } as HostConnection;
     const here = { name: 'localhost', groups: [], vars: {}, connection };
     const { roundTrips, results, hosts } = await play(

@@ -1,4 +1,4 @@
-/** What a playbook must not go on with, and what it must, when something has failed or ended. */
+/** Tests which tasks still run after a failure or after a play has ended. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ const hosts = [host('web1'), host('web2')];
 const head = (more = '') => `- hosts: web\n  gather_facts: false\n${more}  tasks:\n`;
 const ON_WEB1 = `when: "inventory_hostname == 'web1'"`;
 
-describe('nothing is done behind', () => {
+describe('no further task runs after', () => {
   it.each([
     ['a loop with an item that has failed', '{ command: "test {{ item }} = b", loop: [a, b] }'],
     ['a condition that cannot be judged', '{ command: "true", changed_when: nothing.rc == 0 }'],
@@ -28,7 +28,7 @@ describe('nothing is done behind', () => {
     expect(existsSync(join(folder, name))).toBe(false);
   });
 
-  it('end_play, also for hosts whose turn has not come', async () => {
+  it('end_play, including on hosts in later batches', async () => {
     const { results } = await play(`${head('  serial: 1\n')}    - debug: { msg: a }\n    - meta: end_play\n`, {
       hosts,
     });
@@ -42,17 +42,17 @@ describe('any_errors_fatal', () => {
   const block = (part: string) =>
     `${fatal}    - block: [{ fail: { msg: a }, ${ON_WEB1} }]\n      ${part}: [{ name: back, debug: { msg: a } }]\n${after}`;
 
-  it('does not take end_host for an error', async () => {
+  it('does not treat end_host as an error', async () => {
     const { results } = await play(`${fatal}    - { meta: end_host, ${ON_WEB1} }\n${after}`, { hosts });
     expect(results).toEqual(['after web2 ok']);
   });
 
-  it('leaves nobody out of what is always done', async () => {
+  it('runs the always section on every host', async () => {
     const { results } = await play(block('always'), { hosts });
     expect(results.slice(2).sort()).toEqual(['back web1 ok', 'back web2 ok']);
   });
 
-  it('sends all hosts to the rescue, and on from there', async () => {
+  it('runs the rescue section on all hosts and then continues', async () => {
     const { results } = await play(block('rescue'), { hosts });
     expect(results.slice(2).sort()).toEqual(['after web1 ok', 'after web2 ok', 'back web1 ok', 'back web2 ok']);
   });
