@@ -1,6 +1,6 @@
-# An Ansible YAML inventory to copy from. Its hosts lend their connection settings, by name, to the hosts of a topology:
+# An example Ansible YAML inventory. Each topology host uses the connection settings of the inventory host with the same name:
 #   lvsctl plan topology.yaml -i inventory/example.yaml
-# Variables: all < parent group < child group < host. ~/.ssh/config is read too; known_hosts is checked.
+# Variable precedence: all < parent group < child group < host. ~/.ssh/config is read too; known_hosts is checked.
 all:
   vars:
     ansible_user: admin

@@ -1,33 +1,33 @@
-# Takes new realservers into service. They stand in the topology already; nobody else is changed before they are ready.
+# Puts new realservers into service. Add them to the topology first. No other host is changed until they are prepared.
 #
 #   lvsctl play playbooks/add-realserver.yaml -t topology.yaml -e realservers=web3[,web4]
 #
-# realservers   which (names, groups, patterns)
-# timeout       seconds until their checks have passed at every director (300)
+# realservers   the realservers, as host names, groups or patterns (required)
+# timeout       seconds to wait until their health checks pass on every director (default: 300)
 ---
-- name: The new ones get ready
+- name: Prepare the new realservers
   hosts: "{{ realservers }}"
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: sysctls, VIPs and tunnels
+    - name: configure sysctls, VIPs and tunnels
       realserver: { phase: prepare }
 
-- name: The directors get to know them
+- name: Add the realservers to the directors
   hosts: directors
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: release of the agent
+    - name: upload the agent release
       agent:
-    - name: configuration
+    - name: apply the configuration
       director:
 
-- name: They serve
+- name: Finish and verify the new realservers
   hosts: "{{ realservers }}"
   gather_facts: false
   tasks:
-    - name: return routes
+    - name: set return routes
       realserver: { phase: finish }
-    - name: checks at every director
+    - name: wait until health checks pass on every director
       wait_healthy: { timeout: "{{ timeout | default(300) }}" }

@@ -1,19 +1,19 @@
-# Takes one service, or all, off the air at once: every realserver gets weight 0 at every director. What is connected stays
-# connected; new clients are refused, or get the sorry server. Nothing is waited for. Back: -e stop=false; who was drained
-# before stays so.
+# Immediately stops new traffic to one service or to all services, by setting every realserver to weight 0 on every director.
+# Existing connections continue, and the playbook does not wait for them. New clients are refused or sent to the sorry server.
+# To undo it, run the playbook again with -e stop=false. Realservers that were drained earlier stay drained.
 #
 #   lvsctl play playbooks/emergency-stop.yaml -t topology.yaml [-e service=shop] [-e stop=false]
 #
-# service   only this one (all)
-# stop      false takes it back (true)
+# service   stop only this service (default: all services)
+# stop      set to false to undo the emergency stop (default: true)
 ---
-- name: Nothing new is let in
+- name: Emergency stop
   hosts: realservers
   gather_facts: false
   tasks:
-    - name: drain everywhere
+    - name: drain on all directors
       drain: { services: "{{ service | default(omit) }}", wait: false, force: true, reason: emergency stop }
       when: stop | default(true) | bool
-    - name: take it back
+    - name: undo the emergency stop
       undrain: { services: "{{ service | default(omit) }}", reason: emergency stop }
       when: not (stop | default(true) | bool)

@@ -1,14 +1,14 @@
-# Updates the packages of the directors without a client noticing, one at a time: its roles go to the others first, make before
-# break, then it is updated, rebooted where that is needed, and waited for until it could take them again. At the end each role
-# is with the director that the topology prefers.
+# Updates the packages on the directors, one at a time, without interrupting clients. Each director first hands its MASTER roles
+# to another director (make before break). It is then updated and rebooted if needed, and the playbook waits until it is ready to
+# serve again. At the end, each role moves back to the director that the topology prefers.
 #
 #   lvsctl play playbooks/failover-and-patch-directors.yaml -t topology.yaml [-e reboot=always]
 #
-# update    the command that updates (apt-get, dnf, zypper or apk, whichever is there)
-# reboot    needed, always, never (needed)
-# timeout   seconds until a director can serve again (600)
+# update    the update command (default: uses apt-get, dnf, zypper or apk, whichever is installed)
+# reboot    when to reboot: needed, always or never (default: needed)
+# timeout   seconds to wait until a director is ready again (default: 600)
 ---
-- name: One after another
+- name: Update directors one at a time
   hosts: directors
   gather_facts: false
   become: true
@@ -24,14 +24,14 @@
     reboot: needed
     timeout: 600
   tasks:
-    - name: every director can serve
+    - name: wait until the directors are healthy
       wait_healthy: { timeout: 60 }
-    - name: hand its roles over
+    - name: fail over to another director
       failover:
     - name: update packages
       command:
         argv: [sh, -c, "{{ update }}"]
-    - name: is a reboot needed
+    - name: check whether a reboot is needed
       command:
         argv: [sh, -c, "{{ needs_reboot }}"]
       register: wish
@@ -41,10 +41,10 @@
     - name: reboot
       reboot: { reboot_timeout: "{{ timeout }}" }
       when: reboot == 'always' or (reboot == 'needed' and wish.rc == 0)
-    - name: it can serve again
+    - name: wait until the director is healthy again
       wait_healthy: { timeout: "{{ timeout }}" }
 
-- name: Roles go back to where the topology prefers them
+- name: Move MASTER roles back to the preferred directors
   hosts: directors
   gather_facts: false
   tasks:

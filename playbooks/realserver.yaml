@@ -1,11 +1,11 @@
-# The realservers' part of an apply: sysctls, VIPs on lo, tunnels. Nothing is taken away: site.yaml does that, when no director
-# sends anything there any more.
+# Runs the realserver phase of an apply: it configures sysctls, VIPs on lo and tunnels. It removes nothing. site.yaml removes
+# obsolete configuration later, when no director sends traffic to it any more.
 #
 #   lvsctl play playbooks/realserver.yaml -t topology.yaml [--limit web3] [--check]
 ---
-- name: Realservers get ready
+- name: Prepare realservers
   hosts: realservers:!directors
   gather_facts: false
   tasks:
-    - name: sysctls, VIPs and tunnels
+    - name: configure sysctls, VIPs and tunnels
       realserver: { phase: prepare }

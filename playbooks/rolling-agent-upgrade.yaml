@@ -1,17 +1,17 @@
-# Gives every director the release of lvs-agent that this lvsctl brings, BACKUP before MASTER, each verified. No connection is cut
-# and no role moves: the new agent takes over VIPs and the IPVS table as they are.
+# Upgrades every director to the lvs-agent release that comes with this lvsctl, BACKUP before MASTER, and verifies each one.
+# No connection is dropped and no failover happens: the new agent takes over the existing VIPs and IPVS table.
 #
 #   lvsctl play playbooks/rolling-agent-upgrade.yaml -t topology.yaml [--check]
 #
-# timeout   seconds until all directors can serve again (300)
+# timeout   seconds to wait until all directors are ready again (default: 300)
 ---
-- name: Directors, BACKUP before MASTER
+- name: Update directors, BACKUP before MASTER
   hosts: directors
   gather_facts: false
   tasks:
-    - name: send the release, which nothing uses yet
+    - name: upload the agent release
       agent:
-    - name: use it
+    - name: activate the agent release
       director:
-    - name: every director can serve
+    - name: wait until the directors are healthy
       wait_healthy: { timeout: "{{ timeout | default(300) }}" }

@@ -1,15 +1,16 @@
-# Updates the packages of the realservers without a client noticing: drained until empty, updated, rebooted where a new kernel or
-# library wants it, back when every director's checks have passed. One that fails stays drained, and nothing further is begun.
-# One that somebody has drained before is updated, and stays drained.
+# Updates the packages on the realservers without interrupting clients. Each realserver is drained until it has no connections,
+# updated, rebooted if a new kernel or library requires it, and undrained once its health checks pass on every director.
+# If a realserver fails, it stays drained and the playbook stops.
+# A realserver that was already drained for another reason is updated and stays drained.
 #
 #   lvsctl play playbooks/rolling-maintenance.yaml -t topology.yaml [--limit web1] [-e reboot=always]
 #
-# batch     how many at a time: 1, or a share such as 25% (1)
-# update    the command that updates (apt-get, dnf, zypper or apk, whichever is there)
-# reboot    needed, always, never (needed)
-# timeout   seconds until a realserver is well again (600)
+# batch     how many realservers to update at a time: a number, or a percentage such as 25% (default: 1)
+# update    the update command (default: uses apt-get, dnf, zypper or apk, whichever is installed)
+# reboot    when to reboot: needed, always or never (default: needed)
+# timeout   seconds to wait until a realserver is healthy again (default: 600)
 ---
-- name: One after another
+- name: Update realservers in batches
   hosts: realservers:!directors
   gather_facts: false
   become: true
@@ -33,7 +34,7 @@
     - name: update packages
       command:
         argv: [sh, -c, "{{ update }}"]
-    - name: is a reboot needed
+    - name: check whether a reboot is needed
       command:
         argv: [sh, -c, "{{ needs_reboot }}"]
       register: wish
@@ -43,7 +44,7 @@
     - name: reboot
       reboot: { reboot_timeout: "{{ timeout }}" }
       when: reboot == 'always' or (reboot == 'needed' and wish.rc == 0)
-    - name: checks at every director
+    - name: wait until health checks pass on every director
       wait_healthy: { timeout: "{{ timeout }}" }
     - name: undrain
       undrain: { reason: rolling maintenance }

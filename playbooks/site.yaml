@@ -1,31 +1,31 @@
-# What `lvsctl apply` does, in the same order: realservers get ready, directors follow one at a time and are verified, and only
-# then do realservers lose what they no longer need. Copy it to put steps of your own in between.
+# Does the same as `lvsctl apply`, in the same order: it prepares the realservers, configures and verifies the directors one at a
+# time, and then removes obsolete configuration from the realservers. Copy this file to add your own steps between the phases.
 #
 #   lvsctl play playbooks/site.yaml -t topology.yaml [--check]
 #
-# allow_removals   how many services may go or lose their last realserver, as --allow-removals of apply (0)
+# allow_removals   how many services may be removed or lose their last realserver, like apply --allow-removals (default: 0)
 ---
-- name: Realservers get ready
+- name: Prepare realservers
   hosts: realservers:!directors
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: sysctls, VIPs and tunnels
+    - name: configure sysctls, VIPs and tunnels
       realserver: { phase: prepare }
 
-- name: Directors, BACKUP before MASTER
+- name: Update directors, BACKUP before MASTER
   hosts: directors
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: release of the agent
+    - name: upload the agent release
       agent:
-    - name: configuration
+    - name: apply the configuration
       director: { allow_removals: "{{ allow_removals | default(0) }}" }
 
-- name: Realservers let go
+- name: Finish realservers
   hosts: realservers:!directors
   gather_facts: false
   tasks:
-    - name: return routes, and what is no longer needed
+    - name: set return routes and remove obsolete configuration
       realserver: { phase: finish }

@@ -1,5 +1,5 @@
-# Alert rules for Prometheus. Each names its page in docs/runbooks.md; `promtool check rules` and tests hold them right.
-# Series come from `lvsctl metrics`, `metrics.port` or `metrics.textfile` of a topology: docs/observability.md.
+# Prometheus alert rules. Each rule links to its section of docs/runbooks.md. Validate changes with `promtool check rules`.
+# The metrics come from `lvsctl metrics`, or from `metrics.port` or `metrics.textfile` in the topology; see docs/observability.md.
 groups:
   - name: lvsctl
     rules:
@@ -9,7 +9,7 @@ groups:
         for: 5s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.vrrp_instance }} of {{ $labels.cluster }} has {{ $value }} MASTERs'
+          summary: 'VRRP instance {{ $labels.vrrp_instance }} of cluster {{ $labels.cluster }} has {{ $value }} MASTERs'
           runbook: docs/runbooks.md#lvssplitbrain
       - alert: LvsNoMaster
         expr: >-
@@ -17,7 +17,7 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.vrrp_instance }} of {{ $labels.cluster }} has no MASTER: its addresses answer nobody'
+          summary: 'VRRP instance {{ $labels.vrrp_instance }} of cluster {{ $labels.cluster }} has no MASTER: its VIPs are unreachable'
           runbook: docs/runbooks.md#lvsnomaster
       - alert: LvsDirectorSilent
         expr: >-
@@ -25,7 +25,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.peer }} is not heard by {{ $labels.instance }} any more'
+          summary: '{{ $labels.instance }} no longer receives messages from director {{ $labels.peer }}'
           runbook: docs/runbooks.md#lvsdirectorsilent
       - alert: LvsVrrpProcessDown
         expr: >-
@@ -33,7 +33,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: 'the VRRP process of {{ $labels.instance }} does not answer'
+          summary: 'the VRRP process on {{ $labels.instance }} is not responding'
           runbook: docs/runbooks.md#lvsvrrpprocessdown
       - alert: LvsVrrpLate
         expr: >-
@@ -41,7 +41,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: 'timers of the VRRP process of {{ $labels.instance }} are {{ $value }}s late'
+          summary: 'VRRP timers on {{ $labels.instance }} are firing {{ $value }}s late'
           runbook: docs/runbooks.md#lvsvrrplate
       - alert: LvsFlapping
         expr: >-
@@ -49,7 +49,7 @@ groups:
         for: 0s
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.vrrp_instance }} changes its state again and again on {{ $labels.instance }}'
+          summary: 'VRRP instance {{ $labels.vrrp_instance }} is flapping on {{ $labels.instance }}'
           runbook: docs/runbooks.md#lvsflapping
       - alert: LvsForeignVrrp
         expr: >-
@@ -57,7 +57,7 @@ groups:
         for: 0s
         labels: { severity: critical }
         annotations:
-          summary: 'somebody else uses the VRID or an address of {{ $labels.vrrp_instance }}'
+          summary: 'an unknown host is using the VRID or a VIP of VRRP instance {{ $labels.vrrp_instance }}'
           runbook: docs/runbooks.md#lvsforeignvrrp
       - alert: LvsNoQuorum
         expr: >-
@@ -65,7 +65,7 @@ groups:
         for: 10s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.service }} has too few living realservers'
+          summary: 'service {{ $labels.service }} has lost its quorum: too few realservers are healthy'
           runbook: docs/runbooks.md#lvsnoquorum
       - alert: LvsFailOpen
         expr: >-
@@ -73,7 +73,7 @@ groups:
         for: 0s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} realservers of {{ $labels.service }} fail their checks and go on serving'
+          summary: '{{ $value }} realservers of service {{ $labels.service }} are failing their checks but still receive traffic (fail_open)'
           runbook: docs/runbooks.md#lvsfailopen
       - alert: LvsRealserverDown
         expr: >-
@@ -81,7 +81,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.realserver }} is down for {{ $labels.service }}'
+          summary: 'realserver {{ $labels.realserver }} is down in service {{ $labels.service }}'
           runbook: docs/runbooks.md#lvsrealserverdown
       - alert: LvsTableDiffers
         expr: >-
@@ -89,7 +89,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'the IPVS table of {{ $labels.instance }} is not what it should be'
+          summary: 'the IPVS table on {{ $labels.instance }} does not match the configuration'
           runbook: docs/runbooks.md#lvstablediffers
       - alert: LvsConfigDiffers
         expr: >-
@@ -97,7 +97,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'the directors of {{ $labels.cluster }} have different configurations'
+          summary: 'the directors of cluster {{ $labels.cluster }} have different configurations'
           runbook: docs/runbooks.md#lvsconfigdiffers
       - alert: LvsForgottenDrain
         expr: >-
@@ -105,5 +105,5 @@ groups:
         for: 1d
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.realserver }} has been drained for a day'
+          summary: 'realserver {{ $labels.realserver }} has been drained for more than a day'
           runbook: docs/runbooks.md#lvsforgottendrain
