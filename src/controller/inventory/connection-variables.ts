@@ -13,7 +13,9 @@ const REFERENCE = /\{\{\s*([A-Za-z_]\w*)\s*\}\}/g;
 const textSchema: ValueParser<string> = scalar<string>('text', { type: 'string' }, ({ value }) => {
   if (typeof value !== 'string') return undefined;
   const isTemplate = /\{[{%]/.test(value.replace(REFERENCE, ''));
-  return isTemplate ? { because: 'is a template with more than {{ VARIABLE }}, which is not evaluated here' } : value;
+  return isTemplate
+    ? { because: 'is an unsupported template: connection variables support only {{ VARIABLE }}' }
+    : value;
 });
 
 const sshArgumentsSchema: ValueParser<string> = {
@@ -22,7 +24,7 @@ const sshArgumentsSchema: ValueParser<string> = {
     const value = textSchema.parse(raw, findings);
     if (value === undefined) return undefined;
     for (const problem of parseSshArguments(value).problems)
-      findings.push(createNodeError(raw, problem, 'arguments of ssh'));
+      findings.push(createNodeError(raw, problem, 'ssh arguments'));
     return value;
   },
 };
@@ -109,7 +111,7 @@ export function substituteVariables(text: string, host: InventoryHost): string |
 export function findBrokenReferences(host: InventoryHost): readonly string[] {
   return Object.entries(host.vars).flatMap(([name, value]) =>
     SCHEMAS_BY_VARIABLE.has(name) && typeof value === 'string' && substituteVariables(value, host) === undefined
-      ? [`${name} of ${host.name} is '${value}', but the host has no such variable`]
+      ? [`${name} of host ${host.name} is '${value}', which uses a variable that is not defined for this host`]
       : [],
   );
 }

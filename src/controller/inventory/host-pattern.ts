@@ -108,7 +108,7 @@ function findHosts(text: string, known: KnownNames): TermMatch {
   const host = hosts.at(Number(index));
   if (host !== undefined) return { hosts: [host] };
   const count = hosts.length === 1 ? '1 host' : `${hosts.length} hosts`;
-  return { message: `'${text}' lies outside of '${base}', which has ${count}; counting begins at 0`, suggestion: null };
+  return { message: `'${text}' is out of range: '${base}' has ${count}, and indexes start at 0`, suggestion: null };
 }
 
 /** Converts the inclusive end of a subscript to an exclusive index. An omitted end means the end of the list. */
@@ -121,8 +121,8 @@ function findSet(text: string, { sets }: KnownNames): TermMatch {
   const hosts = sets.get(text.slice(1));
   if (hosts !== undefined) return { hosts };
   const names = [...sets.keys()].map((name) => `@${name}`);
-  const hint = names.length === 0 ? '' : `; there is ${names.join(', ')}`;
-  return { message: `'${text}' names no set of hosts${hint}`, suggestion: suggestName(text, names) };
+  const hint = names.length === 0 ? '' : `; available: ${names.join(', ')}`;
+  return { message: `unknown host set '${text}'${hint}`, suggestion: suggestName(text, names) };
 }
 
 function findNames(text: string, known: KnownNames): TermMatch {
@@ -133,20 +133,20 @@ function findNames(text: string, known: KnownNames): TermMatch {
   const isRegex = text.startsWith('~');
   if (!isRegex && !/[*?[]/.test(text)) return reportUnknownName(text, known);
   const pattern = isRegex ? compileRegex(text.slice(1)) : compileGlob(text);
-  if (pattern === undefined) return { message: `'${text}' is no regular expression`, suggestion: null };
+  if (pattern === undefined) return { message: `'${text}' is not a valid regular expression`, suggestion: null };
   const groups = [...known.groups].filter(([name]) => pattern.test(name));
   const hosts = [...groups.flatMap(([, inside]) => inside), ...known.hosts.filter((name) => pattern.test(name))];
   if (hosts.length > 0 || groups.length > 0) return { hosts: [...new Set(hosts)] };
-  return { message: `'${text}' matches no host and no group`, suggestion: null, isGlob: true };
+  return { message: `'${text}' does not match any host or group`, suggestion: null, isGlob: true };
 }
 
 function reportUnknownName(text: string, { groups, hosts }: KnownNames): TermMatch {
   if (['localhost', '127.0.0.1', '::1'].includes(text)) {
-    const hint = 'this machine is a host when the inventory has it, with ansible_connection: local';
+    const hint = 'to use this machine as a host, add it with ansible_connection: local';
     return { message: `'${text}' is not in the inventory: ${hint}`, suggestion: null };
   }
   return {
-    message: `no host or group is called '${text}'`,
+    message: `unknown host or group '${text}'`,
     suggestion: suggestName(text, [...groups.keys(), ...hosts]),
   };
 }

@@ -18,11 +18,11 @@ export function expandHosts(pattern: string): ExpandedHosts | { readonly because
     /^(?:\[([^[\]]*:[^[\]]*:[^[\]]*)\]|((?:[^:[\]]|\[[^\]]*\])+)):(\d{1,5})$/.exec(pattern) ?? [];
   if (digits === undefined && /^[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*$/.test(pattern))
     return { names: [pattern], port: null };
-  if (digits === undefined && pattern.endsWith(':'))
-    return { because: 'ends with a colon, behind which a port is missing' };
-  if (pattern === '---') return { because: 'is the YAML form of an inventory' };
+  if (digits === undefined && pattern.endsWith(':')) return { because: 'ends with a colon but has no port' };
+  if (pattern === '---') return { because: 'is YAML syntax, but this file is read as INI' };
   const port = digits === undefined ? null : Number(digits);
-  if (port !== null && (port < 1 || port > 65535)) return { because: `has the port ${port}, which there is not` };
+  if (port !== null && (port < 1 || port > 65535))
+    return { because: `has an invalid port: ${port} is not between 1 and 65535` };
   if (bracketed !== undefined) return { names: [bracketed], port };
   const names = expandRange(plain ?? pattern);
   return 'because' in names ? names : { names, port };
@@ -34,7 +34,7 @@ export function expandRange(pattern: string): readonly string[] | { readonly bec
   while (names[0] !== undefined && RANGE.test(names[0])) {
     const range = parseRange(RANGE.exec(names[0])?.[1] ?? '');
     if ('because' in range) return range;
-    if (names.length * range.length > MAX_HOSTS) return { because: `stands for more than ${MAX_HOSTS} hosts` };
+    if (names.length * range.length > MAX_HOSTS) return { because: `expands to more than ${MAX_HOSTS} hosts` };
     names = names.flatMap((name) => range.map((member) => name.replace(RANGE, () => member)));
   }
   return names;
@@ -44,22 +44,22 @@ function parseRange(text: string): readonly string[] | { readonly because: strin
   const [begin, last, step = '1', ...more] = text.split(':');
   const first = begin || '0';
   if (last === undefined || last === '' || more.length > 0 || !/^[1-9]\d{0,5}$/.test(step)) {
-    return { because: `has the range [${text}], which is not [first:last] or [first:last:step]` };
+    return { because: `has an invalid range [${text}]: use [first:last] or [first:last:step]` };
   }
   if (/^\d{1,9}$/.test(first) && /^\d{1,9}$/.test(last)) return expandNumbers(first, last, Number(step), text);
   if (/^[a-z]$/.test(first) && /^[a-z]$/.test(last)) return expandLetters(first, last, Number(step), text);
   if (/^[A-Z]$/.test(first) && /^[A-Z]$/.test(last)) return expandLetters(first, last, Number(step), text);
-  return { because: `has the range [${text}], which is neither of numbers nor of single letters` };
+  return { because: `has an invalid range [${text}]: use two numbers, or two single letters of the same case` };
 }
 
 /** A leading zero sets the width: [01:10] expands to 01 … 10. */
 function expandNumbers(first: string, last: string, step: number, text: string) {
   const [low, high] = [Number(first), Number(last)];
-  if (low > high) return { because: `has the range [${text}], whose end is below its beginning` };
-  if ((high - low) / step > MAX_HOSTS) return { because: `stands for more than ${MAX_HOSTS} hosts` };
+  if (low > high) return { because: `has an invalid range [${text}]: the end is lower than the start` };
+  if ((high - low) / step > MAX_HOSTS) return { because: `expands to more than ${MAX_HOSTS} hosts` };
   const width = first.startsWith('0') && first.length > 1 ? first.length : 0;
   if (width > 0 && width !== last.length) {
-    return { because: `has the range [${text}], whose ends differ in length although the first has a leading zero` };
+    return { because: `has an invalid range [${text}]: with a leading zero, start and end must have the same length` };
   }
   return Array.from({ length: Math.floor((high - low) / step) + 1 }, (_, index) =>
     String(low + index * step).padStart(width, '0'),
@@ -68,7 +68,7 @@ function expandNumbers(first: string, last: string, step: number, text: string) 
 
 function expandLetters(first: string, last: string, step: number, text: string) {
   const [low, high] = [first.charCodeAt(0), last.charCodeAt(0)];
-  if (low > high) return { because: `has the range [${text}], whose end is below its beginning` };
+  if (low > high) return { because: `has an invalid range [${text}]: the end is lower than the start` };
   return Array.from({ length: Math.floor((high - low) / step) + 1 }, (_, index) =>
     String.fromCharCode(low + index * step),
   );

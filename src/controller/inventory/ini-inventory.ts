@@ -49,7 +49,7 @@ export function parseIniInventory(text: string, file: string, inventory: ParsedI
   }
   for (const { name, line, message } of context.references) {
     if (context.declared.has(name)) continue;
-    reportError(line, 0, message, `[${name}] somewhere`, context, suggestName(name, context.declared));
+    reportError(line, 0, message, `a [${name}] section`, context, suggestName(name, context.declared));
   }
   return context.findings;
 }
@@ -78,14 +78,14 @@ function parseSectionHeader(line: Line, context: ParseContext): Section | null {
     reportError(
       line,
       0,
-      `'${line.text}' is no section`,
-      '[GROUP], [GROUP:vars] or [GROUP:children], without blanks',
+      `invalid section header '${line.text}'`,
+      '[GROUP], [GROUP:vars] or [GROUP:children], without spaces',
       context,
     );
     return null;
   }
   if (!SECTION_KINDS.includes(kind)) {
-    const message = `a group has no section '${kind}'`;
+    const message = `unknown section type '${kind}'`;
     reportError(
       line,
       group.length + 2,
@@ -97,7 +97,7 @@ function parseSectionHeader(line: Line, context: ParseContext): Section | null {
   }
   getOrCreateGroup(group, context.inventory);
   if (kind === 'vars') {
-    context.references.push({ name: group, line, message: `[${group}:vars] is about a group that is not there` });
+    context.references.push({ name: group, line, message: `[${group}:vars] refers to a group that is not defined` });
   } else context.declared.add(group);
   return { group, kind };
 }
@@ -105,8 +105,8 @@ function parseSectionHeader(line: Line, context: ParseContext): Section | null {
 function parseVariableLine(line: Line, group: string, context: ParseContext): void {
   const end = line.text.indexOf('=');
   if (end < 1) {
-    const hint = /^[\w-]+:\s/.test(line.text) ? ': KEY: VALUE is the YAML form' : '';
-    reportError(line, 0, `'${line.text}' is no variable${hint}`, 'KEY=VALUE', context);
+    const hint = /^[\w-]+:\s/.test(line.text) ? ': KEY: VALUE is YAML syntax' : '';
+    reportError(line, 0, `invalid variable definition '${line.text}'${hint}`, 'KEY=VALUE', context);
     return;
   }
   const name = line.text.slice(0, end).trim();
@@ -118,10 +118,10 @@ function parseVariableLine(line: Line, group: string, context: ParseContext): vo
 function parseChildLine(line: Line, parent: string, context: ParseContext): void {
   const name = /^([^:\]\s]+)\s*(?:#.*)?$/.exec(line.text)?.[1];
   if (name === undefined) {
-    reportError(line, 0, `'${line.text}' is no group`, `the name of a group, alone on its line`, context);
+    reportError(line, 0, `invalid group name '${line.text}'`, 'one group name per line', context);
     return;
   }
-  context.references.push({ name, line, message: `there is no group '${name}'` });
+  context.references.push({ name, line, message: `group '${name}' is not defined` });
   getOrCreateGroup(name, context.inventory);
   const place = { file: context.file, line: line.line, column: line.column };
   getOrCreateGroup(parent, context.inventory).children.set(name, place);
@@ -130,7 +130,7 @@ function parseChildLine(line: Line, parent: string, context: ParseContext): void
 function parseHostLine(line: Line, group: string, context: ParseContext): void {
   const words = splitIniWords(line.text);
   if ('openAt' in words) {
-    reportError(line, words.openAt, 'a quote is not closed', null, context);
+    reportError(line, words.openAt, 'missing closing quote', null, context);
     return;
   }
   const [pattern, ...settings] = words;
@@ -148,8 +148,8 @@ function parseHostLine(line: Line, group: string, context: ParseContext): void {
 function parseHostVariable({ text, at: offset }: IniWord, line: Line, context: ParseContext): [string, unknown][] {
   const end = text.indexOf('=');
   if (end < 1) {
-    const expected = 'KEY=VALUE without blanks around the =, and quotes around a VALUE with blanks';
-    reportError(line, offset, `'${text}' is no variable of the host`, expected, context);
+    const expected = 'KEY=VALUE with no spaces around the =; quote a VALUE that contains spaces';
+    reportError(line, offset, `invalid host variable '${text}'`, expected, context);
     return [];
   }
   const [name, value] = [text.slice(0, end), parseIniValue(text.slice(end + 1))];

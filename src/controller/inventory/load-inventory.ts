@@ -52,7 +52,7 @@ function isYaml(text: string, path: string): boolean {
 
 function detectInventoryScript(text: string) {
   if (!text.startsWith('#!')) return null;
-  const message = 'this is a program that prints an inventory, which only Ansible runs';
-  const expected = 'an inventory; make one with: ansible-inventory -i FILE --list --yaml > hosts.yaml';
+  const message = 'inventory scripts are not supported';
+  const expected = 'a static inventory; create one with: ansible-inventory -i FILE --list --yaml > hosts.yaml';
   return { line: 1, column: 1, path: '', message, expected, suggestion: null, severity: 'error' as const };
 }

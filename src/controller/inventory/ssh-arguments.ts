@@ -24,7 +24,7 @@ export function parseSshArguments(text: string): SshArguments {
   const options = new Map<string, string>();
   const problems: string[] = [];
   const words = [...(splitWords(text) ?? [])];
-  if (words.length === 0 && text.trim() !== '') problems.push('a quote is not closed');
+  if (words.length === 0 && text.trim() !== '') problems.push('missing closing quote');
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
     if (FLAGS.test(word)) continue;
     const letter = /^-([oJilp])/.exec(word)?.[1];
@@ -44,7 +44,7 @@ function parseOption(letter: string | undefined, value: string | undefined) {
 }
 
 function describeBadArgument(word: string, letter: string | undefined, value: string | undefined): string {
-  if (letter === undefined) return `'${word}' is not understood; -o, -J, -i, -l and -p are`;
+  if (letter === undefined) return `unsupported argument '${word}'; the supported options are -o, -J, -i, -l and -p`;
   return value === undefined || letter !== 'o' ? `${word} has no value` : `-o ${value} has no value`;
 }
 

@@ -132,7 +132,7 @@ function findGroupCycle(groups: ReadonlyMap<string, InventoryGroup>): Problem | 
     if (done.has(name)) return null;
     for (const [child, place] of groups.get(name)?.children ?? []) {
       if (child === name || ancestors.has(child)) {
-        const message = `group '${child}' lies inside itself`;
+        const message = `group '${child}' contains itself`;
         return { ...place, path: '', message, expected: null, suggestion: null, severity: 'error' };
       }
       const below = visit(child, new Set([...ancestors, name]));

@@ -64,7 +64,13 @@ function parseVarsFile({ text, path }: VarsFile, problems: Problem[]): Vars {
   const isNull = root?.kind === 'scalar' && root.value === null;
   const vars = root?.kind === 'map' ? parseVars(root, found) : new Map<string, unknown>();
   if (root !== null && root.kind !== 'map' && !isNull && found.length === 0) {
-    found.push(createNodeError(root, `${describeNode(root)} is no variables`, 'a mapping of variables: NAME: VALUE'));
+    found.push(
+      createNodeError(
+        root,
+        `${describeNode(root)} is not a valid variables file`,
+        'a mapping of variables: NAME: VALUE',
+      ),
+    );
   }
   problems.push(...sortFindings(found).map((finding) => ({ file: path, ...finding })));
   return [...vars];

@@ -28,17 +28,17 @@ export function parseYamlInventory(text: string, file: string, inventory: Parsed
   return context.findings;
 }
 
-const EXPECTED_ROOT = 'groups by name, such as all: { hosts: …, vars: …, children: … }';
+const EXPECTED_ROOT = 'a mapping of groups, such as all: { hosts: …, vars: …, children: … }';
 
 function parseRoot(root: Raw, context: ParseContext): void {
   if (root.kind !== 'map') {
-    context.findings.push(createNodeError(root, `${describeNode(root)} is no inventory`, EXPECTED_ROOT));
+    context.findings.push(createNodeError(root, `${describeNode(root)} is not a valid inventory`, EXPECTED_ROOT));
     return;
   }
   const plugin = root.entries.get('plugin');
   if (plugin !== undefined) {
-    const message = `this is the configuration of the inventory plugin ${describeNode(plugin)}, which only Ansible runs`;
-    const expected = `an inventory; make one with: ansible-inventory -i ${context.file} --list --yaml > hosts.yaml`;
+    const message = `this file configures the inventory plugin ${describeNode(plugin)}, but plugins are not supported`;
+    const expected = `a static inventory; create one with: ansible-inventory -i ${context.file} --list --yaml > hosts.yaml`;
     context.findings.push(createNodeError(atKey(plugin), message, expected));
     return;
   }
@@ -56,7 +56,7 @@ function parseGroup(name: string, raw: Raw, context: ParseContext): void {
   if (isNull(raw)) return;
   if (raw.kind !== 'map') {
     context.findings.push(
-      createNodeError(raw, `${describeNode(raw)} is no group`, 'a mapping with hosts, vars and children'),
+      createNodeError(raw, `${describeNode(raw)} is not a valid group`, 'a mapping with hosts, vars and children'),
     );
     return;
   }
@@ -78,8 +78,8 @@ function parseScalarSection(section: string, raw: Raw, group: InventoryGroup, co
     parseSection(section, { ...raw, kind: 'map', entries: new Map([[raw.source, nullValue]]) }, group, context);
     return;
   }
-  const expected = `a mapping of ${section}; each ends with a colon`;
-  context.findings.push(createNodeError(raw, `${describeNode(raw)} does not fit here`, expected));
+  const expected = `a mapping of ${section}, with a colon after each name`;
+  context.findings.push(createNodeError(raw, `invalid value ${describeNode(raw)}`, expected));
 }
 
 function parseSection(section: string, raw: RawMap, group: InventoryGroup, context: ParseContext): void {
@@ -119,14 +119,14 @@ const NO_HOSTS = { names: [], port: null };
 /** Returns the hosts that an entry expands to, or no hosts if the entry is invalid. */
 function expandHostEntry(pattern: string, child: Raw, findings: Finding[]) {
   if (/[\s=]/.test(pattern)) {
-    const expected = 'the YAML form: NAME: { ansible_host: 192.0.2.1 }';
-    findings.push(createNodeError(atKey(child), `'${pattern}' is the INI form of an inventory`, expected));
+    const expected = 'YAML syntax: NAME: { ansible_host: 192.0.2.1 }';
+    findings.push(createNodeError(atKey(child), `'${pattern}' is INI syntax, but this file is read as YAML`, expected));
     return NO_HOSTS;
   }
   if (child.kind !== 'map' && !isNull(child)) {
-    const hint = child.kind === 'scalar' && child.source.includes('=') ? ': key=value is the INI form' : '';
-    const expected = 'nothing, or a mapping of variables';
-    findings.push(createNodeError(child, `${describeNode(child)} does not fit behind a host${hint}`, expected));
+    const hint = child.kind === 'scalar' && child.source.includes('=') ? ': key=value is INI syntax' : '';
+    const expected = 'a mapping of variables, or no value';
+    findings.push(createNodeError(child, `${describeNode(child)} is not a valid value for a host${hint}`, expected));
     return NO_HOSTS;
   }
   const hosts = expandHosts(pattern);

@@ -55,6 +55,6 @@ export function decideUndrain(
     services: [...new Set(own.map(({ service }) => service))],
     isRefused: false,
     stillDrainedMessage:
-      other === undefined ? null : `stays drained by ${other.owner}: ${other.reason ?? 'no reason given'}`,
+      other === undefined ? null : `still drained by ${other.owner}: ${other.reason ?? 'no reason given'}`,
   };
 }

@@ -16,7 +16,7 @@ export function findHealthProblem(
   fromMs: ReadonlyMap<string, number>,
 ): string | null {
   const unreachable = views.find(({ state, foreign }) => state === null && foreign === undefined);
-  if (unreachable !== undefined) return `${unreachable.director} cannot be asked: ${unreachable.silence}`;
+  if (unreachable !== undefined) return `cannot query ${unreachable.director}: ${unreachable.silence}`;
   const states = views.flatMap(({ state }) => state ?? []);
   const directorProblem = config.directors.some(({ name }) => name === host)
     ? findDirectorProblem(config, states, host)
@@ -44,7 +44,7 @@ function findRealserverProblem(
  */
 function findDirectorProblem({ instances }: Config, states: readonly AgentState[], host: string): string | null {
   const state = states.find(({ director }) => director === host);
-  if (state === undefined) return 'its agent does not answer';
+  if (state === undefined) return 'lvs-agent is not responding';
   const ownInstances = instances.filter(({ speakers }) => speakers.some(({ director }) => director === host));
   return (
     findAgentProblem(state, states) ??
@@ -53,21 +53,23 @@ function findDirectorProblem({ instances }: Config, states: readonly AgentState[
 }
 
 function findAgentProblem({ vrrp, ipvs, config }: AgentState, states: readonly AgentState[]): string | null {
-  if (!vrrp.alive) return 'its VRRP process does not answer';
-  if (!ipvs.inSync) return `its IPVS table is not as it should be${ipvs.error ? `: ${ipvs.error}` : ''}`;
+  if (!vrrp.alive) return 'the VRRP process is not responding';
+  if (!ipvs.inSync) return `the IPVS table does not match the configuration${ipvs.error ? `: ${ipvs.error}` : ''}`;
   const newest = Math.max(...states.map((state) => state.config.generation));
-  return config.generation < newest ? `it has configuration ${config.generation}, others have ${newest}` : null;
+  return config.generation < newest
+    ? `its configuration is outdated (generation ${config.generation}, another director has ${newest})`
+    : null;
 }
 
 function findInstanceProblem({ vrrp }: AgentState, states: readonly AgentState[], name: string): string | null {
   const instance = vrrp.instances.find((candidate) => candidate.name === name);
-  if (instance === undefined) return `its agent does not know ${name}`;
+  if (instance === undefined) return `VRRP instance ${name} is not configured in its agent`;
   if (instance.state !== 'MASTER' && instance.state !== 'BACKUP')
-    return `${name} is ${instance.state}: ${instance.cause}`;
-  if (instance.waitingFor !== null) return `${name} waits for ${instance.waitingFor}`;
+    return `VRRP instance ${name} is in state ${instance.state}: ${instance.cause}`;
+  if (instance.waitingFor !== null) return `VRRP instance ${name} is waiting for ${instance.waitingFor}`;
   const all = states.flatMap((state) => state.vrrp.instances);
   const masters = all.filter((candidate) => candidate.name === name && candidate.state === 'MASTER').length;
-  return masters === 1 ? null : `${name} has ${masters === 0 ? 'no MASTER' : 'more than one MASTER'}`;
+  return masters === 1 ? null : `VRRP instance ${name} has ${masters === 0 ? 'no MASTER' : 'more than one MASTER'}`;
 }
 
 function findFirstProblem<Item>(

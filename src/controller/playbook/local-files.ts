@@ -32,7 +32,7 @@ export function createLocalFileFinder(playbook: string): (name: string, folders:
       const file = readLocalFile(path);
       if (file !== null) return file;
     }
-    throw new Error(`there is no file ${name} on this machine (looked for ${candidates.join(', ')})`);
+    throw new Error(`cannot find ${name} on this machine (tried ${candidates.join(', ')})`);
   };
 }
 
@@ -63,10 +63,11 @@ class FolderError extends Error {}
 
 function* readFolder(folder: string, ancestors: readonly string[]): Generator<readonly [string, LocalFile]> {
   const real = realpathSync(folder);
-  if (ancestors.includes(real)) throw new FolderError(`${folder} leads back to a folder that it is in`);
+  if (ancestors.includes(real))
+    throw new FolderError(`symbolic link loop: ${folder} points to one of its parent directories`);
   for (const name of readdirSync(folder).sort()) {
     const file = readLocalFile(join(folder, name), [...ancestors, real]);
-    if (file === null) throw new FolderError(`${join(folder, name)} cannot be read`);
+    if (file === null) throw new FolderError(`cannot read ${join(folder, name)}`);
     yield [name, file];
     for (const [path, one] of file.entries ?? []) yield [`${name}/${path}`, one];
   }

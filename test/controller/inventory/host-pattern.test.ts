@@ -51,15 +51,15 @@ describe('matchHosts', () => {
   ])('%s', (pattern, expected) => expect(hosts(pattern)).toEqual(expected));
 
   it.each([
-    ['wbe1', "no host or group is called 'wbe1' (web1?)"],
-    ['web:!wbe1:&euu', "no host or group is called 'wbe1' (web1?); no host or group is called 'euu' (eu?)"],
-    ['mail*', "'mail*' matches no host and no group"],
-    ['~(', "'~(' is no regular expression"],
-    ['web[3]', "'web[3]' lies outside of 'web', which has 3 hosts; counting begins at 0"],
-    ['@faild', "'@faild' names no set of hosts; there is @failed (@failed?)"],
+    ['wbe1', "unknown host or group 'wbe1' (web1?)"],
+    ['web:!wbe1:&euu', "unknown host or group 'wbe1' (web1?); unknown host or group 'euu' (eu?)"],
+    ['mail*', "'mail*' does not match any host or group"],
+    ['~(', "'~(' is not a valid regular expression"],
+    ['web[3]', "'web[3]' is out of range: 'web' has 3 hosts, and indexes start at 0"],
+    ['@faild', "unknown host set '@faild'; available: @failed (@failed?)"],
     [
       'localhost',
-      "'localhost' is not in the inventory: this machine is a host when the inventory has it, with ansible_connection: local",
+      "'localhost' is not in the inventory: to use this machine as a host, add it with ansible_connection: local",
     ],
   ])('rejects %s', (pattern, expected) => expect(hosts(pattern)).toBe(expected));
 

@@ -18,7 +18,7 @@ groups: { blue: [web1] }
 
 function hosts(inventoryText: string | null, resolve = resolveHosts): Map<string, Host> {
   const topology = loadTopology(HEAD, '/t/topology.yaml');
-  if ('problems' in topology) throw new Error('the topology is wrong');
+  if ('problems' in topology) throw new Error('invalid test topology');
   const inventory = inventoryText === null ? null : loadInventory(inventoryText, 'i');
   if (inventory !== null && 'problems' in inventory) throw new Error(inventory.problems[0]?.message);
   return new Map(resolve(topology.config, inventory?.inventory ?? null).map((host) => [host.name, host]));
@@ -90,7 +90,7 @@ describe('resolveHosts', () => {
 
   it('resolves the hosts of an inventory without a topology', () => {
     const loaded = loadInventory('web: { hosts: { "w[1:2]": { ansible_port: 5 } } }', 'i');
-    if ('problems' in loaded) throw new Error('wrong');
+    if ('problems' in loaded) throw new Error('invalid test inventory');
     expect(resolveInventoryHosts(loaded.inventory).map(({ name, port, groups }) => [name, port, groups])).toEqual([
       ['w1', 5, ['all', 'web']],
       ['w2', 5, ['all', 'web']],

@@ -42,8 +42,8 @@ export function localConnection(host: HostConnection, roundTrips: string[]): Con
       const results = transcript.result().steps.slice(all.length - steps.length);
       return { steps: results, failed: results.find(({ exitCode }) => exitCode !== 0) ?? null };
     },
-    upload: () => Promise.reject(new Error('not here')),
-    open: () => Promise.reject(new Error('not here')),
+    upload: () => Promise.reject(new Error('not supported by this fake connection')),
+    open: () => Promise.reject(new Error('not supported by this fake connection')),
     close: async () => {},
   };
 }
@@ -92,7 +92,7 @@ export async function play(text: string, overrides: TestPlayOptions = {}): Promi
     {
       connect: async (connection) => {
         if (unreachable.includes(connection.name))
-          throw Object.assign(new Error(`${connection.name}: no route to it`), { code: 4, hints: [] });
+          throw Object.assign(new Error(`${connection.name}: no route to host`), { code: 4, hints: [] });
         return localConnection(connection, roundTrips);
       },
       extraVars: {},

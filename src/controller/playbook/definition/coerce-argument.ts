@@ -21,9 +21,9 @@ function coerceToType(type: ModuleArgument['type'], value: unknown): Coerced {
 }
 
 const COERCERS: Readonly<Record<ModuleArgument['type'], (value: unknown) => Coerced>> = {
-  str: (value) => (typeof value === 'object' && value !== null ? { expected: 'a text' } : { value: toText(value) }),
+  str: (value) => (typeof value === 'object' && value !== null ? { expected: 'a string' } : { value: toText(value) }),
   bool: coerceBoolean,
-  int: (value) => coerceNumber(value, Number.isInteger, 'a whole number'),
+  int: (value) => coerceNumber(value, Number.isInteger, 'an integer'),
   float: (value) => coerceNumber(value, Number.isFinite, 'a number'),
   list(value) {
     if (typeof value === 'string') return { value: value === '' ? [] : value.split(',').map((item) => item.trim()) };
@@ -59,7 +59,7 @@ function coerceRegex(value: unknown): Coerced {
   if (typeof value === 'object' && value !== null) return { expected: 'a regular expression' };
   const translated = toPosixRegex(toText(value));
   return typeof translated === 'string'
-    ? { expected: `a regular expression that grep knows, too: ${translated}` }
+    ? { expected: `a regular expression that grep supports: ${translated}` }
     : { value: toText(value) };
 }
 

@@ -38,13 +38,13 @@ const BRACKET_CLASSES: Readonly<Record<string, string>> = { d: '0-9', s: '[:spac
 /** Returns the translated regex, or an error message if it cannot be translated. */
 export function toPosixRegex(python: string): PosixRegex | string {
   const [, flags = '', body = ''] = /^(?:\(\?([ims]+)\))?([\s\S]*)$/.exec(python) ?? [];
-  if (isInvalidRegex(body)) return 'this is no regular expression';
+  if (isInvalidRegex(body)) return 'invalid regular expression';
   const groups = new Map<string, number>();
   const state = { own: 0, python: 0, isLazy: false };
   let pattern = '';
   for (const token of body.matchAll(TOKEN)) {
     const part = translateToken(token, groups, state);
-    if (part === null) return `'${token[0]}' in a regular expression is not known to the hosts`;
+    if (part === null) return `'${token[0]}' is not supported by grep and sed on the hosts`;
     pattern += part;
   }
   return { pattern, ignoresCase: flags.includes('i'), groups, isLazy: state.isLazy };
@@ -136,7 +136,7 @@ export function toSedReplacement(
 ): { readonly sed: string } | { readonly problem: string } {
   const regex = toPosixRegex(python);
   if (typeof regex === 'string') return { problem: regex };
-  if (regex.isLazy) return { problem: `'${python}' has groups of the least length (*?), which sed does not know` };
+  if (regex.isLazy) return { problem: `'${python}' uses a lazy quantifier such as *?, which sed does not support` };
   let missing: string | null = null;
   const text = template.replace(/\\(?:([1-9])|g<(\w+)>|([\s\S]))|[&\n]/g, (whole, index, name, other) => {
     if (other !== undefined) return { n: '\\n', t: '\t', '\\': '\\\\' }[String(other)] ?? `\\\\${other}`;
@@ -145,7 +145,8 @@ export function toSedReplacement(
     if (group === undefined || group > 9) missing = whole;
     return `\\${group}`;
   });
-  if (missing !== null) return { problem: `'${missing}' is no group of '${python}', or none that sed knows` };
+  if (missing !== null)
+    return { problem: `'${missing}' is not a group of '${python}', or is beyond the 9 groups that sed supports` };
   return {
     sed: `s${SED_DELIMITER}${regex.pattern}${SED_DELIMITER}\\n${text}\\n${SED_DELIMITER}${regex.ignoresCase ? 'I' : ''}`,
   };

@@ -61,7 +61,7 @@ copy_below() {
     to=$2/\${from##*/}
     if [ "$keeps" = 1 ] && [ -L "$from" ]; then copy_link
     elif [ -d "$from" ]; then
-      [ -d "$to" ] && own_attributes "$to" "$directory_mode" "$owner" "$group"
+      [ -d "$to" ] && set_attributes "$to" "$directory_mode" "$owner" "$group"
       copy_below "$from" "$to"
     elif [ -e "$from" ]; then copy_file
     fi
@@ -71,7 +71,7 @@ copy_below() {
 copy_link() {
   [ "$(readlink -- "$from")" = "$(readlink -- "$to")" ] && return
   changed
-  checking || ln -sfn -- "$(readlink -- "$from")" "$to" || fail "$to cannot be made"
+  checking || ln -sfn -- "$(readlink -- "$from")" "$to" || fail "cannot create $to"
 }
 
 copy_file() {
@@ -82,17 +82,17 @@ copy_file() {
 "
     put_file "$to" "$file_mode" <"$from"
   fi
-  own_attributes "$to" "$file_mode" "$owner" "$group"
+  set_attributes "$to" "$file_mode" "$owner" "$group"
 }
 
 dest=\${dest%/}/$name
 top=\${dest%/}
 names=''
-say dest "$dest"
+print_field dest "$dest"
 lvs_diff=0
 copy_below "$from" "$top"
-say below "$dest"
-say wrote ''
+print_field below "$dest"
+print_field wrote ''
 printf '%s' "$names"`,
 };
 

@@ -19,11 +19,12 @@ export function skipIfDone({
   creates?: string | undefined;
   removes?: string | undefined;
 }): ShellText {
-  const exists = (pattern: string) => sh`lvs_there() { [ -e "$1" ] || [ -L "$1" ]; }; lvs_there ${quoteGlob(pattern)}`;
+  const exists = (pattern: string) =>
+    sh`lvs_exists() { [ -e "$1" ] || [ -L "$1" ]; }; lvs_exists ${quoteGlob(pattern)}`;
   const skip = (reason: string) => sh`{ printf %s ${SKIPPED_MARKER + reason}; exit 0; }`;
   return joinShellLines(
-    creates === undefined ? null : sh`{ ${exists(creates)}; } && ${skip(`${creates} is there`)}`,
-    removes === undefined ? null : sh`{ ${exists(removes)}; } || ${skip(`${removes} is not there`)}`,
+    creates === undefined ? null : sh`{ ${exists(creates)}; } && ${skip(`${creates} already exists`)}`,
+    removes === undefined ? null : sh`{ ${exists(removes)}; } || ${skip(`${removes} does not exist`)}`,
   );
 }
 
@@ -54,7 +55,7 @@ export function toCommandResult({ exitCode, stdout, stderr }: StepResult): Modul
     stdout: stdout.replace(/\n+$/, ''),
     stderr: stderr.replace(/\n+$/, ''),
   };
-  return exitCode === 0 ? result : { ...result, failed: true, msg: `it ended with ${exitCode}` };
+  return exitCode === 0 ? result : { ...result, failed: true, msg: `the command exited with code ${exitCode}` };
 }
 
 /** Quotes a path for the shell, but leaves its glob characters unquoted. */

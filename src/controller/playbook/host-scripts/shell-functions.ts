@@ -7,49 +7,49 @@
 /**
  * A step prints `KEY VALUE` lines. A multi-line value follows its key, with `|` before each line:
  *
- * changed 1
- * before
- * |first line
+ *     changed 1
+ *     before
+ *     |first line
  */
 export const HOST_FUNCTIONS = `
-# say KEY [VALUE]
-say() { printf '%s %s\\n' "$1" "$2"; }
+# print_field KEY [VALUE]: prints one field of the result
+print_field() { printf '%s %s\\n' "$1" "$2"; }
 
-# changed: says it, and writes down which handlers are to run, in case that nobody lives to call them
+# changed: reports a change and records the notified handlers, so that they are not lost if the run is interrupted
 changed() {
-  say changed 1
+  print_field changed 1
   checking || lvs_note
 }
 lvs_note() { :; }
 
-# checking: whether nothing may be changed
+# checking: succeeds in check mode
 checking() { [ "$lvs_check" = 1 ]; }
 
-# say_file KEY FILE: its first 64 KiB; an empty line behind it if it ended with a newline
-say_file() {
-  say "$1" ''
+# print_file_field KEY FILE: prints the first 64 KiB, followed by an empty line if they end with a newline
+print_file_field() {
+  print_field "$1" ''
   [ -s "$2" ] || return 0
   head -c 65536 -- "$2" | sed 's/^/|/'
   printf '\\n'
 }
 
-# fail SENTENCE: ends the step
+# fail MESSAGE: exits the step with an error
 fail() {
-  say failed "$1"
+  print_field failed "$1"
   exit 1
 }
 
-# own_attributes PATH MODE OWNER GROUP: brings them to what is wanted; an empty word: as it is
-own_attributes() {
+# set_attributes PATH MODE OWNER GROUP: sets the mode, owner and group; an empty argument leaves that attribute unchanged
+set_attributes() {
   [ -n "$2$3$4" ] || return 0
-  lvs_now=$(stat -c '%a %U %G %u %g' -- "$1" 2>/dev/null) || { checking && return 0; fail "$1 is not there"; }
+  lvs_now=$(stat -c '%a %U %G %u %g' -- "$1" 2>/dev/null) || { checking && return 0; fail "$1 does not exist"; }
   # shellcheck disable=SC2086
   lvs_compare() { lvs_m=$1 lvs_u=$2 lvs_g=$3 lvs_uid=$4 lvs_gid=$5; }
   lvs_compare $lvs_now
   if { [ -n "$3" ] && [ "$3" != "$lvs_u" ] && [ "$3" != "$lvs_uid" ]; } ||
     { [ -n "$4" ] && [ "$4" != "$lvs_g" ] && [ "$4" != "$lvs_gid" ]; }; then
     changed
-    checking || chown -h -- "$3\${4:+:$4}" "$1" || fail "the owner of $1 cannot be changed"
+    checking || chown -h -- "$3\${4:+:$4}" "$1" || fail "cannot change the owner of $1"
   fi
   [ -n "$2" ] && ! [ -L "$1" ] || return 0
   lvs_want=\${2#0}
@@ -57,30 +57,30 @@ own_attributes() {
   [ "$lvs_want" = "$lvs_m" ] && return 0
   case $2 in
     *[!0-7]*)
-      # Symbolic: only chmod knows what it comes to.
+      # The result of a symbolic mode is known only after chmod has run.
       if checking; then return 0; fi
-      chmod -- "$2" "$1" || fail "the mode of $1 cannot be changed"
+      chmod -- "$2" "$1" || fail "cannot change the mode of $1"
       [ "$(stat -c %a -- "$1")" = "$lvs_m" ] || changed
       ;;
     *)
       changed
-      checking || chmod -- "$2" "$1" || fail "the mode of $1 cannot be changed"
+      checking || chmod -- "$2" "$1" || fail "cannot change the mode of $1"
       ;;
   esac
 }
 
-# make_folder PATH MODE OWNER GROUP: with those on the way to it; all that are made get mode and owner, as in Ansible
+# make_folder PATH MODE OWNER GROUP: also creates missing parents; as in Ansible, every new directory gets the mode and owner
 make_folder() {
   if [ -z "$1" ] || [ -d "$1" ]; then return 0; fi
   changed
   checking && return 0
   make_folder "\${1%/*}" "$2" "$3" "$4"
-  # With two slashes at its end it has been made by now.
-  [ -d "$1" ] || mkdir -- "$1" || fail "$1 cannot be made"
-  own_attributes "$1" "$2" "$3" "$4"
+  # If the path ends with a slash, the recursive call has already created it.
+  [ -d "$1" ] || mkdir -- "$1" || fail "cannot create $1"
+  set_attributes "$1" "$2" "$3" "$4"
 }
 
-# into_folder NAME MODE OWNER GROUP: if $dest is a folder, it becomes the file of this name in it; MODE is for one that is made
+# into_folder NAME MODE OWNER GROUP: if $dest is a directory, appends NAME to it; MODE applies if the directory must be created
 into_folder() {
   case $dest in
     */)
@@ -91,45 +91,47 @@ into_folder() {
   esac
 }
 
-# has_content PATH: whether it is what the function \`content\` prints. Costs a quarter of put_file, and mostly it is.
+# has_content PATH: succeeds if the file equals the output of the function \`content\`.
+# This is the common case, and the test takes a quarter of the time of put_file.
 has_content() { [ -f "$1" ] && content | cmp -s - "$1"; }
 
-# put_file PATH [MODE]: its content becomes what comes by stdin, atomically; mode and owner of a file that is there stay, a new
-# one has MODE (0644). Says nothing if it is that already. Behind a pipe it is a process of its own: "… | put_file P || exit 1".
-# $lvs_backup = 1: keeps the old one. $lvs_validate: a function that judges the new one.
+# put_file PATH [MODE]: atomically replaces the file with stdin, and prints nothing if the content is unchanged.
+# An existing file keeps its mode and owner. A new file gets MODE (default 0644).
+# In a pipeline it runs in a subshell, so write "… | put_file PATH || exit 1".
+# If $lvs_backup is 1, the old file is kept. $lvs_validate names a function that validates the new file.
 put_file() {
-  [ -d "$1" ] && fail "$1 is a folder"
+  [ -d "$1" ] && fail "$1 is a directory"
   if checking; then
     if [ -e "$1" ] && cmp -s - "$1"; then return 0; fi
     changed
-    [ "$lvs_diff" = 1 ] && say_file before "$1"
+    [ "$lvs_diff" = 1 ] && print_file_field before "$1"
     return 0
   fi
-  [ -d "\${1%/*}/" ] || fail "the folder \${1%/*} is not there"
+  [ -d "\${1%/*}/" ] || fail "the directory \${1%/*} does not exist"
   lvs_new="\${1%/*}/.\${1##*/}.lvsctl-new"
   rm -f -- "$lvs_new"
-  if [ -e "$1" ]; then cp -p -- "$1" "$lvs_new" || fail "nothing can be written beside $1"; fi
-  (umask 077 && cat >"$lvs_new") || spoilt "$1 cannot be written"
+  if [ -e "$1" ]; then cp -p -- "$1" "$lvs_new" || fail "cannot create a temporary file next to $1"; fi
+  (umask 077 && cat >"$lvs_new") || discard_and_fail "cannot write $1"
   if ! [ -e "$1" ]; then
-    chmod -- "\${2:-0644}" "$lvs_new" || spoilt "$2 is no mode"
+    chmod -- "\${2:-0644}" "$lvs_new" || discard_and_fail "invalid mode $2"
   elif cmp -s -- "$lvs_new" "$1"; then
     rm -f -- "$lvs_new"
     return 0
   fi
   changed
-  [ "$lvs_diff" = 1 ] && say_file before "$1"
+  [ "$lvs_diff" = 1 ] && print_file_field before "$1"
   if [ -n "\${lvs_validate-}" ]; then
-    "$lvs_validate" "$lvs_new" >&2 || spoilt "the new content of $1 was judged to be wrong"
+    "$lvs_validate" "$lvs_new" >&2 || discard_and_fail "validation of the new content failed; $1 was not changed"
   fi
   if [ "\${lvs_backup-}" = 1 ] && [ -e "$1" ]; then
     lvs_kept="$1.$$.$(date +%Y-%m-%d@%H:%M:%S~)"
-    cp -p -- "$1" "$lvs_kept" && say backup_file "$lvs_kept"
+    cp -p -- "$1" "$lvs_kept" && print_field backup_file "$lvs_kept"
   fi
-  sync "$lvs_new" && mv -f -- "$lvs_new" "$1" || spoilt "$1 cannot be written"
+  sync "$lvs_new" && mv -f -- "$lvs_new" "$1" || discard_and_fail "cannot write $1"
 }
 
-# spoilt SENTENCE: ends the step without leaving $lvs_new behind
-spoilt() {
+# discard_and_fail MESSAGE: removes the temporary file $lvs_new and fails the step
+discard_and_fail() {
   rm -f -- "$lvs_new"
   fail "$1"
 }

@@ -53,7 +53,7 @@ export function assignVariables(values: Readonly<Record<string, string | number 
 export function parseFailure({ stdout, stderr, exitCode }: StepResult): { failed?: true; msg?: string } {
   if (exitCode === 0) return {};
   const messages = [parseStepOutput(stdout).get('failed'), stderr.trim()].filter(Boolean);
-  return { failed: true, msg: messages.join(': ') || `it ended with ${exitCode}` };
+  return { failed: true, msg: messages.join(': ') || `the task exited with code ${exitCode}` };
 }
 
 export interface FolderArguments {
@@ -78,14 +78,14 @@ export interface FileArguments {
 export function writeFileScript(content: ShellText, args: FileArguments): ShellText {
   const { mode, owner, group, force = true } = args;
   return joinShellLines(
-    sh`say dest "$dest"`,
+    sh`print_field dest "$dest"`,
     force ? null : sh`[ -e "$dest" ] && exit`,
     setWriteOptions(args),
     sh`content() { ${content}; }`,
     sh`has_content "$dest" || content | put_file "$dest" ${mode === undefined ? null : mode} || exit 1`,
     (mode ?? owner ?? group) === undefined
       ? null
-      : sh`own_attributes "$dest" ${mode ?? ''} ${owner ?? ''} ${group ?? ''}`,
+      : sh`set_attributes "$dest" ${mode ?? ''} ${owner ?? ''} ${group ?? ''}`,
   );
 }
 
@@ -94,7 +94,7 @@ export function setWriteOptions({ backup, validate }: FileArguments): ShellText 
   const validator = validate?.split('%s').join('"$1"');
   return joinShellLines(
     backup ? sh`lvs_backup=1` : null,
-    validator === undefined ? null : sh`lvs_validate=judge; judge() { ${{ shell: validator }}; }`,
+    validator === undefined ? null : sh`lvs_validate=run_validator; run_validator() { ${{ shell: validator }}; }`,
   );
 }
 

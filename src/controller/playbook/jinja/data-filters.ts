@@ -78,7 +78,7 @@ export const DATA_FILTERS: Filters = {
 
 function requireDictEntries(value: unknown): [string, unknown][] {
   if (value instanceof Undefined) throw new TemplateError(`${value.name} is not defined`);
-  if (!isDict(value)) throw new TemplateError(`${repr(value)} is no mapping`);
+  if (!isDict(value)) throw new TemplateError(`${repr(value)} is not a mapping`);
   return getEntries(value);
 }
 
@@ -125,14 +125,14 @@ function parseOrThrow(read: () => unknown, format: string): unknown {
   try {
     return read();
   } catch (error) {
-    throw new TemplateError(`this is no ${format}: ${error instanceof Error ? error.message.split('\n')[0] : error}`);
+    throw new TemplateError(`invalid ${format}: ${error instanceof Error ? error.message.split('\n')[0] : error}`);
   }
 }
 
 const HASHES = ['md5', 'sha1', 'sha224', 'sha256', 'sha384', 'sha512'];
 
 function digest(text: string, kind: string): string {
-  if (!HASHES.includes(kind)) throw new TemplateError(`there is no hash '${kind}' here, but ${HASHES.join(', ')}`);
+  if (!HASHES.includes(kind)) throw new TemplateError(`unsupported hash '${kind}'; use one of ${HASHES.join(', ')}`);
   return createHash(kind).update(text).digest('hex');
 }
 

@@ -62,7 +62,7 @@ function evaluateNode(expression: Expression, scope: Scope): unknown {
     case 'if':
       if (isTruthy(evaluate(expression.when, scope))) return evaluate(expression.yes, scope);
       return expression.otherwise === null
-        ? new Undefined('what follows a missing else', true)
+        ? new Undefined("the result of an 'if' without 'else'", true)
         : evaluate(expression.otherwise, scope);
     case 'binary':
       return evaluateBinary(expression, scope);
@@ -97,8 +97,9 @@ function evaluateCall(expression: ExpressionOfKind<'call'>, scope: Scope): unkno
   }
   const callable = evaluate(of, scope);
   if (isCallable(callable)) return callable.call(evaluateArguments(expression, scope));
-  const name = of.kind === 'item' && of.key.kind === 'value' ? `.${of.key.value}` : of.kind === 'name' ? of.name : 'it';
-  throw new TemplateError(`${name}() is no function that is known here`);
+  const name =
+    of.kind === 'item' && of.key.kind === 'value' ? `.${of.key.value}` : of.kind === 'name' ? of.name : 'expression';
+  throw new TemplateError(`unknown function ${name}()`);
 }
 
 function isCallable(value: unknown): value is Callable {
@@ -152,7 +153,7 @@ function applyArithmetic(sign: string, left: unknown, right: unknown): unknown {
   if (sign === '*' && typeof left === 'string' && typeof right === 'number') return repeatString(left, right);
   if (typeof left === 'string' || typeof right === 'string') {
     throw new TemplateError(
-      `${repr(left)} ${sign} ${repr(right)}: texts do not calculate; use | int, or ~ to join them`,
+      `${repr(left)} ${sign} ${repr(right)}: cannot do arithmetic on a string; convert it with | int, or concatenate with ~`,
     );
   }
   return ARITHMETIC[sign]?.(toNumber(left), toNumber(right));
@@ -175,12 +176,12 @@ function requireNonZero(value: number): number {
 }
 
 function repeatString(text: string, times: number): string {
-  if (text.length * times > MAX_STRING_LENGTH) throw new TemplateError('the text would be too long');
+  if (text.length * times > MAX_STRING_LENGTH) throw new TemplateError('the resulting string is too long');
   return text.repeat(Math.max(0, Math.trunc(times)));
 }
 
 function toNumber(value: unknown): number {
   requireDefined(value);
   if (typeof value === 'number' || typeof value === 'boolean') return Number(value);
-  throw new TemplateError(`${repr(value)} is no number`);
+  throw new TemplateError(`${repr(value)} is not a number`);
 }

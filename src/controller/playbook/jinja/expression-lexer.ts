@@ -31,7 +31,7 @@ export function tokenizeExpression(text: string, from = 0): Token[] {
 }
 
 function describeBadCharacter(character: string): string {
-  return /['"]/.test(character) ? 'a quote is not closed' : `'${character}' has no meaning in an expression`;
+  return /['"]/.test(character) ? 'missing closing quote' : `unexpected character '${character}' in the expression`;
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', '0': '\0', a: '\x07', b: '\b', f: '\f' };

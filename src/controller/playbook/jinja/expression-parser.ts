@@ -299,7 +299,7 @@ export class ExpressionParser {
 
   #unexpected(expected: string): never {
     const { kind, text, offset } = this.next;
-    const found = kind === 'end' ? 'it ends' : `there is ${kind === 'string' ? 'a string' : `'${text}'`}`;
-    throw new TemplateError(`${found} where ${expected} was expected`, offset);
+    const found = kind === 'end' ? 'the end of the expression' : kind === 'string' ? 'a string' : `'${text}'`;
+    throw new TemplateError(`expected ${expected} but found ${found}`, offset);
   }
 }

@@ -13,7 +13,7 @@ const BASIC_FILTERS: Filters = { ...TEXT_FILTERS, ...REGEX_FILTERS, ...LIST_FILT
 
 function lookUp(table: Filters, name: string, kind: string): Filter {
   const one = Object.hasOwn(table, name) ? table[name] : undefined;
-  if (one === undefined) throw new TemplateError(`there is no ${kind} '${name}' here`);
+  if (one === undefined) throw new TemplateError(`unknown ${kind} '${name}'`);
   return one;
 }
 

@@ -8,10 +8,10 @@ export const LIST_FILTERS: Filters = {
   list: toItems,
   length: (value) => toItems(value).length,
   count: (value) => toItems(value).length,
-  first: (value) => toItems(value)[0] ?? new Undefined('the first item of nothing'),
-  last: (value) => toItems(value).at(-1) ?? new Undefined('the last item of nothing'),
-  min: (value, call) => sortItems(value, call)[0] ?? new Undefined('the least of nothing'),
-  max: (value, call) => sortItems(value, call).at(-1) ?? new Undefined('the greatest of nothing'),
+  first: (value) => toItems(value)[0] ?? new Undefined('the first item of an empty list'),
+  last: (value) => toItems(value).at(-1) ?? new Undefined('the last item of an empty list'),
+  min: (value, call) => sortItems(value, call)[0] ?? new Undefined('the minimum of an empty list'),
+  max: (value, call) => sortItems(value, call).at(-1) ?? new Undefined('the maximum of an empty list'),
   sum: (value, call) => toItems(value).reduce<number>((sum, item) => sum + Number(getItemKey(item, call, 0)), 0),
   sort: (value, call) => {
     const items = sortItems(value, { args: [], named: call.named }, getArgument(call, 1, 'case_sensitive', false));
@@ -99,6 +99,6 @@ function getItemKey(item: unknown, call: CallArguments, index: number): unknown 
 export function getAttribute(item: unknown, path: string): unknown {
   const value = path.split('.').reduce<unknown>((of, key) => getItem(of, key), item);
   if (value instanceof Undefined && !path.includes('.') && typeof item !== 'object')
-    throw new TemplateError(`${repr(item)} has no ${path}`);
+    throw new TemplateError(`${repr(item)} has no attribute '${path}'`);
   return value;
 }

@@ -85,7 +85,7 @@ export function toItems(value: unknown): readonly unknown[] {
   if (Array.isArray(value)) return value;
   if (typeof value === 'string') return [...value];
   if (isDict(value)) return getEntries(value).map(([key]) => key);
-  throw new TemplateError(`${repr(value)} is no list`);
+  throw new TemplateError(`${repr(value)} is not a list`);
 }
 
 export function isEqual(left: unknown, right: unknown): boolean {
@@ -127,7 +127,7 @@ export function compare(left: unknown, right: unknown): number {
     if (at === -1) return left.length - right.length;
     return at >= right.length ? 1 : compare(left[at], right[at]);
   }
-  throw new TemplateError(`${repr(left)} and ${repr(right)} cannot be compared`);
+  throw new TemplateError(`cannot compare ${repr(left)} with ${repr(right)}`);
 }
 
 /** Indexes a mapping, a list or a string. Returns {@link Undefined} if the key or index does not exist. */

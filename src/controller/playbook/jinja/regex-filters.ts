@@ -50,7 +50,7 @@ export function compilePythonRegex(pattern: string, flags: string): RegExp {
   try {
     return new RegExp(source, [...new Set(flags + inlineFlags)].join(''));
   } catch {
-    throw new TemplateError(`'${pattern}' is no regular expression`);
+    throw new TemplateError(`'${pattern}' is not a valid regular expression`);
   }
 }
 

@@ -35,7 +35,7 @@ function render(nodes: readonly TemplateNode[], frame: Frame): string {
     .map((node) => {
       const text = renderNode(node, frame);
       if (node.kind === 'text' || node.kind === 'output') frame.spent.characters += text.length + 10;
-      if (frame.spent.characters > MAX_OUTPUT_LENGTH) throw new TemplateError('the text would be too long');
+      if (frame.spent.characters > MAX_OUTPUT_LENGTH) throw new TemplateError('the template output is too long');
       return text;
     })
     .join('');
@@ -87,7 +87,7 @@ function renderLoop({ names, of, when, body, otherwise }: NodeOfKind<'for'>, fra
     if (names.length === 1) return [[names[0] ?? '', item]];
     const parts = toItems(item);
     if (parts.length !== names.length)
-      throw new TemplateError(`an item has ${parts.length} parts, and ${names.length} names wait for them`, of.offset);
+      throw new TemplateError(`cannot unpack ${parts.length} values into ${names.length} loop variables`, of.offset);
     return names.map((name, index) => [name, parts[index]]);
   };
   const all = withErrorOffset(of, () => toItems(evaluate(of, frame.scope)));
@@ -125,7 +125,7 @@ function assign({ names, value }: NodeOfKind<'set'>, frame: Frame): void {
     if (key === undefined) frame.locals.set(name, parts[index]);
     else {
       const owner = frame.scope(space);
-      if (!isDict(owner)) throw new TemplateError(`${space} is no namespace`);
+      if (!isDict(owner)) throw new TemplateError(`${space} is not a namespace`);
       Object.defineProperty(owner, key, { value: parts[index], enumerable: true, configurable: true, writable: true });
     }
   }

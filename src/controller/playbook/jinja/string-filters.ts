@@ -55,7 +55,7 @@ function formatPrintf(text: string, args: readonly unknown[]): string {
   let next = 0;
   return text.replace(/%(?:%|([-0+ ]*)(\d*)(?:\.(\d+))?([a-zA-Z]))/g, (all, flags, width, digits, kind) => {
     if (all === '%%') return '%';
-    if (next >= args.length) throw new TemplateError(`there is no value for ${all}`);
+    if (next >= args.length) throw new TemplateError(`not enough arguments for the format: ${all} has no value`);
     const filled = formatValue(kind, args[next++], digits, all);
     if (flags.includes('-')) return filled.padEnd(Number(width));
     if (!flags.includes('0') || kind === 's') return filled.padStart(Number(width));
@@ -67,11 +67,11 @@ function formatPrintf(text: string, args: readonly unknown[]): string {
 function formatValue(kind: string, value: unknown, digits: string | undefined, all: string): string {
   if (kind === 's') return digits === undefined ? toText(value) : toText(value).slice(0, Number(digits));
   if (kind === 'r') return repr(value);
-  if (typeof value !== 'number') throw new TemplateError(`${repr(value)} is no number, which ${all} wants`);
+  if (typeof value !== 'number') throw new TemplateError(`the format ${all} requires a number, not ${repr(value)}`);
   if (kind === 'd' || kind === 'i') return String(Math.trunc(value));
   if (kind === 'f') return value.toFixed(Number(digits ?? 6));
   if (kind === 'x') return Math.trunc(value).toString(16);
   if (kind === 'X') return Math.trunc(value).toString(16).toUpperCase();
   if (kind === 'o') return Math.trunc(value).toString(8);
-  throw new TemplateError(`${all} is not known here`);
+  throw new TemplateError(`unsupported format ${all}`);
 }

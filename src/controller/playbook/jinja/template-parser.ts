@@ -73,7 +73,7 @@ function parseNodesUntil(
     else if (ends.includes(found.word)) {
       reader.depth -= 1;
       return { nodes, end: found };
-    } else throw new TemplateError(`{% ${found.word} %} ends nothing here`, found.offset);
+    } else throw new TemplateError(`unexpected {% ${found.word} %}: no matching block is open`, found.offset);
   }
   if (ends.length > 0) throw new TemplateError(`{% ${ends.at(-1)} %} is missing`, opened);
   return { nodes, end: null };
@@ -96,7 +96,10 @@ function parseStatement(word: string, parser: ExpressionParser, reader: Reader, 
   if (word === 'for') return parseFor(parser, reader, offset);
   if (word === 'set') return parseSet(parser, reader, offset);
   if (word === 'macro') return parseMacro(parser, reader, offset);
-  throw new TemplateError(`{% ${word} %} is not known here (if, for, set, macro and raw are)`, offset);
+  throw new TemplateError(
+    `{% ${word} %} is not supported; the supported statements are if, for, set, macro and raw`,
+    offset,
+  );
 }
 
 function parseIf(parser: ExpressionParser, reader: Reader, offset: number): TemplateNode {

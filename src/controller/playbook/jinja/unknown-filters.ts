@@ -70,7 +70,7 @@ export function findUnknownFilter(expressions: readonly Expression[]): TemplateE
     if (Object.hasOwn(table, expression.name)) continue;
     const suggestion = suggestName(expression.name, Object.keys(table));
     const hint = suggestion === null ? '' : `; did you mean '${suggestion}'?`;
-    return new TemplateError(`there is no ${expression.kind} '${expression.name}' here${hint}`, expression.offset);
+    return new TemplateError(`unknown ${expression.kind} '${expression.name}'${hint}`, expression.offset);
   }
   return null;
 }

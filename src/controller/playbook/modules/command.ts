@@ -17,12 +17,11 @@ export const command = defineHostModule({
     stdin: { type: 'str' },
     stdin_add_newline: { type: 'bool', default: true },
   },
-  conflict: (written) =>
-    written.has('cmd') === written.has('argv') ? 'takes either a command line (cmd) or its words (argv)' : null,
+  conflict: (written) => (written.has('cmd') === written.has('argv') ? 'requires exactly one of cmd and argv' : null),
   step(args, { check }) {
     const argv = args.argv ?? splitCommandLine(args.cmd ?? '');
-    if (argv === null) return 'a quote in the command line is not closed';
-    if (argv.length === 0) return 'there is no command to run';
+    if (argv === null) return 'missing closing quote in the command line';
+    if (argv.length === 0) return 'the command is empty';
     const input = args.stdin === undefined ? undefined : `${args.stdin}${args.stdin_add_newline ? '\n' : ''}`;
     const run = { shell: renderForShell({ kind: 'run', argv, ...(input === undefined ? {} : { stdin: input }) }) };
     return joinShellLines(changeDirectory(args), skipIfDone(args), check ? EXIT_IN_CHECK_MODE : null, run);

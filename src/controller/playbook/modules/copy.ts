@@ -27,14 +27,15 @@ export const copy = defineHostModule({
     remote_src: { type: 'bool', default: false },
     validate: { type: 'str' },
   },
-  conflict: (written) => (written.has('src') === written.has('content') ? 'takes either src or content' : null),
+  conflict: (written) =>
+    written.has('src') === written.has('content') ? 'requires exactly one of src and content' : null,
   files: ({ src, remote_src }) => (src === undefined || remote_src ? [] : [{ name: src, folder: 'files' }]),
   step(args, { file }) {
     const { src } = args;
     const dest = sh`dest=${quoteHostPath(args.dest)}`;
     if (src === undefined) {
       return args.mode === 'preserve'
-        ? 'mode: preserve is for files that are copied'
+        ? 'mode: preserve requires src and cannot be used with content'
         : joinShellLines(dest, writeFileScript(printContent(args.content), args));
     }
     const put = (content: ShellText, sourceMode: ShellText) =>
@@ -46,7 +47,7 @@ export const copy = defineHostModule({
       const from = quoteHostPath(src);
       return joinShellLines(
         dest,
-        sh`[ -r ${from} ] || fail ${`${src} is not there, or cannot be read`}`,
+        sh`[ -r ${from} ] || fail ${`${src} does not exist or is not readable`}`,
         sh`if [ -d ${from} ]; then from=${from}`,
         copyFolder(src, { ...args, preserve: true }),
         sh`else`,

@@ -8,10 +8,10 @@ export const debug = defineControllerModule({
     var: { type: 'expressions' },
     verbosity: { type: 'int', default: 0 },
   },
-  conflict: (written) => (written.has('msg') && written.has('var') ? 'takes msg or var, not both' : null),
+  conflict: (written) => (written.has('msg') && written.has('var') ? 'accepts msg or var, but not both' : null),
   run(args, { evaluate, verbosity }) {
     if (args.verbosity > verbosity)
-      return { changed: false, skipped: true, msg: `shown from -${'v'.repeat(args.verbosity)} on` };
+      return { changed: false, skipped: true, msg: `run with -${'v'.repeat(args.verbosity)} to show this message` };
     const [expression] = args.var ?? [];
     if (expression === undefined)
       return { changed: false, msg: args.msg ?? 'Hello world!', shown: args.msg ?? 'Hello world!' };

@@ -14,7 +14,7 @@ export const failover = defineClusterModule({
     /** Seconds to wait until all connections are synchronized to the new MASTER. */
     timeout: { type: 'int', default: 120 },
   },
-  conflict: (written) => (written.has('to') && written.has('back') ? 'takes to or back, not both' : null),
+  conflict: (written) => (written.has('to') && written.has('back') ? "accepts 'to' or 'back', but not both" : null),
   async run({ instance, to, back, timeout }, { check, hosts, cluster }) {
     const results = new Map<string, ModuleResult>();
     const options = { instance: instance ?? null, to: to ?? null, back, waitMs: timeout * 1000, check };

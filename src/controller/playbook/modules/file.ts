@@ -22,8 +22,8 @@ export const file = defineHostModule({
     access_time: { type: 'str', choices: ['preserve', 'now'] },
   },
   step({ path, src, state = 'any', ...args }) {
-    if ((state === 'link' || state === 'hard') && src === undefined) return `state: ${state} needs src`;
-    if (args.recurse && state !== 'directory' && state !== 'any') return 'recurse is for state: directory';
+    if ((state === 'link' || state === 'hard') && src === undefined) return `state: ${state} requires src`;
+    if (args.recurse && state !== 'directory' && state !== 'any') return 'recurse requires state: directory';
     const preserved = [args.modification_time, args.access_time].map((time) => time === 'preserve');
     const values = {
       src,
@@ -48,11 +48,11 @@ export const file = defineHostModule({
 const SCRIPT: ShellText = {
   shell: `
 case $dest in ?*/) dest=\${dest%/} ;; esac
-say dest "$dest"
-there() { [ -e "$dest" ] || [ -L "$dest" ]; }
+print_field dest "$dest"
+exists() { [ -e "$dest" ] || [ -L "$dest" ]; }
 
-# chown and chmod say what they change; in check mode find looks for what they would.
-own_all() {
+# With -c, chown and chmod print what they change. In check mode, find lists what they would change.
+set_attributes_recursively() {
   if checking; then
     lvs_all=$({
       [ -z "$owner" ] || find "$dest" ! -user "$owner"
@@ -62,59 +62,59 @@ own_all() {
   else
     lvs_all=$({
       [ -z "$owner$group" ] || chown -Rhc -- "$owner\${group:+:$group}" "$dest"
-    } && { [ -z "$mode" ] || chmod -Rc -- "$mode" "$dest"; }) || fail "what is below $dest cannot be changed"
+    } && { [ -z "$mode" ] || chmod -Rc -- "$mode" "$dest"; }) || fail "cannot change the owner or mode of the files in $dest"
   fi
   [ -z "$lvs_all" ] || changed
 }
 
 case $state in
-  any) there || fail "$dest is not there" ;;
-  file) [ -f "$dest" ] || fail "$dest is not there, or no file" ;;
+  any) exists || fail "$dest does not exist" ;;
+  file) [ -f "$dest" ] || fail "$dest does not exist or is not a regular file" ;;
   absent)
-    [ "$dest" = / ] && fail 'that is the root of all files'
-    there || exit 0
+    [ "$dest" = / ] && fail 'refusing to remove the root directory /'
+    exists || exit 0
     changed
-    checking || rm -rf -- "$dest" || fail "$dest cannot be removed"
+    checking || rm -rf -- "$dest" || fail "cannot remove $dest"
     exit 0
     ;;
   directory)
     if ! [ -d "$dest" ]; then
-      there && fail "$dest is there, and no folder"
+      exists && fail "$dest exists but is not a directory"
       make_folder "$dest" "$mode" "$owner" "$group"
     fi
     ;;
   link)
     if ! [ "$(readlink -- "$dest")" = "$src" ]; then
-      if [ -d "$dest" ] && ! [ -L "$dest" ]; then fail "$dest is a folder"; fi
+      if [ -d "$dest" ] && ! [ -L "$dest" ]; then fail "$dest is a directory"; fi
       if [ "$force" = 0 ]; then
-        if there && ! [ -L "$dest" ]; then fail "$dest is a file; force: true replaces it"; fi
-        (cd -- "\${dest%/*}/" && [ -e "$src" ]) || fail "$src is not there; force: true makes the link all the same"
+        if exists && ! [ -L "$dest" ]; then fail "$dest is a file; set force: true to replace it"; fi
+        (cd -- "\${dest%/*}/" && [ -e "$src" ]) || fail "$src does not exist; set force: true to create the link anyway"
       fi
       changed
       checking || { rm -f -- "$dest.lvsctl-new" && ln -s -- "$src" "$dest.lvsctl-new" && mv -fT -- "$dest.lvsctl-new" "$dest"; } ||
-        fail "$dest cannot be made"
+        fail "cannot create $dest"
     fi
     ;;
   hard)
-    [ -e "$src" ] || fail "$src is not there"
+    [ -e "$src" ] || fail "$src does not exist"
     if ! [ "$dest" -ef "$src" ]; then
-      if [ "$force" = 0 ] && there; then fail "$dest is there; force: true replaces it"; fi
+      if [ "$force" = 0 ] && exists; then fail "$dest already exists; set force: true to replace it"; fi
       changed
-      checking || ln -f -- "$src" "$dest" || fail "$dest cannot be made"
+      checking || ln -f -- "$src" "$dest" || fail "cannot create $dest"
     fi
     ;;
   touch)
-    if ! there; then
+    if ! exists; then
       changed
-      checking || : >"$dest" || fail "$dest cannot be written"
+      checking || : >"$dest" || fail "cannot write $dest"
     elif [ "$touch" != keep ]; then
       changed
-      checking || touch "$touch" -- "$dest" || fail "$dest cannot be written"
+      checking || touch "$touch" -- "$dest" || fail "cannot write $dest"
     fi
     ;;
 esac
 if [ "$follow" = 1 ] && [ -L "$dest" ] && [ -e "$dest" ]; then dest=$(readlink -f -- "$dest"); fi
-there || exit 0
-[ "$recurse" = 1 ] && own_all
-own_attributes "$dest" "$mode" "$owner" "$group"`,
+exists || exit 0
+[ "$recurse" = 1 ] && set_attributes_recursively
+set_attributes "$dest" "$mode" "$owner" "$group"`,
 };

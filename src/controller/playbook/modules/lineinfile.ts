@@ -29,15 +29,16 @@ export const lineinfile = defineHostModule({
     validate: { type: 'str' },
   },
   conflict(written) {
-    if (written.has('insertafter') && written.has('insertbefore')) return 'takes insertafter or insertbefore, not both';
-    if (written.has('regexp') && written.has('search_string')) return 'takes regexp or search_string, not both';
-    if (written.has('backrefs') && !written.has('regexp')) return 'needs regexp for backrefs';
+    if (written.has('insertafter') && written.has('insertbefore'))
+      return 'accepts insertafter or insertbefore, but not both';
+    if (written.has('regexp') && written.has('search_string')) return 'accepts regexp or search_string, but not both';
+    if (written.has('backrefs') && !written.has('regexp')) return 'requires regexp when backrefs is set';
     return ['regexp', 'search_string', 'line'].some((key) => written.has(key))
       ? null
-      : 'needs line, regexp or search_string';
+      : 'requires line, regexp or search_string';
   },
   step({ path, regexp, search_string, line, insertafter, insertbefore, ...args }) {
-    if (args.state === 'present' && line === undefined) return 'state: present needs line';
+    if (args.state === 'present' && line === undefined) return "state: present requires 'line'";
     const [options = '', pattern = ''] = regexp === undefined ? [] : toGrepArguments(regexp);
     const anchor = insertbefore ?? insertafter ?? 'EOF';
     const [besideOptions, besidePattern] = toGrepArguments(anchor);
@@ -76,13 +77,13 @@ const SCRIPT: ShellText = {
 from=$dest
 if ! [ -e "$dest" ]; then
   [ "$state" = absent ] && exit 0
-  [ "$create" = 1 ] || fail "$dest is not there; create: true makes it"
+  [ "$create" = 1 ] || fail "$dest does not exist; set create: true to create it"
   from=/dev/null
-  checking || [ -d "\${dest%/*}/" ] || mkdir -p -- "\${dest%/*}" || fail "\${dest%/*} cannot be made"
+  checking || [ -d "\${dest%/*}/" ] || mkdir -p -- "\${dest%/*}" || fail "cannot create \${dest%/*}"
 fi
-# numbers GREP-OPTION...: of the lines that it finds
+# numbers GREP-OPTION...: prints the numbers of the matching lines
 numbers() { grep -n "$@" -- "$from" | cut -d : -f 1; }
-one() { if [ "$firstmatch" = 1 ]; then head -n 1; else tail -n 1; fi; }
+pick_match() { if [ "$firstmatch" = 1 ]; then head -n 1; else tail -n 1; fi; }
 wanted() {
   if [ -n "$pattern" ]; then numbers -E$options -e "$pattern"
   elif [ -n "$search" ]; then numbers -F -e "$search"
@@ -96,7 +97,7 @@ if [ "$state" = absent ]; then
   count() { echo $#; }
   did="$(count $at) line(s) removed"
 else
-  at=$(wanted | one)
+  at=$(wanted | pick_match)
   do=replace
   did='line replaced'
   if [ -n "$at" ] && [ -n "$sed" ]; then
@@ -109,15 +110,15 @@ else
       did='line added'
       do=$side
       case $side in before | after)
-        at=$(numbers -E$besideOptions -e "$besidePattern" | one)
+        at=$(numbers -E$besideOptions -e "$besidePattern" | pick_match)
         [ -n "$at" ] || do=end
         ;;
       esac
     fi
   fi
 fi
-say did "$did"
-# A last line without its newline stays like that unless it is ours.
+print_field did "$did"
+# A missing final newline is preserved, unless this task writes the last line.
 ended=0
 [ -z "$(tail -c 1 "$from")" ] && ended=1
 at=$(printf ' %s ' $at)
@@ -138,7 +139,7 @@ edited() {
     }' "$from"
 }
 if [ "$lvs_diff" = 1 ]; then
-  say after ''
+  print_field after ''
   edited | head -c 65536 | sed 's/^/|/'
   printf '\\n'
 fi`,

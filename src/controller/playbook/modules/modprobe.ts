@@ -32,10 +32,10 @@ const SCRIPT: ShellText = {
 if [ "$state" = present ] && ! [ -d "$loaded" ]; then
   changed
   # shellcheck disable=SC2086
-  checking || modprobe -- "$name" $params >&2 || fail "$name cannot be loaded"
+  checking || modprobe -- "$name" $params >&2 || fail "cannot load the kernel module $name"
 elif [ "$state" = absent ] && [ -d "$loaded" ]; then
   changed
-  checking || modprobe -r -- "$name" >&2 || fail "$name cannot be taken away"
+  checking || modprobe -r -- "$name" >&2 || fail "cannot unload the kernel module $name"
 fi
 options=/etc/modprobe.d/$name.conf
 atboot=/etc/modules-load.d/$name.conf
@@ -48,7 +48,7 @@ case $persistent in
     for lvs_file in "$atboot" "$options"; do
       [ -e "$lvs_file" ] || continue
       changed
-      checking || rm -f -- "$lvs_file" || fail "$lvs_file cannot be removed"
+      checking || rm -f -- "$lvs_file" || fail "cannot remove $lvs_file"
     done
     ;;
 esac

@@ -22,7 +22,7 @@ const SCRIPT: ShellText = {
   shell: `
 for lvs_manager in apt-get dnf yum zypper apk pacman none; do command -v "$lvs_manager" >/dev/null && break; done
 export DEBIAN_FRONTEND=noninteractive
-# version NAME[=VERSION]: what is there of it; nothing: it is not
+# version NAME[=VERSION]: prints the installed version, or nothing if the package is not installed
 version() {
   case $lvs_manager in
     apt-get) dpkg-query -W -f '\${db:Status-Status} \${Version}\\n' -- "\${1%%=*}" 2>/dev/null | sed -n 's/^installed //p' ;;
@@ -33,7 +33,7 @@ version() {
 }
 versions() { for lvs_name; do version "$lvs_name"; done; }
 apt() { apt-get -q -y -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@"; }
-bring() {
+install_packages() {
   case $lvs_manager in
     apt-get) apt install -- "$@" ;;
     zypper) zypper -n install -- "$@" ;;
@@ -60,9 +60,9 @@ refresh() {
     *) "$lvs_manager" makecache ;;
   esac
 }
-[ "$lvs_manager" = none ] && fail 'no package manager is known here'
-if [ "$update_cache" = 1 ] && ! checking; then refresh >&2 || fail 'the lists of packages cannot be brought up to date'; fi
-# Those that are not as they should be.
+[ "$lvs_manager" = none ] && fail 'no supported package manager found (apt-get, dnf, yum, zypper, apk or pacman)'
+if [ "$update_cache" = 1 ] && ! checking; then refresh >&2 || fail 'cannot update the package lists'; fi
+# Keep only the packages that are not in the requested state.
 all=$#
 for lvs_name; do
   lvs_now=$(version "$lvs_name")
@@ -83,7 +83,7 @@ if checking; then
   exit 0
 fi
 before=$(versions "$@")
-if [ "$state" = absent ]; then remove "$@" >&2 || fail "$* cannot be removed"; else bring "$@" >&2 || fail "$* cannot be installed"; fi
+if [ "$state" = absent ]; then remove "$@" >&2 || fail "cannot remove $*"; else install_packages "$@" >&2 || fail "cannot install $*"; fi
 [ "$(versions "$@")" = "$before" ] || changed
 :`,
 };

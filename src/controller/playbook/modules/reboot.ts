@@ -21,25 +21,30 @@ export const reboot = defineConnectionModule({
     // Reboot from a detached process after a delay, so that this step can exit cleanly.
     const command = `sleep ${1 + args.pre_reboot_delay}; ${args.reboot_command}`;
     await host.run(sh`setsid sh -c ${command} >/dev/null 2>&1 </dev/null &`);
-    host.reportProgress('reboots');
+    host.reportProgress('rebooting');
     await host.pause((2 + args.pre_reboot_delay) * 1000);
     for (let lastError = ''; ; await host.pause(1000)) {
       try {
         await host.reconnect({ timeoutMs: args.connect_timeout * 1000 });
-        lastError = 'it has not gone down yet';
+        lastError = 'the host has not shut down yet';
         if ((await readBootId(host)) !== before) break;
       } catch (error) {
         lastError = error instanceof Error ? error.message : String(error);
       }
       if (elapsed() > args.reboot_timeout)
-        return { changed: true, failed: true, elapsed: elapsed(), msg: `not back after ${elapsed()} s: ${lastError}` };
+        return {
+          changed: true,
+          failed: true,
+          elapsed: elapsed(),
+          msg: `the host did not finish rebooting within ${elapsed()} s: ${lastError}`,
+        };
     }
     await host.pause(args.post_reboot_delay * 1000);
     const { exitCode, stderr } = await host.run(sh`sh -c ${args.test_command}`);
     const result = { changed: true, rebooted: true, elapsed: elapsed() };
     return exitCode === 0
       ? result
-      : { ...result, failed: true, msg: `${args.test_command} fails after the reboot: ${stderr}` };
+      : { ...result, failed: true, msg: `test_command '${args.test_command}' failed after the reboot: ${stderr}` };
   },
 });
 

@@ -18,9 +18,9 @@ export const script = defineHostModule({
   files: ({ cmd }) => [{ name: splitCommandLine(cmd)?.[0] ?? '', folder: 'files' }],
   step({ cmd, executable, ...args }, { check, file }) {
     const [name, ...words] = splitCommandLine(cmd) ?? [];
-    if (name === undefined) return 'there is no program to run, or a quote is not closed';
+    if (name === undefined) return 'the command line is empty or is missing a closing quote';
     const program = file(name);
-    if (program.entries !== undefined) return `${name} is a folder`;
+    if (program.entries !== undefined) return `cannot run ${name}: it is a directory`;
     return joinShellLines(
       changeDirectory(args),
       skipIfDone(args),

@@ -14,7 +14,7 @@ export const service = defineHostModule({
     state: { type: 'str', choices: STATES },
     enabled: { type: 'bool' },
   },
-  conflict: (written) => (written.has('state') || written.has('enabled') ? null : 'needs state or enabled'),
+  conflict: (written) => (written.has('state') || written.has('enabled') ? null : "requires 'state' or 'enabled'"),
   step: ({ name, state, enabled }) =>
     joinShellLines(assignVariables({ name, state, enabled, masked: '', daemon_reload: false, wait: true }), SCRIPT),
   result: toServiceResult,
@@ -33,7 +33,7 @@ export const systemd = defineHostModule({
   },
   conflict(written) {
     if (written.has('name')) return null;
-    return ['state', 'enabled', 'masked'].some((key) => written.has(key)) ? 'needs name' : null;
+    return ['state', 'enabled', 'masked'].some((key) => written.has(key)) ? "requires 'name'" : null;
   },
   step: ({ name, state, enabled, masked, daemon_reload, no_block }) =>
     joinShellLines(assignVariables({ name, state, enabled, masked, daemon_reload, wait: !no_block }), SCRIPT),
@@ -59,8 +59,8 @@ function toServiceResult(output: StepResult, { name, state, enabled }: ServiceAr
 
 const SCRIPT: ShellText = {
   shell: `
-command -v systemctl >/dev/null || fail 'there is no systemd here'
-if [ "$daemon_reload" = 1 ] && ! checking; then systemctl daemon-reload >&2 || fail 'systemd does not read its units again'; fi
+command -v systemctl >/dev/null || fail 'systemctl not found: this module requires systemd'
+if [ "$daemon_reload" = 1 ] && ! checking; then systemctl daemon-reload >&2 || fail 'systemctl daemon-reload failed'; fi
 [ -n "$name" ] || exit 0
 load= active= unit=
 while IFS== read -r lvs_key lvs_value; do
@@ -68,32 +68,32 @@ while IFS== read -r lvs_key lvs_value; do
 done <<EOF
 $(systemctl show -p LoadState -p ActiveState -p UnitFileState -- "$name")
 EOF
-[ "$load" = not-found ] && fail "there is no service $name"
-# tell VERB: what it comes to is seen by the caller
-tell() {
+[ "$load" = not-found ] && fail "service $name not found"
+# run_systemctl VERB: reports a change and, except in check mode, runs the verb on the unit
+run_systemctl() {
   changed
   checking && return 0
-  if [ "$wait" = 1 ]; then systemctl "$1" -- "$name" >&2; else systemctl --no-block "$1" -- "$name" >&2; fi || fail "$name: $1 has failed"
+  if [ "$wait" = 1 ]; then systemctl "$1" -- "$name" >&2; else systemctl --no-block "$1" -- "$name" >&2; fi || fail "systemctl $1 $name failed"
 }
 case $masked$load in
   1masked | 0loaded) ;;
-  1*) tell mask ;;
-  0masked) tell unmask ;;
+  1*) run_systemctl mask ;;
+  0masked) run_systemctl unmask ;;
 esac
 if [ -n "$enabled" ]; then
   case $unit in enabled | enabled-runtime | disabled) ;; *) unit=$(systemctl is-enabled -- "$name" 2>/dev/null) ;; esac
   case $enabled$unit in
     1enabled | 1static | 1alias | 1indirect | 0disabled | 0static | 0masked | 0indirect) ;;
-    1*) tell enable ;;
-    0*) tell disable ;;
+    1*) run_systemctl enable ;;
+    0*) run_systemctl disable ;;
   esac
 fi
 case $active in active | activating | reloading) runs=1 ;; *) runs=0 ;; esac
 case $state$runs in
-  started0 | reloaded0) tell start ;;
-  stopped1) tell stop ;;
-  restarted*) tell restart ;;
-  reloaded1) tell reload ;;
+  started0 | reloaded0) run_systemctl start ;;
+  stopped1) run_systemctl stop ;;
+  restarted*) run_systemctl restart ;;
+  reloaded1) run_systemctl reload ;;
 esac
 :`,
 };

@@ -27,15 +27,15 @@ export const stat = defineHostModule({
     joinShellLines(
       sh`at=${quoteHostPath(path)}
 [ -e "$at" ] || [ -L "$at" ] || exit 0`,
-      sh`say stat "$(stat ${follow ? '-L' : null} -c '%f %u %g %s %i %h %X %Y %Z %U %G' -- "$at")" || fail "$at cannot be looked at"
-[ -r "$at" ] && say readable 1
-[ -w "$at" ] && say writeable 1
-[ -x "$at" ] && say executable 1`,
+      sh`print_field stat "$(stat ${follow ? '-L' : null} -c '%f %u %g %s %i %h %X %Y %Z %U %G' -- "$at")" || fail "cannot stat $at"
+[ -r "$at" ] && print_field readable 1
+[ -w "$at" ] && print_field writeable 1
+[ -x "$at" ] && print_field executable 1`,
       follow
         ? null
-        : sh`[ -L "$at" ] && { say lnk_target "$(readlink -- "$at")"; say lnk_source "$(readlink -f -- "$at")"; exit 0; }`,
+        : sh`[ -L "$at" ] && { print_field lnk_target "$(readlink -- "$at")"; print_field lnk_source "$(readlink -f -- "$at")"; exit 0; }`,
       get_checksum
-        ? sh`[ -f "$at" ] && [ -r "$at" ] && { ${`${checksum_algorithm}sum`} <"$at" | { read -r lvs_sum _; say checksum "$lvs_sum"; }; }`
+        ? sh`[ -f "$at" ] && [ -r "$at" ] && { ${`${checksum_algorithm}sum`} <"$at" | { read -r lvs_sum _; print_field checksum "$lvs_sum"; }; }`
         : null,
       sh`:`,
     ),

@@ -18,7 +18,7 @@ export const sysctl = defineHostModule({
     ignoreerrors: { type: 'bool', default: false },
   },
   step({ name, value, sysctl_file, ...args }) {
-    if (args.state === 'present' && value === undefined) return 'state: present needs value';
+    if (args.state === 'present' && value === undefined) return "state: present requires 'value'";
     const flags = { sysctl_set: args.sysctl_set, reload: args.reload, ignoreerrors: args.ignoreerrors };
     return joinShellLines(
       assignVariables({
@@ -88,8 +88,8 @@ else
 fi
 checking && exit 0
 if [ "$sysctl_set" = 1 ] && [ "$isnow" = 0 ]; then
-  sysctl -w "$name=$value" >&2 || [ "$ignoreerrors" = 1 ] || fail "$name cannot be set"
+  sysctl -w "$name=$value" >&2 || [ "$ignoreerrors" = 1 ] || fail "cannot set $name"
 fi
-if [ "$reload" = 1 ]; then sysctl -p "$file" >&2 || [ "$ignoreerrors" = 1 ] || fail "$file cannot be loaded"; fi
+if [ "$reload" = 1 ]; then sysctl -p "$file" >&2 || [ "$ignoreerrors" = 1 ] || fail "cannot load $file"; fi
 :`,
 };

@@ -58,7 +58,7 @@ function renderSource(
   { file, render }: HostContext,
 ): { readonly text: string; readonly mode: number } | { readonly problem: string } {
   const { text, path, mode } = file(src);
-  if (text === null) return { problem: `${src} is no text` };
+  if (text === null) return { problem: `the template ${src} is not a text file` };
   try {
     return { text: render(text, { trimBlocks: trim_blocks, lstripBlocks: lstrip_blocks }), mode };
   } catch (error) {

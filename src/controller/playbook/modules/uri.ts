@@ -91,19 +91,19 @@ function encodeBody({ body, body_format }: Request): readonly [string | null, st
 
 const SCRIPT: ShellText = {
   shell: `
-command -v curl >/dev/null || fail 'uri needs curl on the host'
+command -v curl >/dev/null || fail 'the uri module requires curl on the host'
 folder=$(mktemp -d) || exit
 trap 'rm -rf -- "$folder"' EXIT
 : >"$folder/body"
-printf %s "$config" | curl -q -sS -K - -D "$folder/head" -o "$folder/body" -w '%{http_code} %{num_redirects} %{url_effective}' >"$folder/told" 2>"$folder/why" ||
-  fail "$(cat "$folder/why")"
-read -r status redirects url <"$folder/told" || :
-say status "$status"
-say redirects "$redirects"
-say url "$url"
-say head ''
+printf %s "$config" | curl -q -sS -K - -D "$folder/head" -o "$folder/body" -w '%{http_code} %{num_redirects} %{url_effective}' >"$folder/summary" 2>"$folder/error" ||
+  fail "$(cat "$folder/error")"
+read -r status redirects url <"$folder/summary" || :
+print_field status "$status"
+print_field redirects "$redirects"
+print_field url "$url"
+print_field head ''
 tr -d '\\r' <"$folder/head" | sed 's/^/|/'
-say content ''
+print_field content ''
 head -c 1000000 "$folder/body" | sed 's/^/|/'
 printf '\\n'
 case $status_code in *" $status "*) ;; *) exit 1 ;; esac

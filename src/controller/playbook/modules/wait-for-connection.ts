@@ -20,7 +20,12 @@ export const waitForConnection = defineConnectionModule({
         return { changed: false, elapsed: elapsed() };
       } catch (error) {
         if (elapsed() >= args.timeout) {
-          return { changed: false, failed: true, elapsed: elapsed(), msg: `no answer in ${args.timeout} s: ${error}` };
+          return {
+            changed: false,
+            failed: true,
+            elapsed: elapsed(),
+            msg: `cannot connect to the host within ${args.timeout} s: ${error}`,
+          };
         }
         await pause(args.sleep * 1000);
       }

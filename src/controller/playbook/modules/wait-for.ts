@@ -23,18 +23,16 @@ export const waitFor = defineHostModule({
     msg: { type: 'str' },
   },
   conflict(written) {
-    if (written.has('port') && written.has('path')) return 'takes port or path, not both';
-    return written.has('search_regex') && !written.has('path')
-      ? 'looks for search_regex in a file: it needs path'
-      : null;
+    if (written.has('port') && written.has('path')) return 'accepts port or path, but not both';
+    return written.has('search_regex') && !written.has('path') ? 'requires path when search_regex is set' : null;
   },
   step({ search_regex, msg, ...args }, { check }) {
-    if (check) return { shell: 'say elapsed 0' };
+    if (check) return { shell: 'print_field elapsed 0' };
     const [options = '', pattern = ''] = search_regex === undefined ? [] : toGrepArguments(search_regex);
     const target = args.path ?? `${args.host}:${args.port}`;
-    if (args.state === 'drained' && args.port === undefined) return 'state: drained needs port';
+    if (args.state === 'drained' && args.port === undefined) return "state: drained requires 'port'";
     const isGone = args.state === 'stopped' || args.state === 'absent' || args.state === 'drained';
-    const text = msg ?? `Timeout when waiting for ${target}${isGone ? ' to be gone' : ''}`;
+    const text = msg ?? `Timeout when waiting for ${target}${isGone ? ` to be ${args.state}` : ''}`;
     return joinShellLines(assignVariables({ ...args, isgone: isGone, options, pattern, msg: text }), SCRIPT);
   },
   result: (output, { state, port, path }) => ({
@@ -52,14 +50,14 @@ const SCRIPT: ShellText = {
   shell: `
 if [ -z "$port$path" ]; then
   sleep "$((delay + timeout))"
-  say elapsed "$((delay + timeout))"
+  print_field elapsed "$((delay + timeout))"
   exit 0
 fi
-command -v bash >/dev/null || command -v nc >/dev/null || [ -n "$path" ] || fail 'neither bash nor nc is there to try a port with'
-[ "$state" != drained ] || command -v ss >/dev/null || fail 'ss is not there to see connections by'
+command -v bash >/dev/null || command -v nc >/dev/null || [ -n "$path" ] || fail 'wait_for requires bash or nc on the host to test a port'
+[ "$state" != drained ] || command -v ss >/dev/null || fail 'state: drained requires the ss command on the host'
 of=''
 case $host in 0.0.0.0 | ::) ;; *) of=" and src $host" ;; esac
-answers() {
+probe() {
   if [ "$state" = drained ]; then [ -n "$(ss -Htn state connected "( sport = :$port$of )")" ]
   elif [ -n "$pattern" ]; then grep -qE$options -e "$pattern" -- "$path" 2>/dev/null
   elif [ -n "$path" ]; then [ -e "$path" ]
@@ -71,10 +69,10 @@ answers() {
 began=$(date +%s)
 sleep "$delay"
 while :; do
-  answers
+  probe
   lvs_rc=$?
   now=$(($(date +%s) - began))
-  say elapsed "$now"
+  print_field elapsed "$now"
   if [ "$isgone" = 1 ] && [ "$lvs_rc" != 0 ]; then exit 0; fi
   if [ "$isgone" = 0 ] && [ "$lvs_rc" = 0 ]; then exit 0; fi
   [ "$now" -lt "$((delay + timeout))" ] || fail "$msg"

@@ -12,7 +12,7 @@ export const waitHealthy = defineClusterModule({
         const result =
           problem === null
             ? { changed: false }
-            : { changed: false, failed: true, msg: `not well after ${timeout} s: ${problem}` };
+            : { changed: false, failed: true, msg: `still unhealthy after ${timeout} s: ${problem}` };
         return [host, result] as const;
       }),
     );

@@ -22,13 +22,13 @@ export function parseInclude(kind: 'include_tasks' | 'import_tasks', raw: Raw, c
   const { source } = context.fields;
   const fileName = raw.kind === 'map' ? raw.entries.get('file') : raw;
   if (fileName?.kind !== 'scalar' || typeof fileName.value !== 'string') {
-    reportError(source, fileName ?? raw, `${kind} needs the name of a file`);
+    reportError(source, fileName ?? raw, `${kind} requires a file name`);
     return [];
   }
   if (kind === 'import_tasks') {
-    if (context.loop !== null) reportError(source, raw, 'import_tasks takes no loop', 'include_tasks');
+    if (context.loop !== null) reportError(source, raw, 'import_tasks cannot be used with a loop', 'include_tasks');
     if (isTemplated(fileName.value))
-      reportError(source, fileName, 'the file of import_tasks is fixed', 'include_tasks');
+      reportError(source, fileName, 'the file name of import_tasks cannot be a template', 'include_tasks');
     else return parseTaskFile(context, fileName, fileName.value, context.base.settings);
     return [];
   }
@@ -44,7 +44,7 @@ export function parseInclude(kind: 'include_tasks' | 'import_tasks', raw: Raw, c
   const names = isTemplated(value)
     ? findMatchingFiles(source, value).filter((name) => isTaskFile(source, name))
     : [value];
-  if (names.length === 0) reportError(source, fileName, `no file is called like '${fileName.value}'`);
+  if (names.length === 0) reportError(source, fileName, `no file matches '${fileName.value}'`);
   const files = new Map(
     names.map(
       (name) => [join(dirname(source.path), name), parseTaskFile(context, fileName, name, includedSettings)] as const,

@@ -58,16 +58,16 @@ export const PLAY_KEYWORDS = [
 
 export const LOOP_CONTROL_KEYWORDS = ['loop_var', 'index_var', 'label', 'pause'];
 
-const BECOME_HINT = 'how to become root stands in the inventory (ansible_become_method)';
-const LOOP_HINT = 'write it as loop: with a filter (loop: "{{ … }}")';
+const BECOME_HINT = 'set ansible_become_method in the inventory';
+const LOOP_HINT = 'use loop with a filter (loop: "{{ … }}")';
 
 /** Unsupported Ansible modules, grouped by the hint that names a replacement. */
 const UNSUPPORTED_MODULES: Readonly<Record<string, readonly string[]>> = {
-  'use package': ['apt', 'dnf', 'yum', 'apk', 'zypper', 'pacman', 'pip'],
-  'use service': ['sysvinit', 'openrc'],
-  'use lineinfile, copy or template': ['blockinfile', 'replace', 'assemble', 'ini_file'],
-  'use uri with dest': ['get_url'],
-  'use command, with changed_when or creates': [
+  'use the package module': ['apt', 'dnf', 'yum', 'apk', 'zypper', 'pacman', 'pip'],
+  'use the service module': ['sysvinit', 'openrc'],
+  'use the lineinfile, copy or template module': ['blockinfile', 'replace', 'assemble', 'ini_file'],
+  'use the uri module with dest': ['get_url'],
+  'use the command module with changed_when or creates': [
     'user',
     'group',
     'git',
@@ -90,11 +90,16 @@ const UNSUPPORTED_MODULES: Readonly<Record<string, readonly string[]>> = {
     'apt_repository',
     'authorized_key',
   ],
-  'use copy, which takes folders, too': ['synchronize'],
-  'use command with register: files are not brought here': ['fetch'],
-  'use wait_for_connection': ['ping'],
-  'facts are gathered where they are spoken of': ['setup', 'gather_facts', 'package_facts', 'service_facts'],
-  'hosts and groups stand in the inventory': ['add_host', 'group_by'],
+  'use the copy module, which also copies directories': ['synchronize'],
+  'lvsctl cannot download files; use the command module with register': ['fetch'],
+  'use the wait_for_connection module': ['ping'],
+  'facts are gathered automatically when the playbook uses them': [
+    'setup',
+    'gather_facts',
+    'package_facts',
+    'service_facts',
+  ],
+  'define hosts and groups in the inventory': ['add_host', 'group_by'],
   'use vars_files': ['include_vars'],
 };
 
@@ -103,29 +108,29 @@ export const UNSUPPORTED_HINTS: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
     Object.entries(UNSUPPORTED_MODULES).flatMap(([hint, names]) => names.map((name) => [name, hint])),
   ),
-  roles: 'roles are not read: import their task files by import_tasks, and their variables by vars_files',
-  include_role: 'roles are not read: import their task files by import_tasks',
-  import_role: 'roles are not read: import their task files by import_tasks',
-  include: 'it is gone from Ansible, too: write include_tasks or import_tasks',
-  async: 'tasks are waited for; a connection that is lost meanwhile is told',
-  poll: 'tasks are waited for',
-  action: 'write the module itself as the key',
-  local_action: 'write the module itself, with delegate_to: localhost',
-  connection: 'how a host is reached stands in the inventory (ansible_connection)',
-  remote_user: 'the user stands in the inventory (ansible_user)',
-  port: 'the port stands in the inventory (ansible_port)',
+  roles: "load the role's tasks with import_tasks and its variables with vars_files",
+  include_role: "load the role's tasks with import_tasks",
+  import_role: "load the role's tasks with import_tasks",
+  include: 'Ansible has also removed it; use include_tasks or import_tasks',
+  async: 'lvsctl always waits for a task to finish, and reports a lost connection',
+  poll: 'lvsctl always waits for a task to finish',
+  action: 'use the module name as the key',
+  local_action: 'use the module name as the key, and add delegate_to: localhost',
+  connection: 'set ansible_connection in the inventory',
+  remote_user: 'set ansible_user in the inventory',
+  port: 'set ansible_port in the inventory',
   become_exe: BECOME_HINT,
   become_flags: BECOME_HINT,
-  collections: 'modules are known by their names here',
-  module_defaults: 'write the arguments at the tasks, or in a YAML anchor',
+  collections: 'remove it; the built-in modules are always available by name',
+  module_defaults: 'set the arguments on each task, or share them with a YAML anchor',
   throttle: 'use serial',
-  order: 'hosts are in the order of the inventory',
-  debugger: 'there is none',
-  timeout: 'use the timeout of the module, or timeout(1)',
-  delegate_facts: 'facts belong to the host of the task',
-  gather_subset: 'only facts that are used are gathered',
-  gather_timeout: 'only facts that are used are gathered',
-  fact_path: 'only facts that are used are gathered',
+  order: 'hosts always run in inventory order',
+  debugger: 'lvsctl has no playbook debugger',
+  timeout: "use the module's timeout argument, or the timeout(1) command",
+  delegate_facts: "facts are always assigned to the task's own host",
+  gather_subset: 'lvsctl gathers a fixed set of facts, and only if the playbook uses them',
+  gather_timeout: 'lvsctl gathers a fixed set of facts, and only if the playbook uses them',
+  fact_path: 'lvsctl gathers a fixed set of facts, and only if the playbook uses them',
   ...Object.fromEntries(
     ['with_nested', 'with_fileglob', 'with_sequence', 'with_subelements', 'with_together', 'with_indexed_items']
       .concat(['with_random_choice', 'with_lines', 'with_first_found', 'with_flattened', 'with_file', 'with_cartesian'])

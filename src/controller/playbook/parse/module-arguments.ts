@@ -42,7 +42,7 @@ export function parseModuleArguments(
 function parseInlineArguments(source: SourceFile, module: Module, raw: Raw): readonly (readonly [string, Raw])[] {
   if (raw.kind === 'map') return [...raw.entries];
   if (raw.kind === 'list') {
-    reportError(source, raw, `a list does not fit behind ${module.name}`, 'a mapping of its arguments');
+    reportError(source, raw, `the arguments of ${module.name} cannot be a list`, 'a mapping of arguments');
     return [];
   }
   if (raw.value === null) return [];
@@ -55,7 +55,7 @@ function parseInlineArguments(source: SourceFile, module: Module, raw: Raw): rea
   const pairs = words.map((word) => /^(\w+)=([\s\S]*)$/.exec(word));
   if (pairs.length > 0 && pairs.every((pair) => pair !== null))
     return pairs.map((pair) => [pair?.[1] ?? '', part(pair?.[2] ?? '')] as const);
-  reportError(source, raw, `${describeNode(raw)} does not fit behind ${module.name}`, 'a mapping of its arguments');
+  reportError(source, raw, `invalid arguments for ${module.name}: ${describeNode(raw)}`, 'a mapping of arguments');
   return [];
 }
 
@@ -75,7 +75,7 @@ function splitFreeForm(text: string, known: readonly string[]): { text: string; 
 function getMappingEntries(source: SourceFile, raw: Raw | undefined): readonly (readonly [string, Raw])[] {
   if (raw === undefined) return [];
   if (raw.kind === 'map') return [...raw.entries];
-  reportError(source, raw, `${describeNode(raw)} does not fit here`, 'a mapping of arguments');
+  reportError(source, raw, `invalid value ${describeNode(raw)}`, 'a mapping of arguments');
   return [];
 }
 
@@ -87,13 +87,19 @@ function resolveArgumentName({ arguments: table }: Module, key: string): string 
 function reportUnknownArgument(source: SourceFile, module: Module, key: string, value: Raw): void {
   const names = Object.keys(module.arguments);
   const expected = names.length === 0 ? 'none' : `one of ${names.join(', ')}`;
-  reportErrorAtKey(source, value, `${module.name} has no argument '${key}' here`, expected, suggestName(key, names));
+  reportErrorAtKey(
+    source,
+    value,
+    `${module.name} does not support the argument '${key}'`,
+    expected,
+    suggestName(key, names),
+  );
 }
 
 function checkVariable(source: SourceFile, name: string, value: Raw): void {
   checkTemplates(source, value);
   if (!/^[A-Za-z_]\w*$/.test(name))
-    reportErrorAtKey(source, value, `'${name}' is no name for a variable`, 'letters, digits and _');
+    reportErrorAtKey(source, value, `invalid variable name '${name}'`, 'letters, digits and _');
 }
 
 function checkValue(source: SourceFile, key: string, argument: ModuleArgument, raw: Raw): void {
@@ -108,24 +114,29 @@ function checkValue(source: SourceFile, key: string, argument: ModuleArgument, r
 function checkExpressions(source: SourceFile, raw: Raw): void {
   for (const item of raw.kind === 'list' ? raw.items : [raw]) {
     if (item.kind === 'scalar') checkExpression(source, item, item.source);
-    else reportError(source, item, `${describeNode(item)} does not fit here`, 'an expression');
+    else reportError(source, item, `invalid value ${describeNode(item)}`, 'an expression');
   }
 }
 
 function checkType(source: SourceFile, key: string, argument: ModuleArgument, raw: Raw, value: unknown): void {
   if (/mode$/i.test(argument.type) && typeof value === 'number' && raw.kind === 'scalar' && isDecimalMode(raw.source)) {
-    reportError(source, raw, `${raw.source} without a zero in front is not octal`, `'0${raw.source}'`);
+    reportError(
+      source,
+      raw,
+      `mode ${raw.source} has no leading zero, so it is read as decimal instead of octal`,
+      `'0${raw.source}'`,
+    );
     return;
   }
   const coerced = coerceArgument(argument, value);
   if (!('expected' in coerced)) return;
   const suggestion = typeof value === 'string' ? suggestName(value, argument.choices ?? []) : null;
-  reportError(source, raw, `${describeNode(raw)} does not fit behind ${key}`, coerced.expected, suggestion);
+  reportError(source, raw, `${describeNode(raw)} is not a valid value for ${key}`, coerced.expected, suggestion);
 }
 
 function checkRequiredAndConflicts(source: SourceFile, module: Module, raw: Raw, args: Arguments): void {
   for (const [name, { required }] of Object.entries(module.arguments)) {
-    if (required && !args.has(name)) reportErrorAtKey(source, raw, `${module.name} needs '${name}'`);
+    if (required && !args.has(name)) reportErrorAtKey(source, raw, `${module.name} requires '${name}'`);
   }
   const conflict = module.conflict?.(new Set(args.keys())) ?? null;
   if (conflict !== null) reportErrorAtKey(source, raw, `${module.name} ${conflict}`);

@@ -39,12 +39,12 @@ export function parsePlaybook(
 
 function parsePlays(source: SourceFile, raw: Raw): Play[] {
   if (raw.kind !== 'list') {
-    reportError(source, raw, `${describeNode(raw)} is no playbook`, 'a list of plays');
+    reportError(source, raw, `${describeNode(raw)} is not a valid playbook`, 'a list of plays');
     return [];
   }
   return raw.items.flatMap((item): Play[] => {
     if (item.kind !== 'map') {
-      reportError(source, item, `${describeNode(item)} is no play`, 'a mapping with hosts and tasks');
+      reportError(source, item, `${describeNode(item)} is not a valid play`, 'a mapping with hosts and tasks');
       return [];
     }
     const imported = item.entries.get('import_playbook') ?? item.entries.get('ansible.builtin.import_playbook');
@@ -58,8 +58,8 @@ function parseImportedPlays(source: SourceFile, raw: RawMap, fileName: Raw): Pla
     reportError(
       source,
       fileName,
-      `${describeNode(fileName)} does not fit here`,
-      'the name of a playbook, without {{ }}',
+      `invalid value ${describeNode(fileName)}`,
+      'the file name of a playbook, without {{ }}',
     );
     return [];
   }
@@ -88,7 +88,7 @@ function parsePlay(source: SourceFile, raw: RawMap): Play {
   // play.
   const settings = { ...parseSettings(fields, DEFAULT_SETTINGS), vars: [] };
   const hosts = raw.entries.get('hosts');
-  if (hosts === undefined) reportError(source, raw, "'hosts' is missing", 'a group, a host, or a pattern of them');
+  if (hosts === undefined) reportError(source, raw, "'hosts' is missing", 'a group, a host or a host pattern');
   const sections = ['pre_tasks', 'tasks', 'post_tasks'].map((key) => parseItems(source, fields.raw(key), settings));
   const strategy = fields.text('strategy');
   if (strategy !== null && !/^(?:ansible\.builtin\.)?linear$/.test(strategy))
@@ -115,7 +115,7 @@ function parseMaxFailPercentage(source: SourceFile, fields: KeywordReader): numb
   const value = fields.number('max_fail_percentage');
   if (value === undefined) return null;
   if (typeof value === 'number' && value <= 100) return value;
-  reportError(source, fields.raw('max_fail_percentage') as Raw, `${value} does not fit here`, 'a number from 0 to 100');
+  reportError(source, fields.raw('max_fail_percentage') as Raw, `invalid value ${value}`, 'a number from 0 to 100');
   return null;
 }
 
@@ -128,7 +128,7 @@ function parseSerial(source: SourceFile, fields: KeywordReader): Play['serial'] 
     const text = item.kind === 'scalar' ? item.source : '';
     if (isTemplated(text)) return [text];
     const batch = parseBatchSize(text);
-    if (batch === null) reportError(source, item, `${describeNode(item)} does not fit here`, BATCH_SIZE_SYNTAX);
+    if (batch === null) reportError(source, item, `invalid value ${describeNode(item)}`, BATCH_SIZE_SYNTAX);
     return batch === null ? [] : [batch];
   });
 }
@@ -138,11 +138,11 @@ function parseVarsFiles(source: SourceFile, fields: KeywordReader): VarsFile[] {
   if (raw === undefined) return [];
   return (raw.kind === 'list' ? raw.items : [raw]).flatMap((item): VarsFile[] => {
     if (item.kind !== 'scalar' || typeof item.value !== 'string') {
-      reportError(source, item, `${describeNode(item)} does not fit here`, 'the name of a file');
+      reportError(source, item, `invalid value ${describeNode(item)}`, 'a file name');
       return [];
     }
     const names = isTemplated(item.value) ? findMatchingFiles(source, item.value) : [item.value];
-    if (names.length === 0) reportError(source, item, `no file is called like '${item.value}'`);
+    if (names.length === 0) reportError(source, item, `no file matches '${item.value}'`);
     const files = new Map(
       names.map((name) => [join(dirname(source.path), name), parseVarsFile(source, item, name)] as const),
     );
@@ -165,16 +165,17 @@ function parseVarsFile(source: SourceFile, raw: Raw, name: string): Variables {
 function parsePrompts(source: SourceFile, fields: KeywordReader): Prompt[] {
   const raw = fields.raw('vars_prompt');
   if (raw === undefined) return [];
-  if (raw.kind !== 'list') reportError(source, raw, `${describeNode(raw)} does not fit here`, 'a list of questions');
+  if (raw.kind !== 'list') reportError(source, raw, `invalid value ${describeNode(raw)}`, 'a list of prompts');
   return (raw.kind === 'list' ? raw.items : []).flatMap((item): Prompt[] => {
     if (item.kind !== 'map') {
-      reportError(source, item, `${describeNode(item)} does not fit here`, 'a mapping with name and prompt');
+      reportError(source, item, `invalid value ${describeNode(item)}`, 'a mapping with name and prompt');
       return [];
     }
     checkKeys(source, item, ['name', 'prompt', 'private', 'default']);
     const promptFields = new KeywordReader(source, item);
     const name = promptFields.text('name');
-    if (name === null) reportErrorAtKey(source, item, "'name' is missing", 'the variable that the answer is for');
+    if (name === null)
+      reportErrorAtKey(source, item, "'name' is missing", 'the name of the variable that stores the answer');
     const question = promptFields.text('prompt') ?? name ?? '';
     return [
       {

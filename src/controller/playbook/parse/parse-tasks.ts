@@ -20,7 +20,7 @@ const MAX_DEPTH = 20;
 export function parseItems(source: SourceFile, raw: Raw | undefined, inherited: TaskSettings, depth = 0): PlayItem[] {
   if (raw === undefined || (raw.kind === 'scalar' && raw.value === null)) return [];
   if (raw.kind !== 'list') {
-    reportError(source, raw, `${describeNode(raw)} does not fit here`, 'a list of tasks');
+    reportError(source, raw, `invalid value ${describeNode(raw)}`, 'a list of tasks');
     return [];
   }
   return raw.items.flatMap((item): PlayItem[] => {
@@ -28,7 +28,7 @@ export function parseItems(source: SourceFile, raw: Raw | undefined, inherited: 
     reportError(
       source,
       item,
-      depth > MAX_DEPTH ? 'nested too deeply' : `${describeNode(item)} is no task`,
+      depth > MAX_DEPTH ? 'blocks or includes are nested too deeply' : `${describeNode(item)} is not a valid task`,
       'a mapping',
     );
     return [];
@@ -110,7 +110,7 @@ function parseMeta(source: SourceFile, raw: Raw, base: Pick<Task, 'place' | 'nam
   reportError(
     source,
     raw,
-    `${describeNode(raw)} does not fit behind meta`,
+    `${describeNode(raw)} is not a supported meta action`,
     `one of ${META_ACTIONS.join(', ')}`,
     suggestion,
   );
@@ -125,8 +125,9 @@ function findModuleKey(source: SourceFile, raw: RawMap): string | null {
   const known = others.filter(isKnown);
   for (const key of others)
     if (!isKnown(key)) reportUnknownKey(source, raw, key, known.length > 0 ? TASK_KEYWORDS : listKnownNames());
-  if (known.length > 1) reportError(source, raw, `this task has two modules: ${known.join(' and ')}`, 'one');
-  if (others.length === 0) reportError(source, raw, 'this task has no module', 'one, such as command or copy');
+  if (known.length > 1)
+    reportError(source, raw, `this task has more than one module: ${known.join(' and ')}`, 'exactly one');
+  if (others.length === 0) reportError(source, raw, 'this task has no module', 'a module such as command or copy');
   return known[0] ?? null;
 }
 
@@ -148,14 +149,7 @@ function reportUnknownKey(source: SourceFile, raw: RawMap, key: string, known: r
   const short = key.replace(/^\w+\.\w+\./, '');
   const hint = Object.hasOwn(UNSUPPORTED_HINTS, short) ? UNSUPPORTED_HINTS[short] : undefined;
   if (hint !== undefined) reportErrorAtKey(source, value, `'${key}' is not supported: ${hint}`);
-  else
-    reportErrorAtKey(
-      source,
-      value,
-      `'${key}' is no keyword and no module that is known here`,
-      null,
-      suggestName(key, known),
-    );
+  else reportErrorAtKey(source, value, `unknown keyword or module '${key}'`, null, suggestName(key, known));
 }
 
 /**
@@ -204,11 +198,12 @@ function parseLoop(fields: KeywordReader): Loop | null {
   const [loopKey] = loopKeys;
   const control = fields.raw('loop_control');
   if (control !== undefined && control.kind !== 'map')
-    reportError(source, control, `${describeNode(control)} does not fit here`, 'a mapping');
+    reportError(source, control, `invalid value ${describeNode(control)}`, 'a mapping');
   if (control?.kind === 'map') checkKeys(source, control, LOOP_CONTROL_KEYWORDS);
   if (loopKey === undefined) return null;
   const raw = fields.raw(loopKey) as Raw;
-  if (loopKeys.length > 1) reportError(source, raw, `a task has one loop, not ${loopKeys.join(' and ')}`);
+  if (loopKeys.length > 1)
+    reportError(source, raw, `a task can have only one loop, but this one has ${loopKeys.join(' and ')}`);
   const controlFields = control?.kind === 'map' ? new KeywordReader(source, control) : null;
   return {
     over: fields.value(loopKey),

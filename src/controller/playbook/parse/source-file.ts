@@ -44,7 +44,7 @@ export function openSource(
   includeChain: readonly string[],
 ): OpenedSource {
   const text = context.files.read(path);
-  if (text === null) return { problem: `the file ${file} cannot be read` };
+  if (text === null) return { problem: `cannot read the file ${file}` };
   if (includeChain.includes(path) || includeChain.length > MAX_INCLUDE_DEPTH)
     return { problem: `${file} includes itself` };
   const source: SourceFile = { path, file, findings: [], context, includeChain: [...includeChain, path] };

@@ -27,7 +27,7 @@ export function runConnectionModule(
         [buildTaskStep(text, setting)],
         timeoutMs === undefined ? {} : { timeoutMs },
       );
-      if (output === undefined) throw new Error('the host did not answer');
+      if (output === undefined) throw new Error('the host did not respond');
       return output;
     },
     async reconnect({ timeoutMs }) {

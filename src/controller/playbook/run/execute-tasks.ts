@@ -110,7 +110,7 @@ async function runSteps(
   const catchUp = (until: number): void => {
     for (; reported < until; reported += 1) {
       const invocation = invocations[reported] as Invocation;
-      take(reported, applyResultConditions(invocation, invocation.result ?? failedResult('it was not run')));
+      take(reported, applyResultConditions(invocation, invocation.result ?? failedResult('the task was not run')));
     }
   };
   const at = invocations[0]?.executor;
@@ -164,7 +164,10 @@ async function runWithRetries(execution: Execution, invocation: Invocation): Pro
       return result;
     }
     if (attempt > (retries || 0))
-      return { ...result, ...failedResult(`not so after ${attempt} attempts: ${formatUntil(task)}`) };
+      return {
+        ...result,
+        ...failedResult(`the 'until' condition is still false after ${attempt} attempts: ${formatUntil(task)}`),
+      };
     emit({
       type: 'doing',
       host: execution.state.host.name,
@@ -186,7 +189,7 @@ async function runAttempt({ stage, state }: Execution, invocation: Invocation): 
     const [output] = await sendSteps(options, invocation.executor, [invocation.step], {
       timeoutMs: getStepTimeoutMs(invocation),
     });
-    return output === undefined ? failedResult('it was not run') : toModuleResult(stage, invocation, output);
+    return output === undefined ? failedResult('the task was not run') : toModuleResult(stage, invocation, output);
   }
   if (module.kind === 'access') return runConnectionModule(options, invocation.executor, invocation);
   const context = {
@@ -228,7 +231,9 @@ function finishTask(execution: Execution, { task, invocations }: PreparedTask): 
   const { state, report, results } = execution;
   const combined = combineLoopResults(
     task,
-    invocations.map((invocation) => [invocation, results.get(invocation) ?? failedResult('it was not run')] as const),
+    invocations.map(
+      (invocation) => [invocation, results.get(invocation) ?? failedResult('the task was not run')] as const,
+    ),
   );
   if (task.register !== null) state.registered.set(task.register, toRegisteredResult(combined));
   const [first] = invocations;

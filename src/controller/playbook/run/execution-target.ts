@@ -23,7 +23,7 @@ export function resolveDelegate(
   const found = hosts.get(name);
   if (found !== undefined) return found;
   throw new TaskError(
-    withPosition(place, `there is no host '${name}' to delegate to; there are ${[...hosts.keys()].join(', ')}`),
+    withPosition(place, `delegate_to: unknown host '${name}'; the known hosts are ${[...hosts.keys()].join(', ')}`),
   );
 }
 
@@ -43,7 +43,9 @@ export function resolveTaskUser(
     : login;
   if (login === 'root' || becomeMethod !== 'none') return user === 'root' ? null : user;
   if (user === login) return null;
-  throw new TaskError(`on ${host.name} tasks run as ${login}, who cannot become ${user}: say become: false`);
+  throw new TaskError(
+    `cannot become ${user} on ${host.name}: tasks there run as ${login} without privilege escalation; set become: false`,
+  );
 }
 
 function isTrue(value: unknown): boolean {

@@ -28,5 +28,5 @@ done
 };
 
 export function buildClearHandlersStep(handlers: readonly string[]): Step {
-  return { name: 'handlers have run', text: sh`rm -f -- ${handlers.map(getMarkerPath)}`.shell };
+  return { name: 'clear notified handlers', text: sh`rm -f -- ${handlers.map(getMarkerPath)}`.shell };
 }

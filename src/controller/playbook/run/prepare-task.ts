@@ -96,7 +96,7 @@ export function resolveLoopItems({ over, flat }: Loop, scope: Scope): readonly u
   if (isUndefined(value)) throw new TaskError(`${value.name} is not defined`);
   const items = flat && !Array.isArray(value) ? [value] : value;
   if (isDict(items)) return Object.entries(items).map(([key, one]) => ({ key, value: one }));
-  if (!Array.isArray(items)) throw new TaskError(`a loop goes over a list, and this is ${repr(items)}`);
+  if (!Array.isArray(items)) throw new TaskError(`a loop requires a list, but got ${repr(items)}`);
   const missing = items.find(isUndefined);
   if (missing !== undefined) throw new TaskError(`${missing.name} is not defined`);
   return flat ? items.flat() : items;
@@ -200,7 +200,7 @@ function resolveArguments({ module, args }: Task, scope: Scope) {
 function coerceOrThrow(name: string, argument: ModuleArgument, value: unknown, place: SourcePosition): unknown {
   const coerced = coerceArgument(argument, value);
   if ('value' in coerced) return coerced.value;
-  throw new TaskError(withPosition(place, `${name} is ${repr(value)}; expected ${coerced.expected}`));
+  throw new TaskError(withPosition(place, `invalid value ${repr(value)} for ${name}; expected ${coerced.expected}`));
 }
 
 function expandArgument(value: unknown, place: SourcePosition, scope: Scope): unknown {
@@ -226,7 +226,7 @@ function buildStep(
   const environment = task.settings.environment.map((item) => expandTemplates(item, scope)).filter(isDict);
   const invalidName = environment.flatMap((item) => Object.keys(item)).find((name) => !/^[A-Za-z_]\w*$/.test(name));
   if (invalidName !== undefined)
-    throw new TaskError(withPosition(task.place, `environment: '${invalidName}' is no name of a variable`));
+    throw new TaskError(withPosition(task.place, `environment: invalid variable name '${invalidName}'`));
   const setting = {
     name: task.name ?? task.moduleName,
     check: isCheckMode,

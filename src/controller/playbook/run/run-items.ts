@@ -133,7 +133,7 @@ function resolveIncludedFiles(stage: PlayBatch, state: HostState, include: Inclu
     if (!areConditionsMet(settings.when, scope)) return [];
     const name = toText(expandTemplates(include.file, scope));
     const path = [...files.keys()].find((key) => key === name || key.endsWith(join('/', name)));
-    if (path === undefined) throw new TaskError(`there is no file ${name} to include`);
+    if (path === undefined) throw new TaskError(`include_tasks: cannot find the file ${name}`);
     return [{ path, vars: { ...Object.assign({}, ...settings.vars), ...loopVars } }];
   };
   try {

@@ -5,7 +5,7 @@ import { toText } from '../jinja/python-values.ts';
 import { expandTemplates } from '../jinja/template.ts';
 import { TemplateError } from '../jinja/template-error.ts';
 
-export const BATCH_SIZE_SYNTAX = 'a number of hosts such as 2, a share such as 25%, or a list of them';
+export const BATCH_SIZE_SYNTAX = 'a number of hosts such as 2, a percentage such as 25%, or a list of these';
 
 /** Parses a batch size such as `2` or `25%`. Returns null if the text is invalid. */
 export function parseBatchSize(text: string): BatchSize | null {
@@ -25,7 +25,8 @@ export function resolveBatchSizes({ serial, vars }: Pick<Play, 'serial' | 'vars'
     const value = expandTemplates(size, (name) => (Object.hasOwn(all, name) ? all[name] : undefined));
     return [value].flat().map((item) => {
       const batch = parseBatchSize(toText(item));
-      if (batch === null) throw new TemplateError(`serial is ${toText(item)}, and should be ${BATCH_SIZE_SYNTAX}`);
+      if (batch === null)
+        throw new TemplateError(`invalid value ${toText(item)} for serial; expected ${BATCH_SIZE_SYNTAX}`);
       return batch;
     });
   });

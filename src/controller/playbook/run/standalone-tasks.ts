@@ -74,7 +74,7 @@ async function runForCluster(
     for (const [host, result] of await runClusterModule(stage, task, sameArguments)) results.set(host, result);
   await Promise.all(
     prepared.map(({ state, pieces: invocations }) => {
-      const missing = failedResult('nothing was said of this host');
+      const missing = failedResult('the module returned no result for this host');
       const done = invocations
         .slice(0, 1)
         .map((invocation) => ({ ...invocation, result: invocation.result ?? results.get(state.host.name) ?? missing }));
@@ -95,8 +95,9 @@ async function runClusterModule(
   const all = (result: ModuleResult) => new Map(names.map((name) => [name, result]));
   const { cluster } = stage.run.options;
   if (first === undefined) return new Map();
-  if (loop !== null) return all(failedResult(`${module.name} is for all hosts at once and takes no loop`));
-  if (cluster === null) return all(failedResult(`${module.name} needs the topology: give it by -t`));
+  if (loop !== null)
+    return all(failedResult(`${module.name} cannot be used with a loop, because it runs for all hosts at once`));
+  if (cluster === null) return all(failedResult(`${module.name} requires a topology: pass one with -t FILE`));
   try {
     return await (module as ClusterModule).run(first.piece.args as never, {
       ...first.piece.context,

@@ -31,13 +31,13 @@ function runLookup({ environment, localFile }: LookupOptions, [plugin, ...terms]
   const kind = toText(plugin).replace(/^ansible\.builtin\./, '');
   if (kind === 'env') return terms.map((term) => environment[toText(term)] ?? '');
   if (kind === 'file') return terms.map((term) => readLookupFile(localFile, toText(term)));
-  throw new TemplateError(`there is no lookup '${kind}' here, but env and file`);
+  throw new TemplateError(`unsupported lookup '${kind}'; the supported lookups are env and file`);
 }
 
 function readLookupFile(localFile: LookupOptions['localFile'], name: string): string {
   try {
     const { text } = localFile(name, ['files']);
-    if (text === null) throw new Error(`${name} is no text`);
+    if (text === null) throw new Error(`${name} is not a text file`);
     return text.trimEnd();
   } catch (error) {
     throw new TemplateError(error instanceof Error ? error.message : String(error));

@@ -36,7 +36,7 @@ export function createScope(
   const cache = new Map<string, unknown>();
   const resolveValue = (name: string, value: unknown): unknown => {
     if (cache.has(name)) return cache.get(name);
-    if (resolving.has(name)) throw new TemplateError(`'${name}' is defined by itself`);
+    if (resolving.has(name)) throw new TemplateError(`the variable '${name}' refers to itself`);
     resolving.add(name);
     try {
       const result = expandTemplates(value, scope);
@@ -82,7 +82,7 @@ function loadVarsFiles(stage: PlayBatch, state: HostState): readonly Variables[]
     const all = play.varsFiles.map(({ file, files }) => {
       const name = toText(expandTemplates(file, scope));
       const found = [...files].find(([path]) => join('/', path).endsWith(join('/', name)));
-      if (found === undefined) throw new TemplateError(`vars_files: there is no file ${name}`);
+      if (found === undefined) throw new TemplateError(`vars_files: cannot find the file ${name}`);
       return found[1];
     });
     known.set(state, all.toReversed());

@@ -1,4 +1,4 @@
-# What Ansible itself makes of this stands beside it: ansible-inventory -i groups.yaml --list > groups.json
+# The expected result comes from Ansible: ansible-inventory -i groups.yaml --list > groups.json
 all:
   vars: { a: all, b: all, c: all, d: all, e: all }
   hosts:

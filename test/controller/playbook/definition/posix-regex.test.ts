@@ -107,7 +107,7 @@ describe('regular expressions', () => {
     expect(toSedReplacement('^(?:#)?(?P<key>\\w+) (\\d)', '\\g<key>=\\2 & \\\\')).toMatchObject({
       sed: expect.stringContaining('\\n\\2=\\3 \\& \\\\\\n'),
     });
-    expect(toSedReplacement('(a*?)b', '\\1')).toMatchObject({ problem: expect.stringContaining('least length') });
-    expect(toSedReplacement('a', '\\1')).toMatchObject({ problem: expect.stringContaining('no group') });
+    expect(toSedReplacement('(a*?)b', '\\1')).toMatchObject({ problem: expect.stringContaining('lazy quantifier') });
+    expect(toSedReplacement('a', '\\1')).toMatchObject({ problem: expect.stringContaining('is not a group') });
   });
 });

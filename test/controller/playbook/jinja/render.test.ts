@@ -40,8 +40,8 @@ describe('templates', () => {
   it.each([
     ['{{ x', "'{{' is not closed", 0],
     ['a {% if on %}', '{% endif %} is missing', 4],
-    ['{% endfor %}', 'ends nothing here', 2],
-    ['{% include "x" %}', 'is not known here', 2],
+    ['{% endfor %}', 'no matching block is open', 2],
+    ['{% include "x" %}', 'is not supported', 2],
     ['ab {{ items | nope }}', 'nope', null],
     ['ab {{ 1 + nope }}', "'nope' is not defined", 6],
   ])('report an error with its offset for %s', (text, words, offset) => {

@@ -67,7 +67,10 @@ describe.each([[['dash']], [['bash', '--posix']]])('copy, run by %s', (shell) =>
     const dest = join(folder, 'file');
     writeFileSync(dest, 'old\n');
     const result = runModule('copy', { content: 'bad\n', dest, validate: 'grep -q good %s' }, { shell });
-    expect(result).toMatchObject({ failed: true, msg: `the new content of ${dest} was judged to be wrong` });
+    expect(result).toMatchObject({
+      failed: true,
+      msg: `validation of the new content failed; ${dest} was not changed`,
+    });
     expect(readFileSync(dest, 'utf8')).toBe('old\n');
     expect(readdirSync(folder)).toEqual(['file']);
   });
@@ -116,7 +119,10 @@ describe.each([[['dash']], [['bash', '--posix']]])('copy, run by %s', (shell) =>
     expect(readlinkSync(join(folder, 'kept/etc/enabled'))).toBe('sites/a');
     expect(readTree(join(folder, 'kept/etc'))).toMatchObject({ sites: '750', 'sites/a': '640 610a' });
     const gone = { ...args, src: join(folder, 'none'), dest: join(src, 'sites/a') };
-    expect(runModule('copy', gone, { shell })).toMatchObject({ failed: true, msg: expect.stringMatching('not there') });
+    expect(runModule('copy', gone, { shell })).toMatchObject({
+      failed: true,
+      msg: expect.stringMatching('does not exist'),
+    });
     expect(readFileSync(gone.dest, 'utf8')).toBe('a\n');
   });
 
@@ -127,14 +133,14 @@ describe.each([[['dash']], [['bash', '--posix']]])('copy, run by %s', (shell) =>
     expect(runModule('copy', { src, dest, mode: 'preserve' }, { shell })).toMatchObject({ changed: true });
     expect(readTree(join(folder, 'new'))).toEqual({ er: '755', 'er/a': '600 610a' });
     const refused = runModule('copy', { content: 'x', dest: join(folder, 'new') }, { shell });
-    expect(refused).toMatchObject({ failed: true, msg: `${join(folder, 'new')} is a folder` });
+    expect(refused).toMatchObject({ failed: true, msg: `${join(folder, 'new')} is a directory` });
   });
 
   it('names the missing parent directory', () => {
     const dest = join(folder, 'none/file');
     expect(runModule('copy', { content: 'x', dest }, { shell })).toMatchObject({
       failed: true,
-      msg: `the folder ${join(folder, 'none')} is not there`,
+      msg: `the directory ${join(folder, 'none')} does not exist`,
     });
   });
 });

@@ -15,7 +15,7 @@ function hostUpAt(upMs: number): ConnectionContext {
     reconnect: async () => {
       if (nowMs < upMs) throw new Error('connection refused');
     },
-    run: () => Promise.reject(new Error('nothing is to be run')),
+    run: () => Promise.reject(new Error('unexpected call to run')),
     reportProgress: () => {},
   };
 }

@@ -34,19 +34,19 @@ describe('parsePlaybook', () => {
 `,
     });
     expect(found).toEqual([
-      "play.yml:2:20: [0].serial[2]: 'few' does not fit here (expected a number of hosts such as 2, a share such as 25%, or a list of them)",
-      "play.yml:3:3: [0].roles: 'roles' is not supported: roles are not read: import their task files by import_tasks, and their variables by vars_files",
-      "play.yml:4:3: [0].taks: 'taks' is no keyword and no module that is known here (did you mean 'tags'?)",
-      "play.yml:6:7: [0].tasks[0].comand: 'comand' is no keyword and no module that is known here (did you mean 'command'?)",
-      "play.yml:7:7: [0].tasks[1].copy: copy needs 'dest'",
-      'play.yml:7:7: [0].tasks[1].copy: copy takes either src or content',
-      expect.stringMatching(/^play.yml:7:35: .*copy has no argument 'dst' here .*did you mean 'dest'\?\)$/),
-      "play.yml:7:50: [0].tasks[1].copy.mode: 644 without a zero in front is not octal (expected '0644')",
-      "play.yml:8:15: [0].tasks[1].when: there is '=' where the end of the expression was expected (in 'a = b')",
-      "play.yml:9:27: [0].tasks[2].debug.msg: there is no filter 'nofilter' here (in '{{ x | nofilter }}')",
-      "play.yml:10:15: [0].tasks[2].become: 'maybe' does not fit here (expected true or false)",
-      'play.yml:11:22: [0].tasks[3].include_tasks: the file /b/missing.yml cannot be read',
-      'play.yml:12:7: [0].tasks[4]: this task has two modules: command and copy (expected one)',
+      "play.yml:2:20: [0].serial[2]: invalid value 'few' (expected a number of hosts such as 2, a percentage such as 25%, or a list of these)",
+      "play.yml:3:3: [0].roles: 'roles' is not supported: load the role's tasks with import_tasks and its variables with vars_files",
+      "play.yml:4:3: [0].taks: unknown keyword or module 'taks' (did you mean 'tags'?)",
+      "play.yml:6:7: [0].tasks[0].comand: unknown keyword or module 'comand' (did you mean 'command'?)",
+      "play.yml:7:7: [0].tasks[1].copy: copy requires 'dest'",
+      'play.yml:7:7: [0].tasks[1].copy: copy requires exactly one of src and content',
+      expect.stringMatching(/^play.yml:7:35: .*copy does not support the argument 'dst' .*did you mean 'dest'\?\)$/),
+      "play.yml:7:50: [0].tasks[1].copy.mode: mode 644 has no leading zero, so it is read as decimal instead of octal (expected '0644')",
+      "play.yml:8:15: [0].tasks[1].when: expected the end of the expression but found '=' (in 'a = b')",
+      "play.yml:9:27: [0].tasks[2].debug.msg: unknown filter 'nofilter' (in '{{ x | nofilter }}')",
+      "play.yml:10:15: [0].tasks[2].become: invalid value 'maybe' (expected true or false)",
+      'play.yml:11:22: [0].tasks[3].include_tasks: cannot read the file /b/missing.yml',
+      'play.yml:12:7: [0].tasks[4]: this task has more than one module: command and copy (expected exactly one)',
     ]);
   });
 
@@ -59,7 +59,7 @@ describe('parsePlaybook', () => {
     });
     expect(found).toEqual([
       expect.stringMatching(/^os-Debian.yml:2:3: .*did you mean 'retries'/),
-      expect.stringMatching(/^os-RedHat.yml:1:3: .*'nosuch' is no keyword/),
+      expect.stringMatching(/^os-RedHat.yml:1:3: .*unknown keyword or module 'nosuch'/),
       expect.stringMatching(/^loop.yml:1:17: .*includes itself$/),
     ]);
   });
@@ -67,8 +67,8 @@ describe('parsePlaybook', () => {
   it('suggests a replacement for an unsupported module', () => {
     const tasks = '    - ansible.builtin.apt: { name: nginx }\n    - community.general.ini_file: { path: /x }\n';
     expect(problems({ 'play.yml': TASKS + tasks })).toEqual([
-      "play.yml:3:7: [0].tasks[0].ansible.builtin.apt: 'ansible.builtin.apt' is not supported: use package",
-      expect.stringMatching(/^play.yml:4:7: .* is not supported: use lineinfile, copy or template$/),
+      "play.yml:3:7: [0].tasks[0].ansible.builtin.apt: 'ansible.builtin.apt' is not supported: use the package module",
+      expect.stringMatching(/^play.yml:4:7: .* is not supported: use the lineinfile, copy or template module$/),
     ]);
   });
 
@@ -78,8 +78,8 @@ describe('parsePlaybook', () => {
       'templates/a.j2': 'fine\n{% if x %}{{ y | nofilter }}{% endif %}\n',
     });
     expect(found).toEqual([
-      expect.stringMatching(/^play.yml:4:39: .*'\(\?' in a regular expression is not known to the hosts\)$/),
-      expect.stringMatching(/^templates\/a.j2:2:1\d: .*there is no filter 'nofilter' here/),
+      expect.stringMatching(/^play.yml:4:39: .*'\(\?' is not supported by grep and sed on the hosts\)$/),
+      expect.stringMatching(/^templates\/a.j2:2:1\d: .*unknown filter 'nofilter'/),
     ]);
   });
 

@@ -116,7 +116,7 @@ describe('variables', () => {
     const alike = await play(text, { files: { 'preprod.vars': 'db: preprod', ...prod }, extraVars: { stage: 'prod' } });
     expect(alike.results).toEqual(['assert web1 ok']);
     const other = await play(text, { files: prod, extraVars: { stage: 'test' } });
-    expect(other.hosts[0]?.failure).toContain('vars_files: there is no file test.vars');
+    expect(other.hosts[0]?.failure).toContain('vars_files: cannot find the file test.vars');
   });
 
   it('can be used in the name of a handler', async () => {
@@ -147,8 +147,8 @@ describe('variables', () => {
 
   it('fail the task with a position when undefined, and command output is never expanded as a template', async () => {
     const { events } = await play(`${head()}
-    - { command: "echo '{{ '{{' }} 1 + 1 }}'", register: said }
-    - debug: { msg: "{{ said.stdout }}" }
+    - { command: "echo '{{ '{{' }} 1 + 1 }}'", register: echoed }
+    - debug: { msg: "{{ echoed.stdout }}" }
     - debug: { msg: "x {{ nope }}" }
 `);
     expect(events.filter(({ type }) => type === 'result').slice(1)).toMatchObject([
@@ -166,22 +166,22 @@ describe('a host that fails', () => {
         - { name: one, command: "false", when: inventory_hostname != "web3" }
         - { name: two, command: "true" }
       rescue:
-        - { name: mend, command: "test {{ inventory_hostname }} = web1" }
+        - { name: recover, command: "test {{ inventory_hostname }} = web1" }
       always:
         - { name: end, command: "true" }
     - { name: after, command: "true" }
 `,
       { hosts: [web1, web2, web3] },
     );
-    const end = results.slice(results.findIndex((line) => line.startsWith('mend'))).sort();
+    const end = results.slice(results.findIndex((line) => line.startsWith('recover'))).sort();
     expect(end).toEqual([
       'after web1 changed',
       'after web3 changed',
       'end web1 changed',
       'end web2 changed',
       'end web3 changed',
-      'mend web1 changed',
-      'mend web2 failed',
+      'recover web1 changed',
+      'recover web2 failed',
     ]);
     expect(hosts.map(({ outcome }) => outcome)).toEqual(['done', 'failed', 'done']);
     expect(hosts[0]?.counts).toMatchObject({ rescued: 1, failed: 0 });
@@ -195,15 +195,15 @@ describe('a host that fails', () => {
   });
 
   it.each([
-    ['that was the last of its play', '', [web1]],
-    ['by an error that is fatal for all', '  any_errors_fatal: true\n', [web1, web2]],
+    ['as the last host of its play', '', [web1]],
+    ['under any_errors_fatal', '  any_errors_fatal: true\n', [web1, web2]],
   ])('%s prevents later plays from starting', async (_title, more, hosts) => {
     const text = `${head(more)}    - { name: one, command: "test {{ inventory_hostname }} != web1" }\n    - { name: two, command: "true" }
-- { hosts: db, tasks: [{ name: behind, command: "true" }] }\n`;
+- { hosts: db, tasks: [{ name: later, command: "true" }] }\n`;
     const { ended, results } = await play(text, { hosts: [...hosts, host('db1', ['db'])] });
     expect(ended).toBe('deserted');
     expect(results.filter((line) => !line.startsWith('one'))).toEqual([]);
-    expect((await play(text, { hosts: [web2, host('db1', ['db'])] })).results).toContain('behind db1 changed');
+    expect((await play(text, { hosts: [web2, host('db1', ['db'])] })).results).toContain('later db1 changed');
   });
 
   it('keeps its notified handlers for the next play that defines them', async () => {
@@ -280,7 +280,8 @@ describe('plays', () => {
     const names = roundTrips.map((line) => line.replace('functions, notified handlers, ', ''));
     expect(names).toEqual(['web2: each', 'localhost: each', 'localhost: own']);
     expect(results).toContain('own localhost changed');
-    const message = 'root: on localhost tasks run as ops, who cannot become root: say become: false';
+    const message =
+      'root: cannot become root on localhost: tasks there run as ops without privilege escalation; set become: false';
     expect(hosts.map(({ failure }) => failure)).toEqual([message, message, null]);
   });
 });

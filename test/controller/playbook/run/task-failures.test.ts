@@ -14,14 +14,14 @@ const ON_WEB1 = `when: "inventory_hostname == 'web1'"`;
 
 describe('no further task runs after', () => {
   it.each([
-    ['a loop with an item that has failed', '{ command: "test {{ item }} = b", loop: [a, b] }'],
-    ['a condition that cannot be judged', '{ command: "true", changed_when: nothing.rc == 0 }'],
+    ['a loop with a failed item', '{ command: "test {{ item }} = b", loop: [a, b] }'],
+    ['a condition that cannot be evaluated', '{ command: "true", changed_when: nothing.rc == 0 }'],
     [
-      'attempts in vain',
+      'a task that runs out of retries',
       '{ command: "false", register: r, until: r.rc == 0, retries: 1, delay: 0, failed_when: false }',
     ],
-    ['a name in the environment that is a command', '{ command: id, environment: { "a;id;b": 1 } }'],
-    ['a meta task that cannot be judged', '{ meta: end_host, when: nothing.rc == 0 }'],
+    ['an environment variable name that contains a command', '{ command: id, environment: { "a;id;b": 1 } }'],
+    ['a meta task whose condition cannot be evaluated', '{ meta: end_host, when: nothing.rc == 0 }'],
   ])('%s', async (name, task) => {
     const ran = await play(`${head()}    - ${task}\n    - copy: { content: x, dest: "${folder}/${name}" }\n`);
     expect(ran.hosts).toMatchObject([{ outcome: 'failed' }]);
