@@ -53,9 +53,9 @@ class LiteralParser {
   /** Adjacent string literals are concatenated, as in Python. */
   #parseStrings(first: RegExpExecArray): string {
     let all = '';
-    for (let one: RegExpExecArray | null = first; one !== null; one = this.#match(STRING)) {
-      const isRaw = /^r/i.test(one[0]);
-      const inside = one[1] ?? one[2] ?? '';
+    for (let match: RegExpExecArray | null = first; match !== null; match = this.#match(STRING)) {
+      const isRaw = /^r/i.test(match[0]);
+      const inside = match[1] ?? match[2] ?? '';
       all += isRaw ? inside : unescapeString(inside);
     }
     return all;

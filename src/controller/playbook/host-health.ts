@@ -2,7 +2,7 @@
 import type { Config } from '../../model/config/config.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import type { DirectorView } from '../../model/status/status-tables.ts';
-import { findHealthProblem as whyUnhealthy } from '../cluster/maintenance/realserver-health.ts';
+import { findHealthProblem as findFailingCheck } from '../cluster/maintenance/realserver-health.ts';
 
 /**
  * Returns a short description of why the host is unhealthy, or null if it is healthy.
@@ -34,7 +34,7 @@ function findRealserverProblem(
   const serving = config.services.filter(({ realservers }) => realservers.some(({ name }) => name === realserver));
   const target = { realserver, services: serving.map(({ name }) => name), isWhole: true };
   return findFirstProblem(states, (state) =>
-    whyUnhealthy(config, state, target, fromMs.get(state.director) ?? state.at),
+    findFailingCheck(config, state, target, fromMs.get(state.director) ?? state.at),
   );
 }
 
@@ -72,12 +72,9 @@ function findInstanceProblem({ vrrp }: AgentState, states: readonly AgentState[]
   return masters === 1 ? null : `VRRP instance ${name} has ${masters === 0 ? 'no MASTER' : 'more than one MASTER'}`;
 }
 
-function findFirstProblem<Item>(
-  all: readonly Item[],
-  findProblem: (nonNullable: Item) => string | null,
-): string | null {
-  for (const nonNullable of all) {
-    const found = findProblem(nonNullable);
+function findFirstProblem<Item>(all: readonly Item[], findProblem: (item: Item) => string | null): string | null {
+  for (const item of all) {
+    const found = findProblem(item);
     if (found !== null) return found;
   }
   return null;

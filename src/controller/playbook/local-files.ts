@@ -69,6 +69,6 @@ function* readFolder(folder: string, ancestors: readonly string[]): Generator<re
     const file = readLocalFile(join(folder, name), [...ancestors, real]);
     if (file === null) throw new FolderError(`cannot read ${join(folder, name)}`);
     yield [name, file];
-    for (const [path, one] of file.entries ?? []) yield [`${name}/${path}`, one];
+    for (const [path, entry] of file.entries ?? []) yield [`${name}/${path}`, entry];
   }
 }

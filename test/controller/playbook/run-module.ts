@@ -21,7 +21,7 @@ export function runModule(name: string, args: Record<string, unknown>, options: 
   const module = MODULES_BY_NAME.get(name) as HostModule;
   const defaults = Object.entries(module.arguments).map(([key, argument]) => [key, argument.default]);
   const values = { ...Object.fromEntries(defaults), ...args } as never;
-  const context = { check, diff: true, file, evaluate: () => null, render: (text: string) => text, others: {} };
+  const context = { check, diff: true, file, evaluate: () => null, render: (text: string) => text, extraArguments: {} };
   const text = module.step(values, context);
   if (typeof text === 'string') return { changed: false, failed: true, msg: text };
   const steps = [FUNCTIONS_STEP, buildTaskStep(text, { name, check, diff: true, environment: {}, user: null })];

@@ -2,8 +2,8 @@
  * Defines playbook modules. A module has an argument table and is one of four kinds:
  *
  * - **host**: builds one sh step from the arguments, and a result from the step's output. Both functions are pure. The
- * step reads, compares and writes, reports whether it changed anything, and only reads in check mode. Several tasks can
- * share a round trip.
+ *   step reads, compares and writes, reports whether it changed anything, and only reads in check mode. Several tasks
+ *   can share a round trip.
  * - **access**: controls the SSH connection itself, for example to reboot.
  * - **controller**: runs on the controller, not on the host.
  * - **cluster**: operates on the topology's cluster, for all hosts of the task at once.
@@ -89,7 +89,7 @@ export interface TaskContext {
   /** Renders a template with the variables of the task and the host. @throws TemplateError */
   readonly render: (template: string, options?: TemplateOptions) => string;
   /** Arguments that are not in the table; see `acceptsAnyArgument`. */
-  readonly others: Readonly<Record<string, unknown>>;
+  readonly extraArguments: Readonly<Record<string, unknown>>;
 }
 
 export interface HostContext extends TaskContext {
@@ -149,9 +149,9 @@ export interface ControllerContext extends TaskContext {
    * Evaluates an expression. Unlike `evaluate`, an undefined variable is not replaced with a placeholder. @throws
    * TemplateError
    */
-  readonly judge: (expression: string) => unknown;
+  readonly evaluateStrict: (expression: string) => unknown;
   /** Prompts the operator for input. */
-  readonly ask: (question: string, isPrivate: boolean) => Promise<string | null>;
+  readonly promptOperator: (question: string, isPrivate: boolean) => Promise<string | null>;
   /** Sleeps. Rejects early if the run is aborted. */
   readonly pause: (ms: number) => Promise<void>;
 }

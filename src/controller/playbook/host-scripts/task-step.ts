@@ -17,7 +17,7 @@ export interface TaskStepOptions {
    * A script that records the notified handlers on the host. It runs when the step reports a change, or at the start if
    * `isEarly` is set.
    */
-  readonly note?: { readonly text: ShellText; readonly isEarly: boolean } | null;
+  readonly handlerRecord?: { readonly text: ShellText; readonly isEarly: boolean } | null;
 }
 
 /** Defines the shell functions that steps call. It is sent first on every connection. */
@@ -25,14 +25,14 @@ export const FUNCTIONS_STEP: Step = { name: 'functions', text: HOST_FUNCTIONS };
 
 export function buildTaskStep(
   text: ShellText,
-  { name, check, diff, environment, user, note = null }: TaskStepOptions,
+  { name, check, diff, environment, user, handlerRecord = null }: TaskStepOptions,
 ): Step {
   const settings = joinShellLines(
     // Use the usual login umask instead of the restrictive one that lvsctl uses for its own files.
     sh`umask 022; cd "${HOME}" 2>/dev/null || cd /; lvs_check=${check ? 1 : 0}; lvs_diff=${diff ? 1 : 0}`,
     ...Object.entries(environment).map(([key, value]) => sh`export ${{ shell: key }}=${value}`),
-    note === null || user !== null ? null : sh`lvs_note() { ${note.text}; }`,
-    note?.isEarly && !check && user === null ? sh`lvs_note` : null,
+    handlerRecord === null || user !== null ? null : sh`lvs_note() { ${handlerRecord.text}; }`,
+    handlerRecord?.isEarly && !check && user === null ? sh`lvs_note` : null,
     text,
   );
   return { name, isolated: true, text: user === null ? settings.shell : runAsUser(settings, user).shell };

@@ -35,7 +35,7 @@ export const DATA_FILTERS: Filters = {
   type_debug: (value) => getTypeName(value),
   dict2items: (value, call) => {
     const [key, name] = [getTextArgument(call, 0, 'key_name', 'key'), getTextArgument(call, 1, 'value_name', 'value')];
-    return requireDictEntries(value).map(([one, item]) => ({ [key]: one, [name]: item }));
+    return requireDictEntries(value).map(([itemKey, item]) => ({ [key]: itemKey, [name]: item }));
   },
   items2dict: (value, call) => {
     const [key, name] = [getTextArgument(call, 0, 'key_name', 'key'), getTextArgument(call, 1, 'value_name', 'value')];
@@ -98,7 +98,7 @@ export function toPythonJson(value: unknown): string {
   if (value instanceof Undefined) throw new TemplateError(`${value.name} is not defined`);
   if (!isDict(value)) return escapeNonAscii(JSON.stringify(value));
   return `{${getEntries(value)
-    .map(([key, one]) => `${escapeNonAscii(JSON.stringify(key))}: ${toPythonJson(one)}`)
+    .map(([key, item]) => `${escapeNonAscii(JSON.stringify(key))}: ${toPythonJson(item)}`)
     .join(', ')}}`;
 }
 
@@ -110,7 +110,7 @@ function toNiceJson(value: unknown, indent: number, margin: string): string {
     : isDict(value)
       ? getEntries(value)
           .sort(([left], [right]) => compare(left, right))
-          .map(([key, one]) => `${inner}${escapeNonAscii(JSON.stringify(key))}: ${toNiceJson(one, indent, inner)}`)
+          .map(([key, item]) => `${inner}${escapeNonAscii(JSON.stringify(key))}: ${toNiceJson(item, indent, inner)}`)
       : [];
   if (lines.length === 0) return toPythonJson(value);
   const [open, close] = Array.isArray(value) ? '[]' : '{}';

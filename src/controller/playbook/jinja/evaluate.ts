@@ -56,9 +56,9 @@ function evaluateNode(expression: Expression, scope: Scope): unknown {
         expression.pairs.map(([key, value]) => [toText(evaluate(key, scope)), requireDefined(evaluate(value, scope))]),
       );
     case 'not':
-      return !isTruthy(evaluate(expression.of, scope));
+      return !isTruthy(evaluate(expression.operand, scope));
     case 'minus':
-      return -toNumber(evaluate(expression.of, scope));
+      return -toNumber(evaluate(expression.operand, scope));
     case 'if':
       if (isTruthy(evaluate(expression.when, scope))) return evaluate(expression.yes, scope);
       return expression.otherwise === null
@@ -67,15 +67,15 @@ function evaluateNode(expression: Expression, scope: Scope): unknown {
     case 'binary':
       return evaluateBinary(expression, scope);
     case 'item':
-      return getItem(evaluate(expression.of, scope), requireDefined(evaluate(expression.key, scope)));
+      return getItem(evaluate(expression.operand, scope), requireDefined(evaluate(expression.key, scope)));
     case 'slice':
       return evaluateSlice(expression, scope);
     case 'call':
       return evaluateCall(expression, scope);
     case 'filter':
-      return FILTERS[expression.name]?.(evaluate(expression.of, scope), evaluateArguments(expression, scope));
+      return FILTERS[expression.name]?.(evaluate(expression.operand, scope), evaluateArguments(expression, scope));
     case 'test':
-      return TESTS[expression.name]?.(evaluate(expression.of, scope), evaluateArguments(expression, scope));
+      return TESTS[expression.name]?.(evaluate(expression.operand, scope), evaluateArguments(expression, scope));
   }
 }
 
@@ -89,16 +89,20 @@ function evaluateArguments({ args, named }: Call, scope: Scope): CallArguments {
 type ExpressionOfKind<Kind> = Extract<Expression, { readonly kind: Kind }>;
 
 function evaluateCall(expression: ExpressionOfKind<'call'>, scope: Scope): unknown {
-  const { of } = expression;
-  if (of.kind === 'item' && of.key.kind === 'value') {
-    const owner = evaluate(of.of, scope);
-    const method = findMethod(requireDefined(owner), String(of.key.value));
+  const { operand } = expression;
+  if (operand.kind === 'item' && operand.key.kind === 'value') {
+    const owner = evaluate(operand.operand, scope);
+    const method = findMethod(requireDefined(owner), String(operand.key.value));
     if (method !== undefined) return method(...evaluateArguments(expression, scope).args.map(requireDefined));
   }
-  const callable = evaluate(of, scope);
+  const callable = evaluate(operand, scope);
   if (isCallable(callable)) return callable.call(evaluateArguments(expression, scope));
   const name =
-    of.kind === 'item' && of.key.kind === 'value' ? `.${of.key.value}` : of.kind === 'name' ? of.name : 'expression';
+    operand.kind === 'item' && operand.key.kind === 'value'
+      ? `.${operand.key.value}`
+      : operand.kind === 'name'
+        ? operand.name
+        : 'expression';
   throw new TemplateError(`unknown function ${name}()`);
 }
 
@@ -106,11 +110,11 @@ function isCallable(value: unknown): value is Callable {
   return isDict(value) && typeof value['call'] === 'function';
 }
 
-function evaluateSlice({ of, parts }: ExpressionOfKind<'slice'>, scope: Scope): unknown {
-  const value = requireDefined(evaluate(of, scope));
+function evaluateSlice({ operand, parts }: ExpressionOfKind<'slice'>, scope: Scope): unknown {
+  const value = requireDefined(evaluate(operand, scope));
   const [from, to, step] = parts.map((part) => (part === null ? undefined : toNumber(evaluate(part, scope))));
   const items = typeof value === 'string' ? [...value] : toItems(value);
-  const cut = step === -1 ? items.toReversed() : items.slice(from, to).filter((_one, at) => at % (step || 1) === 0);
+  const cut = step === -1 ? items.toReversed() : items.slice(from, to).filter((_item, at) => at % (step || 1) === 0);
   return typeof value === 'string' ? cut.join('') : cut;
 }
 

@@ -16,13 +16,13 @@ type ExpressionNode =
   | { readonly kind: 'name'; readonly name: string }
   | { readonly kind: 'list'; readonly items: readonly Expression[] }
   | { readonly kind: 'dict'; readonly pairs: readonly (readonly [Expression, Expression])[] }
-  | { readonly kind: 'not' | 'minus'; readonly of: Expression }
+  | { readonly kind: 'not' | 'minus'; readonly operand: Expression }
   | { readonly kind: 'binary'; readonly sign: string; readonly left: Expression; readonly right: Expression }
   | { readonly kind: 'if'; readonly when: Expression; readonly yes: Expression; readonly otherwise: Expression | null }
-  | { readonly kind: 'item'; readonly of: Expression; readonly key: Expression }
-  | { readonly kind: 'slice'; readonly of: Expression; readonly parts: readonly (Expression | null)[] }
-  | ({ readonly kind: 'call'; readonly of: Expression } & Call)
-  | ({ readonly kind: 'filter' | 'test'; readonly name: string; readonly of: Expression } & Call);
+  | { readonly kind: 'item'; readonly operand: Expression; readonly key: Expression }
+  | { readonly kind: 'slice'; readonly operand: Expression; readonly parts: readonly (Expression | null)[] }
+  | ({ readonly kind: 'call'; readonly operand: Expression } & Call)
+  | ({ readonly kind: 'filter' | 'test'; readonly name: string; readonly operand: Expression } & Call);
 
 /** `offset` is the position of the expression in the template. */
 export type Expression = ExpressionNode & { readonly offset: number };
@@ -125,22 +125,22 @@ export class ExpressionParser {
   #not(): Expression {
     const { offset } = this.next;
     if (!this.take('not')) return this.#comparison();
-    return { kind: 'not', of: this.#not(), offset };
+    return { kind: 'not', operand: this.#not(), offset };
   }
 
   /** Comparisons chain: `a < b < c` means `a < b and b < c`. */
   #comparison(): Expression {
     const { offset } = this.next;
     let left = this.#arithmetic(0);
-    let whole: Expression | null = null;
+    let chain: Expression | null = null;
     for (;;) {
       const isNegated = this.next.text === 'not' && this.#tokens[this.#position + 1]?.text === 'in' && this.take('not');
       const sign = COMPARISONS.find((comparison) => this.take(comparison));
-      if (sign === undefined) return whole ?? left;
+      if (sign === undefined) return chain ?? left;
       const right = this.#arithmetic(0);
       const plain: Expression = { kind: 'binary', sign, left, right, offset };
-      const one: Expression = isNegated ? { kind: 'not', of: plain, offset } : plain;
-      whole = whole === null ? one : { kind: 'binary', sign: 'and', left: whole, right: one, offset };
+      const comparison: Expression = isNegated ? { kind: 'not', operand: plain, offset } : plain;
+      chain = chain === null ? comparison : { kind: 'binary', sign: 'and', left: chain, right: comparison, offset };
       left = right;
     }
   }
@@ -153,7 +153,7 @@ export class ExpressionParser {
 
   #unary(): Expression {
     const { offset } = this.next;
-    if (this.take('-')) return { kind: 'minus', of: this.#unary(), offset };
+    if (this.take('-')) return { kind: 'minus', operand: this.#unary(), offset };
     if (this.take('+')) return this.#unary();
     const base = this.#postfix(this.#primary());
     return this.take('**') ? { kind: 'binary', sign: '**', left: base, right: this.#unary(), offset } : base;
@@ -212,15 +212,16 @@ export class ExpressionParser {
   }
 
   #postfix(first: Expression): Expression {
-    let of = first;
+    let operand = first;
     for (;;) {
       const { offset } = this.next;
-      if (this.take('.')) of = { kind: 'item', of, key: this.#attribute(), offset };
-      else if (this.take('[')) of = this.#subscript(of, offset);
-      else if (this.take('(')) of = { kind: 'call', of, ...this.#call(), offset };
-      else if (this.take('|')) of = { kind: 'filter', name: this.#dottedName(), of, ...this.#callIfAny(), offset };
-      else if (this.take('is')) of = this.#test(of, offset);
-      else return of;
+      if (this.take('.')) operand = { kind: 'item', operand, key: this.#attribute(), offset };
+      else if (this.take('[')) operand = this.#subscript(operand, offset);
+      else if (this.take('(')) operand = { kind: 'call', operand, ...this.#call(), offset };
+      else if (this.take('|'))
+        operand = { kind: 'filter', name: this.#dottedName(), operand, ...this.#callIfAny(), offset };
+      else if (this.take('is')) operand = this.#test(operand, offset);
+      else return operand;
     }
   }
 
@@ -238,7 +239,7 @@ export class ExpressionParser {
     return name.replace(/^ansible\.builtin\./, '');
   }
 
-  #subscript(of: Expression, offset: number): Expression {
+  #subscript(operand: Expression, offset: number): Expression {
     const parts: (Expression | null)[] = [null];
     while (!this.take(']')) {
       if (this.take(':')) parts.push(null);
@@ -246,8 +247,8 @@ export class ExpressionParser {
       else this.#unexpected("']'");
     }
     const [key = null, ...more] = parts;
-    if (more.length > 0) return { kind: 'slice', of, parts, offset };
-    return key === null ? this.#unexpected('a key') : { kind: 'item', of, key, offset };
+    if (more.length > 0) return { kind: 'slice', operand, parts, offset };
+    return key === null ? this.#unexpected('a key') : { kind: 'item', operand, key, offset };
   }
 
   #call(): Call {
@@ -270,7 +271,7 @@ export class ExpressionParser {
   }
 
   /** A test can take one argument without parentheses: `x is divisibleby 3`, `x is in y`. */
-  #test(of: Expression, offset: number): Expression {
+  #test(operand: Expression, offset: number): Expression {
     const isNegated = this.take('not');
     const name = this.#dottedName();
     const { kind, text } = this.next;
@@ -279,17 +280,17 @@ export class ExpressionParser {
       ['string', 'number'].includes(kind) ||
       (kind === 'sign' && ['[', '{'].includes(text));
     const call = isBare ? { args: [this.#postfixOnly()], named: [] } : this.#callIfAny();
-    const test: Expression = { kind: 'test', name, of, ...call, offset };
-    return isNegated ? { kind: 'not', of: test, offset } : test;
+    const test: Expression = { kind: 'test', name, operand, ...call, offset };
+    return isNegated ? { kind: 'not', operand: test, offset } : test;
   }
 
   #postfixOnly(): Expression {
-    let of = this.#primary();
+    let operand = this.#primary();
     for (;;) {
       const { offset } = this.next;
-      if (this.take('.')) of = { kind: 'item', of, key: this.#attribute(), offset };
-      else if (this.take('[')) of = this.#subscript(of, offset);
-      else return of;
+      if (this.take('.')) operand = { kind: 'item', operand, key: this.#attribute(), offset };
+      else if (this.take('[')) operand = this.#subscript(operand, offset);
+      else return operand;
     }
   }
 

@@ -12,9 +12,9 @@ import { TemplateError } from './template-error.ts';
 const BASIC_FILTERS: Filters = { ...TEXT_FILTERS, ...REGEX_FILTERS, ...LIST_FILTERS, ...DATA_FILTERS };
 
 function lookUp(table: Filters, name: string, kind: string): Filter {
-  const one = Object.hasOwn(table, name) ? table[name] : undefined;
-  if (one === undefined) throw new TemplateError(`unknown ${kind} '${name}'`);
-  return one;
+  const filter = Object.hasOwn(table, name) ? table[name] : undefined;
+  if (filter === undefined) throw new TemplateError(`unknown ${kind} '${name}'`);
+  return filter;
 }
 
 function mapItems(value: unknown, call: CallArguments): unknown[] {

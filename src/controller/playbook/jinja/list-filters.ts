@@ -34,14 +34,14 @@ export const LIST_FILTERS: Filters = {
   flatten: (value, call) => toItems(value).flat(Number(getArgument(call, 0, 'levels', Number.POSITIVE_INFINITY))),
   zip: (value, { args }) => {
     const lists = [toItems(value), ...args.map(toItems)];
-    return Array.from({ length: Math.min(...lists.map((list) => list.length)) }, (_one, at) =>
+    return Array.from({ length: Math.min(...lists.map((list) => list.length)) }, (_item, at) =>
       lists.map((list) => list[at]),
     );
   },
   batch: (value, call) => {
     const size = Math.max(1, Number(getArgument(call, 0, 'linecount', 1)));
     const items = toItems(value);
-    return Array.from({ length: Math.ceil(items.length / size) }, (_one, at) =>
+    return Array.from({ length: Math.ceil(items.length / size) }, (_item, at) =>
       items.slice(at * size, (at + 1) * size),
     );
   },
@@ -86,8 +86,8 @@ function removeDuplicates(items: readonly unknown[]): unknown[] {
 
 function sortItems(value: unknown, call: CallArguments, isCaseSensitive: unknown = true): unknown[] {
   const plain = (item: unknown) => (typeof item === 'string' && !isTruthy(isCaseSensitive) ? item.toLowerCase() : item);
-  const keyed = toItems(value).map((item) => ({ one: item, key: plain(getItemKey(item, call, 1)) }));
-  return keyed.sort((left, right) => compare(left.key, right.key)).map(({ one }) => one);
+  const keyed = toItems(value).map((item) => ({ item, key: plain(getItemKey(item, call, 1)) }));
+  return keyed.sort((left, right) => compare(left.key, right.key)).map(({ item }) => item);
 }
 
 function getItemKey(item: unknown, call: CallArguments, index: number): unknown {
@@ -97,7 +97,7 @@ function getItemKey(item: unknown, call: CallArguments, index: number): unknown 
 
 /** Resolves a dotted path such as `a.b` on an item, for `map(attribute=…)` and similar filters. */
 export function getAttribute(item: unknown, path: string): unknown {
-  const value = path.split('.').reduce<unknown>((of, key) => getItem(of, key), item);
+  const value = path.split('.').reduce<unknown>((parent, key) => getItem(parent, key), item);
   if (value instanceof Undefined && !path.includes('.') && typeof item !== 'object')
     throw new TemplateError(`${repr(item)} has no attribute '${path}'`);
   return value;

@@ -63,7 +63,7 @@ export function repr(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(repr).join(', ')}]`;
   if (isDict(value)) {
     return `{${getEntries(value)
-      .map(([key, one]) => `${quoteString(key)}: ${repr(one)}`)
+      .map(([key, item]) => `${quoteString(key)}: ${repr(item)}`)
       .join(', ')}}`;
   }
   return String(value);

@@ -82,15 +82,18 @@ function withErrorOffset<Result>({ offset }: Expression, work: () => Result): Re
 
 type NodeOfKind<Kind> = Extract<TemplateNode, { readonly kind: Kind }>;
 
-function renderLoop({ names, of, when, body, otherwise }: NodeOfKind<'for'>, frame: Frame): string {
+function renderLoop({ names, iterable, when, body, otherwise }: NodeOfKind<'for'>, frame: Frame): string {
   const bound = (item: unknown): (readonly [string, unknown])[] => {
     if (names.length === 1) return [[names[0] ?? '', item]];
     const parts = toItems(item);
     if (parts.length !== names.length)
-      throw new TemplateError(`cannot unpack ${parts.length} values into ${names.length} loop variables`, of.offset);
+      throw new TemplateError(
+        `cannot unpack ${parts.length} values into ${names.length} loop variables`,
+        iterable.offset,
+      );
     return names.map((name, index) => [name, parts[index]]);
   };
-  const all = withErrorOffset(of, () => toItems(evaluate(of, frame.scope)));
+  const all = withErrorOffset(iterable, () => toItems(evaluate(iterable, frame.scope)));
   const items = all.filter(
     (item) => when === null || isTrue(when, createFrame(frame.scope, bound(item), frame.spent).scope),
   );

@@ -28,12 +28,12 @@ function findClosingDelimiter(text: string, from: number, close: string): number
   if (close === '#}') return text.indexOf(close, from);
   let depth = 0;
   for (let at = from; at < text.length; at += 1) {
-    const one = text[at];
-    if (one === "'" || one === '"') {
-      at = findClosingQuote(text, at, one);
+    const character = text[at];
+    if (character === "'" || character === '"') {
+      at = findClosingQuote(text, at, character);
       if (at === -1) return -1;
-    } else if (one === '{') depth += 1;
-    else if (one === '}' && depth > 0) depth -= 1;
+    } else if (character === '{') depth += 1;
+    else if (character === '}' && depth > 0) depth -= 1;
     else if (text.startsWith(close, at)) return at;
   }
   return -1;

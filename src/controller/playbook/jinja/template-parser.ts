@@ -15,7 +15,7 @@ export type TemplateNode =
   | {
       readonly kind: 'for';
       readonly names: readonly string[];
-      readonly of: Expression;
+      readonly iterable: Expression;
       readonly when: Expression | null;
       readonly body: readonly TemplateNode[];
       readonly otherwise: readonly TemplateNode[];
@@ -30,7 +30,7 @@ export type TemplateNode =
 
 /** @throws TemplateError */
 export function parseTemplate(text: string, options: TemplateOptions = {}): TemplateNode[] {
-  const reader = { pieces: tokenizeTemplate(text, options), at: 0, depth: 0 };
+  const reader = { tokens: tokenizeTemplate(text, options), at: 0, depth: 0 };
   return parseNodesUntil(reader, []).nodes;
 }
 
@@ -43,7 +43,7 @@ export function parseExpression(text: string): Expression {
 }
 
 interface Reader {
-  readonly pieces: readonly TemplateToken[];
+  readonly tokens: readonly TemplateToken[];
   at: number;
   depth: number;
 }
@@ -66,9 +66,9 @@ function parseNodesUntil(
   const nodes: TemplateNode[] = [];
   reader.depth += 1;
   if (reader.depth > MAX_DEPTH) throw new TemplateError('the statements are nested too deeply', opened);
-  for (let piece = reader.pieces[reader.at]; piece !== undefined; piece = reader.pieces[reader.at]) {
+  for (let token = reader.tokens[reader.at]; token !== undefined; token = reader.tokens[reader.at]) {
     reader.at += 1;
-    const found = parseNode(reader, piece);
+    const found = parseNode(reader, token);
     if ('kind' in found) nodes.push(found);
     else if (ends.includes(found.word)) {
       reader.depth -= 1;
@@ -119,12 +119,12 @@ function parseIf(parser: ExpressionParser, reader: Reader, offset: number): Temp
 function parseFor(parser: ExpressionParser, reader: Reader, offset: number): TemplateNode {
   const names = parseNames(parser);
   parser.expect('in');
-  const of = parser.withoutCondition();
+  const iterable = parser.withoutCondition();
   const when = parser.take('if') ? parser.expression() : null;
   parser.end();
   const { nodes: body, end } = parseNodesUntil(reader, ['else', 'endfor'], offset);
   const otherwise = end?.word === 'else' ? parseNodesUntil(reader, ['endfor'], offset).nodes : [];
-  return { kind: 'for', names, of, when, body, otherwise };
+  return { kind: 'for', names, iterable, when, body, otherwise };
 }
 
 function parseNames(parser: ExpressionParser): string[] {

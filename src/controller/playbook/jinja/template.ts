@@ -33,7 +33,7 @@ export function expandTemplates(value: unknown, scope: Scope): unknown {
   if (typeof value === 'string') return /\{[{%#]/.test(value) ? expandString(value, scope) : value;
   if (Array.isArray(value)) return value.map((item) => expandTemplates(item, scope));
   if (!isDict(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, expandTemplates(one, scope)]));
+  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, expandTemplates(item, scope)]));
 }
 
 function expandString(text: string, scope: Scope): unknown {

@@ -20,7 +20,7 @@ function getNodeExpressions(node: TemplateNode): Expression[] {
       return node.branches.flatMap(({ when, body }) => [...(when === null ? [] : [when]), ...collectExpressions(body)]);
     case 'for':
       return [
-        node.of,
+        node.iterable,
         ...(node.when === null ? [] : [node.when]),
         ...collectExpressions([...node.body, ...node.otherwise]),
       ];
@@ -48,17 +48,17 @@ function getOperands(expression: Expression): readonly Expression[] {
       return expression.pairs.flat();
     case 'not':
     case 'minus':
-      return [expression.of];
+      return [expression.operand];
     case 'binary':
       return [expression.left, expression.right];
     case 'if':
       return [expression.when, expression.yes, expression.otherwise ?? []].flat();
     case 'item':
-      return [expression.of, expression.key];
+      return [expression.operand, expression.key];
     case 'slice':
-      return [expression.of, ...expression.parts.filter((part) => part !== null)];
+      return [expression.operand, ...expression.parts.filter((part) => part !== null)];
     default:
-      return [expression.of, ...expression.args, ...expression.named.map(([, value]) => value)];
+      return [expression.operand, ...expression.args, ...expression.named.map(([, value]) => value)];
   }
 }
 

@@ -11,8 +11,8 @@ export const assert = defineControllerModule({
     success_msg: { type: 'str', default: 'All assertions passed' },
     quiet: { type: 'bool', default: false },
   },
-  run({ that, fail_msg, success_msg }, { judge }) {
-    const assertion = that.find((expression) => !isTruthy(judge(expression)));
+  run({ that, fail_msg, success_msg }, { evaluateStrict }) {
+    const assertion = that.find((expression) => !isTruthy(evaluateStrict(expression)));
     if (assertion === undefined) return { changed: false, msg: success_msg };
     const msg = fail_msg ?? `Assertion failed: ${assertion}`;
     return { changed: false, failed: true, assertion, evaluated_to: false, msg };

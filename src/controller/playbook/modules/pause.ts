@@ -12,11 +12,11 @@ export const pause = defineControllerModule({
   },
   conflict: (written) =>
     written.has('seconds') && written.has('minutes') ? 'accepts seconds or minutes, but not both' : null,
-  async run({ seconds, minutes, prompt, echo }, { ask, check, pause: wait }) {
+  async run({ seconds, minutes, prompt, echo }, { promptOperator, check, pause: wait }) {
     const time = seconds ?? (minutes === undefined ? undefined : minutes * 60);
     if (check) return { changed: false };
     if (time === undefined) {
-      const answer = await ask(prompt ?? 'Press Enter to continue, or Ctrl-C to stop', !echo);
+      const answer = await promptOperator(prompt ?? 'Press Enter to continue, or Ctrl-C to stop', !echo);
       return { changed: false, user_input: answer ?? '' };
     }
     await wait(time * 1000);

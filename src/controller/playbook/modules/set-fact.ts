@@ -5,9 +5,11 @@ export const setFact = defineControllerModule({
   name: 'set_fact',
   acceptsAnyArgument: true,
   arguments: { cacheable: { type: 'bool', default: false } },
-  run: (_args, { others }) => ({
+  run: (_args, { extraArguments }) => ({
     changed: false,
-    ansible_facts: Object.fromEntries(Object.entries(others).map(([name, value]) => [name, convertBooleanWord(value)])),
+    ansible_facts: Object.fromEntries(
+      Object.entries(extraArguments).map(([name, value]) => [name, convertBooleanWord(value)]),
+    ),
   }),
 });
 

@@ -45,7 +45,7 @@ function normalizeValue(value: string): string {
  * contains a dot.
  */
 function toProcPath(name: string): string {
-  const swapped = name.replace(/[./]/g, (item) => (item === '.' ? '/' : '.'));
+  const swapped = name.replace(/[./]/g, (separator) => (separator === '.' ? '/' : '.'));
   return `/proc/sys/${/^[^./]*\//.test(name) ? name : swapped}`;
 }
 

@@ -9,8 +9,7 @@ import {
   toFileResult,
   writeFileScript,
 } from '../host-scripts/write-file.ts';
-import { toLineColumn } from '../jinja/line-column.ts';
-import { TemplateError } from '../jinja/template-error.ts';
+import { TemplateError, toLineColumn } from '../jinja/template-error.ts';
 
 interface TemplateArguments {
   readonly src: string;

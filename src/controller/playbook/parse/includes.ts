@@ -75,7 +75,7 @@ export function findMatchingFiles(source: SourceFile, name: string): string[] {
   const form = name.slice(name.lastIndexOf('/') + 1).split(/\{\{[\s\S]*?\}\}/);
   const pattern = new RegExp(`^${form.map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('.*')}$`);
   const names = source.context.files.list(resolve(dirname(source.path), folder));
-  return names.filter((candidate) => pattern.test(candidate)).map((item) => join(folder, item));
+  return names.filter((candidate) => pattern.test(candidate)).map((match) => join(folder, match));
 }
 
 /** Excludes playbooks and variable files that happen to match the name. */

@@ -119,15 +119,15 @@ function parseMeta(source: SourceFile, raw: Raw, base: Pick<Task, 'place' | 'nam
 
 /** Returns the key that names the task's module, and reports any unknown keys. */
 function findModuleKey(source: SourceFile, raw: RawMap): string | null {
-  const others = [...raw.entries.keys()].filter((key) => !TASK_KEYWORDS.includes(key));
+  const nonKeywords = [...raw.entries.keys()].filter((key) => !TASK_KEYWORDS.includes(key));
   const isKnown = (key: string) =>
     MODULES_BY_NAME.has(key) || /^(?:ansible\.builtin\.)?(?:include_tasks|import_tasks|meta)$/.test(key);
-  const known = others.filter(isKnown);
-  for (const key of others)
+  const known = nonKeywords.filter(isKnown);
+  for (const key of nonKeywords)
     if (!isKnown(key)) reportUnknownKey(source, raw, key, known.length > 0 ? TASK_KEYWORDS : listKnownNames());
   if (known.length > 1)
     reportError(source, raw, `this task has more than one module: ${known.join(' and ')}`, 'exactly one');
-  if (others.length === 0) reportError(source, raw, 'this task has no module', 'a module such as command or copy');
+  if (nonKeywords.length === 0) reportError(source, raw, 'this task has no module', 'a module such as command or copy');
   return known[0] ?? null;
 }
 

@@ -20,11 +20,11 @@ export function runConnectionModule(
     pause: async (ms) => void (await pause(ms, undefined, { signal })),
     reportProgress: (what) => emit({ type: 'doing', host: state.host.name, what }),
     async run(text, { timeoutMs } = {}) {
-      const setting = { name, check: invocation.isCheckMode, diff: false, environment: {}, user: null };
+      const stepOptions = { name, check: invocation.isCheckMode, diff: false, environment: {}, user: null };
       const [output] = await sendSteps(
         options,
         state,
-        [buildTaskStep(text, setting)],
+        [buildTaskStep(text, stepOptions)],
         timeoutMs === undefined ? {} : { timeoutMs },
       );
       if (output === undefined) throw new Error('the host did not respond');

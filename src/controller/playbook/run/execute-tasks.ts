@@ -27,7 +27,7 @@ export interface PreparedTask {
 }
 
 interface Execution {
-  readonly stage: PlayBatch;
+  readonly playBatch: PlayBatch;
   readonly state: HostState;
   readonly report: ReportResult;
   readonly results: Map<Invocation, ModuleResult>;
@@ -35,18 +35,18 @@ interface Execution {
 
 /** Stops early if the host fails. */
 export async function executeTasks(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   state: HostState,
   batch: readonly PreparedTask[],
   { report }: { readonly report: ReportResult },
 ): Promise<void> {
-  const execution: Execution = { stage, state, report, results: new Map() };
+  const execution: Execution = { playBatch, state, report, results: new Map() };
   try {
     for (const prepared of batch) if (prepared.invocations.length === 0) finishTask(execution, prepared);
     await executeAll(execution, batch);
   } catch (error) {
     const [invocation] = batch.flatMap(({ invocations }) =>
-      invocations.filter((piece) => !execution.results.has(piece)),
+      invocations.filter((invocation) => !execution.results.has(invocation)),
     );
     handleHostError(
       execution,
@@ -58,34 +58,32 @@ export async function executeTasks(
 }
 
 async function executeAll(execution: Execution, batch: readonly PreparedTask[]): Promise<void> {
-  const queue = batch.flatMap((prepared) =>
-    prepared.invocations.map((invocation) => ({ piece: invocation, prepared })),
-  );
-  const take = (index: number, result: ModuleResult): void => {
+  const queue = batch.flatMap((prepared) => prepared.invocations.map((invocation) => ({ invocation, prepared })));
+  const onResult = (index: number, result: ModuleResult): void => {
     const entry = queue[index];
     if (entry === undefined || execution.state.status !== 'ok') return;
-    recordResult(execution, entry.piece, result);
+    recordResult(execution, entry.invocation, result);
     if (entry.prepared.invocations.every((invocation) => execution.results.has(invocation)))
       finishTask(execution, entry.prepared);
   };
   for (let next = 0; next < queue.length && execution.state.status === 'ok'; ) {
-    const first = queue[next]?.piece as Invocation;
+    const first = queue[next]?.invocation as Invocation;
     // A loop continues after a failed item, but the tasks after the loop must not be sent in the same round trip.
     const isFailing = queue[next]?.prepared.invocations.some((invocation) => execution.results.get(invocation)?.failed);
     const fits = (invocation: Invocation) =>
       isBatchable(invocation) &&
       invocation.executor === first.executor &&
       (!isFailing || invocation.task === first.task);
-    const together = isBatchable(first) ? queue.slice(next).findIndex(({ piece: invocation }) => !fits(invocation)) : 1;
-    const end = together === -1 ? queue.length : next + together;
-    if (!isBatchable(first)) take(next, await runWithRetries(execution, first));
+    const batchLength = isBatchable(first) ? queue.slice(next).findIndex(({ invocation }) => !fits(invocation)) : 1;
+    const end = batchLength === -1 ? queue.length : next + batchLength;
+    if (!isBatchable(first)) onResult(next, await runWithRetries(execution, first));
     else
       await runSteps(
         execution,
-        queue.slice(next, end).map(({ piece: invocation }) => invocation),
-        (index, result) => take(next + index, result),
+        queue.slice(next, end).map(({ invocation }) => invocation),
+        (index, result) => onResult(next + index, result),
       );
-    while (next < queue.length && execution.results.has(queue[next]?.piece as Invocation)) next += 1;
+    while (next < queue.length && execution.results.has(queue[next]?.invocation as Invocation)) next += 1;
   }
 }
 
@@ -100,9 +98,9 @@ function isBatchable(invocation: Invocation): boolean {
 
 /** @param invocations must all run on the same host */
 async function runSteps(
-  { stage }: Execution,
+  { playBatch }: Execution,
   invocations: readonly Invocation[],
-  take: (index: number, result: ModuleResult) => void,
+  onResult: (index: number, result: ModuleResult) => void,
 ): Promise<void> {
   const sent = invocations.flatMap(({ step }, index) => (step === null ? [] : [{ step, index }]));
   let reported = 0;
@@ -110,15 +108,15 @@ async function runSteps(
   const catchUp = (until: number): void => {
     for (; reported < until; reported += 1) {
       const invocation = invocations[reported] as Invocation;
-      take(reported, applyResultConditions(invocation, invocation.result ?? failedResult('the task was not run')));
+      onResult(reported, applyResultConditions(invocation, invocation.result ?? failedResult('the task was not run')));
     }
   };
-  const at = invocations[0]?.executor;
-  if (sent.length > 0 && at !== undefined) {
+  const executor = invocations[0]?.executor;
+  if (sent.length > 0 && executor !== undefined) {
     const timeoutMs = sent.reduce((sum, { index }) => sum + getStepTimeoutMs(invocations[index] as Invocation), 0);
     await sendSteps(
-      stage.run.options,
-      at,
+      playBatch.run.options,
+      executor,
       sent.map(({ step }) => step),
       {
         timeoutMs,
@@ -127,7 +125,7 @@ async function runSteps(
           catchUp(index);
           reported = index + 1;
           const invocation = invocations[index] as Invocation;
-          take(index, applyResultConditions(invocation, toModuleResult(stage, invocation, output)));
+          onResult(index, applyResultConditions(invocation, toModuleResult(playBatch, invocation, output)));
         },
       },
     );
@@ -140,9 +138,9 @@ function getStepTimeoutMs({ task, args }: Invocation): number {
   return (task.module as HostModule).timeoutMs?.(args as never) ?? STEP_TIMEOUT_MS;
 }
 
-function toModuleResult(stage: PlayBatch, { task, args, context }: Invocation, output: StepResult): ModuleResult {
+function toModuleResult(playBatch: PlayBatch, { task, args, context }: Invocation, output: StepResult): ModuleResult {
   const module = task.module as HostModule;
-  return module.result(output, args as never, createHostContext(stage, module, args, context));
+  return module.result(output, args as never, createHostContext(playBatch, module, args, context));
 }
 
 /**
@@ -150,7 +148,7 @@ function toModuleResult(stage: PlayBatch, { task, args, context }: Invocation, o
  * regardless of failed_when.
  */
 async function runWithRetries(execution: Execution, invocation: Invocation): Promise<ModuleResult> {
-  const { signal, emit } = execution.stage.run.options;
+  const { signal, emit } = execution.playBatch.run.options;
   const { task, scope } = invocation;
   const [retries, delay] = [task.retries, task.delaySeconds].map((item) =>
     Number(invocation.context.render(String(item))),
@@ -181,23 +179,23 @@ function formatUntil({ until }: Task): string {
   return (until ?? []).map(({ expression }) => expression).join(' and ');
 }
 
-async function runAttempt({ stage, state }: Execution, invocation: Invocation): Promise<ModuleResult> {
+async function runAttempt({ playBatch, state }: Execution, invocation: Invocation): Promise<ModuleResult> {
   if (invocation.result !== null) return invocation.result;
   const { module } = invocation.task;
-  const { options } = stage.run;
+  const { options } = playBatch.run;
   if (invocation.step !== null) {
     const [output] = await sendSteps(options, invocation.executor, [invocation.step], {
       timeoutMs: getStepTimeoutMs(invocation),
     });
-    return output === undefined ? failedResult('the task was not run') : toModuleResult(stage, invocation, output);
+    return output === undefined ? failedResult('the task was not run') : toModuleResult(playBatch, invocation, output);
   }
   if (module.kind === 'access') return runConnectionModule(options, invocation.executor, invocation);
   const context = {
     ...invocation.context,
     host: state.host.name,
     verbosity: options.verbosity,
-    ask: options.ask,
-    judge: (expression: string) => evaluateExpression(expression, invocation.scope),
+    promptOperator: options.ask,
+    evaluateStrict: (expression: string) => evaluateExpression(expression, invocation.scope),
     pause: async (ms: number) => void (await pause(ms, undefined, { signal: options.signal })),
   };
   try {
@@ -243,8 +241,8 @@ function finishTask(execution: Execution, { task, invocations }: PreparedTask): 
   if (combined.changed && !combined.failed)
     for (const name of task.notify) state.notified.add(first?.context.render(String(name)) ?? String(name));
   updateCounts(state, status, combined.changed);
-  const hides = first !== undefined && isSecret(first);
-  report(task, status, hides ? null : combined);
+  const isHidden = first !== undefined && isSecret(first);
+  report(task, status, isHidden ? null : combined);
   if (status !== 'failed') return;
   state.status = 'failed';
   state.failure = {
@@ -252,7 +250,7 @@ function finishTask(execution: Execution, { task, invocations }: PreparedTask): 
     name: task.name,
     result: combined,
     cause: null,
-    isSecret: hides,
+    isSecret: isHidden,
   };
 }
 
@@ -268,8 +266,13 @@ function updateCounts({ counts }: HostState, status: TaskStatus, isChanged: bool
  * Handles a lost connection or an unexpected error by removing the host from the run, unless ignore_unreachable
  * applies.
  */
-function handleHostError({ state, stage, report }: Execution, task: Task, at: HostState, error: unknown): void {
-  const cause = toHostFailure(at.host.name, error);
+function handleHostError(
+  { state, playBatch, report }: Execution,
+  task: Task,
+  executor: HostState,
+  error: unknown,
+): void {
+  const cause = toHostFailure(executor.host.name, error);
   const isLost = !(error instanceof TaskError) && cause.kind !== 'failed';
   const result: ModuleResult = {
     changed: false,
@@ -278,7 +281,7 @@ function handleHostError({ state, stage, report }: Execution, task: Task, at: Ho
     msg: [cause.message, ...cause.hints].join('. '),
   };
   // Close the connection. It is broken or still runs an abandoned script, and would keep the process from exiting.
-  void disconnect(at);
+  void disconnect(executor);
   if (isLost && evaluateFlag(task.settings.ignoreUnreachable, () => undefined)) {
     report(task, 'ignored', result);
     return;
@@ -287,5 +290,5 @@ function handleHostError({ state, stage, report }: Execution, task: Task, at: Ho
   else state.counts.failed += 1;
   state.status = isLost ? 'unreachable' : 'failed';
   state.failure = { task: task.name ?? task.moduleName, result, cause };
-  if (!stage.run.options.signal.aborted) report(task, isLost ? 'unreachable' : 'failed', result);
+  if (!playBatch.run.options.signal.aborted) report(task, isLost ? 'unreachable' : 'failed', result);
 }

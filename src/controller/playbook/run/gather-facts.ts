@@ -37,17 +37,17 @@ echo ==addresses
 ip -o addr show 2>/dev/null
 :`;
 
-export async function gatherFacts(stage: PlayBatch, hosts: readonly HostState[]): Promise<void> {
-  const { options } = stage.run;
+export async function gatherFacts(playBatch: PlayBatch, hosts: readonly HostState[]): Promise<void> {
+  const { options } = playBatch.run;
   const missing = hosts.filter(({ facts, status }) => facts === null && status === 'ok');
   if (missing.length === 0) return;
   options.emit({
     type: 'task',
     name: 'Gathering Facts',
     handler: false,
-    place: `${stage.play.place.file}:${stage.play.place.line}`,
+    place: `${playBatch.play.place.file}:${playBatch.play.place.line}`,
   });
-  await Promise.all(missing.map((state) => gatherHostFacts(stage, state)));
+  await Promise.all(missing.map((state) => gatherHostFacts(playBatch, state)));
 }
 
 async function gatherHostFacts({ run: { options } }: PlayBatch, state: HostState): Promise<void> {

@@ -12,23 +12,23 @@ import { runStandaloneTask } from './standalone-tasks.ts';
 import { resolveTaskName } from './task-names.ts';
 import { isStandalone, runSegment } from './task-segments.ts';
 
-export async function flushHandlers(stage: PlayBatch, hosts: readonly HostState[]): Promise<void> {
-  const { play, run } = stage;
+export async function flushHandlers(playBatch: PlayBatch, hosts: readonly HostState[]): Promise<void> {
+  const { play, run } = playBatch;
   const handlers = play.handlers.flatMap(collectTasks);
   const called = new Map<HostState, Set<string>>();
   for (const handler of handlers) {
-    const names = (state: HostState) => [resolveTaskName(stage, state, handler), ...handler.listen];
+    const names = (state: HostState) => [resolveTaskName(playBatch, state, handler), ...handler.listen];
     const notifiedHosts = hosts.filter(
       (state) =>
         isActive(state) && names(state).some((name) => state.notified.has(name) || state.pendingHandlers.has(name)),
     );
     if (notifiedHosts.length === 0 || run.options.stopping()) continue;
-    if (isStandalone(handler)) await runStandaloneTask(stage, notifiedHosts, handler, true);
-    else await runSegment(stage, notifiedHosts, [handler], true);
+    if (isStandalone(handler)) await runStandaloneTask(playBatch, notifiedHosts, handler, true);
+    else await runSegment(playBatch, notifiedHosts, [handler], true);
     for (const state of notifiedHosts.filter(isActive))
       called.set(state, new Set([...(called.get(state) ?? []), ...names(state)]));
   }
-  await Promise.all([...called].map(([state, names]) => clearNotifications(stage, state, names)));
+  await Promise.all([...called].map(([state, names]) => clearNotifications(playBatch, state, names)));
 }
 
 async function clearNotifications({ run }: PlayBatch, state: HostState, names: ReadonlySet<string>): Promise<void> {

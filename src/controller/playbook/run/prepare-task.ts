@@ -52,24 +52,24 @@ export interface PrepareOptions {
 
 /** @throws ResultPendingError */
 export function prepareInvocations(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   state: HostState,
   task: Task,
   { areHostsInSync }: PrepareOptions,
 ): Invocation[] {
-  const scope = createScope(stage, state, { vars: task.settings.vars, areHostsInSync });
-  if (task.loop === null) return [prepareInvocation(stage, state, task, {}, { areHostsInSync, label: null })];
+  const scope = createScope(playBatch, state, { vars: task.settings.vars, areHostsInSync });
+  if (task.loop === null) return [prepareInvocation(playBatch, state, task, {}, { areHostsInSync, label: null })];
   try {
     // The loop may use a variable that exists only when the condition is true. So a loop error is ignored below if
     // `when` is false.
     const items = resolveLoopItems(task.loop, scope);
     return items.map((item, index) => {
       const loopVars = buildLoopVariables(task.loop as Loop, item, index);
-      return { ...prepareInvocation(stage, state, task, loopVars, { areHostsInSync, label: undefined }), item };
+      return { ...prepareInvocation(playBatch, state, task, loopVars, { areHostsInSync, label: undefined }), item };
     });
   } catch (error) {
     if (!(error instanceof TemplateError || error instanceof TaskError)) throw error;
-    const none = createInvocation(stage, state, task, { scope, loopVars: {}, label: null });
+    const none = createInvocation(playBatch, state, task, { scope, loopVars: {}, label: null });
     if (isSkippedWithoutItem(task, scope)) return [{ ...none, result: SKIPPED }];
     return [{ ...none, result: failedResult(withPosition(task.loop.place, error.message)) }];
   }
@@ -95,7 +95,7 @@ export function resolveLoopItems({ over, flat }: Loop, scope: Scope): readonly u
   const value = expandTemplates(over, scope);
   if (isUndefined(value)) throw new TaskError(`${value.name} is not defined`);
   const items = flat && !Array.isArray(value) ? [value] : value;
-  if (isDict(items)) return Object.entries(items).map(([key, one]) => ({ key, value: one }));
+  if (isDict(items)) return Object.entries(items).map(([key, item]) => ({ key, value: item }));
   if (!Array.isArray(items)) throw new TaskError(`a loop requires a list, but got ${repr(items)}`);
   const missing = items.find(isUndefined);
   if (missing !== undefined) throw new TaskError(`${missing.name} is not defined`);
@@ -103,23 +103,23 @@ export function resolveLoopItems({ over, flat }: Loop, scope: Scope): readonly u
 }
 
 function prepareInvocation(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   state: HostState,
   task: Task,
   loopVars: Variables,
   { areHostsInSync, label }: { areHostsInSync: boolean; label: null | undefined },
 ): Invocation {
-  const scope = createScope(stage, state, { vars: task.settings.vars, loopVars, areHostsInSync });
+  const scope = createScope(playBatch, state, { vars: task.settings.vars, loopVars, areHostsInSync });
   const named = label === null ? null : formatItemLabel(task.loop, loopVars, scope);
-  const initial = createInvocation(stage, state, task, { scope, loopVars, label: named });
+  const initial = createInvocation(playBatch, state, task, { scope, loopVars, label: named });
   let invocation = initial;
   try {
     if (!areConditionsMet(task.settings.when, scope)) return { ...initial, result: SKIPPED };
-    invocation = { ...initial, executor: resolveDelegate(stage, state, task, scope) };
-    const { args, others } = resolveArguments(task, scope);
-    const context = { ...invocation.context, others };
+    invocation = { ...initial, executor: resolveDelegate(playBatch, state, task, scope) };
+    const { args, extraArguments } = resolveArguments(task, scope);
+    const context = { ...invocation.context, extraArguments };
     if (task.module.kind !== 'host') return { ...invocation, args, context };
-    return { ...invocation, args, context, ...buildStep(stage, task, args, { ...invocation, context }) };
+    return { ...invocation, args, context, ...buildStep(playBatch, task, args, { ...invocation, context }) };
   } catch (error) {
     if (error instanceof TemplateError)
       return { ...invocation, result: failedResult(withPosition(task.place, error.message)) };
@@ -131,19 +131,19 @@ function prepareInvocation(
 type LoopBinding = Pick<Invocation, 'scope' | 'loopVars' | 'label'>;
 
 function createInvocation(
-  stage: PlayBatch,
-  at: HostState,
+  playBatch: PlayBatch,
+  executor: HostState,
   task: Task,
   { scope, loopVars, label }: LoopBinding,
 ): Invocation {
   const { settings } = task;
-  const { options } = stage.run;
+  const { options } = playBatch.run;
   const isCheckMode = settings.checkMode === undefined ? options.check : evaluateFlag(settings.checkMode, scope);
   const diff = settings.diff === undefined ? options.diff : evaluateFlag(settings.diff, scope);
   const context: TaskContext = {
     check: isCheckMode,
     diff,
-    others: {},
+    extraArguments: {},
     evaluate: (expression) => {
       const value = evaluateExpression(expression, scope);
       return isUndefined(value) ? 'VARIABLE IS NOT DEFINED!' : value;
@@ -153,7 +153,7 @@ function createInvocation(
         ? toText(expandTemplates(template, scope))
         : renderTemplate(template, scope, renderOptions),
   };
-  return { task, label, loopVars, executor: at, scope, isCheckMode, context, args: {}, result: null, step: null };
+  return { task, label, loopVars, executor, scope, isCheckMode, context, args: {}, result: null, step: null };
 }
 
 function formatItemLabel(loop: Loop | null, loopVars: Variables, scope: Scope): string {
@@ -184,17 +184,17 @@ export function failedResult(msg: string): ModuleResult {
 /** Expands the arguments and converts them to their declared types. Undeclared arguments are returned separately. */
 function resolveArguments({ module, args }: Task, scope: Scope) {
   const values: Record<string, unknown> = {};
-  const others: Record<string, unknown> = {};
+  const extraArguments: Record<string, unknown> = {};
   for (const [name, argument] of Object.entries(module.arguments)) values[name] = argument.default;
   for (const [name, written] of args) {
     const argument = Object.hasOwn(module.arguments, name) ? module.arguments[name] : undefined;
     const value =
       argument?.type === 'expressions' ? written.value : expandArgument(written.value, written.place, scope);
     if (value === OMIT || (value === null && argument?.type !== 'raw')) continue;
-    if (argument === undefined) others[name] = value;
+    if (argument === undefined) extraArguments[name] = value;
     else values[name] = coerceOrThrow(name, argument, value, written.place);
   }
-  return { args: values, others };
+  return { args: values, extraArguments };
 }
 
 function coerceOrThrow(name: string, argument: ModuleArgument, value: unknown, place: SourcePosition): unknown {
@@ -215,30 +215,30 @@ function expandArgument(value: unknown, place: SourcePosition, scope: Scope): un
 }
 
 function buildStep(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   task: Task,
   args: Readonly<Record<string, unknown>>,
   { executor, scope, isCheckMode, context }: Pick<Invocation, 'executor' | 'scope' | 'isCheckMode' | 'context'>,
 ): Pick<Invocation, 'step' | 'result'> {
   const module = task.module as HostModule;
-  const text = module.step(args as never, createHostContext(stage, module, args, context));
+  const text = module.step(args as never, createHostContext(playBatch, module, args, context));
   if (typeof text === 'string') return { step: null, result: failedResult(text) };
   const environment = task.settings.environment.map((item) => expandTemplates(item, scope)).filter(isDict);
   const invalidName = environment.flatMap((item) => Object.keys(item)).find((name) => !/^[A-Za-z_]\w*$/.test(name));
   if (invalidName !== undefined)
     throw new TaskError(withPosition(task.place, `environment: invalid variable name '${invalidName}'`));
-  const setting = {
+  const stepOptions = {
     name: task.name ?? task.moduleName,
     check: isCheckMode,
     diff: context.diff,
     user: resolveTaskUser(task.settings, executor, scope),
     // Do not record handlers for a delegated task, because they would later run on the delegate host.
-    note: task.settings.delegateTo === undefined ? buildHandlerRecord(task, scope) : null,
+    handlerRecord: task.settings.delegateTo === undefined ? buildHandlerRecord(task, scope) : null,
     environment: Object.fromEntries(
       environment.flatMap((item) => Object.entries(item).map(([key, value]) => [key, toText(value)])),
     ),
   };
-  return { step: buildTaskStep(text, setting), result: null };
+  return { step: buildTaskStep(text, stepOptions), result: null };
 }
 
 /**
@@ -251,14 +251,14 @@ function buildHandlerRecord(task: Task, scope: Scope) {
     : { text: recordPendingHandlers(names), isEarly: (task.module as HostModule).hostLocal !== true };
 }
 
-export function createHostContext(stage: PlayBatch, module: HostModule, args: unknown, context: TaskContext) {
+export function createHostContext(playBatch: PlayBatch, module: HostModule, args: unknown, context: TaskContext) {
   const wanted = module.files?.(args as never) ?? [];
   return {
     ...context,
     file: (name: string) => {
       const folders = wanted.filter((candidate) => candidate.name === name).map(({ folder }) => folder);
       try {
-        return stage.run.options.localFile(name, folders);
+        return playBatch.run.options.localFile(name, folders);
       } catch (error) {
         throw new TaskError(error instanceof Error ? error.message : String(error));
       }

@@ -19,12 +19,12 @@ import { createScope } from './variable-scope.ts';
 export type ShouldStop = () => boolean;
 
 export async function runItems(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   hosts: readonly HostState[],
   all: readonly PlayItem[],
   shouldStop: ShouldStop,
 ): Promise<void> {
-  const { options } = stage.run;
+  const { options } = playBatch.run;
   const items = all.filter((item) => item.kind === 'block' || isSelectedByTags(item.settings.tags, options));
   for (let at = 0; at < items.length && !options.stopping() && !shouldStop(); ) {
     const active = hosts.filter(isActive);
@@ -32,27 +32,27 @@ export async function runItems(
     if (item === undefined || active.length === 0) return;
     const segment = findSegment(items, at, active.length);
     at += Math.max(1, segment.length);
-    if (segment.length > 0) await runSegment(stage, active, segment);
-    else await runItem(stage, active, item, shouldStop);
-    if (item.settings.anyErrorsFatal === true && active.some(hasFailed)) halt(stage.batch);
+    if (segment.length > 0) await runSegment(playBatch, active, segment);
+    else await runItem(playBatch, active, item, shouldStop);
+    if (item.settings.anyErrorsFatal === true && active.some(hasFailed)) halt(playBatch.batch);
   }
 }
 
 async function runItem(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   hosts: readonly HostState[],
   item: PlayItem,
   shouldStop: ShouldStop,
 ): Promise<void> {
   switch (item.kind) {
     case 'task':
-      return runStandaloneTask(stage, hosts, item);
+      return runStandaloneTask(playBatch, hosts, item);
     case 'block':
-      return runBlock(stage, hosts, item, shouldStop);
+      return runBlock(playBatch, hosts, item, shouldStop);
     case 'include':
-      return runInclude(stage, hosts, item, shouldStop);
+      return runInclude(playBatch, hosts, item, shouldStop);
     case 'meta':
-      return runMeta(stage, hosts, item);
+      return runMeta(playBatch, hosts, item);
   }
 }
 
@@ -62,23 +62,23 @@ function halt(hosts: readonly HostState[]): void {
 }
 
 async function runBlock(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   hosts: readonly HostState[],
   { block, rescue, always }: Block,
   shouldStop: ShouldStop,
 ): Promise<void> {
-  await runItems(stage, hosts, block, shouldStop);
+  await runItems(playBatch, hosts, block, shouldStop);
   const failedHosts = hosts.filter(({ status }) => status === 'failed');
   if (rescue.length > 0 && failedHosts.length > 0) {
     for (const state of failedHosts) rescueHost(state);
-    await runItems(stage, [...failedHosts, ...resume(hosts)], rescue, () => false);
+    await runItems(playBatch, [...failedHosts, ...resume(hosts)], rescue, () => false);
   }
   if (always.length === 0) return;
   // Reactivate failed hosts for the `always` section, then mark them as failed again.
   const failedStates = hosts.flatMap((state) => (state.status === 'failed' ? [{ state, failure: state.failure }] : []));
   for (const { state } of failedStates) state.status = 'ok';
   const halted = resume(hosts);
-  await runItems(stage, hosts, always, () => false);
+  await runItems(playBatch, hosts, always, () => false);
   for (const { state, failure } of failedStates)
     if (state.status === 'ok') Object.assign(state, { status: 'failed', failure });
   halt(halted);
@@ -107,29 +107,29 @@ interface IncludedFile {
 }
 
 async function runInclude(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   hosts: readonly HostState[],
   include: Include,
   shouldStop: ShouldStop,
 ): Promise<void> {
-  const wanted = new Map(hosts.map((state) => [state, resolveIncludedFiles(stage, state, include)]));
+  const wanted = new Map(hosts.map((state) => [state, resolveIncludedFiles(playBatch, state, include)]));
   const rounds = Math.max(0, ...[...wanted.values()].map(({ length }) => length));
   for (let round = 0; round < rounds; round += 1) {
     const groups = Map.groupBy(hosts.filter(isActive), (state) => wanted.get(state)?.[round]?.path);
     for (const [path, members] of groups) {
       if (path === undefined) continue;
       for (const state of members) state.includeVars.push(wanted.get(state)?.[round]?.vars ?? {});
-      await runItems(stage, members, include.files.get(path) ?? [], shouldStop);
+      await runItems(playBatch, members, include.files.get(path) ?? [], shouldStop);
       for (const state of members) state.includeVars.pop();
     }
   }
 }
 
 /** Returns the files to include for this host, one per loop item. */
-function resolveIncludedFiles(stage: PlayBatch, state: HostState, include: Include): IncludedFile[] {
+function resolveIncludedFiles(playBatch: PlayBatch, state: HostState, include: Include): IncludedFile[] {
   const { settings, loop, files } = include;
   const resolveFile = (loopVars: Variables): IncludedFile[] => {
-    const scope = createScope(stage, state, { vars: settings.vars, loopVars });
+    const scope = createScope(playBatch, state, { vars: settings.vars, loopVars });
     if (!areConditionsMet(settings.when, scope)) return [];
     const name = toText(expandTemplates(include.file, scope));
     const path = [...files.keys()].find((key) => key === name || key.endsWith(join('/', name)));
@@ -138,39 +138,39 @@ function resolveIncludedFiles(stage: PlayBatch, state: HostState, include: Inclu
   };
   try {
     if (loop === null) return resolveFile({});
-    const items = resolveLoopItems(loop, createScope(stage, state, { vars: settings.vars }));
+    const items = resolveLoopItems(loop, createScope(playBatch, state, { vars: settings.vars }));
     return items.flatMap((item, index) => resolveFile(buildLoopVariables(loop, item, index)));
   } catch (error) {
     if (!(error instanceof TaskError || error instanceof TemplateError)) throw error;
     const { file, line, column } = include.place;
-    failHost(stage, state, include.name ?? 'include_tasks', `${file}:${line}:${column}: ${error.message}`);
+    failHost(playBatch, state, include.name ?? 'include_tasks', `${file}:${line}:${column}: ${error.message}`);
     return [];
   }
 }
 
-function failHost(stage: PlayBatch, state: HostState, task: string, message: string): void {
+function failHost(playBatch: PlayBatch, state: HostState, task: string, message: string): void {
   const result = failedResult(message);
   state.counts.failed += 1;
   Object.assign(state, { status: 'failed', failure: { task, result, cause: null } });
-  stage.run.options.emit({ type: 'result', host: state.host.name, task, status: 'failed', result });
+  playBatch.run.options.emit({ type: 'result', host: state.host.name, task, status: 'failed', result });
 }
 
-async function runMeta(stage: PlayBatch, hosts: readonly HostState[], { action, settings }: Meta): Promise<void> {
+async function runMeta(playBatch: PlayBatch, hosts: readonly HostState[], { action, settings }: Meta): Promise<void> {
   const selected = hosts.filter((state) => {
     try {
-      return areConditionsMet(settings.when, createScope(stage, state, { vars: settings.vars }));
+      return areConditionsMet(settings.when, createScope(playBatch, state, { vars: settings.vars }));
     } catch (error) {
       if (!(error instanceof TaskError)) throw error;
-      failHost(stage, state, 'meta', error.message);
+      failHost(playBatch, state, 'meta', error.message);
       return false;
     }
   });
   if (selected.length === 0) return;
-  if (action === 'flush_handlers') await flushHandlers(stage, selected);
+  if (action === 'flush_handlers') await flushHandlers(playBatch, selected);
   else if (action === 'reset_connection') await Promise.all(selected.map(disconnect));
   else if (action === 'end_host') changeStatus('ended', 'ok', selected);
-  else if (action === 'end_play') changeStatus('ended', 'ok', stage.targets);
-  else if (action === 'clear_host_errors') changeStatus('ok', 'failed', stage.targets);
+  else if (action === 'end_play') changeStatus('ended', 'ok', playBatch.targets);
+  else if (action === 'clear_host_errors') changeStatus('ok', 'failed', playBatch.targets);
 }
 
 function changeStatus(status: HostState['status'], before: HostState['status'], hosts: readonly HostState[]): void {

@@ -155,8 +155,8 @@ async function runPlay(
   const activeAtStart = targets.filter(isActive);
   for (const batch of splitIntoBatches(resolveBatchSizes(play, options.extraVars), activeAtStart)) {
     if (options.stopping()) return 'stopped';
-    const stage: PlayBatch = { run, play, targets, batch, vars: [answers, play.vars], files: new Map() };
-    await runSections(stage, batch, exceedsFailLimit);
+    const playBatch: PlayBatch = { run, play, targets, batch, vars: [answers, play.vars], files: new Map() };
+    await runSections(playBatch, batch, exceedsFailLimit);
     if (run.options.stopping()) return 'stopped';
     if (exceedsFailLimit() || (hasLostAllHosts(batch) && batch.length < targets.length)) return 'policy';
   }
@@ -174,23 +174,27 @@ function hasTooManyFailed({ maxFailPercentage }: Play, targets: readonly HostSta
   return maxFailPercentage !== null && (out / targets.length) * 100 > maxFailPercentage;
 }
 
-async function runSections(stage: PlayBatch, batch: readonly HostState[], shouldStop: () => boolean): Promise<void> {
-  const { play, run } = stage;
+async function runSections(
+  playBatch: PlayBatch,
+  batch: readonly HostState[],
+  shouldStop: () => boolean,
+): Promise<void> {
+  const { play, run } = playBatch;
   const first = batch.find(isActive);
-  if (first !== undefined && run.needsFacts && evaluateFlag(play.gatherFacts, createScope(stage, first)))
-    await gatherFacts(stage, batch);
+  if (first !== undefined && run.needsFacts && evaluateFlag(play.gatherFacts, createScope(playBatch, first)))
+    await gatherFacts(playBatch, batch);
   for (const section of play.sections) {
     if (section.length === 0) continue;
-    await runItems(stage, batch, section, shouldStop);
-    if (play.forceHandlers) await forceHandlers(stage, batch);
-    else if (!shouldStop()) await flushHandlers(stage, batch);
+    await runItems(playBatch, batch, section, shouldStop);
+    if (play.forceHandlers) await forceHandlers(playBatch, batch);
+    else if (!shouldStop()) await flushHandlers(playBatch, batch);
   }
 }
 
-async function forceHandlers(stage: PlayBatch, batch: readonly HostState[]): Promise<void> {
+async function forceHandlers(playBatch: PlayBatch, batch: readonly HostState[]): Promise<void> {
   const out = batch.filter(({ status }) => status === 'failed');
   for (const state of out) state.status = 'ok';
-  await flushHandlers(stage, batch);
+  await flushHandlers(playBatch, batch);
   for (const state of out) if (state.status === 'ok') state.status = 'failed';
 }
 

@@ -53,5 +53,5 @@ function splitLines(text: string): string[] {
 export async function disconnect(state: HostState): Promise<void> {
   const { connection } = state;
   state.connection = null;
-  await connection?.then((item) => item.close()).catch(() => undefined);
+  await connection?.then((opened) => opened.close()).catch(() => undefined);
 }

@@ -12,7 +12,7 @@ import { getDisplayName } from './task-names.ts';
 import { createScope } from './variable-scope.ts';
 
 export async function runStandaloneTask(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   hosts: readonly HostState[],
   task: Task,
   isHandler = false,
@@ -20,10 +20,11 @@ export async function runStandaloneTask(
   const [first] = hosts;
   if (first === undefined) return;
   const isOnce =
-    task.module.once ?? evaluateFlag(task.settings.runOnce, createScope(stage, first, { vars: task.settings.vars }));
+    task.module.once ??
+    evaluateFlag(task.settings.runOnce, createScope(playBatch, first, { vars: task.settings.vars }));
   const runners = isOnce ? [first] : hosts;
-  const { emit } = stage.run.options;
-  const name = getDisplayName(stage, hosts, task);
+  const { emit } = playBatch.run.options;
+  const name = getDisplayName(playBatch, hosts, task);
   const reporter = new OrderedReporter(
     [{ name, handler: isHandler, place: task.place }],
     runners.map(({ host }) => host.name),
@@ -35,8 +36,8 @@ export async function runStandaloneTask(
       const event = { type: 'result' as const, host: host.name, task: name, status, result };
       reporter.report(0, item === undefined ? event : { ...event, item });
     };
-  if (task.module.kind === 'cluster') await runForCluster(stage, runners, task, createReporter);
-  else await Promise.all(runners.map((state) => runForHost(stage, state, task, createReporter(state))));
+  if (task.module.kind === 'cluster') await runForCluster(playBatch, runners, task, createReporter);
+  else await Promise.all(runners.map((state) => runForHost(playBatch, state, task, createReporter(state))));
   if (isOnce) shareResult(first, hosts, task);
 }
 
@@ -50,35 +51,35 @@ function shareResult(first: HostState, hosts: readonly HostState[], { register, 
   }
 }
 
-async function runForHost(stage: PlayBatch, state: HostState, task: Task, report: ReportResult): Promise<void> {
-  const invocations = prepareInvocations(stage, state, task, { areHostsInSync: true });
-  await executeTasks(stage, state, [{ task, invocations }], { report });
+async function runForHost(playBatch: PlayBatch, state: HostState, task: Task, report: ReportResult): Promise<void> {
+  const invocations = prepareInvocations(playBatch, state, task, { areHostsInSync: true });
+  await executeTasks(playBatch, state, [{ task, invocations }], { report });
 }
 
 /** Calls the module once for each group of hosts that meet the task's condition and have identical arguments. */
 async function runForCluster(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   hosts: readonly HostState[],
   task: Task,
   createReporter: (state: HostState) => ReportResult,
 ): Promise<void> {
   const prepared = hosts.map((state) => ({
     state,
-    pieces: prepareInvocations(stage, state, task, { areHostsInSync: true }),
+    invocations: prepareInvocations(playBatch, state, task, { areHostsInSync: true }),
   }));
-  const pending = prepared.flatMap(({ state, pieces: invocations }) =>
-    invocations[0]?.result === null ? [{ state, piece: invocations[0] }] : [],
+  const pending = prepared.flatMap(({ state, invocations }) =>
+    invocations[0]?.result === null ? [{ state, invocation: invocations[0] }] : [],
   );
   const results = new Map<string, ModuleResult>();
-  for (const sameArguments of Map.groupBy(pending, ({ piece: invocation }) => JSON.stringify(invocation.args)).values())
-    for (const [host, result] of await runClusterModule(stage, task, sameArguments)) results.set(host, result);
+  for (const sameArguments of Map.groupBy(pending, ({ invocation }) => JSON.stringify(invocation.args)).values())
+    for (const [host, result] of await runClusterModule(playBatch, task, sameArguments)) results.set(host, result);
   await Promise.all(
-    prepared.map(({ state, pieces: invocations }) => {
+    prepared.map(({ state, invocations }) => {
       const missing = failedResult('the module returned no result for this host');
       const done = invocations
         .slice(0, 1)
         .map((invocation) => ({ ...invocation, result: invocation.result ?? results.get(state.host.name) ?? missing }));
-      return executeTasks(stage, state, [{ task, invocations: done } satisfies PreparedTask], {
+      return executeTasks(playBatch, state, [{ task, invocations: done } satisfies PreparedTask], {
         report: createReporter(state),
       });
     }),
@@ -86,21 +87,21 @@ async function runForCluster(
 }
 
 async function runClusterModule(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   { module, loop }: Task,
-  pending: readonly { readonly state: HostState; readonly piece: Invocation }[],
+  pending: readonly { readonly state: HostState; readonly invocation: Invocation }[],
 ): Promise<ReadonlyMap<string, ModuleResult>> {
   const [first] = pending;
   const names = pending.map(({ state }) => state.host.name);
   const all = (result: ModuleResult) => new Map(names.map((name) => [name, result]));
-  const { cluster } = stage.run.options;
+  const { cluster } = playBatch.run.options;
   if (first === undefined) return new Map();
   if (loop !== null)
     return all(failedResult(`${module.name} cannot be used with a loop, because it runs for all hosts at once`));
   if (cluster === null) return all(failedResult(`${module.name} requires a topology: pass one with -t FILE`));
   try {
-    return await (module as ClusterModule).run(first.piece.args as never, {
-      ...first.piece.context,
+    return await (module as ClusterModule).run(first.invocation.args as never, {
+      ...first.invocation.context,
       hosts: names,
       cluster,
     });

@@ -1,6 +1,7 @@
+/** Errors in a playbook that are detected at run time, and their position prefix. */
 import type { SourcePosition } from '../definition/playbook.ts';
 
-/** A mistake in the playbook that can be detected only at run time. */
+/** Fails the current task on one host. */
 export class TaskError extends Error {}
 
 export function withPosition({ file, line, column }: SourcePosition, message: string): string {

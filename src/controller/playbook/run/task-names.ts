@@ -13,9 +13,9 @@ export function hasTemplatedName({ name }: Task): boolean {
 }
 
 /** As in Ansible, a name whose template cannot be expanded is not an error and is used as written. */
-export function resolveTaskName(stage: PlayBatch, state: HostState, task: Task): string {
+export function resolveTaskName(playBatch: PlayBatch, state: HostState, task: Task): string {
   try {
-    const name = expandTemplates(getWrittenName(task), createScope(stage, state, { vars: task.settings.vars }));
+    const name = expandTemplates(getWrittenName(task), createScope(playBatch, state, { vars: task.settings.vars }));
     return isUndefined(name) ? getWrittenName(task) : toText(name);
   } catch (error) {
     if (error instanceof TemplateError) return getWrittenName(task);
@@ -24,10 +24,10 @@ export function resolveTaskName(stage: PlayBatch, state: HostState, task: Task):
 }
 
 /** Returns one name for all hosts, expanded with the first host's variables. Names of no_log tasks are not expanded. */
-export function getDisplayName(stage: PlayBatch, [first]: readonly HostState[], task: Task): string {
+export function getDisplayName(playBatch: PlayBatch, [first]: readonly HostState[], task: Task): string {
   return first === undefined || task.settings.noLog || !hasTemplatedName(task)
     ? getWrittenName(task)
-    : resolveTaskName(stage, first, task);
+    : resolveTaskName(playBatch, first, task);
 }
 
 function getWrittenName({ name, moduleName }: Task): string {

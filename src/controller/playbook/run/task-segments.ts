@@ -52,14 +52,14 @@ function needsNoBarrier({ module, changedWhen, settings }: Task): boolean {
 }
 
 export async function runSegment(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   hosts: readonly HostState[],
   tasks: readonly Task[],
   isHandler = false,
 ): Promise<void> {
-  const { emit, stopping } = stage.run.options;
+  const { emit, stopping } = playBatch.run.options;
   const headers = tasks.map((task) => ({
-    name: getDisplayName(stage, hosts, task),
+    name: getDisplayName(playBatch, hosts, task),
     handler: isHandler,
     place: task.place,
   }));
@@ -73,7 +73,7 @@ export async function runSegment(
   while (hosts.some(hasTasksLeft) && !stopping()) {
     await Promise.all(
       hosts.filter(hasTasksLeft).map(async (state) => {
-        const reached = await advanceHost(stage, state, tasks, positions.get(state) ?? 0, reporter);
+        const reached = await advanceHost(playBatch, state, tasks, positions.get(state) ?? 0, reporter);
         positions.set(state, reached);
         if (!hasTasksLeft(state)) reporter.finishHost(state.host.name);
       }),
@@ -83,7 +83,7 @@ export async function runSegment(
 
 /** Runs as many tasks as the host can without waiting for the others. @returns the index of its next task */
 async function advanceHost(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   state: HostState,
   tasks: readonly Task[],
   from: number,
@@ -101,12 +101,12 @@ async function advanceHost(
     reporter.report(tasks.indexOf(task), item === undefined ? event : { ...event, item });
   };
   let position = from;
-  while (position < tasks.length && state.status === 'ok' && !stage.run.options.stopping()) {
-    const batch = prepareBatch(stage, state, tasks.slice(position), position === from);
+  while (position < tasks.length && state.status === 'ok' && !playBatch.run.options.stopping()) {
+    const batch = prepareBatch(playBatch, state, tasks.slice(position), position === from);
     const [first] = batch;
     if (first === undefined) break;
-    stage.run.options.emit({ type: 'at', host: name, task: reporter.getTaskName(position) });
-    await executeTasks(stage, state, batch, { report });
+    playBatch.run.options.emit({ type: 'at', host: name, task: reporter.getTaskName(position) });
+    await executeTasks(playBatch, state, batch, { report });
     position += batch.length;
     reporter.advanceHost(name, position);
   }
@@ -115,7 +115,7 @@ async function advanceHost(
 
 /** Prepares the tasks for one round trip. Stops before the first task that needs the result of an earlier one. */
 function prepareBatch(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   state: HostState,
   tasks: readonly Task[],
   areHostsInSync: boolean,
@@ -123,7 +123,7 @@ function prepareBatch(
   const batch: PreparedTask[] = [];
   try {
     for (const task of tasks) {
-      const invocations = prepareInvocations(stage, state, task, {
+      const invocations = prepareInvocations(playBatch, state, task, {
         areHostsInSync: areHostsInSync && batch.length === 0,
       });
       if (batch.length > 0 && !invocations.every(({ step, result }) => step !== null || result !== null)) break;

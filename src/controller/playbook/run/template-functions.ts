@@ -17,7 +17,7 @@ export const TEMPLATE_FUNCTIONS: Readonly<Record<string, (options: LookupOptions
       const [from, to] = last === undefined ? [0, first] : [first, last];
       const length = Math.max(0, Math.ceil((to - from) / (step || 1)));
       if (length > 1_000_000) throw new TemplateError('the range is too long');
-      return Array.from({ length }, (_one, at) => from + at * step);
+      return Array.from({ length }, (_item, at) => from + at * step);
     },
   }),
   dict: () => ({ call: ({ named }) => ({ ...named }) }),

@@ -26,12 +26,12 @@ export interface ScopeOptions {
 }
 
 export function createScope(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   state: HostState,
   { vars = [], loopVars = {}, areHostsInSync = true }: ScopeOptions = {},
 ): Scope {
-  const { extraVars } = stage.run.options;
-  const magic = createMagicVariables(stage, state, areHostsInSync);
+  const { extraVars } = playBatch.run.options;
+  const magic = createMagicVariables(playBatch, state, areHostsInSync);
   const resolving = new Set<string>();
   const cache = new Map<string, unknown>();
   const resolveValue = (name: string, value: unknown): unknown => {
@@ -54,11 +54,11 @@ export function createScope(
     (name) => lookUp(state.includeVars.toReversed(), name, resolveValue),
     (name) => getRegistered(state, name),
     (name) => lookUp(vars.toReversed(), name, resolveValue),
-    (name) => lookUp(loadVarsFiles(stage, state), name, resolveValue),
-    (name) => lookUp(stage.vars, name, resolveValue),
+    (name) => lookUp(loadVarsFiles(playBatch, state), name, resolveValue),
+    (name) => lookUp(playBatch.vars, name, resolveValue),
     (name) => lookUp([state.facts ?? {}], name),
     (name) => lookUp([state.host.vars], name, resolveValue),
-    (name) => (Object.hasOwn(TEMPLATE_FUNCTIONS, name) ? TEMPLATE_FUNCTIONS[name]?.(stage.run.options) : undefined),
+    (name) => (Object.hasOwn(TEMPLATE_FUNCTIONS, name) ? TEMPLATE_FUNCTIONS[name]?.(playBatch.run.options) : undefined),
   ];
   const scope: Scope = (name) => {
     for (const source of sources) {
@@ -71,14 +71,14 @@ export function createScope(
 }
 
 /** Later files override earlier ones. */
-function loadVarsFiles(stage: PlayBatch, state: HostState): readonly Variables[] {
-  const { files: known, play } = stage;
+function loadVarsFiles(playBatch: PlayBatch, state: HostState): readonly Variables[] {
+  const { files: known, play } = playBatch;
   const before = known.get(state);
   if (before !== undefined) return before;
   // While the file names are expanded, lookups must not recurse into vars_files.
   known.set(state, []);
   try {
-    const scope = createScope(stage, state);
+    const scope = createScope(playBatch, state);
     const all = play.varsFiles.map(({ file, files }) => {
       const name = toText(expandTemplates(file, scope));
       const found = [...files].find(([path]) => join('/', path).endsWith(join('/', name)));
@@ -104,11 +104,11 @@ function getRegistered({ pending, registered }: HostState, name: string): unknow
 }
 
 function createMagicVariables(
-  stage: PlayBatch,
+  playBatch: PlayBatch,
   state: HostState,
   areHostsInSync: boolean,
 ): Readonly<Record<string, () => unknown>> {
-  const { run, play, targets, batch } = stage;
+  const { run, play, targets, batch } = playBatch;
   const { name, groups } = state.host;
   const names = (states: readonly HostState[]) => states.map(({ host }) => host.name);
   const activeNames = (states: readonly HostState[]) => names(states.filter(({ status }) => status === 'ok'));
@@ -119,7 +119,7 @@ function createMagicVariables(
     groups: () => run.groups,
     hostvars: () => {
       if (!areHostsInSync) throw new ResultPendingError();
-      return createHostvars(stage);
+      return createHostvars(playBatch);
     },
     ansible_play_hosts_all: () => names(targets),
     ansible_play_hosts: () => activeNames(targets),
@@ -141,14 +141,14 @@ function stripFactPrefix(facts: Variables): Variables {
   return Object.fromEntries(Object.entries(facts).map(([key, value]) => [key.replace(/^ansible_/, ''), value]));
 }
 
-function createHostvars(stage: PlayBatch): LazyDict {
-  const { hosts } = stage.run;
+function createHostvars(playBatch: PlayBatch): LazyDict {
+  const { hosts } = playBatch.run;
   return {
     lazyKeys: () => [...hosts.keys()],
     lazyGet: (name) => {
       const state = hosts.get(name);
       if (state === undefined) return undefined;
-      const scope = createScope(stage, state);
+      const scope = createScope(playBatch, state);
       const keys = () => [
         ...new Set([...Object.keys(state.host.vars), ...Object.keys(state.facts ?? {}), ...state.registered.keys()]),
       ];

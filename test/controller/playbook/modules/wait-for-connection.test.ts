@@ -5,7 +5,13 @@ import { waitForConnection } from '../../../../src/controller/playbook/modules/w
 /** A host that accepts connections from `upMs` on. The fake clock advances only in `pause`. */
 function hostUpAt(upMs: number): ConnectionContext {
   let nowMs = 0;
-  const context = { check: false, diff: false, evaluate: () => null, render: (text: string) => text, others: {} };
+  const context = {
+    check: false,
+    diff: false,
+    evaluate: () => null,
+    render: (text: string) => text,
+    extraArguments: {},
+  };
   return {
     ...context,
     nowMs: () => nowMs,
