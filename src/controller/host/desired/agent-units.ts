@@ -1,8 +1,9 @@
 /**
- * The two units of a director. lvs-agent is the supervisor (checks, IPVS, scripts, the control socket); lvs-vrrp speaks VRRP
- * with real-time priority and starts nothing. Each may die and come back alone. Stopping the first for good stops the second
- * too, by its ExecStop: PartOf would restart the VRRP process whenever systemd starts a crashed agent again (systemd queues
- * a restart for that), and PropagatesStopTo needs systemd 249.
+ * The two systemd units of a director. lvs-agent is the supervisor (health checks, IPVS, scripts, control socket).
+ * lvs-vrrp runs VRRP at real-time priority and starts no child programs. Each unit can crash and restart independently.
+ *
+ * Stopping lvs-agent also stops lvs-vrrp, through ExecStop. PartOf is unsuitable because it would restart the VRRP
+ * process whenever systemd restarts a crashed agent, and PropagatesStopTo requires systemd 249.
  */
 import { MANAGED_PATHS } from './managed-file.ts';
 
@@ -20,15 +21,15 @@ export const AGENT_PATHS = {
   holds: '/var/lib/lvs-agent/holds.json',
   controlSocket: '/run/lvs-agent/control.sock',
   vrrpSocket: '/run/lvs-agent/vrrp.sock',
-  /** Kernel settings that the agent has changed for a while. */
+  /** Records the sysctls that the agent has changed temporarily. */
   temporarySysctls: '/run/lvs-agent/sysctls.json',
-  /** Its presence at SIGTERM means: for good, so give the addresses away. */
+  /** If this file exists at SIGTERM, the stop is permanent (not a restart) and the VIPs are handed over. */
   handover: '/run/lvs-agent/handover',
 } as const;
 
 /**
- * What both units share. Memory stays writable and executable (the JIT), the runtime folder outlives both (the other one's
- * socket is in it), and a unit that dies is started again for ever.
+ * Settings common to both units. MemoryDenyWriteExecute is omitted because the JIT needs such memory. The runtime
+ * directory is preserved because it also holds the other unit's socket. A crashed unit is restarted without limit.
  */
 const SHARED_UNIT_SETTINGS = `Restart=always
 RestartSec=100ms
@@ -55,15 +56,15 @@ SystemCallArchitectures=native
 RestrictAddressFamilies=AF_UNIX AF_NETLINK AF_PACKET AF_INET AF_INET6`;
 
 /**
- * ExecStop runs at a restart too; the list of jobs tells a stop, which leaves a mark, from a restart, after which the next
- * process adopts what is there. It does not run when the process dies.
+ * ExecStop also runs on restart, so this script inspects systemd's job list. A real stop creates the handover file;
+ * after a restart, the new process adopts the existing state. ExecStop does not run when the process crashes.
  */
 function buildStopScript(unit: string, extraCommands = ''): string {
   const job = `${unit.replace('.', '[.]')} +(re)?start`;
   return `systemctl list-jobs --no-legend | grep -Eq "${job}" || { : >${AGENT_PATHS.handover}${extraCommands}; }`;
 }
 
-/** Without the unit's sandbox (`+`): to set that up again for a moment takes a director longer than all the rest of a stop. */
+/** The `+` prefix skips the unit's sandbox, because setting up the sandbox takes longer than the rest of the stop. */
 function toUnsandboxedCommand(script: string): string {
   return `+/bin/sh -c '${script}'`;
 }
@@ -101,8 +102,8 @@ WantedBy=multi-user.target
 }
 
 /**
- * A small heap, and all code compiled at the start and kept: V8 otherwise compiles a function when it is first called and forgets
- * what has not run for long, so that a BACKUP would compile its take-over while clients wait.
+ * Keeps the heap small and compiles all code at start-up. By default V8 compiles a function on its first call and
+ * discards unused bytecode, so a BACKUP would have to compile the failover code while clients wait.
  */
 export const VRRP_NODE_OPTIONS = [
   '--max-semi-space-size=1',
@@ -112,9 +113,9 @@ export const VRRP_NODE_OPTIONS = [
 ] as const;
 
 /**
- * Two processes of it, one of which waits for the other's end (src/agent/native/twin.c); a reload brings in a new release without a
- * gap. Real time is bounded: a loop that runs wild is killed rather than left to freeze a processor. SIGTERM goes to twin
- * alone, which passes it on once.
+ * The unit runs an active and a standby VRRP process (see twin.c), so a reload switches releases without a gap.
+ * Real-time CPU use is limited, so a runaway loop is killed before it freezes a CPU. SIGTERM goes only to twin, which
+ * forwards it once.
  */
 export function renderVrrpUnit(): string {
   return `[Unit]

@@ -1,10 +1,12 @@
-/** Config → every host of the cluster, each with all that it shall be. A name that is both director and realserver is one host. */
+/**
+ * Computes the desired state of every host from the topology. A name that is both director and realserver is one host.
+ */
 import type { Config } from '../../../model/config/config.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from './desired-host.ts';
 import { buildDirectorRequirements } from './director-state.ts';
 import { buildRealserverRequirements } from './realserver-state.ts';
 
-/** Directors first, each group in the order of the topology. */
+/** Returns directors first, then realservers, each in topology order. */
 export function buildDesiredHosts(config: Config): DesiredHost[] {
   const names = new Set([...config.directors, ...config.realservers].map(({ name }) => name));
   return [...names].map((name) => buildDesiredHost(config, name));
@@ -21,7 +23,8 @@ function buildDesiredHost(config: Config, name: string): DesiredHost {
     director: asDirector?.director ?? null,
     modules: [...(asDirector?.modules ?? []), ...(asRealserver?.modules ?? [])],
     sysctls: { ...asRealserver?.sysctls, ...asDirector?.sysctls },
-    // A director takes the VIP by VRRP and delivers to itself locally; a silent copy on lo would answer before IPVS does.
+    // A director gets the VIP from VRRP and delivers to itself locally. A copy of the VIP on lo would answer before
+    // IPVS does.
     placed: asDirector ? EMPTY_REALSERVER_NETWORK : (asRealserver?.placed ?? EMPTY_REALSERVER_NETWORK),
     serves: asDirector ? [] : (asRealserver?.serves ?? []),
     inbound: [...(asDirector?.inbound ?? []), ...(asRealserver?.inbound ?? [])],

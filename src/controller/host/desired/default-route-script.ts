@@ -1,7 +1,7 @@
 /**
- * `gateway.scope: host`: everything that a realserver sends abroad goes through the director. Two routes for half of all addresses each
- * go before the host's own default route, which stays as it is: taking them away is the way back. If the new way leads nowhere,
- * SSH is gone with it; so the host takes them back by itself unless somebody who has come by them confirms them.
+ * Implements `gateway.scope: host`, which sends all of a realserver's off-link traffic through the director. Two /1
+ * routes take precedence over the host's default route, which stays unchanged, so deleting them reverts the change. A
+ * broken gateway would also cut off SSH, so the host reverts by itself unless a new SSH connection confirms the routes.
  */
 import { type Address, type Family, getFamily } from '../../../model/address.ts';
 
@@ -10,13 +10,13 @@ export const HALF_DEFAULT_ROUTES: Readonly<Record<Family, readonly [string, stri
   6: ['::/1', '8000::/1'],
 };
 
-/** While the routes are on trial. */
+/** This file exists while the new routes are waiting for confirmation. */
 export const ROUTE_TRIAL_FILE = '/run/lvs-default-route';
-/** So long the shell that begins it has to end its work. */
+/** Gives the SSH command that starts the trial time to finish before the routes change. */
 const TRIAL_START_DELAY_SECONDS = 3;
 export const ROUTE_TRIAL_SECONDS = 40;
 
-/** @param confirmed file with the gateway that was found to work, which is the one that a boot may set */
+/** @param confirmedFile - stores the last confirmed gateway, the only one that may be set at boot */
 export function renderHostRouteFunctions(via: Address, confirmedFile: string): string {
   const family = getFamily(via);
   const halves = HALF_DEFAULT_ROUTES[family].join(' ');
@@ -42,7 +42,7 @@ confirm() {
 `;
 }
 
-/** At boot: only what has worked before. */
+/** Returns the boot script lines, which set the routes only if this gateway has been confirmed. */
 export function renderHostRouteStart(via: Address, confirmedFile: string): string[] {
   return [`[ "$(cat ${confirmedFile} 2>/dev/null)" != ${via} ] || abroad ${via} || return 1`];
 }

@@ -1,4 +1,4 @@
-/** What one host shall be like: the whole of it, for either role. Pure values; texts of files are built from them. */
+/** Types that describe the complete desired state of one host, in either role. Managed files are rendered from them. */
 
 import type { Address, Family } from '../../../model/address.ts';
 import type { VrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
@@ -8,24 +8,26 @@ export interface DesiredHost {
   readonly host: string;
   readonly cluster: string;
   readonly director: DesiredDirector | null;
-  /** In the order in which they are loaded. */
+  /** Kernel modules, in load order. */
   readonly modules: readonly DesiredModule[];
-  /** By dotted key (a dot inside an interface's name is a slash, as sysctl(8) has it); values with single spaces. */
+  /**
+   * Values by dotted key. A dot inside an interface name is written as a slash (sysctl(8)). Values use single spaces.
+   */
   readonly sysctls: Readonly<Record<string, string>>;
   readonly placed: RealserverNetwork;
-  /** What directors send it that it must be prepared for by a VIP or a return route. */
+  /** Listeners that directors forward to this host and that need a VIP or a return route here. */
   readonly serves: readonly ServedListener[];
-  /** Clients' traffic that must come in: what a firewall has to accept. */
+  /** Traffic that the host's firewall must accept. */
   readonly inbound: readonly InboundTraffic[];
-  /** `inbound` is opened in a firewall that drops it. */
+  /** Whether lvsctl adds firewall rules for blocked `inbound` traffic (`firewall: manage`). */
   readonly opens: boolean;
-  /** What was opened and stays so for now: a phase on the way (src/controller/host/operations/rollout-phases.ts). */
+  /** Existing firewall rules to keep until a later rollout phase (see rollout-phases.ts). */
   readonly stillOpen: readonly FirewallAcceptRule[];
-  /** Directors: realservers that must be on-link because DR writes their hardware address into the frame. */
+  /** On directors: realservers that must be on-link, because DR forwards by MAC address. */
   readonly onLink: readonly Address[];
 }
 
-/** One listener of a service as one realserver gets it. */
+/** One listener of a service, as forwarded to one realserver. */
 export interface ServedListener {
   readonly service: string;
   readonly address: Address;
@@ -35,135 +37,139 @@ export interface ServedListener {
 
 export interface DesiredModule {
   readonly name: string;
-  /** Not required: only where the kernel has it (it has another way else). */
+  /** An optional module is loaded only if the kernel has it; otherwise an alternative is used. */
   readonly required: boolean;
 }
 
-/** What a realserver carries for LVS: recorded on the host, so that what is no longer wanted can be taken away. */
+/**
+ * The VIPs, tunnels and routes that lvsctl configures on a realserver. They are recorded on the host for later removal.
+ */
 export interface RealserverNetwork extends Tunnels {
   readonly vips: readonly RealserverVip[];
   readonly returnRoute: ReturnRoute | null;
 }
 
-/** What tunnelled packets come in by. */
+/** The tunnel endpoints of a realserver. */
 export interface Tunnels {
   /** tunl0 is up. */
   readonly tunnel: boolean;
   /** ip6tnl0 is up. */
   readonly tunnel6: boolean;
-  /** UDP ports at which GUE is unpacked, in order. */
+  /** UDP ports that decapsulate GUE, sorted. */
   readonly guePorts: readonly number[];
   readonly gre: GreDevice | null;
 }
 
-/** Of the kernel; two without a key cannot differ by their checksum alone. */
+/** A kernel GRE device. Two devices without a key cannot differ only in their checksum setting. */
 export interface GreDevice {
-  /** The RIP: the device for every address is gre0, and there can be but one. */
+  /** The RIP. The wildcard address cannot be used, because gre0 already has it. */
   readonly local: Address;
-  /** Packets without a checksum are dropped if it is set, and packets with one if not. */
+  /** If true, packets without a checksum are dropped. If false, packets with a checksum are dropped. */
   readonly checksum: boolean;
 }
 
 export interface RealserverVip {
   readonly device: 'lo' | 'tunl0' | 'lvs-gre';
   readonly address: Address;
-  /** Always the whole address: a shorter prefix on lo would make the whole network local. */
+  /** Always a host prefix: a shorter prefix on lo would make the whole network local. */
   readonly prefixLength: 32 | 128;
 }
 
-/** Packets from `rip` use a table of our own whose default is `via`; those to a director's own address do not. */
+/**
+ * Packets from `rip` use a separate routing table with default gateway `via`, unless they are addressed to a director.
+ */
 export interface ReturnRoute {
   readonly rip: Address;
   readonly via: Address;
-  /** Answers to health checks go straight to the director that asked, MASTER or not. */
+  /** Director addresses. Health check replies must go directly to the director that sent the check, even a BACKUP. */
   readonly direct: readonly Address[];
-  /** All that the host sends abroad goes by `via`, too. */
+  /** Set if all other off-link traffic of the host also uses `via`. */
   readonly hostWide?: true;
 }
 
-/** Routing table and priority of the policy rule: "LV". The rules for `direct` come one priority earlier. */
+/** Routing table ID and policy rule priority ("LV" in ASCII). The rules for `direct` use this priority minus one. */
 export const RETURN_TABLE = 0x4c56;
 
 export interface InboundTraffic {
   readonly family: Family;
-  /** tcp, udp, sctp, or a protocol number by name: vrrp (112), ipip (4), ipv6 (41), gre (47), icmpv6 (58). */
+  /** tcp, udp, sctp, or an IP protocol: vrrp (112), ipip (4), ipv6 (41), gre (47), icmpv6 (58). */
   readonly protocol: 'tcp' | 'udp' | 'sctp' | 'ipv6' | 'vrrp' | 'ipip' | 'gre' | 'icmpv6';
-  /** Of ICMPv6: the type. null: there is none, or every one. */
+  /** The port, or the type for ICMPv6. null means all ports, or that the protocol has none. */
   readonly port: number | null;
-  /** Where it is a range: `port` is its first. */
+  /** The end of a port range that starts at `port`. */
   readonly lastPort?: number;
   /**
-   * Connection tracking sees only one half of what IPVS forwards and calls packets of it INVALID, a FIN above all (measured:
-   * finished connections stayed ESTABLISHED for 15 minutes): it must be let in before a rule that drops those.
+   * Connection tracking sees only one direction of this traffic and classifies some packets as INVALID, especially
+   * FINs. The traffic must be accepted before any rule that drops INVALID. (Measured: otherwise closed connections stay
+   * ESTABLISHED for 15 minutes.)
    */
   readonly halfSeen?: true;
-  /** By which it comes in, where that is another interface than people write rules for: one with a virtual MAC. */
+  /** The ingress interface, if it is a virtual MAC interface, which existing firewall rules are unlikely to name. */
   readonly interface?: string;
   /**
-   * It is not for this host but passes through it: answers of this realserver on their way to clients, which come from `port`, and in
-   * by one of these interfaces.
+   * Set for traffic forwarded through this host: replies that realserver `from` sends from `port` and that arrive on
+   * one of `interfaces`.
    */
   readonly passing?: { readonly from: Address; readonly interfaces: readonly string[] };
-  /** For what, as a person would say it. */
+  /** Human-readable reason for the traffic. */
   readonly purpose: string;
 }
 
 export interface DesiredInstance {
   readonly name: string;
-  /** As configured. */
+  /** The configured priority, before any tracking adjustments. */
   readonly priority: number;
-  /** What makes it the virtual router that it is (RFC 9568 section 5.2.3: a VRID for each family on an interface). */
+  /** With family and interface, the VRID identifies the virtual router (RFC 9568 section 5.2.3). */
   readonly vrid: number;
   readonly version: 2 | 3;
   readonly family: Family;
   readonly interface: string;
-  /** What it speaks from; null: the link-local IPv6 address of `interface`. */
+  /** Source address of advertisements. null means the IPv6 link-local address of `interface`. */
   readonly source: Address | null;
-  /** Advertised. */
+  /** The advertised VIPs. */
   readonly vips: readonly Address[];
   readonly speech: VrrpParameters;
-  /** How far apart the clocks of its directors may be, ms; null: nothing is signed. */
+  /** Maximum clock difference between the directors, in ms. null if advertisements are not signed. */
   readonly hmacWindowMs: number | null;
 }
 
 export interface DesiredDirector {
   readonly usesIpvs: boolean;
   readonly kernelNeeds: readonly KernelRequirement[];
-  /** Buckets of IPVS's connection table, as a power of two; null: what the kernel has. */
+  /** log2 of the number of buckets in the IPVS connection table. null keeps the kernel default. */
   readonly connectionTableBits: number | null;
-  /** It has other directors to tell what it knows. */
+  /** Whether there are other directors to synchronize state with. */
   readonly exchanges: boolean;
   readonly interfaces: readonly { readonly name: string; readonly address: Address }[];
-  /** Its services as the kernel's table has them: `tcp 10.0.0.1:80`, `fwm 6`. */
+  /** The services as they appear in the IPVS table: `tcp 10.0.0.1:80`, `fwm 6`. */
   readonly listeners: readonly string[];
-  /** Services of its agent's own have marks from `first` to `last`. */
+  /** The fwmark range reserved for the agent's internal services. */
   readonly reservedMarks: { readonly first: number; readonly last: number };
   /** Instances that this director takes part in. */
   readonly instances: readonly DesiredInstance[];
-  /** Interfaces that its agent makes for virtual MACs, and their sysctls: not there before it does. `Wanted.sysctls` win over them. */
+  /** The virtual MAC interfaces that the agent creates, and their sysctls. `DesiredHost.sysctls` takes precedence. */
   readonly virtualInterfaces: readonly string[];
   readonly virtualSysctls: Readonly<Record<string, string>>;
-  /** VIPs that it may come to hold, with the instance's interface. */
+  /** VIPs that this director may hold, each with its interface. */
   readonly vips: readonly { readonly address: Address; readonly interface: string }[];
-  /** Tracked scripts, scripts of checks and commands of notify that run as root, each with the files that are executed. */
+  /** Tracked scripts, script checks and notify commands that run as root, each with the files that it executes. */
   readonly rootScripts: readonly { readonly name: string; readonly files: readonly string[] }[];
-  /** What comes before the generation in the agent's configuration file; see agent-config.ts. */
+  /** The agent's configuration without generation and hash (see agent-config.ts). */
   readonly configText: string;
 }
 
-/** A rule of ours in a firewall that would drop what it lets in. */
+/** A rule that lvsctl adds to a firewall to accept traffic that would otherwise be dropped. */
 export interface FirewallAcceptRule {
   /** `iptables-legacy`, `nft` and so on. */
   readonly program: string;
-  /** As the program names it. */
+  /** The table name, as `program` spells it. */
   readonly table: string;
-  /** The chain that everything meets. */
+  /** The base chain, which is attached to the netfilter hook. */
   readonly base: string;
-  /** In the program's words, without table and chain. */
+  /** The rule in the syntax of `program`, without table and chain. */
   readonly rule: string;
 }
 
-/** Nothing of ours. */
 export const EMPTY_REALSERVER_NETWORK: RealserverNetwork = {
   vips: [],
   tunnel: false,

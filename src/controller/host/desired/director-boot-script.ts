@@ -1,7 +1,10 @@
 /**
- * What a director does before its agent starts: the modules and sysctls of its files once more. At boot systemd has done it,
- * unless modules-load is switched off, a later file of somebody else won, or the keys of net.ipv4.vs were not there yet.
- * Not the sysctls while an agent has changed some for a drain or a hand-over: these go on over its restart.
+ * The script that runs before the agent starts. It loads the managed modules and applies the managed sysctls again.
+ * systemd normally does this at boot, but modules-load may be disabled, a later sysctl.d file may override ours, or the
+ * net.ipv4.vs keys may not have existed yet.
+ *
+ * Sysctls are skipped while the agent has temporary values set for a drain or a handover, because those must survive a
+ * restart.
  */
 import { AGENT_PATHS } from './agent-units.ts';
 import { MANAGED_PATHS } from './managed-file.ts';

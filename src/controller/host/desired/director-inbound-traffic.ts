@@ -1,4 +1,4 @@
-/** What must come in at a director, and through it: what a firewall there has to accept. */
+/** Lists the traffic that a director's firewall must accept, both incoming and forwarded. */
 
 import { getFamily } from '../../../model/address.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
@@ -8,11 +8,11 @@ import type { InboundTraffic } from './desired-host.ts';
 import { listInPathReplyTraffic } from './in-path-probes.ts';
 import { findVirtualInterfaceForVip, type InstanceMembership, listVirtualInterfaces } from './virtual-mac.ts';
 
-/** RFC 4861 section 4: what clients and routers ask and answer before anything comes to an IPv6 VIP. */
+/** ICMPv6 types for neighbour discovery (RFC 4861 section 4). An IPv6 VIP is unreachable without them. */
 const NEIGHBOUR_SOLICITATION = 135;
 const NEIGHBOUR_ADVERTISEMENT = 136;
 
-/** Clients' requests, what directors tell each other, and answers on their way back. */
+/** Returns client requests, traffic between directors, and replies from realservers. */
 export function listDirectorInboundTraffic(
   config: Config,
   memberships: readonly InstanceMembership[],
@@ -78,8 +78,8 @@ function listMetricsTraffic(config: Config, { name }: DirectorConfig): InboundTr
 }
 
 /**
- * With NAT realservers' answers pass through the director, and IPVS takes them up behind the filter (NF_INET_FORWARD, priority 99 and
- * 100). Connection tracking has not seen the questions.
+ * With NAT, realserver replies are forwarded by the director. They pass the firewall before IPVS handles them
+ * (NF_INET_FORWARD, priorities 99 and 100), and connection tracking has not seen the matching requests.
  */
 function listNatReplyTraffic(
   { services }: Config,

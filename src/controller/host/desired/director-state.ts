@@ -1,4 +1,4 @@
-/** What a director needs: modules, sysctls, and the agent with its configuration. */
+/** Computes the desired state of a director: kernel modules, sysctls, inbound traffic and agent configuration. */
 
 import { type Family, getFamily } from '../../../model/address.ts';
 import type { Config, DirectorConfig, VipConfig } from '../../../model/config/config.ts';
@@ -104,7 +104,7 @@ function listRootScripts(config: Config, director: string): DesiredDirector['roo
   });
 }
 
-/** One for each command, though each realserver has it. */
+/** Returns each distinct script check once, although every realserver has its own copy. */
 function listCheckScripts({
   name,
   realservers,
@@ -132,11 +132,11 @@ function resolveVipInterface(vip: VipConfig, fallback: string) {
 }
 
 function listIpvsModules(config: Config): DesiredModule[] {
-  // In-path probes have services of their own.
+  // In-path probes use their own IPVS services, which need the rr scheduler.
   const probeSchedulers = listInPathProbes(config.services).length > 0 ? ['rr'] : [];
   const used = [...config.services.map(({ scheduler }) => scheduler), ...probeSchedulers];
   const schedulers = [...new Set(used.map((name) => `ip_vs_${name}`))].sort();
-  // Marking by iptables is the way out where nf_tables has no IPv4 family; the agent may load no module itself.
+  // The agent marks packets with iptables if nf_tables has no IPv4 family, and it cannot load modules itself.
   const marking = listMarkingModules(listMarkedListeners(config));
   return [
     ...['ip_vs', ...schedulers].map((name) => ({ name, required: true })),
@@ -144,7 +144,10 @@ function listIpvsModules(config: Config): DesiredModule[] {
   ];
 }
 
-/** Those of marks, and those whose packets a planned hand-over may mark for the director that was MASTER before. */
+/**
+ * Returns the listeners of fwmark services, plus those whose packets a planned handover may mark to relay them to the
+ * previous MASTER.
+ */
 function listMarkedListeners({ instances, services }: Config): Listener[] {
   const canHandOver = instances.some(({ speakers }) => speakers.length > 1);
   return services.flatMap(({ mode, mark, listen }) => {
@@ -159,12 +162,12 @@ function listMarkingModules(listeners: readonly Listener[]): string[] {
     ...(families.has(4) ? ['iptable_mangle'] : []),
     ...(families.has(6) ? ['ip6table_mangle'] : []),
     ...(families.size > 0 ? ['xt_mark'] : []),
-    // Ports of TCP and UDP are matched by the table itself.
+    // Matching TCP and UDP ports needs no extra module.
     ...(listeners.some(({ protocol }) => protocol === 'sctp') ? ['xt_sctp'] : []),
   ];
 }
 
-/** What lets a host pass on what is not for itself. */
+/** The sysctl that enables IP forwarding, by address family. */
 export const FORWARDING_SYSCTLS = { 4: 'net.ipv4.ip_forward', 6: 'net.ipv6.conf.all.forwarding' } as const;
 
 function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<string, string> {
@@ -173,26 +176,27 @@ function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<
   const vs =
     config.services.length === 0 ? {} : { ...config.ipvs.sysctl, sync_threshold: config.sync.threshold.join(' ') };
   return {
-    // First: writing it resets what the kernel derives from the role of a router (net/ipv4/devinet.c).
+    // Forwarding comes first, because writing it resets other settings to the router defaults (net/ipv4/devinet.c).
     ...Object.fromEntries([...forwarded].sort().map((family) => [FORWARDING_SYSCTLS[family], '1'])),
-    // The kernel sends redirects if `all` or the interface allows it; `default` is for interfaces that come later.
+    // The kernel sends redirects if either `all` or the interface allows it. `default` covers interfaces created later.
     ...Object.fromEntries(
       ['all', 'default', ...interfaces].map((name) => [`net.ipv4.conf.${name}.send_redirects`, '0']),
     ),
-    // A VIP on the loopback (a lame duck's, after a hand-over) is not answered for, and none is the source of a question.
+    // After a handover the old MASTER keeps the VIP on lo (lame duck). It must not answer ARP for it or use it in ARP
+    // requests.
     ...Object.fromEntries(
       ['all', 'lo'].flatMap((name) => [
         [`net.ipv4.conf.${name}.arp_ignore`, '1'],
         [`net.ipv4.conf.${name}.arp_announce`, '2'],
       ]),
     ),
-    // A VIP that was added before the director's own address must not take that address along when it goes.
+    // If a VIP was added before the director's own address, removing the VIP must not also remove that address.
     'net.ipv4.conf.all.promote_secondaries': '1',
     ...Object.fromEntries(Object.entries(vs).map(([key, value]) => [`net.ipv4.vs.${key}`, value])),
   };
 }
 
-/** Families in which answers pass this host on their way to clients. */
+/** Returns the address families in which NAT replies are forwarded through this director. */
 function listNatFamilies({ mode, sorry, listen }: ServiceConfig): Family[] {
   const isNat = mode === 'nat' || (sorry?.kind === 'host' && sorry.mode === 'nat');
   return isNat ? listen.map(({ address }) => getFamily(address)) : [];

@@ -1,13 +1,13 @@
 /**
- * The script that opens a host's firewall for the cluster. An accept in a table of our own would not keep another table from
- * dropping, so there is a chain of ours in each table that drops, and the chain that drops looks there first. All rules of a table
- * are changed at once: nothing is closed meanwhile.
+ * The script that opens a host's firewall for cluster traffic. Accepting a packet in a separate table would not stop
+ * another table from dropping it. The script therefore adds a chain to each table that drops, and jumps to it from the
+ * start of the base chain. All rules of a table are replaced atomically, so traffic is never blocked during an update.
  */
 
 import type { FirewallAcceptRule } from './desired-host.ts';
 import { RECORD_MARK } from './managed-file.ts';
 
-/** The chain of ours that `base` jumps to. */
+/** Returns the name of the lvsctl chain that the `base` chain jumps to. */
 export function getAcceptChainName(base: string): string {
   return `lvsctl-${base}`;
 }
@@ -44,7 +44,10 @@ function formatRuleRecord({ program, table, base, rule }: FirewallAcceptRule): s
   return `${RECORD_MARK} opened ${program}|${table}|${base}|${rule}`;
 }
 
-/** Takes away all that is ours in that chain, while the script goes on for others. */
+/**
+ * Returns the arguments of the script's `close` command, which removes our rules from one chain and leaves other chains
+ * open.
+ */
 export function buildCloseArguments({ program, table, base }: FirewallAcceptRule): string[] {
   return program === 'nft' ? ['nftables', table, base] : ['tables', program, base];
 }
@@ -61,8 +64,9 @@ function renderOpenCall(acceptRules: readonly FirewallAcceptRule[]): string {
 }
 
 /**
- * A chain that is named to iptables-restore --noflush is emptied, or made (iptables-restore.c). The legacy one holds the tables' lock
- * from its first line to COMMIT: an iptables that feeds it would wait for ever, and every other one on the host with it.
+ * `iptables-restore --noflush` creates or empties each chain that it is given (iptables-restore.c). The legacy version
+ * holds the xtables lock from its first line until COMMIT. Calling iptables inside the pipeline that feeds it would
+ * deadlock and block every other iptables call on the host.
  */
 const SHELL_FUNCTIONS = `open_tables() { # PROGRAM CHAIN; our rules come in by stdin
   jump=

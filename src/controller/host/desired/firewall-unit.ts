@@ -1,13 +1,16 @@
-/** The unit that opens the firewall again after a reboot, and after whatever loads the host's own rules. */
+/** The systemd unit that restores our firewall rules after a reboot, and after the host reloads its own rules. */
 import { MANAGED_PATHS } from './managed-file.ts';
 
 export const FIREWALL_UNIT = 'lvs-firewall.service';
 
-/** Units of distributions that load a host's rules, and forget ours by it. */
+/** Distribution units that load a host's firewall rules and thereby remove ours. */
 const FIREWALL_LOADER_UNITS =
   'nftables.service netfilter-persistent.service iptables.service ip6tables.service ufw.service firewalld.service';
 
-/** Restarted and reloaded with any of them (systemd.unit(5)), and wanted by them, since a stop of theirs stops it, too. */
+/**
+ * The unit restarts and reloads with any loader unit (systemd.unit(5)). It is also WantedBy them, because stopping one
+ * stops it.
+ */
 export function renderFirewallUnit(): string {
   return `[Unit]
 Description=LVS: what the cluster needs of this host's firewall

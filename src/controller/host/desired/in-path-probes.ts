@@ -1,8 +1,8 @@
 /**
- * What in-path probes (`via: vip`) need of a director. With DR and TUN the realserver answers in the name of the VIP; on the MASTER
- * that is an address of its own, and such a packet is dropped as forged (net/ipv4/fib_frontend.c, fib_validate_source) unless the
- * interface has `accept_local`. Where the VIP is on another interface, a strict reverse-path filter would drop it on every
- * director: `rp_filter` 2 asks for some way back only. IPv6 has neither.
+ * Director settings required by in-path probes (`via: vip`). With DR and TUN, the realserver replies from the VIP. That
+ * is a local address on the MASTER, so the kernel drops the reply as spoofed (net/ipv4/fib_frontend.c,
+ * fib_validate_source) unless the interface has `accept_local`. If the VIP is on another interface, strict reverse-path
+ * filtering drops the reply on every director, so `rp_filter` is set to 2 (loose). IPv6 has neither check.
  */
 
 import { type Address, commonPrefixLength, type Family, getFamily } from '../../../model/address.ts';
@@ -22,7 +22,7 @@ export function buildInPathSysctls(config: Config, director: DirectorConfig): Re
   return Object.fromEntries(directReplyProbes.flatMap((inPath) => buildProbeSysctls(inPath, config, director)));
 }
 
-/** Connection tracking has not seen the questions, which IPVS takes out of its hands: it calls the answers INVALID. */
+/** Probe requests bypass connection tracking because IPVS handles them, so the replies are classified as INVALID. */
 export function listInPathReplyTraffic({ services }: Config): InboundTraffic[] {
   const protocols = listInPathProbes(services).map(({ path: { family }, endpoint: { protocol } }) => ({
     family,
@@ -53,7 +53,10 @@ function buildProbeSysctls(
   ];
 }
 
-/** Of a VIP, as far as the topology tells; a virtual MAC has one of its own. */
+/**
+ * Returns the interface of a VIP according to the topology, or undefined for a virtual MAC, which has its own
+ * interface.
+ */
 function findVipInterface(vip: Address, { instances }: Config, director: DirectorConfig): string | undefined {
   const instance = instances.find((config) =>
     [...config.vips, ...config.extraVips].some(({ address }) => address === vip),

@@ -1,16 +1,16 @@
-/** What a director's kernel must be for the services of the topology. Pure. */
+/** Minimum director kernel versions for the features that the topology uses. */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 
 export interface KernelRequirement {
-  /** As a person would say it. */
+  /** Human-readable description of the feature. */
   readonly what: string;
-  /** Linux, major and minor. */
+  /** Minimum Linux version as [major, minor]. */
   readonly atLeast: readonly [number, number];
 }
 
 /**
- * A kernel that does not know an attribute of a tunnel passes over it without a word (include/uapi/linux/ip_vs.h): before 5.2 it would
- * send plain IPIP, and before 5.3 GUE without a checksum.
+ * The kernel silently ignores tunnel attributes that it does not know (include/uapi/linux/ip_vs.h). Before 5.2 it would
+ * send plain IPIP, and before 5.3 it would send GUE without a checksum.
  */
 export function listKernelRequirements(services: readonly ServiceConfig[]): KernelRequirement[] {
   return services.filter(isTunnelled).flatMap(({ name, tunnel: { type, checksum } }): KernelRequirement[] => {

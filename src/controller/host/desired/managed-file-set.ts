@@ -1,4 +1,4 @@
-/** The managed files of a host, complete. */
+/** Builds the complete set of files that lvsctl manages on a host. */
 import { renderAgentUnit, renderVrrpUnit } from './agent-units.ts';
 import type { DesiredHost, FirewallAcceptRule } from './desired-host.ts';
 import { renderDirectorScript } from './director-boot-script.ts';
@@ -11,7 +11,7 @@ import { renderRealserverUnit } from './realserver-unit.ts';
 import { type OriginalSysctls, renderSysctlFile } from './sysctl-file.ts';
 import { GRE_DEVICE, IPV6_DEVICE } from './tunnels.ts';
 
-/** What runs on the host that would take our addresses, routes and rules for leftovers. */
+/** Network managers running on the host. They may remove our addresses, routes and rules unless configured not to. */
 export interface NetworkManagers {
   readonly networkd: boolean;
   readonly networkManager: boolean;
@@ -67,13 +67,15 @@ export function buildManagedFiles(
   ];
 }
 
-/** networkd otherwise deletes rules and routes that are not its own whenever it restarts (networkd.conf(5)). */
+/** Without this, networkd deletes rules and routes that it did not create whenever it restarts (networkd.conf(5)). */
 const NETWORKD_CONFIG = `[Network]
 ManageForeignRoutingPolicyRules=no
 ManageForeignRoutes=no
 `;
 
-/** tunl0 is ours alone, and so are other tunnels and what the agent makes. */
+/**
+ * Returns the interfaces that NetworkManager must ignore: the tunnel devices and the agent's virtual MAC interfaces.
+ */
 function listManagedInterfaces({ placed, director }: DesiredHost): string[] {
   const tunnels = [...(placed.tunnel6 ? [IPV6_DEVICE] : []), ...(placed.gre ? [GRE_DEVICE] : [])];
   return ['tunl0', ...tunnels, ...(director?.virtualInterfaces ?? [])];

@@ -1,11 +1,12 @@
 /**
- * A cluster in which some directors still run keepalived: for the agents of the others these are speakers that lvsctl does not
- * manage, as `peers` are. They hand over as the RFC has it, not as an agent does: their farewell means that they have let go.
+ * Agent configuration for a cluster in which some directors still run keepalived. Agents treat those directors as
+ * unmanaged VRRP routers, like `peers`. They follow the RFC rather than the agent's handover protocol: a priority-0
+ * advertisement means that they have already released the VIPs.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 
-/** The configuration of the agents there. Where all run keepalived nobody is there to be told. */
+/** Returns the configuration for the agents. It is unchanged if no director, or every director, runs keepalived. */
 export function buildMixedConfig(config: Config, keepalived: readonly string[]): Config {
   const isAll = config.directors.every(({ name }) => keepalived.includes(name));
   if (keepalived.length === 0 || isAll) return config;
@@ -22,7 +23,10 @@ function markKeepalivedAsForeign(instance: InstanceConfig, keepalived: readonly 
   };
 }
 
-/** Every configuration that an agent may have been given on the way: some of the others still run keepalived. */
+/**
+ * Lists every configuration that an agent may have received during a migration, one per subset of directors still on
+ * keepalived.
+ */
 export function listMixedConfigs(config: Config, director: string): Config[] {
   const others = config.directors.map(({ name }) => name).filter((name) => name !== director);
   const sets = Array.from({ length: Math.min(2 ** others.length, MAX_MIXED_CONFIGS) }, (_, set) =>
@@ -31,5 +35,5 @@ export function listMixedConfigs(config: Config, director: string): Config[] {
   return sets.map((keepalived) => buildMixedConfig(config, keepalived));
 }
 
-/** Six other directors. */
+/** Covers all subsets of six other directors. */
 const MAX_MIXED_CONFIGS = 64;

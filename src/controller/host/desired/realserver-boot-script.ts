@@ -1,7 +1,7 @@
 /**
- * The script that a realserver runs at boot: POSIX sh with iproute2 or busybox, and nothing else. It sets the sysctls itself
- * before it adds a VIP, because the order of sysctl.d is not to be relied upon (a later file wins). Running it twice changes
- * nothing. Its record lines tell later runs what was placed.
+ * The idempotent script that a realserver runs at boot. It needs only POSIX sh and iproute2 or busybox. It sets the
+ * sysctls itself before adding a VIP, because a later file in sysctl.d could override ours. Its record lines let later
+ * runs see what was configured.
  */
 import { type Address, getFamily } from '../../../model/address.ts';
 import { renderHostRouteFunctions, renderHostRouteStart } from './default-route-script.ts';
@@ -60,7 +60,7 @@ esac
 `;
 }
 
-/** Only where something is tunnelled. */
+/** Included only if the realserver has an IPv4 tunnel. */
 const TUNNEL_FUNCTIONS = `gue() { # PORT
   case "$(ip fou show 2>/dev/null)" in *"port $1 gue"*) ;; *) ip fou add port "$1" gue ;; esac
 }
@@ -142,7 +142,7 @@ function renderTunnelLines({ tunnel, tunnel6, guePorts, gre }: Tunnels): string[
   ];
 }
 
-/** The interface of the RIP may come up later than this runs: at boot the route is tried for a minute. */
+/** At boot the RIP's interface may come up after this script starts, so adding the route is retried for a minute. */
 function renderRouteLines({ rip, via, direct, hostWide }: ReturnRoute): string[] {
   const family = getFamilyOption(rip);
   return [

@@ -1,4 +1,6 @@
-/** What realservers need for the services that use them: DR and TUN make them hold the VIP silently, NAT routes answers back. */
+/**
+ * Computes the desired state of a realserver. DR and TUN need the VIP with ARP suppressed; NAT needs a return route.
+ */
 
 import { getFamily, getHostPrefix } from '../../../model/address.ts';
 import type { Config, RealserverConfig } from '../../../model/config/config.ts';
@@ -18,7 +20,7 @@ import {
   listTunnelModules,
 } from './tunnels.ts';
 
-/** Measured: without these a realserver answers ARP for the VIP and takes the traffic away from the director. */
+/** Without these, a realserver answers ARP for the VIP and takes traffic away from the director (measured). */
 const ARP_SUPPRESSION: Readonly<Record<string, string>> = {
   'net.ipv4.conf.all.arp_ignore': '1',
   'net.ipv4.conf.all.arp_announce': '2',
@@ -54,9 +56,9 @@ export function buildRealserverRequirements(config: Config, realserver: Realserv
 }
 
 /**
- * A VIP of a tunnelled service goes on the tunnel's device, which must have an address of its own for reverse-path filtering to
- * accept anything on it (net/ipv4/fib_frontend.c, `no_addr`); it serves DR services of the same VIP just as well. One that comes by
- * two tunnels is on both.
+ * The VIP of a TUN service goes on the tunnel device, because reverse-path filtering rejects all packets on a device
+ * without an address (net/ipv4/fib_frontend.c, `no_addr`). It also works there for DR services with the same VIP. A VIP
+ * used with two tunnel devices is added to both.
  */
 function listRealserverVips(services: readonly ServiceConfig[]): RealserverVip[] {
   const tunnelled = services
@@ -85,7 +87,7 @@ function buildReturnRoute(config: Config, { gateway, rips }: RealserverConfig, s
   return { rip, via: gateway.via, direct, ...(gateway.scope === 'host' ? { hostWide: true as const } : {}) };
 }
 
-/** Without those of weight 0, which get nothing, and of NAT where no return route is ours. */
+/** Omits entries with weight 0, which get no traffic, and NAT services whose return route lvsctl does not manage. */
 function listServedListeners(
   services: readonly ServiceConfig[],
   { name, gateway }: RealserverConfig,

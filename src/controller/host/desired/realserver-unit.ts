@@ -1,9 +1,9 @@
-/** The unit that makes a realserver one again after a reboot. */
+/** The systemd unit that restores a realserver's VIPs, tunnels and routes after a reboot. */
 import { MANAGED_PATHS } from './managed-file.ts';
 
 export const REALSERVER_UNIT = 'lvs-realserver.service';
 
-/** It does not wait for the network to be online: a VIP on lo needs none, and the script itself retries its route. */
+/** The unit does not wait for network-online: a VIP on lo does not need it, and the script retries its route. */
 export function renderRealserverUnit(): string {
   return `[Unit]
 Description=LVS realserver: silent VIPs and the way back

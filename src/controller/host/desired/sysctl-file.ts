@@ -1,13 +1,15 @@
 /**
- * /etc/sysctl.d: values for the next boot, and a record of what they were before lvsctl came, by which they are put back
- * when they are no longer wanted.
+ * The file in /etc/sysctl.d. It holds the values for the next boot and records the original values, so that they can be
+ * restored when a setting is no longer needed.
  */
 import { RECORD_MARK } from './managed-file.ts';
 
-/** Key → value before, or null where there was none (the module was not loaded). */
+/** Maps each key to its original value, or to null if the key did not exist (the module was not loaded). */
 export type OriginalSysctls = Readonly<Record<string, string | null>>;
 
-/** @param fleeting of interfaces that come and go with the agent: there is nothing to put back when they are gone */
+/**
+ * @param transient - sysctls of interfaces that exist only while the agent runs; no original value is recorded for them
+ */
 export function renderSysctlFile(
   sysctls: Readonly<Record<string, string>>,
   originals: OriginalSysctls,
@@ -18,7 +20,7 @@ export function renderSysctlFile(
     const before = originals[key];
     return before == null ? `${RECORD_MARK} was ${key}` : `${RECORD_MARK} was ${key} ${before}`;
   });
-  // The minus sign: a key that does not exist yet (a module that is loaded later) is no error (sysctl.d(5)).
+  // With a leading minus sign, a key that does not exist yet (its module loads later) is not an error (sysctl.d(5)).
   const settings = Object.entries({ ...transient, ...sysctls }).map(([key, value]) => `-${key} = ${value}`);
   return `${[...records, ...settings].join('\n')}\n`;
 }

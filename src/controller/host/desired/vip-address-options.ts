@@ -1,10 +1,11 @@
-/** How a realserver holds a VIP without speaking from it. Pure. */
+/** Address options that stop a realserver from using a VIP as the source of its own traffic. */
 import { type Address, getFamily } from '../../../model/address.ts';
 
 /**
- * Options of `ip addr add`. IPv4: of scope host, such an address is never chosen as the source of the host's own traffic. IPv6
- * has no such scope; there a deprecated one (preferred for 0 s) is chosen only where nothing else will do (RFC 6724 section 5,
- * rule 3). Nobody is asked whether it is taken (RFC 4862 section 5.4): it is, by the director.
+ * Returns options for `ip addr add`. An IPv4 address with host scope is never chosen as the source of outgoing traffic.
+ * IPv6 has no such scope, but a deprecated address (preferred lifetime 0) is chosen only as a last resort (RFC 6724
+ * section 5, rule 3). Duplicate address detection (RFC 4862 section 5.4) is disabled because the director has the same
+ * address.
  */
 export function getVipAddressOptions(address: Address): readonly string[] {
   return getFamily(address) === 4 ? ['scope', 'host'] : ['preferred_lft', '0', 'nodad'];

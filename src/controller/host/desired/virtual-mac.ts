@@ -1,22 +1,23 @@
 /**
- * What a virtual MAC needs of its director. The VRRP process makes the interface and sets what it can by netlink; the rest, and
- * whatever udev might set anew by a pattern for every interface that comes (sysctl.d(5)), stands in our file by the very name.
+ * Director settings for virtual MACs. The VRRP process creates the interface and configures what it can through
+ * netlink. The other settings go in our sysctl file under the exact interface name. So do those that udev could
+ * overwrite when it applies wildcard patterns to a new interface (sysctl.d(5)).
  */
 
 import type { Address } from '../../../model/address.ts';
 import { getVirtualInterfaceName, VIRTUAL_INTERFACE_IPV4_SYSCTLS } from '../../../model/config/virtual-mac.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 
-/** An instance that a director takes part in, with the interface. */
+/** A VRRP instance that the director takes part in, and the interface that it uses. */
 export interface InstanceMembership {
   readonly instance: InstanceConfig;
   readonly speaker: { readonly interface: string };
 }
 
 /**
- * On the base interface: it must neither answer for a VIP nor ask in its name, or neighbours would take its MAC for that of the
- * VIP (of `all` and the interface the greater value counts). And `all.arp_filter` would keep the virtual interface from answering:
- * the way back to whoever asks leads over the base.
+ * The base interface must not answer ARP for a VIP or use it in ARP requests, or neighbours would learn the wrong MAC.
+ * (The kernel uses the higher of `all` and the interface value.) `all.arp_filter` must be off, or the virtual interface
+ * would not answer, because the route to the requester goes through the base interface.
  */
 export function buildBaseInterfaceSysctls(memberships: readonly InstanceMembership[]): Record<string, string> {
   const bases = memberships
@@ -35,8 +36,8 @@ export function buildBaseInterfaceSysctls(memberships: readonly InstanceMembersh
 }
 
 /**
- * On the interfaces that the VRRP process makes: they are not there before it runs. IPv6 must learn neither addresses nor routes
- * from routers there: such an address would be made of the virtual MAC, and be on two directors in turn.
+ * Returns sysctls for the interfaces that the VRRP process creates. IPv6 must not learn addresses or routes on them: an
+ * autoconfigured address would be derived from the virtual MAC and move between directors.
  */
 export function buildVirtualInterfaceSysctls(memberships: readonly InstanceMembership[]): Record<string, string> {
   const names = listVirtualInterfaces(memberships).map(toSysctlName);
@@ -58,7 +59,10 @@ export function listVirtualInterfaces(memberships: readonly InstanceMembership[]
   );
 }
 
-/** The virtual interface that packets to a VIP come in by; null: there is none, or the VIP is on another interface. */
+/**
+ * Returns the virtual interface that receives packets for a VIP, or null if there is none or the VIP is on another
+ * interface.
+ */
 export function findVirtualInterfaceForVip(
   memberships: readonly InstanceMembership[],
   address: Address,
@@ -70,7 +74,7 @@ export function findVirtualInterfaceForVip(
   return holder === undefined ? null : getVirtualInterfaceName(holder.instance.family, holder.instance.vrid);
 }
 
-/** sysctl(8): a dot within a name is written as a slash. */
+/** In a sysctl key, a dot inside an interface name is written as a slash (sysctl(8)). */
 function toSysctlName(interfaceName: string): string {
   return interfaceName.replaceAll('.', '/');
 }

@@ -1,26 +1,26 @@
-/** The agent as it answers now: its state over the control socket, and the releases on disk. */
+/** Reads the agent's current state from its control socket, and the releases installed on disk. */
 import { type AgentState, agentState } from '../../../model/status/agent-state.ts';
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 import { parseRawHttpResponse } from './http-response.ts';
 
 export interface AgentFacts {
-  /** null: it does not answer. */
+  /** null if the agent does not respond. */
   readonly state: AgentState | null;
-  /** Why there is no state: one clause. */
+  /** The reason why `state` is null, as a clause for messages. */
   readonly silence: string | null;
-  /** Folder name of the release that `current` points at, if it is whole. */
+  /** Folder name of the release that the `current` link points to, if that release is complete. */
   readonly current: string | null;
-  /** Releases that are whole, by folder name. */
+  /** Folder names of the complete releases. */
   readonly releases: readonly string[];
-  /** Hash of the Node binary → a release that has it. */
+  /** Maps the hash of a Node binary to a release that contains it. */
   readonly nodes: Readonly<Record<string, string>>;
-  /** Release → hash of what its VRRP process is made of; none for releases of lvsctl 0.1.0 and earlier. */
+  /** Maps a release to the hash of its VRRP process files. Releases of lvsctl 0.1.0 and earlier have no entry. */
   readonly vrrpParts: Readonly<Record<string, string>>;
-  /** What an upload that was cut off has left: paths below the root. */
+  /** Paths left by interrupted uploads. */
   readonly leftovers: readonly string[];
-  /** The command on the PATH is there. */
+  /** Whether the `lvs-agent` command is installed. */
   readonly command: boolean;
-  /** Fingerprint of the key that it shares with the other directors; null: it has none. */
+  /** Fingerprint of the peer sync key, or null if the director has none. */
   readonly exchangeKey: string | null;
 }
 
@@ -31,12 +31,13 @@ export interface AgentQuery {
   readonly exchangeKey: string;
 }
 
-/** A request of HTTP/1.0: the answer ends with the stream and is never chunked. */
+/** HTTP/1.0 is used so that the response is never chunked and ends when the stream closes. */
 const STATE_REQUEST = 'GET /v1/state HTTP/1.0\r\nHost: agent\r\n\r\n';
 
 /**
- * Costs one fork. A release is known by its folder's name and its stamp, which is written last; its second line is the hash
- * of the Node binary, its third that of all that the VRRP process is made of. Of the key only its first line is read.
+ * Costs one fork. A release is identified by its folder name and its stamp file, which is written last. The stamp's
+ * second line is the hash of the Node binary, and its third line is the hash of the VRRP process files. Only the first
+ * line of the key file (the fingerprint) is read.
  */
 export const agentFact: Fact<AgentQuery, AgentFacts> = {
   name: 'agent',

@@ -1,10 +1,10 @@
-/** What a host's wall clock says, without a fork: when it booted and for how long it has run (proc_stat(5), proc_uptime(5)). */
+/** Reads a host's wall clock without a fork, as boot time plus uptime (proc_stat(5), proc_uptime(5)). */
 import type { Fact } from './fact.ts';
 
-/** Epoch ms: it is this or up to {@link CLOCK_GRAIN_MS} later. null: it cannot be told. */
+/** Epoch ms, or null if unknown. The actual time may be up to {@link CLOCK_RESOLUTION_MS} later. */
 export type ClockFact = number | null;
 
-/** The kernel tells the time of its boot in whole seconds. */
+/** The kernel reports the boot time in whole seconds. */
 export const CLOCK_RESOLUTION_MS = 1_010;
 
 export const clockFact: Fact<{ readonly root?: string } | null, ClockFact> = {

@@ -1,32 +1,41 @@
-/** Who else on a director manages the addresses of its interfaces, and who else made services in IPVS. */
+/** Detects other software on a director that manages interface addresses or has created IPVS services. */
 
 import { type Address, addressFromBytes, parseAddress } from '../../../model/address.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface ConflictFacts {
-  /** Interfaces that systemd-networkd configures, with the file it does so by; those that are told to keep what others add are missing. */
+  /**
+   * Maps each interface managed by systemd-networkd to its .network file. Interfaces that keep foreign addresses are
+   * omitted.
+   */
   readonly networkd: Readonly<Record<string, string>>;
   /** Interfaces that NetworkManager manages. */
   readonly networkManager: readonly string[];
-  /** A DHCP client of its own, which is neither of these, runs. */
+  /** Whether the standalone DHCP client dhcpcd is running. */
   readonly dhcpcd: boolean;
-  /** Services of the kernel's table, as `tcp 10.0.0.1:80` or `fwm 6`; none where an agent tells of them. */
+  /**
+   * Services in the IPVS table, such as `tcp 10.0.0.1:80` or `fwm 6`. Empty if an agent is running, because it reports
+   * them.
+   */
   readonly services: readonly string[];
 }
 
 export interface ConflictQuery {
   readonly interfaces: readonly string[];
-  /** Of the agent that would tell of the table itself. */
+  /** The agent's control socket. If it exists, the IPVS table is not read. */
   readonly socket: string;
-  /** Before every path; for tests. */
+  /** Prefix for all paths, used by tests. */
   readonly root?: string;
 }
 
 /**
- * A fork for each interface that networkd configures, and one for a table that no agent tells of: on most directors none.
- * networkd takes an address that it does not know and that has a lifetime, as VIPs do, for one of DHCP (networkd-address.c,
- * link_address_is_dynamic): it keeps those with KeepConfiguration= yes, dhcp or dynamic (systemd.network(5)), not with static.
+ * Costs one fork per networkd interface, plus one to read the IPVS table if no agent runs; on most directors it costs
+ * none.
+ *
+ * networkd treats an unknown address with a lifetime, such as a VIP, as a DHCP address (networkd-address.c,
+ * link_address_is_dynamic). It keeps such addresses if KeepConfiguration is yes, dhcp or dynamic, but not static
+ * (systemd.network(5)).
  */
 export const conflictsFact: Fact<ConflictQuery, ConflictFacts> = {
   name: 'rivals',
@@ -70,7 +79,10 @@ done
   },
 };
 
-/** A line of /proc/net/ip_vs (net/netfilter/ipvs/ip_vs_ctl.c, ip_vs_info_seq_show): hexadecimal, IPv6 in brackets. */
+/**
+ * Parses a line of /proc/net/ip_vs (net/netfilter/ipvs/ip_vs_ctl.c, ip_vs_info_seq_show). Values are hexadecimal; IPv6
+ * is in brackets.
+ */
 function parseIpvsService(line: string): string | undefined {
   const mark = /^FWM +([0-9A-F]{8}) /.exec(line)?.[1];
   if (mark !== undefined) return `fwm ${Number.parseInt(mark, 16)}`;

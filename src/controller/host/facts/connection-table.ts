@@ -1,15 +1,15 @@
-/** How large IPVS's connection table is, by the module's parameter. Pure: it is read with the other texts. */
+/** Parses the size of the IPVS connection table from the module parameter, which is read by file-contents.ts. */
 import type { FileContents } from './file-contents.ts';
 
 export interface ConnectionTableFacts {
-  /** Its buckets, as a power of two; null: ip_vs is not loaded, or does not tell. */
+  /** log2 of the number of buckets, or null if ip_vs is not loaded or does not expose the parameter. */
   readonly bits: number | null;
-  /** ip_vs is part of the kernel, and modprobe.d(5) says nothing to it. */
+  /** Whether ip_vs is built into the kernel, in which case modprobe.d(5) has no effect. */
   readonly builtIn: boolean;
 }
 
 const BITS_PATH = '/sys/module/ip_vs/parameters/conn_tab_bits';
-/** Of what can be loaded and unloaded only (Documentation/ABI/stable/sysfs-module). */
+/** Exists only for loadable modules (Documentation/ABI/stable/sysfs-module). */
 const INITSTATE_PATH = '/sys/module/ip_vs/initstate';
 
 export const CONNECTION_TABLE_PATHS: readonly string[] = [BITS_PATH, INITSTATE_PATH];

@@ -1,6 +1,6 @@
 /**
- * What only a diagnosis wants to know: who listens, how full things are, what interfaces are like, and who answers for a VIP. Prints
- * facts and changes nothing but the neighbour table, by a ping to each VIP asked for.
+ * Extra facts for `lvsctl doctor`: listening sockets, conntrack usage, interface settings, and the MAC that answers for
+ * each VIP. The only side effect is on the neighbour table, because each queried VIP is pinged.
  */
 
 import { type Address, addressFromBytes, parseAddress } from '../../../model/address.ts';
@@ -9,7 +9,7 @@ import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface ListeningSocket {
   readonly protocol: 'tcp' | 'udp';
-  /** 0.0.0.0 or ::, or one of the host's own. */
+  /** 0.0.0.0, ::, or a local address. */
   readonly address: Address;
   readonly port: number;
 }
@@ -19,27 +19,27 @@ export interface InterfaceDiagnostics {
   readonly mtu: number;
   /** net.ipv4.conf.*.rp_filter: 1 is strict. */
   readonly reversePathFilter: number;
-  /** Large receive offload, which joins packets that IPVS would forward; null: nobody tells. */
+  /** Whether large receive offload is on, which merges packets that IPVS should forward. null if unknown. */
   readonly largeReceive: boolean | null;
 }
 
 export interface HostDiagnostics {
   readonly listening: readonly ListeningSocket[];
   readonly interfaces: Readonly<Record<string, InterfaceDiagnostics>>;
-  /** null: there is no connection tracking. */
+  /** Current and maximum number of conntrack entries, or null if connection tracking is not loaded. */
   readonly tracked: { readonly count: number; readonly most: number } | null;
-  /** VIP → MAC of whoever answered for it. */
+  /** Maps each VIP to the MAC address that answered for it. */
   readonly neighbours: Readonly<Record<string, string>>;
   /** Device of the IPv4 default route. */
   readonly defaultDevice: string | null;
 }
 
 export interface DiagnosticsQuery {
-  /** Asked for by ARP and neighbour discovery; none on hosts that have them themselves. */
+  /** VIPs to resolve with ARP or neighbour discovery. Empty on hosts that hold the VIPs themselves. */
   readonly vips: readonly Address[];
 }
 
-/** A socket of TCP that listens has state 0A, one of UDP 07 (include/net/tcp_states.h). */
+/** A listening TCP socket has state 0A, and a UDP socket has state 07 (include/net/tcp_states.h). */
 export const diagnosticsFact: Fact<DiagnosticsQuery, HostDiagnostics> = {
   name: 'vitals',
   script: ({ vips }) => `for n in tcp tcp6; do
@@ -89,7 +89,10 @@ function parseInterfaceLine(line: string): [string, InterfaceDiagnostics][] {
   return [[name, { mac: mac.toLowerCase(), mtu: Number(mtu), reversePathFilter: Number(filter), largeReceive }]];
 }
 
-/** proc_net(5): the address in words of 32 bits as the processor has them, little-endian on all that we run on. */
+/**
+ * The address is printed as 32-bit words in host byte order (proc_net(5)), which is little-endian on all supported
+ * CPUs.
+ */
 function parseListeningSocket(line: string): ListeningSocket[] {
   const [, protocol, digits = '', port = ''] =
     /^listens (tcp|udp) ((?:[0-9A-F]{8}){1,4}):([0-9A-F]{4})$/.exec(line) ?? [];

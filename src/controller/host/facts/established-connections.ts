@@ -1,27 +1,27 @@
-/** TCP connections that a director's IPVS has as established, of given listeners; from /proc/net/ip_vs_conn (ip_vs_conn.c). */
+/** Reads a director's established TCP connections for the given listeners from /proc/net/ip_vs_conn (ip_vs_conn.c). */
 import { type Address, addressToBytes, getFamily } from '../../../model/address.ts';
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface EstablishedConnections {
-  /** Client and listener, as the kernel writes them → where its packets go, as the kernel writes it. */
+  /** Maps client and listener to the destination address, all in the kernel's hexadecimal notation. */
   readonly connections: ReadonlyMap<string, string>;
-  /** Whether all were told: of very many the transport brings only a part. */
+  /** False if the output was truncated, which happens with very many connections. */
   readonly isWhole: boolean;
 }
 
-/** Where clients connect to. */
+/** An address and port that clients connect to. */
 export interface Endpoint {
   readonly address: Address;
-  /** 0: any. */
+  /** 0 matches any port. */
   readonly port: number;
 }
 
 export interface EstablishedQuery {
-  /** At least one. */
+  /** Must not be empty. */
   readonly listeners: readonly Endpoint[];
 }
 
-/** Costs a fork; what is not asked for does not leave the host. */
+/** Costs one fork. Filtering on the host avoids transferring unrelated entries. */
 export const establishedFact: Fact<EstablishedQuery, EstablishedConnections> = {
   name: 'connections',
   script({ listeners }) {
@@ -46,13 +46,16 @@ function toKernelEndpointPattern({ address, port }: Endpoint): string {
   return `${toKernelAddress(address)} ${port === 0 ? '[0-9A-F]+' : hex}`;
 }
 
-/** As the kernel prints addresses there: `0A4D0164`, `2001:0db8:0000:…`. */
+/** Formats an address as in /proc/net/ip_vs_conn: `0A4D0164`, `2001:0db8:0000:…`. */
 export function toKernelAddress(address: Address): string {
   const hex = [...addressToBytes(address)].map((byte) => byte.toString(16).padStart(2, '0')).join('');
   return getFamily(address) === 4 ? hex.toUpperCase() : (hex.match(/.{4}/g) ?? []).join(':');
 }
 
-/** Connections of the old MASTER that its successor does not know, or still sends to it (whose addresses these are). */
+/**
+ * Returns the old MASTER's connections that the new MASTER does not have, or still relays to the old MASTER's
+ * `addresses`.
+ */
 export function findUnsyncedConnections(
   successor: EstablishedConnections,
   old: EstablishedConnections,

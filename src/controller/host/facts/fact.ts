@@ -1,17 +1,16 @@
 /**
- * A fact is a piece of POSIX sh and the pure parser of what it prints. All facts of a host are steps of one script, which
- * therefore forks as little as it can: files below /proc and /sys are read with the shell's own `read`.
+ * A fact is a POSIX sh snippet plus a pure parser for its output. All facts of a host run as steps of one script.
+ * Snippets avoid forks where possible, for example by reading /proc and /sys with the `read` builtin.
  */
 export interface Fact<Query, Result> {
-  /** Name of its step in the transcript. */
+  /** The name of this fact's step in the script. */
   readonly name: string;
-  /** Prints facts, changes nothing, and always ends well: what is missing is a fact too. */
+  /** Returns a read-only snippet that always succeeds. Missing information is not an error. */
   script(query: Query): string;
-  /** Never throws: lines that are not understood are left out. */
+  /** Never throws. Lines that cannot be parsed are ignored. */
   parse(printed: string): Result;
 }
 
-/** Lines without their ends; no last empty one. */
 export function splitNonEmptyLines(printed: string): string[] {
   return printed.split('\n').filter((line) => line !== '');
 }

@@ -1,16 +1,19 @@
-/** Files as they are, ours and those below /proc/sys: one `head` for all, which is one fork. */
+/** Reads managed files and /proc/sys values with a single `head` call, which costs one fork. */
 import { quote } from '../../transport/shell/quote.ts';
 import type { Fact } from './fact.ts';
 
-/** Path → content. What is not there is missing; what was longer is cut off, and so is not as any file of ours. */
+/**
+ * File contents by path. Missing files are omitted. An oversized file is truncated, so it never equals a managed file.
+ */
 export type FileContents = Readonly<Record<string, string>>;
 
-/** The sysctl file of a host with thousands of interfaces, and then some. */
+/** Large enough for the sysctl file of a host with thousands of interfaces. */
 const MAX_FILE_BYTES = 1_048_576;
 
 /**
- * The shell's own `read` takes a byte at a time: 20 ms a kilobyte in a small machine, as much as a fork, and of a number below
- * /proc/sys the kernel gives no more than the first digit that way (kernel/sysctl.c, do_proc_dointvec: nothing beyond offset 0).
+ * The `read` builtin is unsuitable because it reads one byte at a time. That takes 20 ms per kilobyte on a small
+ * machine, as much as a fork. It also returns only the first digit of a number in /proc/sys (kernel/sysctl.c,
+ * do_proc_dointvec returns nothing beyond offset 0).
  */
 export const fileContentsFact: Fact<readonly string[], FileContents> = {
   name: 'texts',
@@ -21,12 +24,15 @@ export const fileContentsFact: Fact<readonly string[], FileContents> = {
     return Object.fromEntries(
       heads.map(({ 0: head, 1: path = '', index }, at) => [
         path,
-        // Between two files stands an empty line.
+        // `head` prints a newline between files.
         printed.slice(index + head.length, (heads[at + 1]?.index ?? printed.length + 1) - 1),
       ]),
     );
   },
 };
 
-/** What head(1) writes before a file. A file that has such a line in it is not one of ours, and reads as another than it is. */
+/**
+ * The header that head(1) prints before each file. A file containing such a line is misread, but managed files never
+ * contain one.
+ */
 const FILE_HEADER = /^==> (\/[^\n]+) <==\n/gm;

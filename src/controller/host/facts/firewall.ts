@@ -1,19 +1,23 @@
-/** What packets to this host and through it meet: iptables and nftables, IPv4 and IPv6. Asked only where a filter table is in use. */
+/**
+ * Reads the INPUT and FORWARD rules of iptables and nftables, for IPv4 and IPv6. Only filter tables in use are read.
+ */
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 import { parseIptablesFilter } from './iptables-rules.ts';
 import { parseNftablesFilter } from './nftables-rules.ts';
 import type { PacketFilter } from './packet-filter.ts';
 
 export interface FirewallFacts {
-  /** Each by itself must let in what is to come in, or through. */
+  /** Traffic passes only if every filter on its hook accepts it. */
   readonly filters: readonly PacketFilter[];
 }
 
 /**
- * A fork for each table that filters; and one to ask nftables for its chains, where the kernel may have some. Kernels that have
- * netfilter as modules have nf_tables as one: it is loaded when somebody asks for it, and each rule refers to it (a chain that
- * drops all without a rule would not let us in either). What iptables keeps in nftables, nft can show but not explain. A table with
- * several chains is printed once, behind the name of the first.
+ * Costs one fork per filter table, plus one to list the nftables chains. The listing is skipped if a modular kernel has
+ * nf_tables unloaded or unreferenced: running nft would load it, and every rule holds a reference. (A chain without
+ * rules that drops everything would also block our SSH connection.)
+ *
+ * Rules of iptables-nft are read with iptables, because nft cannot decode them. A table with several base chains is
+ * printed only once, after the name of the first chain.
  */
 export const firewallFact: Fact<null, FirewallFacts> = {
   name: 'firewall',
@@ -77,7 +81,7 @@ function splitSections(lines: readonly string[]): Section[] {
   return found;
 }
 
-/** @param before parts in front of it: one of them has the table where this one has but a name */
+/** @param before - the preceding sections; if this section has only a chain name, one of them holds its table */
 function parseFilters(head: readonly string[], lines: readonly string[], before: readonly Section[]): PacketFilter[] {
   const [kind, programOrFamily = '', table = '', base = ''] = head;
   if (kind === 'table')

@@ -1,4 +1,4 @@
-/** All facts of a host: the steps that print them and the value that comes of it. */
+/** Builds the script steps that collect all facts of a host, and parses their output. */
 
 import type { Address } from '../../../model/address.ts';
 import type { Step, StepResult } from '../../transport/shell/step.ts';
@@ -36,7 +36,7 @@ export interface HostFacts {
   readonly originals: Readonly<Record<string, string | null>>;
   readonly network: NetworkFacts;
   readonly tunnels: TunnelFacts;
-  /** Only where there may be tunnels. */
+  /** Empty unless the host may have tunnels. */
   readonly routes: readonly RouteFact[];
   readonly connectionTable: ConnectionTableFacts;
   readonly units: Readonly<Record<string, UnitFacts>>;
@@ -44,13 +44,13 @@ export interface HostFacts {
   readonly opened: readonly RecordedAcceptRule[];
   /** Only on directors. */
   readonly rivals: ConflictFacts | null;
-  /** Of programs that root is to run. */
+  /** Path components of root-run programs that non-root users can modify. */
   readonly changeable: UnsafePathComponents;
   /** Only on directors. */
   readonly agent: AgentFacts | null;
   /** Only on directors. */
   readonly clock: ClockFact;
-  /** The cluster's lock is there, whether its run lives or not. */
+  /** Whether the cluster lock exists, even if it is stale. */
   readonly isLocked: boolean;
 }
 
@@ -68,7 +68,7 @@ export interface HostQuery {
   readonly tunnelled: boolean;
   readonly tunnelDevices: readonly string[];
   readonly scriptUser: string;
-  /** Files that root is to execute. */
+  /** Files that will be executed as root. */
   readonly rootPrograms: readonly string[];
   readonly agent: {
     readonly root: string;
@@ -111,10 +111,10 @@ export function buildFactSteps(query: HostQuery): Step[] {
   ];
 }
 
-/** passwd(5). */
+/** See passwd(5). */
 const PASSWD = '/etc/passwd';
 
-/** From the steps' results, in whatever order; a step that did not run counts as having printed nothing. */
+/** Parses the step results, in any order. A step that did not run is treated as having no output. */
 export function parseFacts(results: readonly StepResult[], { paths, marks, scriptUser }: HostQuery): HostFacts {
   const printed = new Map(results.map(({ name, stdout }) => [name, stdout]));
   const read = <Result>(fact: Fact<never, Result>): Result => fact.parse(printed.get(fact.name) ?? '');

@@ -1,11 +1,11 @@
-/** An HTTP answer that ends with its stream, as it was printed by a program that only copied it. */
+/** Parses a raw HTTP response that was copied to stdout and ends when the stream closes. */
 
 export interface RawHttpResponse {
   readonly status: number;
   readonly body: string;
 }
 
-/** null: it is no HTTP answer. */
+/** Returns null if the text is not an HTTP response. */
 export function parseRawHttpResponse(printed: string): RawHttpResponse | null {
   const status = /^HTTP\/1\.[01] (\d{3})\b/.exec(printed)?.[1];
   const end = printed.indexOf('\r\n\r\n');

@@ -1,8 +1,8 @@
-/** The filter table as `iptables -S` prints it (iptables(8)). Pure. */
+/** Parses the filter table from the output of `iptables -S` (iptables(8)). */
 import type { Family } from '../../../model/address.ts';
 import { type FilterRule, MATCH_ALL, normalizeProtocol, type PacketFilter, type PortRange } from './packet-filter.ts';
 
-/** Targets after which the next rule is looked at, or the policy. */
+/** After these targets, evaluation continues with the next rule or the chain policy. */
 const NON_TERMINATING_TARGETS = new Set([
   'LOG',
   'NFLOG',
@@ -17,10 +17,13 @@ const NON_TERMINATING_TARGETS = new Set([
 ]);
 const DROP_TARGETS = new Set(['DROP', 'REJECT', 'TARPIT']);
 
-/** Matches that only name what their options are. */
+/** Match extensions that restrict nothing by themselves; only their options do. */
 const NEUTRAL_MATCHES = new Set(['tcp', 'udp', 'sctp', 'icmp6', 'multiport', 'conntrack', 'state', 'comment']);
 
-/** undefined: there is no such chain. @param program that printed it: `ip6tables` is that of IPv6 */
+/**
+ * Returns undefined if the base chain does not exist.
+ * @param program - the command that printed the rules; `ip6tables` implies IPv6
+ */
 export function parseIptablesFilter(
   program: string,
   lines: readonly string[],
@@ -39,12 +42,12 @@ export function parseIptablesFilter(
   return { hook, families, program, table: 'filter', base, drops: policy === 'DROP', chains };
 }
 
-/** Comments and prefixes stand in quotes. */
+/** Splits on whitespace, but keeps quoted comments and log prefixes together. */
 function splitWords(text: string): string[] {
   return text.match(/"(?:\\.|[^"\\])*"|\S+/g) ?? [];
 }
 
-/** None: it decides nothing. */
+/** Returns an empty array for a rule that has no verdict or applies only to loopback. */
 function parseRule(words: readonly string[]): FilterRule[] {
   let conditions: RuleConditions = {};
   for (const { option, values, isNegated } of parseOptions(words)) {
@@ -76,7 +79,7 @@ interface Option {
   readonly isNegated: boolean;
 }
 
-/** `! -s 10.0.0.0/8 -p tcp …` */
+/** Groups words such as `! -s 10.0.0.0/8 -p tcp …` into options. */
 function parseOptions(words: readonly string[]): Option[] {
   const options: Option[] = [];
   let isNegated = false;
@@ -97,7 +100,7 @@ function parseVerdict(option: string, target: string): FilterRule['verdict'] | n
   return target === 'ACCEPT' ? 'accept' : { to: target, returns: option === '-j' };
 }
 
-/** `80`, `22,80:90`; null where it is none of these. */
+/** Parses `80` or `22,80:90`. Returns null for any other form. */
 function parsePorts(text: string): readonly PortRange[] | null {
   const ranges = text.split(',').map((range): PortRange => {
     const [first = Number.NaN, last = first] = range.split(':').map(Number);

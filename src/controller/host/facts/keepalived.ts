@@ -1,17 +1,17 @@
-/** keepalived on a director: whether it is installed, how it was started, and its configuration as it lies there. */
+/** Detects keepalived on a director and reads its start-up options and configuration files. */
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 import { fileContentsFact } from './file-contents.ts';
 
 export interface KeepalivedFacts {
   readonly installed: boolean;
-  /** The configuration file: the one that it runs with, else the one that it would. */
+  /** Path of the configuration file that keepalived uses, or would use if started. */
   readonly config: string;
-  /** Path → text of all files in its folder. */
+  /** The content of every file in keepalived's configuration folder, by path. */
   readonly files: Readonly<Record<string, string>>;
 }
 
 export interface KeepalivedQuery {
-  /** Before every path; for tests. */
+  /** Prefix for all paths, used by tests. */
   readonly root?: string;
 }
 
@@ -19,7 +19,7 @@ const CONFIG_FOLDER = '/etc/keepalived';
 const MAX_FILE_BYTES = 1_048_576;
 const FILES_MARKER = 'files';
 
-/** Asked only where a director is to change hands: a few forks. */
+/** Costs a few forks, so it is read only during a migration. */
 export const keepalivedFact: Fact<KeepalivedQuery, KeepalivedFacts> = {
   name: 'keepalived',
   script: ({

@@ -1,9 +1,9 @@
-/** Kernel modules: there, to be had, or not in this kernel at all. */
+/** Detects whether each kernel module is loaded, available or absent. */
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export type ModuleState = 'loaded' | 'available' | 'absent';
 
-/** Only what is not loaded costs forks. A module built into the kernel counts as loaded. */
+/** Forks only for modules that are not loaded. A built-in module counts as loaded. */
 export const modulesFact: Fact<readonly string[], Readonly<Record<string, ModuleState>>> = {
   name: 'modules',
   script: (names) => `read -r kernel </proc/sys/kernel/osrelease

@@ -1,5 +1,8 @@
-/** Where the cluster's lock is on a director (src/controller/cluster/lock.ts). */
+/** The location of the cluster lock on a director. */
 export const LOCK_FOLDER = '/run/lvsctl.lock';
 
-/** Names the shell that has taken it. Read with the other small files, so knowing of a lock costs no round trip. */
+/**
+ * Identifies the shell that holds the lock. It is read with the other small files, so detecting a lock needs no extra
+ * round trip.
+ */
 export const LOCK_SHELL_FILE = `${LOCK_FOLDER}/shell`;

@@ -1,15 +1,15 @@
-/** Managed files: what is in them, whether they carry our header, and what they record. */
+/** Parses managed files: their content, their lvsctl header, and their record lines. */
 import type { FileContents } from './file-contents.ts';
 
 export interface FileFacts {
   readonly content: string;
-  /** The hash that its header states for the body; null: it has no header of ours. */
+  /** The body hash stated in the header, or null if the file has no lvsctl header. */
   readonly managed: string | null;
 }
 
-/** How our files are known. */
+/** The line prefixes that identify headers and records in managed files. */
 export interface FileMarkers {
-  /** A header begins with it; it is on line 1, or on line 2 below a `#!`. */
+  /** The header is on line 1, or on line 2 after a `#!` line. */
   readonly header: string;
   readonly record: string;
 }
@@ -29,7 +29,7 @@ export function parseManagedFiles(
   );
 }
 
-/** Record lines of all files that are ours, without the mark. */
+/** Returns the record lines of all managed files, without their prefix. */
 export function extractRecords(files: Readonly<Record<string, FileFacts>>, { record }: FileMarkers): string[] {
   const start = `${record} `;
   return Object.values(files)

@@ -1,4 +1,7 @@
-/** Addresses, policy rules, our routing table and the ways to realservers, all from one `ip`, or two where IPv6 has rules of ours. */
+/**
+ * Reads addresses, policy rules, the return routing table and the routes to realservers. It takes one `ip` call, plus
+ * one if IPv6 rules are needed.
+ */
 
 import { type Address, parseAddress } from '../../../model/address.ts';
 import { quote } from '../../transport/shell/quote.ts';
@@ -19,37 +22,38 @@ export interface PolicyRule {
 
 export interface RouteLookup {
   readonly device: string;
-  /** null: it is on-link. */
+  /** The gateway, or null if the destination is on-link. */
   readonly via: Address | null;
-  /** The route comes by router advertisements (RFC 4861 section 4.2). */
+  /** Set if the route was learned from router advertisements (RFC 4861 section 4.2). */
   readonly advertised?: true;
 }
 
 export interface NetworkFacts {
   readonly addresses: readonly HostAddress[];
   readonly rules: readonly PolicyRule[];
-  /** The default gateways of our table, one a family at most. */
+  /** The default gateways in the return routing table, at most one per family. */
   readonly returnVias: readonly Address[];
-  /** The gateways of half of all addresses, which go before any default route; one a family at most. */
+  /** The gateways of the /1 routes that override the default route, at most one per family. */
   readonly halfVias: readonly Address[];
-  /** Destination → how it is reached; one that is not reached at all is missing. */
+  /** The route to each queried destination. Unreachable destinations are omitted. */
   readonly ways: Readonly<Record<Address, RouteLookup>>;
-  /** Interfaces that are up (IFF_UP), of those asked for. */
+  /** The queried interfaces that are up (IFF_UP). */
   readonly up: readonly string[];
 }
 
 export interface NetworkQuery {
-  /** A routing table of our own. */
+  /** The ID of the return routing table. */
   readonly table: number;
   readonly destinations: readonly Address[];
   readonly interfaces: readonly string[];
-  /** Whether IPv6 has rules and a table to be looked at, or a file that is there if it may have. */
+  /** Whether to read IPv6 rules and routes, or a file whose existence decides this on the host. */
   readonly ipv6: boolean | { readonly ifThereIs: string };
 }
 
 /**
- * `ip -batch` is one fork for all; busybox has no batches, and there each is asked alone. A table that does not exist and an
- * address that cannot be reached are errors to `ip`, which say what there is to know. A batch has one family for its rules.
+ * `ip -batch` runs all queries in one fork. busybox has no batch mode, so it runs them one by one. Errors are ignored,
+ * because a missing table or an unreachable address is a valid result. A batch lists the rules of only one address
+ * family.
  */
 export const networkFact: Fact<NetworkQuery, NetworkFacts> = {
   name: 'network',

@@ -1,20 +1,20 @@
-/** A table as `nft -j list table` prints it (libnftables-json(5)). Pure. */
+/** Parses a table from the output of `nft -j list table` (libnftables-json(5)). */
 import type { Family } from '../../../model/address.ts';
 import { type FilterRule, MATCH_ALL, normalizeProtocol, type PacketFilter, type PortRange } from './packet-filter.ts';
 
 const FAMILIES: Readonly<Record<string, readonly Family[]>> = { ip: [4], ip6: [6], inet: [4, 6] };
 const TRANSPORTS = new Set(['tcp', 'udp', 'udplite', 'sctp', 'dccp', 'icmp', 'icmpv6', 'igmp', 'esp']);
 
-/** RFC 4861 section 4, as nft calls the types. */
+/** nft's names for the neighbour discovery types (RFC 4861 section 4). */
 const ICMPV6_TYPES: Readonly<Record<string, number>> = { 'nd-neighbor-solicit': 135, 'nd-neighbor-advert': 136 };
 
-/** Statements that decide nothing and ask nothing. */
+/** Statements that have neither a verdict nor a match condition. */
 const NEUTRAL_STATEMENTS = new Set(['counter', 'log', 'ct helper', 'meter', 'mangle', 'notrack']);
 
 type Json = Readonly<Record<string, unknown>>;
 type RuleConditions = Partial<Omit<FilterRule, 'verdict'>>;
 
-/** undefined: not understood, or there is no such chain. */
+/** Returns undefined if the text cannot be parsed or the base chain does not exist. */
 export function parseNftablesFilter(
   family: string,
   table: string,
@@ -53,7 +53,7 @@ function parseItems(text: string): readonly Json[] {
   }
 }
 
-/** Several where a map gives several verdicts, none where nothing is decided. */
+/** Returns one rule per verdict: several for a verdict map, none if there is no verdict. */
 function parseRules(statements: readonly Json[]): FilterRule[] {
   let conditions: RuleConditions = {};
   for (const statement of statements) {
@@ -78,11 +78,11 @@ function parseVerdict(statement: Json): FilterRule['verdict'] | null {
   const [jump, goto] = [getObject(statement, 'jump'), getObject(statement, 'goto')];
   const to = (jump ?? goto)?.['target'];
   if (typeof to === 'string') return { to, returns: jump !== undefined };
-  // it goes on in a program
+  // `queue` passes the packet to a userspace program, which is assumed to accept it.
   return 'queue' in statement ? 'accept' : null;
 }
 
-/** A map of states says for each what becomes of it; of another one, only that it may be any of its verdicts. */
+/** A map keyed on `ct state` gives a verdict per state. For any other key, each verdict is treated as conditional. */
 function parseVerdictMap(map: Json, conditions: RuleConditions): FilterRule[] {
   const isState = getObject(getObject(map, 'key'), 'ct')?.['key'] === 'state';
   const pairs = getObject(map, 'data')?.['set'];
@@ -96,7 +96,7 @@ function parseVerdictMap(map: Json, conditions: RuleConditions): FilterRule[] {
   });
 }
 
-/** undefined: something else. */
+/** Returns undefined for an unsupported match. */
 function parseMatch(match: Json): RuleConditions | 'loopback' | undefined {
   const [left, right] = [match['left'], match['right']];
   if (match['op'] !== '==' && match['op'] !== 'in') return undefined;
@@ -126,14 +126,17 @@ function parsePayloadMatch(headerField: string, right: unknown): RuleConditions 
   return parseHeaderMatch(protocol);
 }
 
-/** Whatever field is asked for, only packets with that header have it. */
+/** A match on any header field implies the protocol of that header. */
 function parseHeaderMatch(protocol: string): RuleConditions | undefined {
   const families = FAMILIES[protocol];
   if (families !== undefined) return { isNarrow: true, families };
   return TRANSPORTS.has(protocol) ? { isNarrow: true, protocols: [protocol] } : undefined;
 }
 
-/** null: not to be told, as of a named set. @param names of numbers, of which those that are missing are never asked for */
+/**
+ * Returns null if the values cannot be determined, as with a named set.
+ * @param names - symbolic values; other names are skipped because lvsctl never needs them
+ */
 function parseRanges(right: unknown, names?: Readonly<Record<string, number>>): readonly PortRange[] | null {
   const elements = getSetElements(right).filter(
     (candidate) => names === undefined || typeof candidate !== 'string' || isKnownName(candidate, names),
@@ -152,7 +155,7 @@ function isKnownName(word: string, names: Readonly<Record<string, number>>): boo
   return word.startsWith('@') || word in names;
 }
 
-/** null as for ranges. */
+/** Returns null if the values include a named set. */
 function parseValues(right: unknown): readonly (string | number)[] | null {
   const elements = getSetElements(right);
   if (elements.some(isReference)) return null;
@@ -164,7 +167,7 @@ function getSetElements(right: unknown): readonly unknown[] {
   return Array.isArray(set) ? set : [set ?? right];
 }
 
-/** `@ports` */
+/** Detects a named set such as `@ports`. */
 function isReference(value: unknown): boolean {
   return typeof value === 'string' && value.startsWith('@');
 }

@@ -1,31 +1,37 @@
-/** What packets to a host meet before anything else gets them (INPUT acts before IPVS does), and those through it. Pure. */
+/** A model of firewall rules shared by iptables and nftables. The INPUT chain sees packets before IPVS does. */
 import type { Family } from '../../../model/address.ts';
 
-/** A chain at the hook for what comes to this host, or passes through it, with those of its table that it may jump to. */
+/** A base chain on the input or forward hook, with the chains of the same table that it may jump to. */
 export interface PacketFilter {
   readonly hook: 'input' | 'forward';
   readonly families: readonly Family[];
-  /** The command that made it: another would make a table beside it. */
+  /** The command that manages this table. A different command would create a separate table. */
   readonly program: string;
-  /** As nft names it; that of iptables is `filter`. */
+  /** The nft table name, or `filter` for iptables. */
   readonly table: string;
   readonly base: string;
-  /** The policy of the base chain. */
+  /** Whether the policy of the base chain is drop. */
   readonly drops: boolean;
   readonly chains: Readonly<Record<string, readonly FilterRule[]>>;
 }
 
-/** What a rule plainly says; null: it does not ask. Rules without a verdict, and those for loopback, are left out. */
+/**
+ * The conditions and verdict of a rule. A null condition matches everything. Rules without a verdict and loopback rules
+ * are omitted.
+ */
 export interface FilterRule {
   readonly families: readonly Family[] | null;
   readonly protocols: readonly string[] | null;
-  /** Destination ports, first and last; of ICMPv6: types. */
+  /** Destination port ranges, or type ranges for ICMPv6. */
   readonly ports: readonly PortRange[] | null;
-  /** Of connection tracking, in small letters. */
+  /** Connection tracking states, in lower case. */
   readonly states: readonly string[] | null;
-  /** By which the packet comes in, by name; iptables ends it with `+` for all that begin so, nft with `*`. */
+  /** Name of the ingress interface. A trailing `+` (iptables) or `*` (nft) matches by prefix. */
   readonly interface: string | null;
-  /** It goes by more than families, protocols, ports and states: a source, an interface, a rate. */
+  /**
+   * True if the rule has conditions besides family, protocol, port and state, such as a source, an interface or a rate
+   * limit.
+   */
   readonly isNarrow: boolean;
   readonly verdict: 'accept' | 'drop' | 'return' | Jump;
 }
@@ -34,7 +40,7 @@ export type PortRange = readonly [first: number, last: number];
 
 export interface Jump {
   readonly to: string;
-  /** What the chain does not decide is decided behind the jump. */
+  /** True for jump, false for goto: whether evaluation continues after this rule if the target chain has no verdict. */
   readonly returns: boolean;
 }
 
@@ -47,7 +53,7 @@ export const MATCH_ALL: Omit<FilterRule, 'verdict'> = {
   isNarrow: false,
 };
 
-/** protocols(5), and what the programs print instead. */
+/** Maps protocol numbers and aliases (protocols(5)) to the names used here. */
 const PROTOCOLS: Readonly<Record<string, string>> = {
   '4': 'ipip',
   '6': 'tcp',

@@ -1,4 +1,7 @@
-/** What earlier runs wrote down on the host: what was placed on a realserver, and sysctls as they were before. */
+/**
+ * Parses the `#:` records that earlier runs left in managed files: realserver network state, firewall rules and
+ * original sysctls.
+ */
 import { type Address, getFamily, parseAddress } from '../../../model/address.ts';
 
 export interface RecordedNetwork {
@@ -39,7 +42,7 @@ export interface RecordedAcceptRule {
   readonly rule: string;
 }
 
-/** Rules of ours in the host's firewall, as they were put there. */
+/** Returns the rules that lvsctl has added to the host's firewall. */
 export function parseFirewallRecords(records: readonly string[]): readonly RecordedAcceptRule[] {
   return records.flatMap((record) => {
     const [, program, table, base, rule] = /^opened ([^|]+)\|([^|]+)\|([^|]+)\|(.+)$/.exec(record) ?? [];
@@ -47,7 +50,7 @@ export function parseFirewallRecords(records: readonly string[]): readonly Recor
   });
 }
 
-/** Key → value before; null where there was none. Keys that are not here were never set by lvsctl. */
+/** Returns the original value of each sysctl that lvsctl has set, or null if the key did not exist. */
 export function parseOriginalSysctls(records: readonly string[]): Readonly<Record<string, string | null>> {
   return Object.fromEntries(
     records.flatMap((record) => {

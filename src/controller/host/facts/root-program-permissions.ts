@@ -1,11 +1,14 @@
-/** Programs that root would run: what on the way to each others than root can change. */
+/** Checks whether non-root users can modify a program that will run as root, or any folder or link in its path. */
 import { quote } from '../../transport/shell/quote.ts';
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 
-/** Program → the part of its path, or of where a link leads, that is not root's alone. What is in order is missing. */
+/**
+ * Maps each unsafe program to the first component of its resolved path that others can modify. Safe programs are
+ * omitted.
+ */
 export type UnsafePathComponents = Readonly<Record<string, string>>;
 
-/** One fork for all of them, and only where there are any: namei(1) of util-linux follows links as the kernel does. */
+/** Checks all programs in one fork. namei(1) from util-linux follows links the same way as the kernel. */
 export const rootProgramsFact: Fact<readonly string[], UnsafePathComponents> = {
   name: 'root programs',
   script: (programs) => `namei -l ${programs.map(quote).join(' ')} 2>/dev/null
@@ -21,10 +24,10 @@ export const rootProgramsFact: Fact<readonly string[], UnsafePathComponents> = {
   },
 };
 
-/** Mode, owner, group, name; a line without a mode is of something that is not there. */
+/** Matches mode, owner, group and name. namei prints no mode for a component that does not exist. */
 const NAMEI_LINE = /^ *([a-zA-Z-])[r-][w-][xsS-][r-]([w-])[xsS-][r-]([w-])([xtT-]) +(\S+) +\S+ +(.+)$/;
 
-/** In a sticky folder others may not replace what is root's; of a link the mode says nothing. */
+/** A sticky folder is safe because others cannot replace root's entries. The mode of a symbolic link is irrelevant. */
 function isWritableByOthers(line: string): boolean {
   const [, type, group, others, last, owner] = NAMEI_LINE.exec(line) ?? [];
   if (type === undefined) return false;

@@ -1,23 +1,23 @@
-/** IPv4 routes of the host's own by which it answers, where there are tunnels: what they tell others of the size of a segment. */
+/** Reads the IPv4 routes of a realserver that has tunnels, with their MTU and advertised MSS. */
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface RouteFact {
-  /** As `ip route` takes it again: no `advmss`, and none of the marks that it only shows. */
+  /** The route as arguments for `ip route`, without `advmss` and display-only flags. */
   readonly words: readonly string[];
   readonly device: string;
-  /** Of the device, bytes. */
+  /** The MTU of the device, in bytes. */
   readonly mtu: number;
-  /** Bytes; null: the kernel's choice, which is what fits the device. */
+  /** In bytes. null means the kernel default, which is derived from the MTU. */
   readonly advmss: number | null;
 }
 
 export interface RoutesQuery {
   readonly tunnelled: boolean;
-  /** Of which one is there if there may be tunnels of an earlier topology. */
+  /** Routes are also read if one of these devices exists, because an earlier topology may have used tunnels. */
   readonly tunnelDevices: readonly string[];
 }
 
-/** The `ip` of busybox knows no `advmss`: there, routes are as they are. */
+/** busybox `ip` does not support `advmss`, so no routes are reported on such hosts. */
 export const routesFact: Fact<RoutesQuery, readonly RouteFact[]> = {
   name: 'routes',
   script({ tunnelled, tunnelDevices }) {
@@ -45,7 +45,7 @@ function parseMtuLine(line: string): [string, number][] {
   return mtu === undefined ? [] : [[device, Number(mtu)]];
 }
 
-/** Words that `ip` shows and does not take. */
+/** Flags that `ip route` prints but does not accept as input. */
 const DISPLAY_ONLY_FLAGS = new Set([
   'linkdown',
   'dead',
@@ -56,7 +56,7 @@ const DISPLAY_ONLY_FLAGS = new Set([
   'unresolved',
 ]);
 
-/** Of one way only, and without an MTU of its own: whoever has written that knows what fits. */
+/** Skips multipath routes, and routes with an explicit MTU, which the administrator has already tuned. */
 function parseRouteLine(line: string, mtus: ReadonlyMap<string, number>): RouteFact[] {
   if (!/^(default|[\d./]+) /.test(line) || / (mtu|nexthop) /.test(line)) return [];
   const device = / dev (\S+)/.exec(line)?.[1] ?? '';

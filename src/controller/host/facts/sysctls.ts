@@ -1,9 +1,9 @@
-/** Live values below /proc/sys. */
+/** Reads current sysctl values from /proc/sys. */
 import type { FileContents } from './file-contents.ts';
 
 const ROOT = '/proc/sys/';
 
-/** sysctl(8): in a dotted key, a dot within a name is written as a slash; in a path it is the other way round. */
+/** Converts a key to its path. A dot inside a name is a slash in the key, and a dot in the path (sysctl(8)). */
 export function toSysctlPath(key: string): string {
   return `${ROOT}${swapDotsAndSlashes(key)}`;
 }
@@ -12,12 +12,12 @@ function swapDotsAndSlashes(text: string): string {
   return text.replaceAll(/[./]/g, (letter) => (letter === '.' ? '/' : '.'));
 }
 
-/** Single spaces between the words of a value, as it is written in a topology. */
+/** Collapses whitespace to single spaces, as in the topology. */
 export function normalizeSysctlValue(value: string): string {
   return value.trim().split(/\s+/).join(' ');
 }
 
-/** By key; those that do not exist are missing. */
+/** Returns the values by key. Keys that do not exist on the host are omitted. */
 export function parseSysctls(texts: FileContents): Record<string, string> {
   return Object.fromEntries(
     Object.entries(texts).flatMap(([path, text]) =>

@@ -1,25 +1,25 @@
-/** What kind of host it is: processor, kernel, C library, whether systemd runs it, and who else manages its network. */
+/** Reads basic host information: CPU architecture, kernel, distribution, C library and systemd. */
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface SystemFacts {
-  /** By the dynamic loader that is there, and the kernel's word for it: what a binary of ours needs. null: none of those we have. */
+  /** The architecture whose dynamic loader is installed and matches the kernel, or null if it is unsupported. */
   readonly architecture: 'x64' | 'arm64' | null;
-  /** As uname -m says it; null: the kernel is older than 6.1 and does not tell without a fork. */
+  /** As printed by `uname -m`. null before Linux 6.1, where reading it would need a fork. */
   readonly machine: string | null;
-  /** uname -r. */
+  /** As printed by `uname -r`. */
   readonly kernel: string;
-  /** What os-release(5) calls it, and what it is like: `['ubuntu', 'debian']`. Empty: it does not say. */
+  /** ID and ID_LIKE from os-release(5), such as `['ubuntu', 'debian']`. Empty if unknown. */
   readonly distribution: readonly string[];
   readonly systemd: boolean;
-  /** `2.36`; null if it was not asked for or is no glibc. */
+  /** The glibc version, such as `2.36`. null if it was not queried or the C library is not glibc. */
   readonly glibc: string | null;
   readonly libstdcxx: boolean;
-  /** The user that scripts run as exists. */
+  /** Whether the user that runs scripts exists. */
   readonly scriptUser: boolean;
 }
 
 export interface SystemQuery {
-  /** Asks for the version of the C library, which costs a fork, if this release is not there yet. */
+  /** The glibc version costs a fork, so it is read only if this release is not installed yet. */
   readonly release: string | null;
 }
 
@@ -49,7 +49,7 @@ ${release === null ? ':' : `[ -d '/opt/lvs-agent/releases/${release}' ] || getco
   },
 };
 
-/** ID before ID_LIKE, in whatever order and quotes they stand. */
+/** Returns ID before ID_LIKE, regardless of their order and quoting in the file. */
 function parseDistribution(lines: readonly string[]): string[] {
   const values = lines.filter((line) => line.startsWith('os ')).map((line) => line.slice(3).replace(/["']/g, ''));
   const words = values
@@ -60,7 +60,10 @@ function parseDistribution(lines: readonly string[]): string[] {
 
 const MACHINES = { x64: 'x86_64', arm64: 'aarch64' };
 
-/** A loader of another architecture may lie there too, for an emulator or a cross compiler: the kernel's word goes first. */
+/**
+ * A loader for another architecture may be installed for an emulator or cross compiler, so the kernel's value takes
+ * precedence.
+ */
 function detectArchitecture(machine: string | null, lines: readonly string[]): SystemFacts['architecture'] {
   const loaders = (['x64', 'arm64'] as const).filter((name) => lines.includes(`arch ${name}`));
   return loaders.find((name) => machine === null || MACHINES[name] === machine) ?? null;

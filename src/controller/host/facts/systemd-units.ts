@@ -1,25 +1,27 @@
-/** systemd units: whether they run, whether they would at boot, whether their file is newer than what runs. */
+/** Reads whether systemd units are active, enabled, or running with an outdated unit file. */
 import { quote } from '../../transport/shell/quote.ts';
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface UnitFacts {
   readonly active: boolean;
   readonly enabled: boolean;
-  /** Its file was written after the process made its socket: what runs is not what the file says. */
+  /**
+   * True if the unit file is newer than the process's socket, which means that the process started with an older file.
+   */
   readonly stale: boolean;
 }
 
 export interface UnitQuery {
   readonly name: string;
-  /** What the process makes when it starts, or null for a unit whose staleness is not asked for. */
+  /** The socket that the process creates at start-up, or null to skip the staleness check. */
   readonly socket: string | null;
 }
 
 const UNIT_FOLDER = '/etc/systemd/system';
 
 /**
- * Without a fork: systemd (236 and later) has a link in /run/systemd/units for every unit that is active, one that has
- * exited but remains included. `systemctl` costs 100 ms in a small machine and is only asked where there is no such folder.
+ * Needs no fork: systemd 236 and later keeps a link in /run/systemd/units for each active unit, including
+ * RemainAfterExit units. `systemctl` takes 100 ms on a small machine, so it is used only if that folder does not exist.
  */
 export const unitsFact: Fact<readonly UnitQuery[], Readonly<Record<string, UnitFacts>>> = {
   name: 'units',

@@ -1,10 +1,10 @@
-/** What tunnelled packets come in by: GUE ports and the GRE device of ours. Asked only where there may be some. */
+/** Reads a realserver's GUE ports and the lvsctl GRE device, if the module or device exists. */
 import { type Address, parseAddress } from '../../../model/address.ts';
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface TunnelFacts {
   readonly guePorts: readonly number[];
-  /** null: there is none, or it is of another kind. */
+  /** null if the device does not exist or is a different kind of tunnel. */
   readonly gre: { readonly local: Address; readonly checksum: boolean; readonly isUp: boolean } | null;
 }
 
@@ -22,13 +22,15 @@ export const tunnelsFact: Fact<{ readonly greDevice: string }, TunnelFacts> = {
   },
 };
 
-/** `port 6080 gue`; one of IPv6 has `-6` or an address behind it. */
+/** Matches `port 6080 gue`. IPv6 ports are followed by `-6` or an address and are ignored. */
 function parseGuePort(line: string): number[] {
   const [, port] = /^port (\d+) gue\s*$/.exec(line) ?? [];
   return port === undefined ? [] : [Number(port)];
 }
 
-/** `7: lvs-gre@NONE: <NOARP,UP,LOWER_UP> mtu …\    link/gre …\    gre remote any local 10.0.0.21 ttl inherit nopmtudisc icsum …` */
+/**
+ * Parses `7: lvs-gre@NONE: <NOARP,UP,LOWER_UP> mtu … gre remote any local 10.0.0.21 ttl inherit nopmtudisc icsum …`.
+ */
 function parseGreDevice(line: string): TunnelFacts['gre'] {
   const [, flags = '', text = '', options = ''] =
     /^\d+: \S+ <([^>]*)>.* gre remote any local (\S+) (.*)$/.exec(line) ?? [];

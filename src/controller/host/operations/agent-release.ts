@@ -3,11 +3,11 @@ import { AGENT_PATHS } from '../desired/agent-units.ts';
 import type { AgentFacts } from '../facts/agent-status.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
-/** Where an upload goes, and where it is unpacked: beside the releases, so that the last step is a rename. */
+/** Uploads are stored and unpacked next to the releases, so that the final step is an atomic rename. */
 export const UPLOAD_PATH = `${AGENT_PATHS.root}/incoming.tar.gz`;
 export const STAGING_FOLDER = `${AGENT_PATHS.root}/incoming`;
 
-/** How much of a release has to be sent: all of it, all but Node (another release has the same), or nothing. */
+/** Returns which parts of a release must be uploaded. Node is skipped if another release has the same binary. */
 export function findMissingReleaseParts(
   agent: AgentFacts,
   release: string,
@@ -17,7 +17,7 @@ export function findMissingReleaseParts(
   return Object.hasOwn(agent.nodes, node) ? 'all but node' : 'all';
 }
 
-/** By what a release and its parts are known; the three lines of its stamp. */
+/** The hashes that identify a release and its parts. They are the three lines of its stamp file. */
 export interface ReleaseHashes {
   readonly hash: string;
   readonly node: string;
@@ -25,8 +25,8 @@ export interface ReleaseHashes {
 }
 
 /**
- * Commands that make a release of what has been uploaded: unpacked, every hash verified, on the disk, then named by one rename.
- * Without the flush a power cut soon after leaves a complete name with empty files behind it (ext4 allocates late).
+ * Returns commands that unpack an upload, verify every hash, flush it to disk and rename it into place. Without the
+ * flush, a power failure could leave a release that looks complete but has empty files (ext4 delays allocation).
  */
 export function buildUnpackCommands(agent: AgentFacts, { hash: release, node, vrrpParts }: ReleaseHashes): Command[] {
   const final = `${AGENT_PATHS.releases}/${release}`;
@@ -52,13 +52,16 @@ const VERIFY = 'cd "$0" && sha256sum -c --quiet manifest';
 
 const FLUSH = 'sync "$0"/* "$0"';
 
-/** A linked Node was verified when it came; hashing its 127 MB again takes a small machine seconds. */
+/**
+ * A hard-linked Node binary was verified on its first upload. Hashing its 127 MB again takes seconds on a small
+ * machine.
+ */
 const VERIFY_WITHOUT_NODE = 'cd "$0" && grep -vx ".*  node" manifest | sha256sum -c --quiet';
 
-/** After a failure: nothing of an upload stays behind. */
+/** Removes the remains of a failed upload. */
 export const CLEAR_UPLOAD_COMMANDS: readonly Command[] = [runCommand('rm', '-rf', UPLOAD_PATH, STAGING_FOLDER)];
 
-/** Points `current` at the wanted release and keeps one older one. The upload itself comes before, if anything is missing. */
+/** Points `current` at the desired release and keeps one older release. Any upload happens before this operation. */
 export const agentReleaseOperation: Operation = {
   name: 'agent release',
   decide({ director }, { agent }, context) {
@@ -97,7 +100,7 @@ export const agentReleaseOperation: Operation = {
   },
 };
 
-/** All but the wanted one and one other: the one in use so far, to go back to by hand. */
+/** Returns all releases except the desired one and the previous one, which is kept for manual rollback. */
 function listObsoleteReleases({ releases, current, state }: AgentFacts, desired: string): string[] {
   const others = releases.filter((release) => release !== desired);
   const kept = [current, state?.release].find((candidate) => candidate && others.includes(candidate)) ?? others.at(-1);

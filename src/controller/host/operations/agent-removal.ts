@@ -1,4 +1,4 @@
-/** What `destroy` does on a director besides what every host gets that is wanted no longer: the agent goes, with all that it kept. */
+/** The director-specific part of `lvsctl destroy`: removes the agent and all its data. */
 
 import type { Command } from '../../transport/shell/command.ts';
 import { AGENT_PATHS, AGENT_UNIT, SCRIPT_USER, VRRP_UNIT } from '../desired/agent-units.ts';
@@ -6,23 +6,23 @@ import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../desired/desired-h
 import type { HostFacts } from '../facts/host-facts.ts';
 import { type Change, type OperationResult, runCommand, toOperationResult } from './operation.ts';
 
-/** The host as if no topology had ever named it. */
+/** Returns a desired state in which lvsctl manages nothing on the host. */
 export function buildEmptyDesiredHost({ host, cluster }: DesiredHost): DesiredHost {
   const lists = { modules: [], serves: [], inbound: [], stillOpen: [], onLink: [] };
   return { host, cluster, director: null, sysctls: {}, placed: EMPTY_REALSERVER_NETWORK, opens: false, ...lists };
 }
 
-/** systemctl(1): 5 is a unit that is not there. */
+/** The exit code of systemctl(1) for a unit that does not exist. */
 const NO_SUCH_UNIT = 5;
 
-/** Both at once: the one that serves gives its addresses up, and each knows that it ends for good. */
+/** Stops both units together, so that each sees a permanent stop and a MASTER releases its VIPs. */
 export const STOP_AGENT: Command = {
   kind: 'run',
   argv: ['systemctl', 'stop', AGENT_UNIT, VRRP_UNIT],
   ok: [0, NO_SUCH_UNIT],
 };
 
-/** userdel(8): 6 is a user that does not exist. */
+/** The exit code of userdel(8) for a user that does not exist. */
 const NO_SUCH_USER = 6;
 
 export function removeAgent({ agent, system }: HostFacts): OperationResult {

@@ -7,13 +7,13 @@ import type { HostFacts } from '../facts/host-facts.ts';
 import { buildDesiredFiles } from './managed-files.ts';
 import { type Change, type Operation, type OperationContext, runCommand, toOperationResult } from './operation.ts';
 
-/** Its step's output is an HTTP answer when the running agent was told. */
+/** If the running agent was reconfigured, this step's output is its HTTP response. */
 export const AGENT_STEP = 'agent';
 
 /**
- * Gives the agent its configuration and has it run: a running one is told through its control socket (it keeps the last good
- * one and rolls back by itself); one that has to start, or start anew, finds it in its file. The VRRP process is left alone
- * by a release that brings it nothing new.
+ * Configures and starts the agent. A running agent receives the configuration on its control socket and rolls back to
+ * the last good one if needed. An agent that must be started or restarted reads it from the file. The VRRP process is
+ * not reloaded if its files are the same in the new release.
  */
 export const agentOperation: Operation = {
   name: AGENT_STEP,
@@ -35,7 +35,7 @@ export const agentOperation: Operation = {
     const commands: Command[] = [
       ...(start && config !== null ? [writeConfigCommand(file)] : []),
       ...(enabled ? [] : [runCommand('systemctl', 'enable', '--quiet', AGENT_UNIT)]),
-      // Apart, and VRRP first: its adverts must not wait for the other process to load.
+      // Use separate commands, VRRP first, so that advertisements do not wait for the supervisor to load.
       ...(vrrp === null ? [] : [runCommand('systemctl', vrrp.verb, VRRP_UNIT)]),
       ...(start ? [runCommand('systemctl', start.verb, AGENT_UNIT)] : []),
       ...(!start && config !== null ? [buildAgentRequest('PUT', '/v1/config', file)] : []),
@@ -49,8 +49,8 @@ function writeConfigCommand(content: string): Command {
 }
 
 /**
- * A request to the agent over its control socket, as a command; its step prints the answer. HTTP/1.0, so that the answer ends
- * with the stream; a secret, because passwords may be in it.
+ * Builds a command that sends a request to the agent's control socket and prints the response. HTTP/1.0 makes the
+ * response end with the stream. The request is marked secret because it may contain passwords.
  */
 export function buildAgentRequest(method: 'PUT' | 'POST', path: string, body: string): Command {
   const length = new TextEncoder().encode(body).length;
@@ -84,8 +84,9 @@ function findAgentStartReason(
 }
 
 /**
- * Why the VRRP process has to be another one; one that does not run is started along with the agent's unit. A new release is
- * loaded beside the old one, which goes on until it is ready.
+ * Returns why the VRRP process must be restarted or reloaded, or null. If neither unit is running, starting the agent
+ * also starts it. A reload starts the new release next to the old process, which keeps running until the new one is
+ * ready.
  */
 function findVrrpRestartReason(
   desired: DesiredHost,

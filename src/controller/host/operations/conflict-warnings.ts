@@ -1,15 +1,17 @@
-/** Others that may fight for a director's addresses or its IPVS table: what an operator should know, although it goes on. */
+/**
+ * Warns about other software that may change a director's addresses or IPVS table. These warnings do not stop an apply.
+ */
 import type { DesiredDirector, DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
 type AgentState = NonNullable<NonNullable<HostFacts['agent']>['state']>;
-/** A service as the agent tells it. */
+/** An IPVS service as reported by the agent. */
 type ServiceState = AgentState['ipvs']['services'][number];
 
-/** Agents by which a cloud puts addresses on its machines, and takes others off. */
+/** Cloud guest agents that add assigned addresses to a machine and remove others. */
 export const CLOUD_AGENT_UNITS = ['google-guest-agent.service', 'walinuxagent.service', 'waagent.service'] as const;
 
-/** Sentences without the host's name in front. */
+/** The caller adds the host name to each warning. */
 export function listConflictWarnings({ director }: DesiredHost, { rivals, units, agent }: HostFacts): string[] {
   if (director === null || rivals === null) return [];
   const foreign = agent?.state
@@ -39,13 +41,13 @@ export function listConflictWarnings({ director }: DesiredHost, { rivals, units,
   ];
 }
 
-/** Of an agent that does not run now, its own means included. */
+/** Used when the agent is not running. Services with a reserved fwmark are the agent's internal services. */
 function isManagedService(service: string, { listeners, reservedMarks: { first, last } }: DesiredDirector): boolean {
   const mark = Number(/^fwm (\d+)$/.exec(service)?.[1] ?? 0);
   return listeners.includes(service) || (mark >= first && mark <= last);
 }
 
-/** What an earlier topology named, and still drains, is no stranger. */
+/** A service from an earlier topology that is still draining is not reported as foreign. */
 function listForeignServices({ ipvs }: AgentState): string[] {
   return ipvs.services
     .filter(({ name }) => name === null)

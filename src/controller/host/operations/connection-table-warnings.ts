@@ -1,8 +1,10 @@
-/** A connection table of another size than is wanted: no command can change it while IPVS runs, so an operator must know of it. */
+/**
+ * Warns if the IPVS connection table differs from the configured size, which cannot be changed while IPVS is loaded.
+ */
 import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
-/** Sentences without the host's name in front. */
+/** The caller adds the host name to each warning. */
 export function listConnectionTableWarnings({ director }: DesiredHost, { connectionTable }: HostFacts): string[] {
   const desiredBits = director?.connectionTableBits ?? null;
   const { bits, builtIn } = connectionTable;

@@ -1,4 +1,7 @@
-/** `gateway.scope: host`, as far as a plan can tell it; how it is tried out and confirmed is in src/controller/cluster/apply/default-route.ts. */
+/**
+ * Plans the routes for `gateway.scope: host`. The apply command sets them on trial and confirms them in a separate
+ * step.
+ */
 
 import { type Address, getFamily } from '../../../model/address.ts';
 import { HALF_DEFAULT_ROUTES, ROUTE_TRIAL_SECONDS } from '../desired/default-route-script.ts';
@@ -7,7 +10,7 @@ import { MANAGED_PATHS } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { type Operation, runCommand, toOperationResult } from './operation.ts';
 
-/** Begins a change that is waited for elsewhere. */
+/** The prefix that identifies this change, which has no commands here because apply performs it separately. */
 export const HOST_ROUTE_LABEL = 'default route of the host';
 
 export const hostRouteOperation: Operation = {
@@ -36,7 +39,7 @@ export const hostRouteOperation: Operation = {
   },
 };
 
-/** What is wanted and not there, or never confirmed; null: nothing. */
+/** Returns the desired host-wide route if it is missing or unconfirmed, otherwise null. */
 export function findPendingHostRoute({ placed: { returnRoute } }: DesiredHost, facts: HostFacts): ReturnRoute | null {
   if (!returnRoute?.hostWide) return null;
   const isConfirmed = facts.files[MANAGED_PATHS.hostRoute]?.content.trim() === returnRoute.via;

@@ -1,4 +1,4 @@
-/** What has to be known of a host to decide on all operations. */
+/** Builds the query for the facts that the operations need from a host. */
 
 import { getFamily } from '../../../model/address.ts';
 import { AGENT_PATHS, AGENT_UNIT, SCRIPT_USER, VRRP_UNIT } from '../desired/agent-units.ts';
@@ -12,13 +12,13 @@ import type { HostQuery } from '../facts/host-facts.ts';
 import { CLOUD_AGENT_UNITS } from './conflict-warnings.ts';
 import { listIpv6Destinations, listIpv6SysctlKeys } from './ipv6-preconditions.ts';
 
-/** Sysctls that lvsctl may have set in an earlier run: asked for even if they are no longer wanted, to put them back. */
+/** Sysctls that an earlier run may have set. They are read even if no longer desired, so that they can be restored. */
 const RESTORABLE_SYSCTLS = [...['all', 'lo'].flatMap(listArpSysctls), 'net.ipv4.conf.all.arp_filter'];
 
-/** Programs that balance by IPVS or move addresses themselves. */
+/** Services that manage IPVS or move addresses themselves. */
 const CONFLICTING_UNITS = ['keepalived.service', 'ldirectord.service', ...CLOUD_AGENT_UNITS];
 
-/** Where the agent is asked. */
+/** The paths from which the agent's facts are read. */
 export const AGENT_QUERY = {
   root: AGENT_PATHS.root,
   socket: AGENT_PATHS.controlSocket,

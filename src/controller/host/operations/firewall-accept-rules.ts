@@ -1,4 +1,4 @@
-/** Which rules of ours a host's firewall needs, by its own rules as they would be without them. Pure. */
+/** Computes the accept rules that a host's firewall needs, by evaluating it without the rules that lvsctl has added. */
 
 import type { DesiredHost, FirewallAcceptRule } from '../desired/desired-host.ts';
 import { getAcceptChainName } from '../desired/firewall-script.ts';
@@ -24,7 +24,7 @@ export function isSameAcceptRule(opening: FirewallAcceptRule, other: FirewallAcc
   return (['program', 'table', 'base', 'rule'] as const).every((key) => opening[key] === other[key]);
 }
 
-/** As it would be if we took our rules away. */
+/** Returns the filter without the jump to the lvsctl chain. */
 export function removeManagedRules(filter: PacketFilter): PacketFilter {
   const { base, chains } = filter;
   const managedChain = getAcceptChainName(base);

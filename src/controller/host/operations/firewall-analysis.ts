@@ -1,21 +1,22 @@
-/** Whether what packets to a host, or through it, meet lets in what LVS needs; judged from what the rules plainly say. Pure. */
+/** Analyzes firewall rules statically to find LVS traffic that they drop, and builds the rules that would accept it. */
 import type { InboundTraffic } from '../desired/desired-host.ts';
 import type { FilterRule, PacketFilter } from '../facts/packet-filter.ts';
 
-/** Who jumps deeper than that is not followed. */
+/** Jumps nested deeper than this are not followed. */
 const MAX_JUMP_DEPTH = 16;
 
 const PROTOCOL_NUMBERS: Readonly<Record<string, string>> = { vrrp: '112', ipip: '4', ipv6: '41', gre: '47' };
 
 export interface BlockedTraffic {
   readonly need: InboundTraffic;
-  /** What drops it is a rule for what connection tracking does not know. */
+  /** True if the traffic is dropped by a rule for the conntrack state INVALID. */
   readonly asInvalid: boolean;
 }
 
 /**
- * The needs that a filter drops. A rule that accepts only from some source or interface is taken to accept, one that drops only
- * such is passed over, and so is what is not understood: no false alarm, at the price of missing some.
+ * Returns the required traffic that a filter drops. The analysis prefers missing a problem to raising a false alarm: an
+ * accept rule with a source, an interface or an unsupported condition is assumed to match, and a drop rule with one is
+ * assumed not to.
  */
 export function findBlockedTraffic(filter: PacketFilter, inbound: readonly InboundTraffic[]): BlockedTraffic[] {
   return inbound
@@ -34,7 +35,7 @@ export function findBlockedTraffic(filter: PacketFilter, inbound: readonly Inbou
 type PacketResult = 'accepted' | 'dropped';
 const VERDICT_RESULTS = { accept: 'accepted', drop: 'dropped', return: null } as const;
 
-/** What becomes of the first packet, or of one that is called INVALID, in a chain; null: it does not say. */
+/** Returns the result of a chain for a NEW or INVALID packet, or null if the chain reaches no verdict. */
 function evaluateChain(
   filter: PacketFilter,
   chain: string,
@@ -46,7 +47,7 @@ function evaluateChain(
   if (rules === undefined || depth > MAX_JUMP_DEPTH) return 'accepted';
   const evaluateRule = ({ verdict }: FilterRule): PacketResult | null =>
     typeof verdict === 'string' ? VERDICT_RESULTS[verdict] : evaluateChain(filter, verdict.to, need, state, depth + 1);
-  // What some have returned before drops only the others.
+  // After a conditional RETURN, a later drop affects only some packets, so it does not count.
   let resultOnDrop: PacketResult | null = 'dropped';
   for (const rule of rules.filter((ingress) => matchesTraffic(ingress, need, state))) {
     const result = evaluateRule(rule);
@@ -62,7 +63,10 @@ function endsChain({ verdict, isNarrow }: FilterRule): boolean {
   return !isNarrow && (typeof verdict === 'string' ? verdict === 'return' : !verdict.returns);
 }
 
-/** What drops everything is judged by the first packet: only a rule for INVALID singles those out. */
+/**
+ * For INVALID packets, only drop rules that match on state count. Other drop rules are found by evaluating the NEW
+ * packet.
+ */
 function dropAppliesToState({ verdict, states }: FilterRule, state: 'new' | 'invalid'): boolean {
   return state === 'new' || states !== null || verdict !== 'drop';
 }
@@ -80,7 +84,7 @@ function matchesTraffic(rule: FilterRule, need: InboundTraffic, state: string): 
   );
 }
 
-/** A rule for another interface than the one that it comes in by is none for it. */
+/** A rule does not match if it names an interface other than the traffic's ingress interface. */
 function matchesInterface(
   { interface: pattern }: FilterRule,
   { interface: ingress, passing }: InboundTraffic,
@@ -90,7 +94,7 @@ function matchesInterface(
   return interfaces.some((name) => (/[+*]$/.test(pattern) ? name.startsWith(pattern.slice(0, -1)) : name === pattern));
 }
 
-/** The same as a person would open them. */
+/** Describes the blocked traffic for an error message. */
 export function describeBlockedTraffic(blocked: readonly BlockedTraffic[]): string[] {
   return unique(
     blocked.map(({ need, asInvalid }) =>
@@ -99,14 +103,14 @@ export function describeBlockedTraffic(blocked: readonly BlockedTraffic[]): stri
   );
 }
 
-/** The same as commands that a person may paste. At the head of the chain, so before whatever drops it. */
+/** Returns commands that an operator can paste. They insert rules at the start of the chain, before any drop rule. */
 export function buildAcceptCommands(filter: PacketFilter, blocked: readonly BlockedTraffic[]): string[] {
   const { program, table, base } = filter;
   const before = program === 'nft' ? `nft insert rule ${table} ${base}` : `${program} -I ${base}`;
   return buildAcceptRules(filter, blocked).map((rule) => `${before} ${rule}`);
 }
 
-/** The same as rules, in the words of the filter's program. */
+/** Returns rules that accept the blocked traffic, in the syntax of the filter's program. */
 export function buildAcceptRules({ program }: PacketFilter, blocked: readonly BlockedTraffic[]): string[] {
   return unique(
     blocked.map(({ need }) =>

@@ -1,4 +1,7 @@
-/** `firewall: manage`: the host's own firewall lets in what it would drop of the cluster's, and nothing else of ours stays there. */
+/**
+ * Implements `firewall: manage`: adds rules for cluster traffic that the host's firewall would drop, and removes
+ * obsolete ones.
+ */
 
 import type { Command } from '../../transport/shell/command.ts';
 import type { DesiredHost, FirewallAcceptRule } from '../desired/desired-host.ts';
@@ -10,7 +13,7 @@ import { isSameAcceptRule, listAcceptRules } from './firewall-accept-rules.ts';
 import { findBlockedTraffic } from './firewall-analysis.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
-/** The rules are in the script that `managed files` has written, or taken away with its unit: what is left is to have it run. */
+/** The `managed files` operation has already written or removed the firewall script. This operation only runs it. */
 export const firewallOperation: Operation = {
   name: 'firewall',
   decide(desired, facts) {
@@ -29,7 +32,7 @@ export const firewallOperation: Operation = {
         : []),
     ];
     const nothing = desired.opens ? 'nothing that is needed is dropped' : 'not ours to open';
-    // Where nothing is left, the unit has gone with its script, and has closed everything.
+    // If no rules remain, removing the unit has already stopped it, which removed all our rules.
     const commands =
       acceptRules.length === 0
         ? []
@@ -38,7 +41,7 @@ export const firewallOperation: Operation = {
   },
 };
 
-/** Chains in which nothing is opened any more. */
+/** Returns commands that remove our chain from each base chain that no longer needs any rules. */
 function buildCloseCommands(
   obsolete: readonly FirewallAcceptRule[],
   acceptRules: readonly FirewallAcceptRule[],
@@ -61,12 +64,12 @@ function describeRuleChange(
   return { sign, what: `firewall ${program === 'nft' ? `nft ${table}` : program} ${base}: ${rule}`, why };
 }
 
-/** As it is now, with whatever it has of ours. */
+/** Checks the firewall in its current state, including any rules that lvsctl has added. */
 function isTrafficBlocked({ opens, inbound }: DesiredHost, { firewall: { filters } }: HostFacts): boolean {
   return opens && filters.some((filter) => findBlockedTraffic(filter, inbound).length > 0);
 }
 
-/** firewalld makes its table anew when it is told to by its own program, of which systemd hears nothing. */
+/** `firewall-cmd --reload` rebuilds firewalld's table without notifying systemd, so our unit is not reloaded. */
 export function listFirewallWarnings(desired: DesiredHost, facts: HostFacts): string[] {
   return listAcceptRules(desired, facts).some(({ table }) => table === 'inet firewalld')
     ? [

@@ -1,7 +1,8 @@
 /**
- * Every operation, in the order in which a host performs them: first what is taken away (VIPs before the sysctls that keep
- * them silent, and both before the file that records them), then what is added (tunnels with their sysctls before VIPs), then what
- * serves.
+ * Runs every operation against a host's facts. The order of execution matters:
+ * 1. Removals. VIPs go before their ARP sysctls, and both go before the file that records them.
+ * 2. Additions. Tunnels and their sysctls come before VIPs.
+ * 3. Services.
  */
 
 import type { Command } from '../../transport/shell/command.ts';
@@ -49,20 +50,20 @@ const OPERATIONS: readonly Operation[] = [
 
 export interface HostChanges {
   readonly changes: readonly Change[];
-  /** One a operation that has commands. */
+  /** One step for each operation that has commands. */
   readonly steps: readonly Step[];
-  /** Operation → why it has nothing to do. */
+  /** For each operation with nothing to do, the reason, by operation name. */
   readonly reasons: Readonly<Record<string, string>>;
 }
 
-/** What one operation would do. */
+/** The changes and commands of one operation. */
 export interface OperationDiff {
   readonly name: string;
   readonly changes: readonly Change[];
   readonly commands: readonly Command[];
 }
 
-/** Operation by operation: those that have something to do. */
+/** Returns a diff for each operation that has changes. */
 export function listOperationDiffs(desired: DesiredHost, facts: HostFacts, context: OperationContext): OperationDiff[] {
   return OPERATIONS.flatMap(({ name, decide: decideOperation }) => {
     const outcome = decideOperation(desired, facts, context);

@@ -1,4 +1,4 @@
-/** What a host must be like for IPv6 before anything is changed there. Pure. */
+/** IPv6 preconditions that are checked before a host is changed. */
 
 import { type Address, getFamily, parseAddress } from '../../../model/address.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
@@ -7,10 +7,10 @@ import type { HostFacts } from '../facts/host-facts.ts';
 const FORWARDING = 'net.ipv6.conf.all.forwarding';
 const DISABLED_ON_LO = 'net.ipv6.conf.lo.disable_ipv6';
 
-/** Somewhere in the internet, and nobody (RFC 4291 section 2.4: global unicast addresses begin here). */
+/** An unused global address, used to look up the default route (global unicast starts here, RFC 4291 section 2.4). */
 const DEFAULT_ROUTE_PROBE = parseAddress('2000::');
 
-/** Sysctls that have to be known; keys as sysctl(8) writes them. */
+/** Returns the sysctl keys that the IPv6 checks need to read. */
 export function listIpv6SysctlKeys(desired: DesiredHost): string[] {
   const interfaces = isForwardingIpv6(desired) ? (desired.director?.interfaces ?? []) : [];
   return [
@@ -19,12 +19,12 @@ export function listIpv6SysctlKeys(desired: DesiredHost): string[] {
   ];
 }
 
-/** Destinations the way to which has to be known. */
+/** Returns the destinations whose routes the IPv6 checks need to look up. */
 export function listIpv6Destinations(desired: DesiredHost): Address[] {
   return isForwardingIpv6(desired) && DEFAULT_ROUTE_PROBE !== undefined ? [DEFAULT_ROUTE_PROBE] : [];
 }
 
-/** One sentence each, with the next step. */
+/** Returns one message per problem, including the fix. */
 export function findIpv6Problems(desired: DesiredHost, facts: HostFacts): string[] {
   return [...checkIpv6Enabled(desired, facts), ...checkAdvertisedDefaultRoute(desired, facts)];
 }
@@ -40,7 +40,7 @@ function checkIpv6Enabled({ placed }: DesiredHost, { sysctls }: HostFacts): stri
   ];
 }
 
-/** A router hears no other router: with forwarding on, accept_ra 1 means 0 (Documentation/networking/ip-sysctl.rst). */
+/** With forwarding on, accept_ra=1 ignores router advertisements (Documentation/networking/ip-sysctl.rst). */
 function checkAdvertisedDefaultRoute(desired: DesiredHost, { sysctls, network }: HostFacts): string[] {
   const route = DEFAULT_ROUTE_PROBE === undefined ? undefined : network.ways[DEFAULT_ROUTE_PROBE];
   if (!isForwardingIpv6(desired) || sysctls[FORWARDING] === '1' || route?.advertised !== true) return [];

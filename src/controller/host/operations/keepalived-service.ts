@@ -1,4 +1,7 @@
-/** keepalived on a director that changes hands: it is stopped, not taken away, and what it was like is written down. */
+/**
+ * Stops and restarts keepalived during a migration. keepalived stays installed, and its previous state is recorded for
+ * rollback.
+ */
 
 import type { Command } from '../../transport/shell/command.ts';
 import { createManagedFile, MANAGED_PATHS, RECORD_MARK } from '../desired/managed-file.ts';
@@ -7,9 +10,9 @@ import { type OperationContext, runCommand } from './operation.ts';
 
 export const KEEPALIVED_UNIT = 'keepalived.service';
 
-/** What keepalived was like before lvs-agent took its place. */
+/** The state of keepalived before lvs-agent replaced it. */
 export interface KeepalivedRecord {
-  /** It would have been started at boot. */
+  /** Whether the unit was enabled at boot. */
   readonly enabled: boolean;
 }
 
@@ -17,14 +20,14 @@ export function isKeepalivedRunning({ units }: Pick<HostFacts, 'units'>): boolea
   return units[KEEPALIVED_UNIT]?.active ?? false;
 }
 
-/** null: lvsctl has never stopped it there. */
+/** Returns null if lvsctl has not stopped keepalived on this host. */
 export function readKeepalivedRecord({ files }: HostFacts): KeepalivedRecord | null {
   const file = files[MANAGED_PATHS.keepalived];
   if (file === undefined || file.managed === null) return null;
   return { enabled: file.content.includes(`\n${RECORD_MARK} keepalived enabled\n`) };
 }
 
-/** The record comes first: whatever happens next, the way back is known. What an earlier run wrote down stays. */
+/** Writes the record first, so that rollback is possible whatever fails later. An existing record is kept. */
 export function buildStopKeepalivedCommands(facts: HostFacts, digest: OperationContext['digest']): Command[] {
   const { enabled = false } = facts.units[KEEPALIVED_UNIT] ?? {};
   const body = `# keepalived ran here before lvs-agent; \`lvsctl migrate HOST --back\` starts it again.
@@ -37,7 +40,10 @@ ${RECORD_MARK} keepalived ${enabled ? 'enabled' : 'disabled'}
   ];
 }
 
-/** As it was before. Without a record it is started, and not at boot. The record goes last, so that a run that was cut off finds it. */
+/**
+ * Restores keepalived's recorded state. Without a record, it is started but not enabled. The record is removed last, so
+ * an interrupted run can be repeated.
+ */
 export function buildStartKeepalivedCommands(facts: HostFacts): Command[] {
   return [
     ...(readKeepalivedRecord(facts)?.enabled ? [runCommand('systemctl', 'enable', '--quiet', KEEPALIVED_UNIT)] : []),

@@ -1,6 +1,9 @@
 import { type Operation, runCommand, toOperationResult } from './operation.ts';
 
-/** Loads what is missing; the file in modules-load.d does it at the next boot. Required ones that are absent are a precondition. */
+/**
+ * Loads missing modules now; the modules-load.d file loads them at boot. Absent required modules fail the
+ * preconditions.
+ */
 export const kernelModulesOperation: Operation = {
   name: 'kernel modules',
   decide(desired, facts) {

@@ -1,7 +1,7 @@
 import type { KernelRequirement } from '../desired/kernel-requirements.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
-/** Needs that the host's kernel is too old for: sentences without its name in front. One whose version is not told is believed. */
+/** Returns a message for each requirement that the kernel is too old for. An unknown kernel version is accepted. */
 export function checkKernelVersion(
   requirements: readonly KernelRequirement[],
   { kernel }: HostFacts['system'],

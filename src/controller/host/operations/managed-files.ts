@@ -6,14 +6,14 @@ import type { HostFacts } from '../facts/host-facts.ts';
 import { listAcceptRules } from './firewall-accept-rules.ts';
 import { type Change, type Operation, type OperationContext, runCommand, toOperationResult } from './operation.ts';
 
-/** A managed file that differs; null: there is none, or there shall be none. */
+/** A managed file that will change. `before` is null for a new file, and `after` is null for a removed one. */
 export interface FileChange {
   readonly path: string;
   readonly before: string | null;
   readonly after: string | null;
 }
 
-/** Writes managed files that differ, removes ours that are no longer wanted, and has systemd read its units again. */
+/** Writes managed files that differ, removes obsolete ones, and reloads systemd if a unit file changed. */
 export const managedFilesOperation: Operation = {
   name: 'managed files',
   decide(desired, facts, context) {
@@ -59,7 +59,9 @@ export function listFileChanges(desired: DesiredHost, facts: HostFacts, context:
   ];
 }
 
-/** The files as they shall be, with the values that sysctls had before lvsctl came: as recorded, else as they are now. */
+/**
+ * Returns the desired files. A sysctl's original value comes from the existing record, or else from its current value.
+ */
 export function buildDesiredFiles(desired: DesiredHost, facts: HostFacts, { digest }: OperationContext): ManagedFile[] {
   const originals = Object.fromEntries(
     Object.keys(desired.sysctls).map((key) => [

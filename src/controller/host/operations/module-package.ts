@@ -1,19 +1,19 @@
-/** Where a kernel module comes from, by distribution: the sentence's second half, with the command. Pure. */
+/** Suggests the command that installs a missing kernel module on each distribution. */
 import type { SystemFacts } from '../facts/system.ts';
 
 interface ModulePackage {
-  /** As os-release(5) names it, or what it is like. */
+  /** An ID or ID_LIKE value from os-release(5). */
   readonly distribution: string;
-  /** @param kernel - as uname -r says it */
+  /** @param kernel - as printed by `uname -r` */
   command(kernel: string): string;
 }
 
-/** The first that fits; Ubuntu says that it is like Debian, and splits its kernel otherwise. */
+/** The first match is used. Ubuntu comes before Debian because it has ID_LIKE=debian but different kernel packages. */
 const MODULE_PACKAGES: readonly ModulePackage[] = [
   { distribution: 'ubuntu', command: (kernel) => `apt-get install linux-modules-extra-${kernel}` },
   {
     distribution: 'debian',
-    // the kernel for clouds has fewer modules than the whole one
+    // The cloud kernel has fewer modules than the standard kernel.
     command: (kernel) =>
       /-cloud-/.test(kernel)
         ? `apt-get install linux-image-${kernel.replace(/^.*-cloud-/, '')} and boot that kernel`
@@ -23,11 +23,11 @@ const MODULE_PACKAGES: readonly ModulePackage[] = [
     distribution,
     command: (kernel: string) => `dnf install kernel-modules-${kernel} kernel-modules-extra-${kernel}`,
   })),
-  // kernel-default-base has only a part of them
+  // kernel-default-base contains only some of the modules.
   { distribution: 'suse', command: () => 'zypper install kernel-default and boot that kernel' },
 ];
 
-/** `install it: dnf install …`. */
+/** Returns advice to append to an error message, such as `install it: dnf install …`. */
 export function suggestModulePackage({ distribution, kernel }: Pick<SystemFacts, 'distribution' | 'kernel'>): string {
   const source = MODULE_PACKAGES.find((candidate) => distribution.includes(candidate.distribution));
   return source === undefined || kernel === ''

@@ -1,6 +1,6 @@
 /**
- * An operation looks at what is wanted and what is there and says which commands make up the difference, or why none are
- * needed. It runs nothing: `plan` shows its changes, `apply` sends its commands.
+ * An operation compares the desired state with the host's facts. It returns the commands that remove the difference, or
+ * the reason why none are needed. It executes nothing: `plan` shows the changes and `apply` sends the commands.
  */
 
 import type { Command, Secret } from '../../transport/shell/command.ts';
@@ -9,11 +9,11 @@ import type { Digest } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
 export interface Change {
-  /** `!`: how something changes that a person should know of. */
+  /** `+` add, `~` change, `-` remove, `!` a notice about how the change is made. */
   readonly sign: '+' | '~' | '-' | '!';
   /** What is added, changed or removed. */
   readonly what: string;
-  /** Why, one clause. */
+  /** The reason for the change, as a short clause. */
   readonly why: string;
 }
 
@@ -23,19 +23,19 @@ export type OperationResult =
 
 export interface OperationContext {
   readonly digest: Digest;
-  /** Hash of the release that directors shall run; null on hosts without an agent. */
+  /** Hash of the release that directors should run. null on hosts without an agent. */
   readonly release: string | null;
-  /** Hash of what the VRRP process of that release is made of. */
+  /** Hash of the VRRP process files in that release. */
   readonly vrrpParts: string | null;
   readonly configHash: string;
-  /** The generation that the configuration has, or gets if it is new. */
+  /** The generation of the configuration: the current one if unchanged, otherwise the next one. */
   readonly generation: number;
   /**
-   * The key that directors shall share, by its fingerprint; a null id: a new one is made. Its file only while it is applied.
-   * null: none can be made, because not every director can be read.
+   * The peer sync key for all directors. `id` is its fingerprint, or null if a new key will be generated. `file` is set
+   * only during apply. The whole value is null if no key can be generated because some director is unreachable.
    */
   readonly exchange: { readonly id: string | null; readonly file: Secret | null } | null;
-  /** Instances are held while the directors change (src/controller/cluster/apply/pinning.ts). */
+  /** Whether this run holds VRRP instances while it changes the directors. */
   readonly pinned: boolean;
 }
 
@@ -44,7 +44,7 @@ export interface Operation {
   decide(desired: DesiredHost, facts: HostFacts, context: OperationContext): OperationResult;
 }
 
-/** Changes with commands, or the reason for nothing where there are neither. */
+/** Returns the changes and commands, or the `nothing` reason if both are empty. */
 export function toOperationResult(
   changes: readonly Change[],
   commands: readonly Command[],

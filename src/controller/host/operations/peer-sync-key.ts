@@ -1,7 +1,10 @@
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
-/** The key by which directors believe each other's word. Another one than before leaves the former valid for a while. */
+/**
+ * Installs the key that authenticates peer sync messages. When the key changes, the previous one stays valid for a
+ * while.
+ */
 export const peerSyncKeyOperation: Operation = {
   name: 'exchange key',
   decide({ director }, { agent }, { exchange }) {
@@ -17,7 +20,7 @@ export const peerSyncKeyOperation: Operation = {
     return toOperationResult(
       [change],
       [
-        // Copied, not linked: its age says how long it counts.
+        // Copy rather than link, because the file's age determines how long the previous key stays valid.
         ...(currentKey === null
           ? []
           : [runCommand('cp', AGENT_PATHS.exchangeKey, `${AGENT_PATHS.exchangeKey}.former`)]),

@@ -1,4 +1,4 @@
-/** What must hold on a host before anything is changed there: each problem is one sentence with cause and next step. */
+/** Preconditions that are checked before a host is changed. Each message gives the cause and the fix. */
 
 import { isLinkLocal } from '../../../model/address.ts';
 import type { DesiredDirector, DesiredHost, InboundTraffic } from '../desired/desired-host.ts';
@@ -12,7 +12,7 @@ import { KEEPALIVED_UNIT } from './keepalived-service.ts';
 import { checkKernelVersion } from './kernel-version.ts';
 import { suggestModulePackage } from './module-package.ts';
 
-/** Sentences without the host's name in front, some with commands in lines of their own behind; empty: go on. */
+/** Returns the problems found, without the host name. A message may be followed by lines of commands that fix it. */
 export function checkPreconditions(
   desired: DesiredHost,
   facts: HostFacts,
@@ -78,7 +78,7 @@ function checkConflictingServices({ host }: DesiredHost, units: HostFacts['units
   ];
 }
 
-/** IPv6 over multicast is sent from the interface's link-local address, which the topology does not name. */
+/** IPv6 multicast advertisements are sent from the interface's link-local address, which is not in the topology. */
 function checkLinkLocalAddresses({ instances, vips }: DesiredDirector, { addresses }: HostFacts['network']): string[] {
   const isOwn = ({ address }: HostAddress): boolean =>
     isLinkLocal(address) && !vips.some((vip) => vip.address === address);

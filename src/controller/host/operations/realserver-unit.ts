@@ -3,7 +3,7 @@ import { needsRealserverUnit } from '../desired/realserver-boot-script.ts';
 import { REALSERVER_UNIT } from '../desired/realserver-unit.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
-/** The unit is enabled for the next boot and counts as started; what it would do has been done live already. */
+/** Enables the unit for the next boot and starts it. Earlier operations have already applied its settings. */
 export const realserverUnitOperation: Operation = {
   name: 'realserver unit',
   decide({ placed }, { units }) {

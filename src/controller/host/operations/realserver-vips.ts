@@ -7,7 +7,7 @@ import { needsGreRebuild } from './tunnels.ts';
 
 type PlacedVip = DesiredHost['placed']['vips'][number];
 
-/** VIPs of a realserver that are missing. */
+/** Adds missing VIPs to a realserver. */
 export const addVips: Operation = {
   name: 'VIPs',
   decide({ placed }, facts) {
@@ -20,7 +20,7 @@ export const addVips: Operation = {
   },
 };
 
-/** VIPs that lvsctl placed and the topology no longer wants; what others placed is left alone. */
+/** Removes obsolete VIPs that lvsctl added. Other addresses are not changed. */
 export const removeVips: Operation = {
   name: 'former VIPs',
   decide({ placed }, facts) {
@@ -37,7 +37,7 @@ export const removeVips: Operation = {
   },
 };
 
-/** Its address goes with the device. */
+/** Recreating the GRE device removes its addresses. */
 function isOnRebuiltDevice({ device }: PlacedVip, placed: DesiredHost['placed'], facts: HostFacts): boolean {
   return device === GRE_DEVICE && needsGreRebuild(placed, facts);
 }

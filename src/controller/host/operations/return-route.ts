@@ -13,7 +13,10 @@ interface RoutingRule {
   readonly table: string;
 }
 
-/** NAT: packets from the RIP go through the director, by a rule and a table of our own; the host's routes stay as they are. */
+/**
+ * For NAT, routes packets from the RIP through the director with a policy rule and a separate table. Existing routes
+ * are unchanged.
+ */
 export const addReturnRoute: Operation = {
   name: 'return route',
   decide({ placed: { returnRoute } }, facts) {
@@ -44,7 +47,7 @@ export const addReturnRoute: Operation = {
   },
 };
 
-/** Rules of ours that no wanted route explains; the table goes with the last of them. */
+/** Removes our obsolete policy rules, and flushes the table of each family that no longer has a return route. */
 export const removeReturnRoute: Operation = {
   name: 'former return route',
   decide({ placed: { returnRoute } }, facts) {
@@ -82,12 +85,12 @@ function findReturnGateway({ network }: HostFacts, family: Family): Address | nu
   return network.returnVias.find((via) => getFamily(via) === family) ?? null;
 }
 
-/** Rules and tables are a family's own; `ip` means IPv4 unless it is told. */
+/** Rules and tables are separate for each address family, and `ip` defaults to IPv4. */
 function ipCommand(family: Family, ...args: readonly string[]): Command {
   return runCommand('ip', ...(family === 6 ? ['-6'] : []), ...args);
 }
 
-/** Answers to the directors' own probes are not for the table: they go straight back to whoever asked. */
+/** Health check replies bypass the return table and go directly to the director that sent the check. */
 function buildRules({ rip, direct }: ReturnRoute): RoutingRule[] {
   return [
     ...direct.map((to) => ({ priority: RETURN_TABLE - 1, from: rip, to, table: 'main' })),

@@ -1,13 +1,14 @@
 /**
- * A realserver changes in phases, so that no client is answered by nobody: it grows before the directors know it, gets its
- * return route once a director holds the gateway, and loses things only when no director sends it anything any more.
+ * Intermediate desired states that let a realserver change without dropping traffic. First it gets new VIPs and
+ * tunnels, before the directors use them. Then it gets its return route, once a director holds the gateway address.
+ * Obsolete settings are removed last, when no director sends traffic that needs them.
  */
 
 import type { DesiredHost, RealserverNetwork } from '../desired/desired-host.ts';
 import { FORWARDING_SYSCTLS } from '../desired/director-state.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
-/** All that is wanted and all that was placed or opened: nothing is taken away, and a return route is neither added nor moved. */
+/** Phase 1: merges the desired and existing state. Nothing is removed, and the return route is not added or changed. */
 export function buildAddOnlyState(desired: DesiredHost, facts: HostFacts): DesiredHost {
   const { placed } = facts;
   return {
@@ -18,7 +19,7 @@ export function buildAddOnlyState(desired: DesiredHost, facts: HostFacts): Desir
   };
 }
 
-/** As growing, with the return route as it is wanted; one that is not wanted stays until the end. */
+/** Phase 2: also sets the desired return route. An obsolete return route stays until the last phase. */
 export function buildReturnRouteState(desired: DesiredHost, facts: HostFacts): DesiredHost {
   return {
     ...buildAddOnlyState(desired, facts),
@@ -29,7 +30,10 @@ export function buildReturnRouteState(desired: DesiredHost, facts: HostFacts): D
   };
 }
 
-/** A director as it is wanted, that goes on forwarding: answers of NAT realservers that are leaving pass it. */
+/**
+ * Keeps IP forwarding enabled on a director, because NAT realservers that are being removed still send replies through
+ * it.
+ */
 export function keepForwardingEnabled(desired: DesiredHost, facts: HostFacts): DesiredHost {
   const keys: readonly string[] = Object.values(FORWARDING_SYSCTLS);
   const former = Object.entries(getObsoleteSysctls(desired, facts)).filter(([key]) => keys.includes(key));
@@ -49,7 +53,10 @@ function mergeNetworks(desired: RealserverNetwork, placed: HostFacts['placed']):
   };
 }
 
-/** Sysctls that were set for what is still there: a VIP that is leaving must stay silent. */
+/**
+ * Returns sysctls set by an earlier run that are no longer desired. ARP must stay suppressed until an obsolete VIP is
+ * removed.
+ */
 function getObsoleteSysctls(desired: DesiredHost, { originals, sysctls }: HostFacts): Record<string, string> {
   const former = Object.keys(originals).filter((key) => !Object.hasOwn(desired.sysctls, key));
   return Object.fromEntries(former.flatMap((key) => (sysctls[key] === undefined ? [] : [[key, sysctls[key]]])));

@@ -1,7 +1,7 @@
 import { SCRIPT_USER } from '../desired/agent-units.ts';
 import { type Operation, runCommand, toOperationResult } from './operation.ts';
 
-/** A user without a home, a shell or a password: what checks and notify scripts run as. */
+/** Creates the user that runs check and notify scripts. It has no home, shell or password. */
 export const scriptUserOperation: Operation = {
   name: 'script user',
   decide({ director }, { system }) {

@@ -1,6 +1,6 @@
-/** Why lvsctl sets a sysctl, as a plan says it: a clause that needs no manual. What only the topology asks for has none. */
+/** The explanation that a plan shows for each sysctl that lvsctl sets. Sysctls set only by the topology have none. */
 
-/** Key, value or null for any, and the reason; the first that fits counts. `*` stands for an interface. */
+/** The first matching entry is used. A null value matches any value, and `*` matches an interface name. */
 const REASONS: readonly (readonly [key: string, value: string | null, reason: string])[] = [
   ['net.ipv4.ip_forward', '1', 'answers of NAT realservers pass this host'],
   ['net.ipv6.conf.all.forwarding', '1', 'answers of NAT realservers pass this host'],
@@ -32,7 +32,7 @@ const REASONS: readonly (readonly [key: string, value: string | null, reason: st
   ],
 ];
 
-/** `; ` and the reason, or nothing. */
+/** Returns `; ` followed by the reason, or an empty string if there is none. */
 export function explainSysctl(key: string, value: string): string {
   for (const [pattern, expectedValue, reason] of REASONS) {
     const [start = '', end] = pattern.split('*');

@@ -5,7 +5,9 @@ import { type Operation, runCommand, toOperationResult } from './operation.ts';
 import { explainSysctl } from './sysctl-reasons.ts';
 import { needsGreCreation, needsGreRebuild } from './tunnels.ts';
 
-/** Live values; all in one `sysctl`, in the order of the wanted ones (ip_forward resets others, so it comes first). */
+/**
+ * Sets live values with one `sysctl` call, in the desired order. ip_forward comes first because it resets other values.
+ */
 export const setSysctls: Operation = {
   name: 'sysctls',
   decide({ sysctls: persistent, modules, placed, director }, facts) {
@@ -13,7 +15,7 @@ export const setSysctls: Operation = {
     const live = omitRebuiltGreSysctls(placed, facts);
     const present = Object.entries(director?.virtualSysctls ?? {}).filter(([key]) => live[key] !== undefined);
     const sysctls = { ...Object.fromEntries(present), ...persistent };
-    // Keys of a module that is only now being loaded, or of a device that is being made, exist once that is done.
+    // A key that is missing now may appear when this run loads a module or creates a device.
     const createsKeys = modules.some(({ name }) => loaded[name] === 'available') || needsGreCreation(placed, facts);
     const differs = Object.entries(sysctls).filter(
       ([key, value]) =>
@@ -35,13 +37,13 @@ export const setSysctls: Operation = {
   },
 };
 
-/** A device that is made anew has its settings anew. */
+/** A recreated GRE device loses its settings, so their current values are ignored. */
 function omitRebuiltGreSysctls(placed: DesiredHost['placed'], facts: HostFacts): HostFacts['sysctls'] {
   if (!needsGreRebuild(placed, facts)) return facts.sysctls;
   return Object.fromEntries(Object.entries(facts.sysctls).filter(([key]) => !key.includes(`.conf.${GRE_DEVICE}.`)));
 }
 
-/** The agent has changed it for a hand-over or a drain, and puts back what is wanted. */
+/** True if the agent has changed the value for a handover or a drain and will restore the desired value itself. */
 function isTemporarilySet(
   temporary: { before: string; now: string } | undefined,
   desired: string,
@@ -50,7 +52,7 @@ function isTemporarilySet(
   return temporary !== undefined && temporary.now === live && temporary.before === desired;
 }
 
-/** What lvsctl once set and the topology no longer wants goes back to what it was, where that is known. */
+/** Restores the original value, if recorded, of each sysctl that lvsctl set and no longer needs. */
 export const restoreSysctls: Operation = {
   name: 'former sysctls',
   decide({ sysctls }, { originals, sysctls: live }) {

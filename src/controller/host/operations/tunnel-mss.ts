@@ -5,9 +5,10 @@ import type { RouteFact } from '../facts/routes.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
 /**
- * A realserver tells clients how large a segment may be, and what they send has to fit into the tunnel: else it depends on the
- * director's ICMP reaching them (measured: an upload hung where it did not, and what helped was `advmss` here; the SYN-ACK does not
- * pass the director). The main routes get it, for answers leave by them. A smaller one of the host's own is left as it is.
+ * Lowers the MSS that a TUN realserver advertises, so that client packets fit through the tunnel. Otherwise clients
+ * depend on the director's ICMP messages, and uploads hang if those are lost (measured). The director cannot clamp the
+ * MSS because the SYN-ACK bypasses it, so `advmss` is set on the routes of the main table, which replies use. A smaller
+ * value set by the administrator is kept.
  */
 export const tunnelMssOperation: Operation = {
   name: 'segment size',
@@ -40,7 +41,7 @@ function diffRoute(route: RouteFact, placed: Placed, facts: HostFacts): (readonl
   ];
 }
 
-/** Answers do not leave by them. */
+/** Replies never leave through these devices. */
 const NON_REPLY_DEVICES: ReadonlySet<string> = new Set(['lo', 'tunl0', 'lvs-gre']);
 
 function buildRouteChange({ words }: RouteFact, extraArgs: readonly string[]): Command {

@@ -1,4 +1,4 @@
-/** What tunnelled packets come in by, on realservers: tunl0, ip6tnl0, GUE ports, a GRE device. */
+/** Adds and removes the tunnel endpoints of a realserver: tunl0, ip6tnl0, GUE ports and the GRE device. */
 
 import type { Command } from '../../transport/shell/command.ts';
 import type { RealserverNetwork } from '../desired/desired-host.ts';
@@ -38,7 +38,7 @@ export const addTunnels: Operation = {
   },
 };
 
-/** Those that the kernel makes by itself, for whatever no other tunnel takes. */
+/** The kernel creates these devices itself. They receive packets that match no other tunnel. */
 function listFallbackDevices({ tunnel, tunnel6 }: Pick<RealserverNetwork, 'tunnel' | 'tunnel6'>): string[] {
   return [...(tunnel ? ['tunl0'] : []), ...(tunnel6 ? [IPV6_DEVICE] : [])];
 }
@@ -57,7 +57,7 @@ function planGreActions({ gre }: Pick<RealserverNetwork, 'gre'>, facts: HostFact
   return current.isUp ? [] : [addAction(`interface ${GRE_DEVICE} up`, 'tunnelled packets come in by it', up)];
 }
 
-/** What lvsctl placed and the topology no longer wants; what others made is left alone. */
+/** Removes obsolete tunnels that lvsctl created. Other tunnels are not changed. */
 export const removeTunnels: Operation = {
   name: 'former tunnels',
   decide({ placed: desired }, { placed, network, tunnels }) {
@@ -79,7 +79,7 @@ export const removeTunnels: Operation = {
   },
 };
 
-/** The GRE device is there, and is none that will do. */
+/** True if the GRE device exists but has the wrong address or checksum setting. */
 export function needsGreRebuild(
   { gre }: Pick<RealserverNetwork, 'gre'>,
   { tunnels: { gre: current } }: HostFacts,
@@ -87,12 +87,12 @@ export function needsGreRebuild(
   return gre !== null && current !== null && (current.local !== gre.local || current.checksum !== gre.checksum);
 }
 
-/** The GRE device has to be made, for the first time or anew. */
+/** True if the GRE device must be created or recreated. */
 export function needsGreCreation(placed: Pick<RealserverNetwork, 'gre'>, facts: HostFacts): boolean {
   return (placed.gre !== null && facts.tunnels.gre === null) || needsGreRebuild(placed, facts);
 }
 
-/** A tunnel by which packets may still come. */
+/** True if the change removes a tunnel that directors may still be using. */
 export function removesTunnel(desired: RealserverNetwork, placed: RealserverNetwork): boolean {
   return (
     listFallbackDevices(placed).some((device) => !listFallbackDevices(desired).includes(device)) ||

@@ -1,11 +1,15 @@
 /**
- * Realservers that cannot be read now. Directors may go on sending them what they send already; what is new to them they would
- * drop, for the VIP or the return route is not there yet, while a check of the RIP says that all is well.
+ * Checks whether it is safe to skip an unreachable realserver. Directors can keep sending it the traffic that it
+ * already serves. It would drop new traffic, because the VIP or return route is missing, while health checks of its RIP
+ * would still pass.
  */
 import type { DesiredHost, ServedListener } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
-/** Names of the services for which some director would send a realserver something new; `directors` are all that could be read. */
+/**
+ * Returns the services for which a director would send new traffic to this realserver.
+ * @param directors - the facts of all reachable directors
+ */
 export function listUnpreparedServices({ host, serves }: DesiredHost, directors: readonly HostFacts[]): string[] {
   const newListeners = serves.filter(
     (serve) => !directors.every((director) => isAlreadyForwarded(host, serve, director)),
@@ -13,7 +17,10 @@ export function listUnpreparedServices({ host, serves }: DesiredHost, directors:
   return [...new Set(newListeners.map(({ service }) => service))];
 }
 
-/** Whether a director has it: service, listener, RIP and method of forwarding; while its checks fail it may be out of the table. */
+/**
+ * Compares service, listener, RIP and forwarding method. A realserver with failing checks may be absent from the IPVS
+ * table.
+ */
 function isAlreadyForwarded(
   name: string,
   { service, address, rip, forward }: ServedListener,
@@ -26,7 +33,7 @@ function isAlreadyForwarded(
   return state.ipvs.services.some(
     (candidate) =>
       candidate.name === service &&
-      // By mark: the listener's address is not in the table, but the VIP is one that the director has.
+      // A fwmark service has no address in the table, so check that the director has the VIP instead.
       (candidate.mark === null ? candidate.address === address : vips.includes(address)) &&
       (candidate.destinations.find((destination) => destination.address === rip)?.forward ??
         (checked ? forward : null)) === forward,

@@ -1,8 +1,11 @@
-/** Instances that a director cannot serve just now: an apply changes nothing about it, and must not look as if all were well. */
+/**
+ * Warns about VRRP instances in FAULT state. An apply does not fix them, so it must not suggest that the director is
+ * healthy.
+ */
 import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
-/** Sentences without the host's name in front. */
+/** The caller adds the host name to each warning. */
 export function listVrrpFaultWarnings({ director }: DesiredHost, { agent }: HostFacts): string[] {
   const instanceNames = new Set(director?.instances.map(({ name }) => name));
   return (agent?.state?.vrrp.instances ?? [])

@@ -4,30 +4,30 @@ import type { AgentFacts } from '../facts/agent-status.ts';
 import { buildAgentRequest } from './agent-service.ts';
 import { type Operation, toOperationResult } from './operation.ts';
 
-/** As whom an apply holds instances: it lets go of what it held itself, and of nothing else. */
+/** The owner name on holds placed by an apply. An apply releases only holds with this owner. */
 const HOLD_OWNER = 'lvsctl apply';
 
-/** As the agent does when it is not told for how long. */
+/** The same as the agent's default hold duration. */
 const HOLD_DURATION_MS = 600_000;
 
 export interface InstanceHold {
   readonly instance: string;
-  /** What its directors do not understand of each other meanwhile. */
+  /** The settings in which the directors are incompatible during the change. */
   readonly why: readonly string[];
-  /** Of the virtual router, before and after. */
+  /** The VIPs of the virtual router, both old and new. */
   readonly vips: readonly string[];
 }
 
 /**
- * Keeps an instance that a director runs, or will run with its next configuration, from becoming MASTER there: as long as
- * another one says that it is, and for ten minutes where none can say.
+ * Prevents a director from becoming MASTER for an instance in its current or next configuration. The hold lasts while
+ * another director reports being MASTER, or for ten minutes if no other director can report.
  */
 export function buildHoldCommand({ instance, why, vips }: InstanceHold): Command {
   const body = { instance, owner: HOLD_OWNER, reason: why.join(', '), whileServed: vips, comes: true };
   return buildAgentRequest('POST', '/v1/hold', `${JSON.stringify(body)}\n`);
 }
 
-/** The same for a director whose agent does not run yet: it reads this when it starts (src/agent/failover/hold-store.ts). */
+/** Places holds on a director whose agent is not running yet. The agent reads this file at start-up. */
 export function buildHoldsFileCommand(held: readonly InstanceHold[], now: Date): Command {
   const since = now.getTime();
   const holds = held.map(({ instance, why, vips }) => ({
@@ -45,14 +45,14 @@ export function buildReleaseHoldsCommand(): Command {
   return buildAgentRequest('POST', '/v1/release', `${JSON.stringify({ owner: HOLD_OWNER })}\n`);
 }
 
-/** Instances that an apply holds there. */
+/** Returns the instances that an apply is holding on this director. */
 export function listHeldInstances(agent: AgentFacts | null): string[] {
   return (agent?.state?.holds ?? []).flatMap(({ owner, instance }) =>
     owner === HOLD_OWNER && instance ? [instance] : [],
   );
 }
 
-/** Lets go of what an apply that ended early has left held. */
+/** Releases holds left by an interrupted apply. */
 export const staleHoldsOperation: Operation = {
   name: 'holds',
   decide(_desired, { agent }, { pinned }) {

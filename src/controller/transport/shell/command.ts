@@ -1,7 +1,7 @@
 /**
- * Commands are values: what an operation returns, what a plan shows and what the transport runs are the same thing,
- * rendered twice (for the wire with everything in it, for people with secrets masked). No shell text is ever built by
- * joining strings outside src/controller/transport/shell.
+ * Commands are data, so that a plan shows exactly what the transport runs. Each command has two renderings: one for the
+ * shell, and one for display with secrets masked. Code outside this folder must not build shell commands by joining
+ * strings.
  */
 
 /** A value that is shown as `***`. */
@@ -12,16 +12,16 @@ export interface Secret {
 export type CommandArgument = string | Secret;
 
 export type Command =
-  /** Runs a program; `ok` lists exit codes that are no failure (default 0). Input goes in by stdin, never by argv. */
+  /** Runs a program. `ok` lists the successful exit codes (default 0). Input is passed on stdin, never in argv. */
   | {
       readonly kind: 'run';
       readonly argv: readonly CommandArgument[];
       readonly stdin?: CommandArgument;
       readonly ok?: readonly number[];
     }
-  /** Writes a whole file atomically: temporary file beside it, fsync, rename; parent folders are made. */
+  /** Writes a file atomically (temporary file, fsync, rename) and creates missing parent folders. */
   | { readonly kind: 'write'; readonly path: string; readonly content: CommandArgument; readonly mode: number }
-  /** Removes a file or link; nothing there is no failure. */
+  /** Removes a file or link. A missing path is not an error. */
   | { readonly kind: 'remove'; readonly path: string }
-  /** Points a symbolic link elsewhere, atomically. */
+  /** Creates or replaces a symbolic link atomically. */
   | { readonly kind: 'link'; readonly path: string; readonly target: string };

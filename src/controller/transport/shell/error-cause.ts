@@ -1,10 +1,10 @@
-/** Why a program failed, from what it said. */
+/** Extracts the cause of a failure from a program's stderr. */
 
-/** As strerror(3) words them. Where one stands it is the cause, whatever the program goes on to say. */
+/** Messages from strerror(3). A line that contains one is the cause, regardless of later output. */
 const SYSTEM_ERROR =
   /No space left on device|Disk quota exceeded|Read-only file system|Input\/output error|Cannot allocate memory|Permission denied|Operation not permitted/;
 
-/** The one line that says why; programs without an error of the system say it in their last line. */
+/** Returns the first line with a system error, or else the last line. */
 export function extractErrorCause(stderr: string): string {
   const lines = stderr
     .trim()
@@ -13,7 +13,7 @@ export function extractErrorCause(stderr: string): string {
   return lines.find((line) => SYSTEM_ERROR.test(line)) ?? lines.at(-1) ?? '';
 }
 
-/** What to do about an error of the system, one sentence; null: nothing is known to help. */
+/** Returns a hint for a system error, or null if there is none. */
 export function suggestRemedy(cause: string): string | null {
   if (/No space left on device|Disk quota exceeded/.test(cause)) return 'Free some space there and apply again.';
   if (/Read-only file system|Input\/output error/.test(cause)) return 'See what dmesg says there about its disk.';

@@ -1,8 +1,9 @@
 /**
- * One output stream of a run → frames and the data between them, incrementally: chunks may be split anywhere. What looks
- * like a frame but has not the run's nonce, or is malformed, is data. Never more than a frame's length is kept back.
+ * Incrementally splits one output stream of a script into frames and the data between them. Chunks may be split at any
+ * byte. A malformed frame, or one with the wrong nonce, is treated as data. At most one frame's length is buffered.
  *
- * A frame: RS (0x1e), nonce, kind (B begin, E end of a step, Z end of the run), step, exit status, command, newline.
+ * Frame format: RS (0x1e), nonce, kind (B step begins, E step ends, Z script ends), step, exit status, command,
+ * newline.
  */
 
 export type Frame =
@@ -14,7 +15,10 @@ export type Frame =
 const RECORD_SEPARATOR = 0x1e;
 const NEWLINE = 0x0a;
 
-/** RS, 32 digits of nonce, `E`, a step, a status and a command of up to 9 digits each, blanks and the newline: 68. */
+/**
+ * A frame needs at most 68 bytes: RS, a 32-digit nonce, the kind, three numbers of up to 9 digits, spaces and a
+ * newline.
+ */
 const MAX_FRAME_BYTES = 80;
 
 const FRAME_PATTERN = /^(?:B (\d{1,9}) - -|E (\d{1,9}) (\d{1,3}) (-|\d{1,9})|(Z) - - -)$/;
@@ -27,7 +31,7 @@ export class FrameReader {
     this.#prefix = new TextEncoder().encode(`\x1e${nonce} `);
   }
 
-  /** The frames that are complete with this chunk, in order. */
+  /** Returns the frames completed by this chunk, in order. */
   push(chunk: Uint8Array): Frame[] {
     const bytes = this.#buffered.length === 0 ? chunk : concatBytes(this.#buffered, chunk);
     const frames: Frame[] = [];
@@ -54,7 +58,7 @@ export class FrameReader {
     return frames;
   }
 
-  /** What is kept back at the end of the stream: data after all. */
+  /** Returns and clears the buffered bytes. At the end of the stream they are data, not the start of a frame. */
   takeBuffered(): Uint8Array {
     const buffered = this.#buffered;
     this.#buffered = new Uint8Array(0);

@@ -1,9 +1,9 @@
 /**
- * The functions that every script may call, defined once in each persistent shell. POSIX sh for dash, bash and busybox;
- * builtins wherever there is one. Names begin with `lvs_`, which the texts of steps leave alone.
+ * Shell functions available to every script, defined once per persistent shell. They work in dash, bash and busybox,
+ * and use builtins where possible. The `lvs_` prefix is reserved; steps must not redefine such names.
  */
 
-/** One compound command, like every script: cut off on its way, it is never begun. */
+/** Like every script, this is one compound command, so the shell runs none of it if the transfer is cut off. */
 export const PRELUDE = String.raw`{
 set -u
 LC_ALL=C

@@ -1,9 +1,9 @@
-/** Text → one word of POSIX sh, whatever is in the text. */
+/** Quotes arbitrary text as one POSIX sh word. */
 
-/** Words that mean themselves unquoted; `=` and `~` only stand here behind another character. */
+/** Words that need no quoting. `=` is not allowed as the first character. */
 const PLAIN = /^[A-Za-z0-9_@%+:,./-][A-Za-z0-9_@%+:,./=-]*$/;
 
-/** A value that no shell can carry: NUL ends every argument. */
+/** Thrown for text that contains NUL, which cannot be passed in an argument. */
 export class UnquotableError extends Error {
   constructor(text: string) {
     super(`a NUL byte cannot be passed to a shell: ${JSON.stringify(text.slice(0, 40))}`);
@@ -12,7 +12,7 @@ export class UnquotableError extends Error {
 }
 
 /**
- * Quotes by single quotes, inside which nothing is special but the quote itself (POSIX XCU 2.2.2).
+ * Uses single quotes, inside which only the quote itself is special (POSIX XCU 2.2.2).
  * @throws UnquotableError
  */
 export function quote(text: string): string {
@@ -20,7 +20,7 @@ export function quote(text: string): string {
   return PLAIN.test(text) ? text : quoteAlways(text);
 }
 
-/** The same, for the first word of a command, where `a=b` would be an assignment and a bare word could be a keyword. */
+/** Quotes the first word of a command, where an unquoted `a=b` would be an assignment. */
 export function quoteProgram(text: string): string {
   return text.includes('=') ? quoteAlways(text) : quote(text);
 }

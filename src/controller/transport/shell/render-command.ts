@@ -1,13 +1,13 @@
 /**
- * A Command twice: for the wire, with everything in it, and for people, with secrets masked. The wire form calls the
- * functions of prelude.ts; few forks, for each costs 6–20 ms in a small VM: a file costs `sync` and `mv`, no more.
+ * Renders a Command for the shell, or for display with secrets masked. The shell form calls the functions in
+ * prelude.ts. It avoids forks, which cost 6–20 ms each in a small VM: writing a file needs only `sync` and `mv`.
  */
 import type { Command, CommandArgument } from './command.ts';
 import { quote, quoteProgram } from './quote.ts';
 
 const MASK = '***';
 
-/** A command that must not be sent: a programming error, told before anything has run. */
+/** A programming error in a command, detected before anything is sent. */
 export class InvalidCommandError extends Error {
   constructor(message: string) {
     super(message);
@@ -16,9 +16,9 @@ export class InvalidCommandError extends Error {
 }
 
 /**
- * The command as sh text: one or more whole lines, whose status is the command's, and `|| return` behind it.
- * @throws UnsendableError for a secret in argv (anybody may read it in `ps`) and a path that is not absolute;
- *   UnquotableError for NUL bytes.
+ * Renders the command as complete shell lines, with `|| return` so that a failure ends the step.
+ * @throws InvalidCommandError for a secret in argv (visible in `ps`) or a relative path
+ * @throws UnquotableError for NUL bytes
  */
 export function renderForShell(command: Command): string {
   switch (command.kind) {
@@ -35,7 +35,7 @@ export function renderForShell(command: Command): string {
   }
 }
 
-/** The command as a person reads it in a plan or a log: one line, secrets as `***`. */
+/** Renders the command as one line for a plan or log, with secrets shown as `***`. */
 export function renderForDisplay(command: Command): string {
   switch (command.kind) {
     case 'run': {
@@ -53,7 +53,7 @@ export function renderForDisplay(command: Command): string {
   }
 }
 
-/** The folder in which the command changes an entry, which must outlive a power cut; undefined for a program. */
+/** Returns the folder that must be synced after the command to survive a power failure, or undefined for `run`. */
 export function getChangedFolder(command: Command): string | undefined {
   return command.kind === 'run' ? undefined : getParentFolder(command.path);
 }
@@ -66,7 +66,7 @@ function renderRun({ argv, stdin, ok = [] }: Extract<Command, { kind: 'run' }>):
   return stdin === undefined ? `${words}${onFailure}\n` : renderWithStdin(words, revealValue(stdin), onFailure);
 }
 
-/** A here-document always ends with a newline; a text that does not comes through a pipe, which costs a fork. */
+/** A here-document always ends with a newline, so input without one is piped instead, which costs a fork. */
 function renderWithStdin(words: string, input: string, onFailure: string): string {
   if (input === '') return `${words} </dev/null${onFailure}\n`;
   if (!input.endsWith('\n')) return `printf %s ${quote(input)} | ${words}${onFailure}\n`;
@@ -83,7 +83,7 @@ function pickDelimiter(text: string): string {
   }
 }
 
-/** The umask gives the mode of a new file; only execute and special bits need a `chmod`. */
+/** The umask sets the mode of a new file. Only execute and special bits need `chmod`. */
 function renderWrite({ path, content, mode }: Extract<Command, { kind: 'write' }>): string {
   const umask = formatOctal(~mode & 0o666);
   const chmod = (mode & ~0o666) === 0 ? "''" : formatOctal(mode);
@@ -117,7 +117,7 @@ function getParentFolder(path: string): string {
   return path.slice(0, path.lastIndexOf('/')) || '/';
 }
 
-/** In the same folder, so that `mv` is a rename; hidden and with an ending that no `*.conf` glob meets. */
+/** The path is in the same folder, so `mv` is atomic. It is hidden and has a suffix that no `*.conf` glob matches. */
 function getTemporaryPath(path: string): string {
   const cut = path.lastIndexOf('/') + 1;
   return `${path.slice(0, cut)}.${path.slice(cut)}.lvsctl-new`;
@@ -132,7 +132,7 @@ function formatSize(word: CommandArgument): string {
   return `${new TextEncoder().encode(word).length} bytes`;
 }
 
-/** Control characters would move a terminal's cursor; people see an escape instead. */
+/** Escapes control characters, which could otherwise move the terminal's cursor. */
 function escapeControlCharacters(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what it is about
   return text.replace(/[\u0000-\u001f\u007f-\u009f]/g, (character) => {

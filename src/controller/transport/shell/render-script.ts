@@ -1,19 +1,17 @@
 /**
- * Steps → the text of one run. Each step is a function, called with nothing on its stdin, between two frames on stdout
- * and stderr; frames carry a nonce made for this run, so no output can fake one. The text is one compound command: `sh`
- * runs nothing of it until its last line has come.
+ * Renders steps as one shell script. Each step is a function that runs with empty stdin, between two frames printed on
+ * both stdout and stderr. Frames carry a per-run nonce, so command output cannot forge them. The script is one compound
+ * command, so `sh` runs nothing until the last line has arrived.
  */
 
 import { quote } from './quote.ts';
 import { getChangedFolder, renderForShell } from './render-command.ts';
 import type { Step } from './step.ts';
 
-/** What a nonce looks like: 16 random bytes in hexadecimal, made by the caller, who has the random numbers. */
+/** A nonce is 16 random bytes in hexadecimal. The caller generates it, so that this module stays pure. */
 const NONCE = /^[0-9a-f]{32}$/;
 
-/**
- * @throws UnsendableError, UnquotableError: nothing was sent then.
- */
+/** @throws InvalidCommandError or UnquotableError, before anything is sent */
 export function renderScript(steps: readonly Step[], nonce: string): string {
   if (!NONCE.test(nonce)) throw new RangeError('a nonce is 32 hexadecimal digits');
   const parts = steps.map((step, index) => renderStep(step, index));
@@ -21,8 +19,8 @@ export function renderScript(steps: readonly Step[], nonce: string): string {
 }
 
 /**
- * A rename outlives a power cut only when its folder is on the disk: one `sync` of all folders for the whole run (the
- * files were before their renames). Never a `sync` of everything, which hangs with a dead NFS server.
+ * A rename survives a power failure only after its folder is synced. All changed folders are synced once at the end;
+ * the files were synced before their renames. A global `sync` is avoided because it hangs if an NFS server is down.
  */
 function renderFolderSync(steps: readonly Step[]): string {
   const commands = steps.flatMap((step) => ('commands' in step ? step.commands : []));

@@ -1,18 +1,18 @@
 /**
- * Text for sh, written as a template in which every value is quoted by construction:
+ * A template tag for shell text that quotes every interpolated value:
  *
- *     sh`[ -e ${path} ] || mkdir -p -- ${path}`
+ * sh`[ -e ${path} ] || mkdir -p -- ${path}`
  *
- * Backslashes are the shell's own, as in String.raw.
+ * Backslashes are passed to the shell unchanged, as with String.raw.
  */
 import { quoteProgram } from './quote.ts';
 
-/** Text that a shell may run; only `sh` makes it. */
+/** Safely quoted shell text. Create it only with `sh`. */
 export interface ShellText {
   readonly shell: string;
 }
 
-/** A word, several words, or text that is one already and stands as it is; null and undefined: nothing. */
+/** A word, a list of words, or ShellText, which is inserted unchanged. null and undefined insert nothing. */
 export type ShellValue = string | number | readonly string[] | ShellText | null | undefined;
 
 /** @throws UnquotableError for NUL bytes. */
@@ -21,7 +21,7 @@ export function sh(parts: TemplateStringsArray, ...values: readonly ShellValue[]
   return { shell: text.join('') };
 }
 
-/** Several texts, one after the other. */
+/** Joins shell texts with newlines and skips nulls. */
 export function joinShellLines(...texts: readonly (ShellText | null)[]): ShellText {
   return { shell: texts.flatMap((text) => (text === null ? [] : [text.shell])).join('\n') };
 }

@@ -1,14 +1,14 @@
 /**
- * What one run of a script is made of and what comes back. A run is a list of steps that one persistent `sh` performs in
- * order; it stops after the first step that fails. The whole script is one compound command: a script that is cut off on
- * its way is never begun.
+ * The steps of a script and their results. One persistent `sh` runs the steps in order and stops after the first
+ * failure. The script is one compound command, so none of it runs if the transfer is cut off.
  */
 import type { Command } from './command.ts';
 
 /**
- * One step: the commands of an operation, joined by "and then", or the text of a fact.
- * A text step is POSIX sh, reads nothing (stdin is /dev/null), and must not `exit`, `cd` or `set` unless `isolated`,
- * which costs a fork. It fails if its last command does.
+ * A step is either the commands of an operation, which run until one fails, or the shell text of a fact.
+ *
+ * A text step is POSIX sh with stdin from /dev/null, and it fails if its last command fails. It must not use `exit`,
+ * `cd` or `set` unless it is `isolated` (run in a subshell, which costs a fork).
  */
 export type Step =
   | { readonly name: string; readonly commands: readonly Command[] }
@@ -17,18 +17,18 @@ export type Step =
 export interface StepResult {
   readonly name: string;
   readonly exitCode: number;
-  /** Index of the command that failed in a step of commands; null if none did, or the step is text. */
+  /** Index of the command that failed, or null if none failed or this is a text step. */
   readonly failedCommand: number | null;
-  /** As UTF-8; bytes that are none are replaced. */
+  /** Decoded as UTF-8, with invalid bytes replaced. */
   readonly stdout: string;
   readonly stderr: string;
-  /** Output beyond the limit of a step was dropped. */
+  /** Whether output beyond the per-step limit was dropped. */
   readonly truncated: boolean;
 }
 
 export interface ScriptResult {
-  /** Of the steps that ran, in order. */
+  /** Results of the steps that ran, in order. */
   readonly steps: readonly StepResult[];
-  /** The one that failed, always the last that ran; null if all succeeded. */
+  /** The step that failed, which is always the last one that ran, or null if all succeeded. */
   readonly failed: StepResult | null;
 }

@@ -1,17 +1,18 @@
 /**
- * Both output streams of one run → the results of its steps. A step is over when both streams have said so; they may run
- * apart as far as they like. Output is bounded per step: what is beyond the limit is dropped and said to be.
+ * Assembles step results from a script's stdout and stderr. A step is complete when its end frame has arrived on both
+ * streams, which may be far out of sync. Output beyond the per-step limit is dropped, and the result is marked as
+ * truncated.
  */
 import { type Frame, FrameReader } from './frame-reader.ts';
 import type { ScriptResult, Step, StepResult } from './step.ts';
 
-/** Enough for a shell to say why it ends. */
+/** Enough for the error message of a shell that exits. */
 const MAX_STRAY_OUTPUT_BYTES = 4096;
 
 export interface OutputLimits {
-  /** Bytes of stdout kept a step. @default 8 MiB: the facts of 1,000 services are under one */
+  /** Maximum stdout per step. @default 8 MiB; the facts of 1,000 services need less than 1 MiB */
   readonly stdoutBytes?: number;
-  /** Bytes of stderr kept a step. @default 64 KiB */
+  /** Maximum stderr per step. @default 64 KiB */
   readonly stderrBytes?: number;
 }
 
@@ -23,12 +24,12 @@ interface StepExit {
 interface StreamState {
   readonly reader: FrameReader;
   readonly limit: number;
-  /** Of each step that has begun here. */
+  /** The output of each step that has begun on this stream. */
   readonly outputs: OutputBuffer[];
   readonly exits: StepExit[];
   open: boolean;
   done: boolean;
-  /** What came outside all steps: the shell's own complaints. */
+  /** Output outside any step, such as the shell's own error messages. */
   readonly strayOutput: OutputBuffer;
 }
 
@@ -50,7 +51,7 @@ export class Transcript {
     this.#err = createStreamState(nonce, limits.stderrBytes ?? 64 * 1024);
   }
 
-  /** Takes a chunk; returns the results of the steps that it ends. */
+  /** Adds a chunk and returns the results of the steps that it completes. */
   push(stream: 'stdout' | 'stderr', chunk: Uint8Array): StepResult[] {
     const target = stream === 'stdout' ? this.#out : this.#err;
     for (const frame of target.reader.push(chunk)) applyFrame(target, frame, this.#steps.length);
@@ -59,7 +60,7 @@ export class Transcript {
     return this.#results.slice(before);
   }
 
-  /** Whether the run has ended by itself. */
+  /** Whether the script's final frame has arrived on both streams. */
   get done(): boolean {
     return this.#out.done && this.#err.done;
   }
@@ -69,7 +70,7 @@ export class Transcript {
     return { steps: this.#results, failed: last !== undefined && last.exitCode !== 0 ? last : null };
   }
 
-  /** The step that was running when the shell went away, and what it had said on stderr: for the error's words. */
+  /** Returns the step that was running when the shell exited, and its stderr, for the error message. */
   interrupted(): { readonly step: string | null; readonly stderr: string } {
     const running = Math.max(this.#out.outputs.length, this.#err.outputs.length) - 1;
     const open = running >= this.#results.length;
@@ -97,7 +98,7 @@ export class Transcript {
       stderr: decodeBuffer(stderr),
       truncated: stdout.truncated || stderr.truncated,
     });
-    // The bytes are text now; a long run should not hold them twice.
+    // Free the raw bytes after decoding, so that a long script does not keep its output twice.
     stdout.chunks.length = 0;
     stderr.chunks.length = 0;
     return true;
@@ -116,7 +117,7 @@ function createStreamState(nonce: string, limit: number): StreamState {
   };
 }
 
-/** Frames out of order can only come from one who reads the shell's memory: they are ignored. */
+/** Ignores out-of-order frames. Only a process that has read the nonce from the shell's memory could produce them. */
 function applyFrame(target: StreamState, frame: Frame, stepCount: number): void {
   switch (frame.kind) {
     case 'begin':

@@ -1,16 +1,16 @@
 /**
- * Becoming root: the command line that runs a program by `become`, and what the output of sudo and doas means when they
- * refuse. The program announces itself by a token on stdout, after whatever a login shell's start-up files print.
+ * Privilege escalation: builds the command line for `become`, and classifies errors from sudo and doas. When the
+ * program starts, it prints a ready marker on stdout, after any output from the login shell's start-up files.
  */
 import { quote } from '../shell/quote.ts';
 import type { HostConnection } from './connection.ts';
 import type { FailureReason } from './connection-failure.ts';
 import { buildDoasPasswordCommand } from './doas.ts';
 
-/** Prints the token when it runs, then becomes the program. */
+/** Prints the ready marker, then executes the program. */
 const PRINT_MARKER_AND_EXEC = `printf '%s\\n' "$0"; exec "$@"`;
 
-/** What stands before the program; with a password sudo asks by a prompt that we recognise, on stderr. */
+/** With a password, sudo prints our own prompt on stderr, so that we can recognise it. */
 function buildBecomePrefix(host: HostConnection, prompt: string): string {
   switch (host.become) {
     case 'none':
@@ -23,19 +23,19 @@ function buildBecomePrefix(host: HostConnection, prompt: string): string {
 }
 
 /**
- * A shell that reads its input can announce itself: one program less to start, 10 ms in a small VM. Not behind a sudo that
- * may ask for a password: it would read the announcement as that.
+ * Starts a shell that prints the ready marker from its first line of input. This saves one program start (10 ms in a
+ * small VM). It cannot be used if sudo may prompt, because sudo would read that line as the password.
  */
 export function buildShellCommand(host: HostConnection): string {
   return `exec ${buildBecomePrefix({ ...host, becomePassword: null }, '')}/bin/sh`;
 }
 
-/** The first line of such a shell's input. */
+/** Returns the first input line for a shell started by buildShellCommand. */
 export function buildReadyEcho(token: string): string {
   return `echo ${formatReadyMarker(token)}\n`;
 }
 
-/** @param token hexadecimal; visible in `ps`, good for nothing but this announcement. */
+/** @param token - hexadecimal; it is visible in `ps` and is used only for the markers */
 export function buildBecomeCommand(
   host: HostConnection,
   argv: readonly string[],
@@ -67,7 +67,7 @@ const BECOME_ERROR_PATTERNS: readonly (readonly [RegExp, FailureReason['kind'] &
   [/(sudo|doas): (command )?not found|not found: (sudo|doas)|unknown command: (sudo|doas)/i, 'become-missing'],
 ];
 
-/** The refusal in what was said on stderr, or undefined if it is something else. */
+/** Returns the sudo or doas error found in stderr, or undefined if there is none. */
 export function parseBecomeError(stderr: string): FailureReason | undefined {
   const match = BECOME_ERROR_PATTERNS.find(([pattern]) => pattern.test(stderr));
   return match && { kind: match[1] };

@@ -1,4 +1,4 @@
-/** A program of this machine as a channel of ssh2: `close` comes once, with the exit status. */
+/** Wraps a local child process as an ssh2-style channel. `close` is emitted once, with the exit status. */
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { Duplex, type Readable } from 'node:stream';
 import type { Channel } from './session.ts';
@@ -6,8 +6,8 @@ import type { Channel } from './session.ts';
 const MAX_STDERR_CHARS = 4_000;
 
 /**
- * @param failed - it could not be run
- * @param ended - called before `close`, with the last of its stderr
+ * @param onSpawnError - called if the process cannot be started
+ * @param onExit - called before `close`, with the end of stderr
  */
 export function createChildChannel(
   child: ChildProcessWithoutNullStreams,

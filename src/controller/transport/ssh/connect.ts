@@ -1,4 +1,4 @@
-/** The SSH transport: dials, checks the host's key, logs in, and hands out the connection. */
+/** The entry point of the SSH transport: connects, verifies the host key, logs in and returns the connection. */
 import type { Duplex } from 'node:stream';
 import type { Connect, Connection, ConnectOptions, HostConnection } from './connection.ts';
 import { ConnectionFailure } from './connection-failure.ts';
@@ -14,7 +14,10 @@ import { upload } from './upload.ts';
 import { type WaitLimits, waitFor } from './wait-for.ts';
 
 export interface TransportOptions {
-  /** Handshakes at once: each costs 8 ms of CPU here, and sshd drops beginners beyond MaxStartups. @default 25 */
+  /**
+   * Maximum concurrent handshakes. Each costs 8 ms of local CPU, and sshd drops connections beyond MaxStartups.
+   * @default 25
+   */
   readonly handshakes?: number;
   readonly askPassphrase?: AskPassphrase;
 }
@@ -22,17 +25,17 @@ export interface TransportOptions {
 const CONNECT_TIMEOUT_MS = 20_000;
 const OPEN_TIMEOUT_MS = 15_000;
 
-/** sshd gives a login two minutes (LoginGraceTime); somebody may have looked for a passphrase meanwhile. */
+/** sshd allows two minutes for a login (LoginGraceTime), so reconnect if a passphrase prompt took longer than this. */
 const REDIAL_AFTER_MS = 60_000;
 
-/** What connections of one run share. */
+/** State shared by all connections of one run. */
 interface Transport {
   readonly keys: HostKeyVerifier;
-  /** Made when a key is needed first. */
+  /** Created when a key is first needed. */
   keyring: Keyring | undefined;
   readonly askPassphrase: AskPassphrase | undefined;
   readonly handshakes: Semaphore;
-  /** Sessions to jump hosts, by the way to them; many targets go through one. */
+  /** Sessions to jump hosts, keyed by the chain of hops. Many targets share one session. */
   readonly bastions: Map<string, Bastion>;
 }
 
@@ -41,7 +44,7 @@ interface Bastion {
   users: number;
 }
 
-/** Makes the `connect` of one run: key files and known_hosts are read once, jump hosts are shared. */
+/** Creates the `connect` function for one run. Key files and known_hosts are read once, and jump hosts are shared. */
 export function createConnect(options: TransportOptions = {}): Connect {
   const transport: Transport = {
     keys: createHostKeyVerifier(),
@@ -97,7 +100,7 @@ async function logIn(
   const startedAt = performance.now();
   let dialled = startDial(host, limits, jumpSession);
   try {
-    // Its modules take 60 ms to load, and keys have to be read: the host begins to answer meanwhile.
+    // Load ssh2 (60 ms) and read the keys while the connection is being established.
     const [{ openSession }, keyCheck, login] = await Promise.all([
       import('./session.ts'),
       transport.keys.forHost(host),
@@ -129,7 +132,7 @@ async function loadCredentials(transport: Transport, host: HostConnection): Prom
   return createLogin(host, transport.keyring);
 }
 
-/** Nobody waits for it yet when it fails early; whoever does later still hears of it. */
+/** Suppresses the unhandled rejection if the dial fails early. A later `await` still receives the error. */
 function startDial(host: HostConnection, limits: WaitLimits, jumpSession: Session | undefined): Promise<DialResult> {
   const dialled = dial(host, limits, jumpSession);
   dialled.catch(() => {});
@@ -144,7 +147,7 @@ async function dial(host: HostConnection, limits: WaitLimits, jumpSession: Sessi
           stream: await (jumpSession ? dialViaJumpHost(jumpSession, host, limits) : dialTcp(host, limits)),
           stderr: () => '',
         };
-  // Nobody listens yet; who does later finds it destroyed.
+  // No error listener is attached yet. Later code detects the failure because the stream is destroyed.
   dialled.stream.on('error', () => {});
   return dialled;
 }
@@ -165,7 +168,7 @@ async function dialViaJumpHost(jumpSession: Session, host: HostConnection, limit
   }
 }
 
-/** The session to the last jump host; it ends when its last user has released it. */
+/** Returns the shared session to the last jump host. The session is closed when its last user releases it. */
 async function acquireBastion(
   transport: Transport,
   host: HostConnection,
@@ -176,7 +179,7 @@ async function acquireBastion(
   const routeKey = host.jumps.map(({ user, address, port }) => `${user}@${address}:${port}`).join(',');
   const timeoutMs = options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS;
   const bastion = transport.bastions.get(routeKey) ?? {
-    // No signal: it is shared, and one user who leaves does not end it for the others.
+    // Pass no abort signal: the session is shared, so one user must not abort it for the others.
     connected: acquireSession(transport, { ...last, jumps: host.jumps.slice(0, -1) }, { connectTimeoutMs: timeoutMs }),
     users: 0,
   };

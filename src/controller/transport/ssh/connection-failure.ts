@@ -1,9 +1,9 @@
-/** What can go wrong between us and a host: facts here, the words in words.ts. */
+/** The error type for connection failures. The messages are in failure-messages.ts. */
 import { formatFailureMessage, getFailureHints } from './failure-messages.ts';
 
 export type ConnectionPhase = 'resolve' | 'connect' | 'hostkey' | 'auth' | 'become' | 'channel' | 'command' | 'lost';
 
-/** The reasons that have words of their own; `other` carries only its cause. */
+/** Each reason has its own message. For `other`, the message comes from the underlying error. */
 export type FailureReason =
   | { readonly kind: 'other' }
   | { readonly kind: 'timeout'; readonly afterMs: number }
@@ -49,9 +49,9 @@ export type FailureReason =
 
 export interface FailureDetails {
   readonly host: string;
-  /** `address:port` as dialled. */
+  /** The `address:port` that was used. */
   readonly target: string;
-  /** How it becomes root, for the words. */
+  /** The `become` method, for use in messages. */
   readonly become?: string;
   readonly phase: ConnectionPhase;
   readonly reason: FailureReason;
@@ -59,9 +59,9 @@ export interface FailureDetails {
 }
 
 /**
- * A host could not be reached, entered or worked on. `code` is the exit code it stands for by itself (4 unreachable,
- * 7 host key or authentication refused, 2 the host failed, 130 interrupted); `message` is one sentence with host and
- * cause, `hints` the next steps.
+ * Connecting to a host, logging in or running a command failed. `message` names the host and the cause, and `hints`
+ * suggest fixes. `code` is the exit code if this is the only failure: 4 unreachable, 7 host key or authentication
+ * rejected, 2 failure on the host, 130 interrupted.
  */
 export class ConnectionFailure extends Error {
   readonly facts: FailureDetails;

@@ -1,4 +1,4 @@
-/** A byte stream to a host's sshd: by TCP, or through a ProxyCommand. (Jump hosts are connections themselves: connect.ts.) */
+/** Opens a byte stream to a host's sshd, over TCP or through a ProxyCommand. Jump hosts are handled in connect.ts. */
 import { spawn } from 'node:child_process';
 import { connect as connectTcp } from 'node:net';
 import { Duplex } from 'node:stream';
@@ -6,7 +6,6 @@ import type { HostConnection } from './connection.ts';
 import { ConnectionFailure, type ConnectionPhase, type FailureReason } from './connection-failure.ts';
 import { type WaitLimits, waitFor } from './wait-for.ts';
 
-/** Makes the failures of one host. */
 export function createConnectionFailure(
   host: HostConnection,
   phase: ConnectionPhase,
@@ -23,7 +22,7 @@ export function dialTcp(host: HostConnection, limits: WaitLimits): Promise<Duple
     (reason) => createConnectionFailure(host, 'connect', reason),
     (resolve, reject) => {
       const socket = connectTcp({ host: host.address, port: host.port });
-      // Nagle's algorithm beside delayed ACKs costs 100 ms of a 40 ms login (measured).
+      // Nagle's algorithm combined with delayed ACKs adds 100 ms to a 40 ms login (measured).
       socket.setNoDelay(true);
       const onError = (error: NodeJS.ErrnoException): void => {
         socket.destroy();
@@ -60,15 +59,15 @@ function classifySocketError(error: NodeJS.ErrnoException): FailureReason {
   }
 }
 
-/** A way to a host, and what the ProxyCommand that makes it said when it fails. */
+/** The stream to a host, and the stderr of its ProxyCommand for error messages. */
 export interface DialResult {
   readonly stream: Duplex;
   readonly stderr: () => string;
 }
 
 /**
- * Runs the command as OpenSSH does, by a shell that `exec`s it, in a process group of its own, so that a ^C in the
- * terminal does not cut the connection before we end it, and all of it ends with the stream.
+ * Runs the command with `sh -c exec`, as OpenSSH does. It gets its own process group, so that Ctrl-C does not cut the
+ * connection before we close it, and so that all its processes can be killed when the stream ends.
  */
 export function dialProxy(command: string): DialResult {
   const child = spawn('/bin/sh', ['-c', `exec ${command}`], { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
@@ -82,7 +81,7 @@ export function dialProxy(command: string): DialResult {
       stdout.resume();
     },
     write(chunk, _encoding, done) {
-      // A command that has ended takes nothing more; its end says so, with its words.
+      // Ignore write errors. If the command has exited, the end of its output reports that, together with its stderr.
       stdin.write(chunk, () => done());
     },
     final(done) {
@@ -101,12 +100,12 @@ export function dialProxy(command: string): DialResult {
   const end = (): void => {
     stream.push(null);
   };
-  // Its last words may come after the end of its output; a grandchild may keep stderr open for ever.
+  // stderr may arrive after stdout ends. Wait only briefly, because a grandchild process may keep stderr open forever.
   stdout.on('end', () => setTimeout(end, STDERR_GRACE_MS).unref());
   for (const side of [stdin, stdout]) side.on('error', () => {});
   child.on('error', (error) => stream.destroy(error));
   child.on('close', end);
-  // The end of its output is the end of the connection: ssh2 waits for the stream to close, and asks nothing more meanwhile.
+  // Close the stream when the output ends. Otherwise ssh2 waits for the close and sends no more keepalives.
   stream.once('end', () => stream.destroy());
   return { stream, stderr: () => stderrTail };
 }
@@ -118,6 +117,6 @@ function killProcessGroup(pid: number): void {
   try {
     process.kill(-pid, 'SIGTERM');
   } catch {
-    // It has ended by itself meanwhile.
+    // The process group has already exited.
   }
 }

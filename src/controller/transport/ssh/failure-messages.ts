@@ -1,8 +1,8 @@
-/** The words for what went wrong with a host: one sentence with host and cause, then the next steps. */
+/** Messages and hints for connection failures. */
 import { extractErrorCause, suggestRemedy } from '../shell/error-cause.ts';
 import type { FailureDetails, FailureReason } from './connection-failure.ts';
 
-/** `lb1 (10.0.0.11:22): connection refused`. */
+/** Example: `lb1 (10.0.0.11:22): connection refused`. */
 export function formatFailureMessage(facts: FailureDetails): string {
   return `${facts.host} (${facts.target}): ${formatCause(facts)}`;
 }
@@ -46,7 +46,7 @@ const REASON_FORMATTERS: ReasonFormatters = {
   closed: (_reason, { phase }) =>
     phase === 'connect' ? 'the connection was closed before the login was over' : 'the connection was lost',
   'no-way': ({ through }) => `the jump host ${through} cannot reach it`,
-  // What it says names its target; a command that says nothing is named itself.
+  // Show the command's error output if there is any, otherwise the command itself.
   proxy: ({ command, stderr }) =>
     stderr
       ? `its ProxyCommand finds no way: ${stripSocatPrefix(extractErrorCause(stderr))}`
@@ -93,7 +93,7 @@ function formatCause(facts: FailureDetails): string {
   return format(reason, facts);
 }
 
-/** Next steps, one sentence each. */
+/** Returns suggested fixes, one per line. */
 export function getFailureHints({ host, phase, reason, become }: FailureDetails): readonly string[] {
   switch (reason.kind) {
     case 'hostkey-unknown':
@@ -144,12 +144,12 @@ export function getFailureHints({ host, phase, reason, become }: FailureDetails)
   }
 }
 
-/** socat(1) puts the time, its process and its system call in front of the cause. */
+/** Removes the time, process ID and system call that socat(1) prints before the cause. */
 function stripSocatPrefix(line: string): string {
   return line.replace(/^[\d/]+ [\d:.]+ socat\[\d+\] \w (?:\w+\([^)]*\): |connecting to AF=\d+ \S+: )?/, '');
 }
 
-/** For a line that a person may paste; brackets are patterns in a shell. */
+/** Quotes a word for a command that the user may paste. Unquoted brackets would be a shell pattern. */
 function quoteForPaste(text: string): string {
   return /^[\w@%+:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }

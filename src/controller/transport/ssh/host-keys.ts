@@ -1,4 +1,7 @@
-/** Decides about a host's key before anything secret is sent: known_hosts files read once a run, and the policy. */
+/**
+ * Verifies host keys against known_hosts and the host key policy, before any secret is sent. Files are read once per
+ * run.
+ */
 import { createHash } from 'node:crypto';
 import { appendFile, mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -7,11 +10,11 @@ import type { HostConnection } from './connection.ts';
 import type { ConnectionPhase, FailureReason } from './connection-failure.ts';
 import { checkHostKey, findHostEntries, formatKnownHostsLine, type KnownHost, parseKnownHosts } from './known-hosts.ts';
 
-/** What the handshake asks; `check` returns the reason to refuse, or null. */
+/** Host key verification for one handshake. `check` returns the reason to reject the key, or null. */
 export interface HostKeyCheck {
   readonly algorithms: ServerHostKeyAlgorithm[];
   readonly check: (key: Buffer) => FailureReason | null;
-  /** Learns a key that accept-new let in; call after the login. */
+  /** Saves a key accepted under `accept-new`. Call it after a successful login. */
   readonly learn: () => Promise<void>;
 }
 
@@ -21,7 +24,7 @@ export interface HostKeyVerifier {
 
 export const HOST_KEY_PHASE: ConnectionPhase = 'hostkey';
 
-/** Ours, best first; SHA-1 signatures (`ssh-rsa`) are not among them. */
+/** Supported algorithms in order of preference. SHA-1 signatures (`ssh-rsa`) are excluded. */
 const ALGORITHMS: readonly ServerHostKeyAlgorithm[] = [
   'ssh-ed25519',
   'ecdsa-sha2-nistp256',
@@ -47,7 +50,7 @@ export function createHostKeyVerifier(): HostKeyVerifier {
   };
 }
 
-/** A file that cannot be read says nothing; under `strict` that ends in "unknown", never in trust. */
+/** An unreadable file has no entries. Under `strict`, the host key is then unknown and is rejected. */
 function ignoreUnreadableFile(): readonly KnownHost[] {
   return [];
 }
@@ -81,7 +84,10 @@ function createHostKeyCheck(host: HostConnection, entries: readonly KnownHost[],
   };
 }
 
-/** Known types first, or a host whose RSA key alone is known would show its ed25519 key and look like another. */
+/**
+ * Puts known key types first. Otherwise a host known only by its RSA key would present its ed25519 key and appear
+ * changed.
+ */
 function orderAlgorithms(entries: readonly KnownHost[]): ServerHostKeyAlgorithm[] {
   const types = new Set(entries.filter(({ marker }) => marker === null).map(({ keyType }) => keyType));
   const isKnown = (algorithm: string): boolean => types.has(algorithm.startsWith('rsa-') ? 'ssh-rsa' : algorithm);
@@ -92,12 +98,12 @@ function formatLocation({ file, line }: KnownHost): string {
   return `${file}:${line}`;
 }
 
-/** As `ssh-keygen -l` prints it. */
+/** Uses the format of `ssh-keygen -l`. */
 function formatFingerprint(key: Buffer): string {
   return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`;
 }
 
-/** A public key begins with its type, length first (RFC 4253 section 6.6). */
+/** A public key starts with its type as a length-prefixed string (RFC 4253 section 6.6). */
 function readKeyType(key: Buffer): string {
   const length = key.length >= 4 ? key.readUInt32BE(0) : 0;
   return length > 0 && length <= 64 && key.length >= 4 + length ? key.toString('latin1', 4, 4 + length) : 'unknown';

@@ -1,14 +1,17 @@
-/** A host that says nothing any more is given up, one that is only slow is not. */
+/** Detects a dead SSH connection without dropping one that is only slow. */
 import type { Duplex } from 'node:stream';
 
-/** How often the host is asked whether it is there. */
 export const KEEPALIVE_INTERVAL_MS = 5_000;
-/** So many questions without a word, and it is given up: after 25 to 30 s. Counted, since a laptop that sleeps hears nothing either. */
+/**
+ * The connection is dropped after 25 to 30 s without data. Counting intervals instead of time tolerates a suspended
+ * laptop.
+ */
 const MAX_MISSED_KEEPALIVES = 5;
 
 /**
- * Whatever comes counts, not only answers: those wait behind what is being sent, which on a slow link takes longer than any patience.
- * @param stream - to the host; watched until it is closed
+ * Any received data resets the count, because keepalives queue behind an upload and can be delayed for long on a slow
+ * link.
+ * @param stream - the stream to the host, watched until it closes
  */
 export function watchForDeadConnection(stream: Duplex, onTimeout: () => void, everyMs = KEEPALIVE_INTERVAL_MS): void {
   let unanswered = 0;

@@ -1,6 +1,6 @@
 /**
- * known_hosts files as sshd(8) "SSH_KNOWN_HOSTS FILE FORMAT" has them: text → entries, and what they say of a key.
- * Lines that are malformed, or of a key type unknown to us, are passed over, as OpenSSH does.
+ * Parses known_hosts files (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT") and looks up host keys. As in OpenSSH, malformed
+ * lines and unknown key types are ignored.
  */
 import { createHmac } from 'node:crypto';
 
@@ -43,18 +43,18 @@ function parseLine(line: string, file: string, number: number): KnownHost | unde
   };
 }
 
-/** How a host is called in known_hosts: its name alone at port 22, `[name]:port` elsewhere. */
+/** Returns the host's name in known_hosts: the plain name for port 22, otherwise `[name]:port`. */
 export function formatKnownHostsName(name: string, port: number): string {
   const lower = name.toLowerCase();
   return port === 22 ? lower : `[${lower}]:${port}`;
 }
 
-/** The entries that speak of this host, certificate authorities left out (ssh2 has no certificates). */
+/** Returns the entries for a host. Certificate authorities are omitted because ssh2 does not support certificates. */
 export function findHostEntries(entries: readonly KnownHost[], name: string): KnownHost[] {
   return entries.filter((entry) => entry.marker !== 'cert-authority' && matchesNames(entry.names, name));
 }
 
-/** @param matching what entriesFor returned. */
+/** @param matching - the result of findHostEntries */
 export function checkHostKey(matching: readonly KnownHost[], key: Buffer): HostKeyStatus {
   const revoked = matching.find((entry) => entry.marker === 'revoked' && entry.key.equals(key));
   if (revoked) return { kind: 'revoked', entry: revoked };
@@ -63,7 +63,7 @@ export function checkHostKey(matching: readonly KnownHost[], key: Buffer): HostK
   return trusted.some((entry) => entry.key.equals(key)) ? { kind: 'known' } : { kind: 'changed', entries: trusted };
 }
 
-/** One line, as accept-new adds it. */
+/** Formats the line that `accept-new` appends. */
 export function formatKnownHostsLine(name: string, keyType: string, key: Buffer): string {
   return `${name} ${keyType} ${key.toString('base64')}\n`;
 }
@@ -86,7 +86,7 @@ function matchesHash(names: string, name: string): boolean {
   return createHmac('sha1', Buffer.from(salt, 'base64')).update(name).digest('base64') === hash;
 }
 
-/** `*` and `?` only, greedy with one step back: linear in practice, whatever the pattern. */
+/** Supports only `*` and `?`. It backtracks only to the last `*`, so no pattern causes exponential run time. */
 function matchesPattern(pattern: string, name: string): boolean {
   const lowerPattern = pattern.toLowerCase();
   let at = 0;

@@ -1,4 +1,4 @@
-/** Starts a program on a host, as root if wanted, and waits until it really runs (not until sudo does). */
+/** Starts a program on a host, optionally as root, and waits until the program itself is running, not just sudo. */
 import { randomBytes } from 'node:crypto';
 import {
   buildBecomeCommand,
@@ -14,20 +14,20 @@ import type { Channel, Session } from './session.ts';
 import { type WaitLimits, waitFor } from './wait-for.ts';
 
 export interface ProgramExit {
-  /** null: it was killed, or the connection went away first. */
+  /** null if the program was killed or the connection was lost. */
   readonly exitCode: number | null;
 }
 
 export interface LaunchedProgram {
-  /** Paused; what came after the announcement is at its head. */
+  /** The channel is paused and positioned just after the ready marker. */
   readonly channel: Channel;
-  /** The end of the program, also when the connection is lost. */
+  /** Resolves when the program exits or the connection is lost. */
   readonly exit: Promise<ProgramExit>;
-  /** The last of what it said on stderr. */
+  /** Returns the most recent stderr output. */
   readonly stderr: () => string;
   /**
-   * What came on stderr up to now; call it as you subscribe. The two streams are not in step: a program's first words
-   * on stderr may come before its announcement on stdout.
+   * Returns the stderr received so far. Call it when subscribing to stderr: the two streams are not synchronized, so a
+   * program's first stderr output may arrive before its ready marker on stdout.
    */
   readonly takeEarlyStderr: () => Buffer;
 }
@@ -49,7 +49,10 @@ export async function launch(
   return start(session, buildBecomeCommand(session.host, argv, token, options.asRoot), token, undefined, options);
 }
 
-/** A root shell with its first input, which goes out without waiting for the announcement where it may: a round trip less. */
+/**
+ * Starts a root shell. If no password is needed, `input` is sent without waiting for the ready marker, which saves a
+ * round trip.
+ */
 export async function launchShell(session: Session, input: Buffer, limits: WaitLimits): Promise<LaunchedProgram> {
   const { host } = session;
   if (host.become !== 'none' && host.becomePassword !== null) {
@@ -119,7 +122,7 @@ function waitForReadyMarker(
       };
       channel.on('data', onData);
       channel.stderr.on('data', onStderr);
-      // The exit status overtakes the last words on stderr: `exit` waits for the close of the channel.
+      // The exit status can arrive before the last stderr output, so `exit` resolves only when the channel closes.
       void exit.then(({ exitCode }) => reject(session.lost ?? createStartFailure(session, exitCode, stderr())));
       return () => {
         channel.off('data', onData);
@@ -140,7 +143,10 @@ function createStartFailure(session: Session, exitCode: number | null, stderr: s
   });
 }
 
-/** `close` repeats the exit status; `exit` itself may come in one packet with the start, before anybody can listen. */
+/**
+ * Uses `close`, which repeats the exit status. `exit` may arrive in the same packet as the start, before a listener is
+ * attached.
+ */
 function waitForExit(channel: Channel, session: Session): Promise<ProgramExit> {
   return new Promise((resolve) => {
     const unsubscribe = session.onLost(() => resolve({ exitCode: null }));

@@ -1,4 +1,4 @@
-/** This machine as a host: nobody logs in. */
+/** Builds the connection settings for the local machine, which needs no login. */
 import type { HostConnection } from './connection.ts';
 
 interface LocalHostSettings {
@@ -7,7 +7,7 @@ interface LocalHostSettings {
   readonly becomePassword?: string | null | undefined;
 }
 
-/** @param localUser as whom lvsctl runs */
+/** @param localUser - the user that runs lvsctl */
 export function createLocalHost(
   { name, become, becomePassword }: LocalHostSettings,
   localUser: string,

@@ -1,4 +1,4 @@
-/** A session with this machine itself: its programs are started here. */
+/** A session for the local machine, which starts programs directly instead of over SSH. */
 import { spawn } from 'node:child_process';
 import { createChildChannel } from './child-process-channel.ts';
 import type { HostConnection } from './connection.ts';
@@ -15,7 +15,7 @@ export function openLocalSession(host: HostConnection): Session {
   };
   return {
     host,
-    // In a session of its own: ^C is for lvsctl, which lets end what has begun.
+    // Detach the child so that Ctrl-C reaches only lvsctl, which lets running commands finish.
     exec: async (command) =>
       createChildChannel(spawn('/bin/sh', ['-c', command], { stdio: 'pipe', detached: true }), markLost),
     forward: async () => {

@@ -1,15 +1,15 @@
 /**
- * What is offered to a host to prove who we are, in which order: the identity files, then the agent, then a password.
- * ssh2 asks for one method after the other; there is no `none` probe, which would cost a round trip.
+ * Offers authentication methods in this order: identity files, the SSH agent, then a password. The initial `none`
+ * request is skipped to save a round trip.
  */
 import { readFile } from 'node:fs/promises';
-// CommonJS: Node sees only some of its exports by name.
+// ssh2 is a CommonJS module, and Node detects only some of its named exports.
 import ssh2, { type AnyAuthMethod, type AuthHandlerMiddleware, type ParsedKey } from 'ssh2';
 import type { HostConnection } from './connection.ts';
 
 export interface Login {
   readonly handler: AuthHandlerMiddleware;
-  /** What has been offered so far, in words. */
+  /** Descriptions of the methods tried so far, for error messages. */
   readonly tried: readonly string[];
   /** Identity files that could not be used, and why. */
   readonly unusable: readonly UnusableKey[];
@@ -22,11 +22,11 @@ export interface UnusableKey {
   readonly needsPassphrase?: true;
 }
 
-/** Asks a person for the passphrase of a key file; null: nobody there, or no wish to tell. */
+/** Prompts for the passphrase of a key file. Returns null if there is no terminal or the user declines. */
 export type AskPassphrase = (file: string) => Promise<string | null>;
 
 export interface Keyring {
-  /** The private key in a file; undefined if there is no such file. Read once a run. */
+  /** Returns the private key, or undefined if the file does not exist. Each file is read once per run. */
   load(file: string): Promise<ParsedKey | UnusableKey | undefined>;
 }
 
@@ -72,7 +72,10 @@ export async function createLogin(host: HostConnection, keys: Keyring): Promise<
   return { handler, tried, unusable };
 }
 
-/** Servers that ask by PAM alone (RFC 4256): one question without echo is the one for the password. */
+/**
+ * For servers that accept passwords only through PAM (RFC 4256). A prompt without echo is taken to be the password
+ * prompt.
+ */
 function createKeyboardInteractiveMethod(username: string, password: string): AnyAuthMethod {
   return {
     type: 'keyboard-interactive',
@@ -82,7 +85,7 @@ function createKeyboardInteractiveMethod(username: string, password: string): An
   };
 }
 
-/** `false` ends the attempts; the types of ssh2 do not know it. */
+/** Passing `false` ends authentication, but ssh2's type definitions do not allow it. */
 function stopAuthentication(next: (method: never) => void): void {
   next(false as never);
 }
@@ -105,12 +108,17 @@ function requirePrivateKey(key: ParsedKey, file: string): ParsedKey | UnusableKe
   return key.isPrivateKey() ? key : { file, why: 'is a public key; the private one is needed' };
 }
 
-/** An OpenSSH file may hold several keys; ssh2 then returns an array, which its types do not say. */
+/**
+ * An OpenSSH key file may hold several keys. ssh2 then returns an array, although its type definitions do not say so.
+ */
 function getFirstKey(parsed: ParsedKey | Error): ParsedKey | Error {
   return Array.isArray(parsed) ? (parsed[0] as ParsedKey) : parsed;
 }
 
-/** The public keys beside identity files: what IdentitiesOnly lets the agent offer, encrypted keys included. */
+/**
+ * Reads the .pub file of each identity. With IdentitiesOnly, the SSH agent may offer only these keys, including
+ * encrypted ones.
+ */
 async function readPublicKeys(files: readonly string[]): Promise<Buffer[]> {
   const texts = await Promise.all(files.map((file) => readFile(`${file}.pub`).catch(() => undefined)));
   return texts.flatMap((text) => {
@@ -119,7 +127,7 @@ async function readPublicKeys(files: readonly string[]): Promise<Buffer[]> {
   });
 }
 
-/** An agent whose keys are narrowed to some; null: all. */
+/** An SSH agent client that offers only the given keys, or all keys if the list is null. */
 class FilteredAgent extends ssh2.OpenSSHAgent {
   readonly #allowedKeys: readonly Buffer[] | null;
 

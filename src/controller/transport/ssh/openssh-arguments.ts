@@ -1,9 +1,12 @@
-/** What the system's ssh(1) is told where it carries the connection: what is written for the host; the rest it finds itself. */
+/**
+ * Builds the arguments for the system's ssh(1) from a host's explicit settings. ssh reads all other settings from
+ * ssh_config.
+ */
 import type { HostSettings } from './resolve-host.ts';
 
 /**
- * The destination comes last, under the name that ssh_config knows it by.
- * @param path expands `~/`
+ * The destination comes last, under the name that ssh_config matches.
+ * @param expandPath - expands `~/`
  */
 export function buildOpenSshArguments(
   settings: HostSettings,
@@ -18,7 +21,7 @@ export function buildOpenSshArguments(
     User: user,
     IdentityFile: identity && expandPath(identity),
     IdentitiesOnly: identitiesOnly == null ? null : identitiesOnly ? 'yes' : 'no',
-    // The first one said holds: one of the two puts the other of ssh_config out of force.
+    // ssh uses the first value that it finds, so either option here overrides both options in ssh_config.
     ProxyCommand: jump ? null : proxyCommand,
     ProxyJump: jump,
     UserKnownHostsFile: knownHostsFiles?.map(expandPath).join(' '),

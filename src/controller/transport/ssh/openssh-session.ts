@@ -1,6 +1,7 @@
 /**
- * A session by the system's ssh(1), for what ssh2 lacks: certificates, FIDO keys, GSSAPI, keys on smart cards. One login is shared
- * by all channels (ControlMaster), and ends by itself a little after the last of them, also when we are killed.
+ * A session that uses the system's ssh(1), for features that ssh2 lacks: certificates, FIDO keys, GSSAPI and smart
+ * cards. All channels share one login (ControlMaster). The master exits shortly after the last channel closes, even if
+ * lvsctl is killed.
  */
 import { spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -13,12 +14,12 @@ import { createConnectionFailure } from './dial.ts';
 import type { Session } from './session.ts';
 import { type WaitLimits, waitFor } from './wait-for.ts';
 
-/** The connection itself has failed (ssh(1), EXIT STATUS). */
+/** ssh exits with this code if the connection itself fails (ssh(1), EXIT STATUS). */
 const SSH_ERROR_EXIT_CODE = 255;
 const PERSIST_SECONDS = 10;
 const MAX_STDERR_CHARS = 4_000;
 
-/** @param asks whether a person is at the terminal: ssh itself asks for passphrases and PINs there */
+/** @param isInteractive - whether ssh may prompt for passphrases and PINs on the terminal */
 export async function openSystemSession(
   host: HostConnection,
   isInteractive: boolean,
@@ -46,7 +47,7 @@ function waitForExit(child: { once(event: 'exit' | 'error', listener: () => void
   });
 }
 
-/** The master goes to the background and keeps stderr open, so the exit of what we started counts, not its last word. */
+/** The master forks into the background and keeps stderr open, so wait for `exit` rather than for stderr to close. */
 function logIn(host: HostConnection, args: readonly string[], limits: WaitLimits): Promise<void> {
   return waitFor<void>(
     limits,

@@ -1,4 +1,4 @@
-/** A program on a host as a stream: what is written is its stdin, what is read its stdout; a failing program is an error. */
+/** Wraps the stdin and stdout of a remote program as a stream. The stream emits an error if the program fails. */
 import { Duplex } from 'node:stream';
 import { createConnectionFailure } from './dial.ts';
 import type { LaunchedProgram } from './launch-program.ts';

@@ -1,6 +1,6 @@
 /**
- * How a host is reached: what inventory and topology say first, then ssh_config, then OpenSSH's defaults. Pure but for
- * what is passed in.
+ * Resolves a host's connection settings. Inventory and topology take precedence, then ssh_config, then OpenSSH's
+ * defaults. All I/O is injected through SshEnvironment.
  */
 import type { HostConnection, HostKeyPolicy } from './connection.ts';
 import { ConnectionFailure } from './connection-failure.ts';
@@ -9,19 +9,19 @@ import { createLocalHost } from './local-host.ts';
 import { buildOpenSshArguments } from './openssh-arguments.ts';
 import type { HostKeywords, SshConfigFiles } from './ssh-config.ts';
 
-/** What inventory and topology may say; null and undefined: nothing. Paths may begin with `~/`. */
+/** Settings from the inventory and the topology. null and undefined mean not set. Paths may start with `~/`. */
 export interface HostSettings {
   readonly name: string;
-  /** Written by somebody: looked up in ssh_config as it stands. */
+  /** An explicitly configured address, which is looked up in ssh_config unchanged. */
   readonly address?: string | null | undefined;
-  /** Used when neither `address` nor a HostName of ssh_config is there: the host's own address in the topology. */
+  /** The host's address in the topology, used if there is no `address` and no HostName in ssh_config. */
   readonly fallbackAddress?: string | null | undefined;
   readonly port?: number | null | undefined;
   readonly user?: string | null | undefined;
   readonly identity?: string | null | undefined;
   readonly identitiesOnly?: boolean | null | undefined;
   readonly password?: string | null | undefined;
-  /** As in ssh_config, tokens %h %p %r %n %% in it; `none` overrides ssh_config. */
+  /** As in ssh_config, with the tokens %h %p %r %n %%. `none` overrides ssh_config. */
   readonly proxyCommand?: string | null | undefined;
   /** `[user@]host[:port]`, several joined by commas; `none` overrides ssh_config. */
   readonly jump?: string | null | undefined;
@@ -29,8 +29,8 @@ export interface HostSettings {
   readonly hostKeyAlias?: string | null | undefined;
   readonly hostKeyPolicy?: HostKeyPolicy | null | undefined;
   /**
-   * Who speaks SSH: the library, or the system's ssh(1); local: nobody, it is this machine.
-   * @default ssh2, or openssh where there is a certificate
+   * The SSH client: the ssh2 library or the system's ssh(1). `local` runs commands on this machine without SSH.
+   * @default ssh2, or openssh if a certificate is configured
    */
   readonly transport?: 'ssh2' | 'openssh' | 'local' | null | undefined;
   /** @default sudo, or none for root */
@@ -41,15 +41,15 @@ export interface HostSettings {
 export interface SshEnvironment {
   readonly sshConfig: SshConfigFiles;
   readonly home: string;
-  /** The user of this machine: whom OpenSSH logs in as by default. */
+  /** The local user name, which is OpenSSH's default login name. */
   readonly localUser: string;
   /** SSH_AUTH_SOCK. */
   readonly agentSocket: string | null;
-  /** Whether a file is there; absent: none is. */
+  /** Checks whether a file exists. If omitted, no file is assumed to exist. */
   readonly exists?: (path: string) => boolean;
 }
 
-/** Jump hosts have ssh_config entries, which may have jump hosts. */
+/** Limits recursion, because a jump host may have its own ProxyJump in ssh_config. */
 const MAX_JUMP_DEPTH = 8;
 
 const DEFAULT_IDENTITIES = ['~/.ssh/id_ed25519', '~/.ssh/id_ecdsa', '~/.ssh/id_rsa'];
@@ -91,7 +91,7 @@ function resolve(settings: HostSettings, environment: SshEnvironment, depth: num
     ...login,
     proxyCommand: proxy.proxyCommand === null ? null : expandTokens(proxy.proxyCommand, tokens),
     ...(shouldUseSystemSsh(settings, getKeyword, hasUsableCertificate(login, environment, depth))
-      ? // It finds its own way.
+      ? // ssh(1) handles the jump hosts itself.
         { jumps: [], openssh: buildOpenSshArguments(settings, address, path) }
       : { jumps: resolveJumpHosts(proxy.jump, settings, environment, depth) }),
     knownHostsFiles: resolveKnownHostsFiles(settings, keywords).map(path),
@@ -105,7 +105,10 @@ function resolve(settings: HostSettings, environment: SshEnvironment, depth: num
 
 type KeywordLookup = (name: string) => string | undefined;
 
-/** ssh(1) finds a certificate beside its key; but it cannot be given a password, nor be one of our own hops. */
+/**
+ * ssh(1) uses a certificate stored next to its key. It cannot be used with a password, or for a jump host of the ssh2
+ * transport.
+ */
 function hasUsableCertificate(
   { identities, password }: ReturnType<typeof resolveLogin>,
   environment: SshEnvironment,
@@ -118,7 +121,7 @@ function shouldUseSystemSsh({ transport }: HostSettings, getKeyword: KeywordLook
   return (transport ?? (hasCertificate || getKeyword('certificatefile') ? 'openssh' : 'ssh2')) === 'openssh';
 }
 
-/** Both go into a command line that a shell reads (ProxyCommand), as OpenSSH checks them. */
+/** Validates the address and user as OpenSSH does, because they are inserted into the ProxyCommand shell line. */
 function validateTarget(address: string, shellUser: string | null, depth: number): string | undefined {
   if (!/^[\w.:%-]+$/.test(address) || address.startsWith('-')) return `"${address}" is no host name or address`;
   if (shellUser !== null && !/^[\w.@+-]+$/.test(shellUser)) return `"${shellUser}" is no user name for a ProxyCommand`;
@@ -144,7 +147,7 @@ function resolveLogin(
   };
 }
 
-/** Of ProxyCommand and ProxyJump one holds: what was written for the host before what ssh_config says. */
+/** Only one of ProxyCommand and ProxyJump applies. The host's own settings take precedence over ssh_config. */
 function resolveProxy(
   settings: HostSettings,
   getKeyword: KeywordLookup,
@@ -159,7 +162,10 @@ function resolveProxy(
   return { proxyCommand: jump ? null : unlessNone(getKeyword('proxycommand')), jump };
 }
 
-/** A hop takes the target's written key and known_hosts files where ssh_config gives it none of its own. */
+/**
+ * A jump host inherits the target's explicit key and known_hosts settings, unless ssh_config sets them for the jump
+ * host.
+ */
 function resolveJumpHosts(
   jump: string | null,
   target: HostSettings,
@@ -186,7 +192,7 @@ function resolveJumpHosts(
     });
 }
 
-/** `[user@]host[:port]`, an IPv6 address in brackets, or an ssh:// URI (ssh_config(5) ProxyJump). */
+/** Parses `[user@]host[:port]`, with IPv6 addresses in brackets, or an ssh:// URI (ssh_config(5) ProxyJump). */
 function parseHop(text: string): {
   readonly address: string;
   readonly user: string | null;
@@ -218,7 +224,7 @@ function resolveAgentSocket(
   return keyword === 'none' ? null : path(keyword);
 }
 
-/** `ask` is strict: lvsctl asks nobody. `no` lets anything in, as OpenSSH's does. */
+/** `ask` is treated as strict, because lvsctl does not prompt for host keys. `no` accepts any key, as in OpenSSH. */
 function parseHostKeyPolicy(keyword: string | undefined): HostKeyPolicy {
   if (keyword === 'accept-new') return 'accept-new';
   return keyword === 'no' || keyword === 'off' ? 'off' : 'strict';

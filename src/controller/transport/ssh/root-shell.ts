@@ -1,4 +1,4 @@
-/** The persistent root shell of a connection: one run after the other, each framed by a nonce of its own. */
+/** The persistent root shell of a connection. It runs scripts one at a time, each with its own nonce. */
 import { randomBytes } from 'node:crypto';
 import { PRELUDE } from '../shell/prelude.ts';
 import { renderScript } from '../shell/render-script.ts';
@@ -54,7 +54,7 @@ export function createRootShell(session: Session): RootShell {
   };
 }
 
-/** Reads until the run's last frame has come on both streams. */
+/** Reads until the script's last frame has arrived on both streams. */
 function readUntilDone(
   session: Session,
   shell: LaunchedProgram,
@@ -98,7 +98,7 @@ function subscribe(
   reject: (error: unknown) => void,
 ): () => void {
   const { channel } = shell;
-  // A listener of the caller that throws ends the run, not the process.
+  // If the caller's callback throws, fail the script instead of crashing the process.
   const guarded = (stream: 'stdout' | 'stderr') => (chunk: Buffer) => {
     try {
       onChunk(stream, chunk);
@@ -115,7 +115,7 @@ function subscribe(
   return () => {
     channel.off('data', onOut);
     channel.stderr.off('data', onErr);
-    // Nobody reads between two runs; what a background process says then must not stop the connection's window.
+    // Keep reading between scripts, so that output from a background process cannot fill the SSH channel window.
     channel.resume();
   };
 }

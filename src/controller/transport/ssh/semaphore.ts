@@ -1,6 +1,6 @@
-/** Lets so many in at once; the others wait in order. */
+/** Limits how many tasks run at once. Other tasks wait in FIFO order. */
 export interface Semaphore {
-  /** Runs `work` when there is room. A signal that fires while waiting leaves the queue. */
+  /** Runs `work` when a slot is free. Aborting the signal removes a waiting task from the queue. */
   run<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T>;
 }
 
@@ -43,7 +43,7 @@ export function createSemaphore(limit: number): Semaphore {
   };
 }
 
-/** Every item through `work`, at most `width` at once; results in the order of the items, failures as results. */
+/** Runs `work` on every item, at most `limit` at a time. Returns the settled results in item order. */
 export function mapSettledWithLimit<T, R>(
   items: readonly T[],
   limit: number,

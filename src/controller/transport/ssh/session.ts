@@ -1,4 +1,4 @@
-/** One authenticated SSH connection: the handshake with all its ways to fail, and channels with a limit on every wait. */
+/** An authenticated SSH connection over ssh2. It classifies handshake failures and opens channels with a timeout. */
 import type { Duplex, Readable } from 'node:stream';
 import ssh2, { type Client, type ClientChannel } from 'ssh2';
 import type { HostConnection } from './connection.ts';
@@ -9,25 +9,25 @@ import { KEEPALIVE_INTERVAL_MS, watchForDeadConnection } from './keepalive.ts';
 import type { Login } from './login.ts';
 import { type WaitLimits, waitFor } from './wait-for.ts';
 
-/** A program's stdin and stdout; `close` comes with its exit status. */
+/** A program's stdin and stdout. The `close` event carries its exit status. */
 export type Channel = Duplex & { readonly stderr: Readable };
 
 export interface Session {
   readonly host: HostConnection;
   exec(command: string, limits: WaitLimits): Promise<Channel>;
-  /** A stream from this host to another: the hop of a ProxyJump. */
+  /** Opens a TCP stream from this host to another, for ProxyJump. */
   forward(address: string, port: number, limits: WaitLimits): Promise<Duplex>;
-  /** Why the connection is gone; undefined while it stands. */
+  /** The reason why the connection was lost, or undefined while it is open. */
   readonly lost: ConnectionFailure | undefined;
-  /** Called once when the connection goes away without having been ended. */
+  /** The listener is called once if the connection is lost, but not after `end`. */
   onLost(listener: (failure: ConnectionFailure) => void): () => void;
   end(): Promise<void>;
 }
 
-/** ssh2 only asks; whether the host is still there is judged by `onSilence`. */
+/** ssh2 only sends the keepalives. watchForDeadConnection decides when the connection is dead. */
 const KEEPALIVE = { keepaliveInterval: KEEPALIVE_INTERVAL_MS, keepaliveCountMax: Number.MAX_SAFE_INTEGER };
 
-/** @param said what a ProxyCommand has complained of, for the words. */
+/** @param getProxyStderr - returns the stderr of the ProxyCommand, for error messages */
 export async function openSession(
   host: HostConnection,
   stream: Duplex,
@@ -37,7 +37,7 @@ export async function openSession(
   getProxyStderr: () => string = () => '',
 ): Promise<Session> {
   const client = new ssh2.Client();
-  // ssh2 tells some failures twice, and some after the end; whoever waits has heard the first.
+  // ssh2 emits some errors twice, or after closing. The first one has already been handled.
   client.on('error', () => {});
   try {
     if (stream.destroyed)
@@ -84,7 +84,7 @@ function handshake(
           return reason === null;
         },
         authHandler: login.handler,
-        // Our own limit ends the wait; this one would only speak in other words.
+        // Disable ssh2's own timeout, because waitFor enforces ours with a consistent message.
         readyTimeout: 0,
         ...KEEPALIVE,
       });
@@ -104,7 +104,7 @@ function classifyHandshakeError(
   handshakeDone: boolean,
   proxyStderr: string,
 ): ConnectionFailure {
-  // A server whose patience ends (MaxAuthTries) says so by a disconnect.
+  // When MaxAuthTries is exceeded, the server disconnects instead of rejecting the attempt.
   if (error.level === 'client-authentication' || (handshakeDone && /authentication/i.test(error.message))) {
     const [unusable] = login.unusable;
     if (login.tried.length === 0 && unusable)
@@ -151,7 +151,7 @@ function createSession(client: Client, host: HostConnection, stream: Duplex): Se
         const fail = (error: unknown): void =>
           reject(lost ?? createConnectionFailure(host, 'channel', { kind: 'other' }, error));
         listeners.add(reject);
-        // ssh2 throws at once when its socket is no longer writable.
+        // ssh2 throws synchronously if its socket is no longer writable.
         try {
           begin((error, channel) => {
             if (error) fail(error);
@@ -187,10 +187,12 @@ function createSession(client: Client, host: HostConnection, stream: Duplex): Se
   };
 }
 
-/** For a ProxyCommand to pass on the last words. */
+/** Gives a ProxyCommand time to forward the disconnect message. */
 const PROXY_FLUSH_MS = 5;
 
-/** Says goodbye and waits until that has left; what the host has to say to it (25 ms later) is of no use to anybody. */
+/**
+ * Sends the disconnect message and waits until it is flushed. It does not wait for the host's reply, which takes 25 ms.
+ */
 function disconnect(client: Client, stream: Duplex): Promise<void> {
   return new Promise((resolve) => {
     const finish = (): void => {

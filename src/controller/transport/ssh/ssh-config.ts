@@ -1,19 +1,19 @@
 /**
- * ~/.ssh/config and /etc/ssh/ssh_config: read with their Includes, and asked for one host. What OpenSSH would run to
- * find out (`Match exec`) is not run.
+ * Reads ~/.ssh/config and /etc/ssh/ssh_config, with their Include files, and looks up hosts. `Match exec` commands are
+ * not run.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import SSHConfig from 'ssh-config';
 
-/** The first value of each keyword that holds for the host, keywords in lower case. */
+/** The values that apply to a host, by lower-case keyword. */
 export type HostKeywords = Readonly<Record<string, readonly string[]>>;
 
 export interface SshConfigFiles {
   keywordsFor(host: string, user?: string): HostKeywords;
 }
 
-/** OpenSSH's own limit of nested Includes. */
+/** OpenSSH's limit for nested Include directives. */
 const MAX_INCLUDE_DEPTH = 16;
 
 export function readSshConfig(home: string): SshConfigFiles {
@@ -35,7 +35,7 @@ export function parseSshConfig(text: string): SshConfigFiles {
   };
 }
 
-/** A file that is not there is empty; after an Include the block it stood in goes on. */
+/** A missing file is treated as empty. After an Include, the enclosing Host or Match block continues. */
 function readWithIncludes(file: string, folder: string, home: string, depth: number): string {
   let text: string;
   try {

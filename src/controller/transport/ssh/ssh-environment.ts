@@ -1,4 +1,4 @@
-/** What this machine contributes to every connection: home, user, agent and ssh_config. */
+/** Reads the local settings that every connection uses: home folder, user name, SSH agent socket and ssh_config. */
 import { existsSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import type { SshEnvironment } from './resolve-host.ts';

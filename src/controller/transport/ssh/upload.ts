@@ -1,4 +1,6 @@
-/** One file to a host over a channel of its own: by `cat`, which needs no sftp subsystem and is faster (measured). */
+/**
+ * Uploads a file by piping it to `cat` on a separate channel. This needs no SFTP subsystem and is faster (measured).
+ */
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { UploadOptions } from './connection.ts';
@@ -10,9 +12,9 @@ const UPLOAD_TIMEOUT_MS = 600_000;
 const CHUNK_BYTES = 64 * 1024;
 
 /**
- * Run with path, size and mode. noclobber: never over a file, never through somebody's link; a file that could not be
- * opened is not ours to remove. When the connection is cut, `cat` ends as if all had come, so the length decides; nobody
- * listens then, and a complaint must not end the script before it has cleaned up.
+ * Arguments: path, size and mode. noclobber prevents overwriting a file or following a link; if the open fails, the
+ * existing file is not removed. If the connection is lost, `cat` sees a normal end of input, so the size is checked.
+ * SIGHUP and SIGPIPE are ignored so that the script can still clean up.
  */
 const RECEIVE_SCRIPT = `umask 077; LC_ALL=C; export LC_ALL
 trap '' HUP PIPE
@@ -33,7 +35,7 @@ export async function upload(
   options: UploadOptions,
 ): Promise<void> {
   if (Buffer.isBuffer(source)) return transfer(session, path, source, options);
-  // It may fail before it is read; what it says is then found in it.
+  // The source may fail before it is read. The error is stored in the stream and thrown on the first read.
   source.on('error', () => {});
   try {
     await transfer(session, path, source, options);
@@ -67,7 +69,8 @@ async function transfer(
   }
   if (session.lost) throw session.lost;
   if (end.exitCode === 0) return;
-  // Still sending when the host gave up: then the host's own words are the cause.
+  // If the remote side failed while data was still being sent, do not wait for the sender: the remote stderr is the
+  // cause.
   const cause = await Promise.race([sent, Promise.resolve(undefined)]);
   throw createConnectionFailure(session.host, 'command', { kind: 'upload', path, stderr: stderr().trim() }, cause);
 }

@@ -1,4 +1,4 @@
-/** One wait: ends by its event, its time limit or its signal, whichever comes first, and cleans up after itself once. */
+/** Waits for an event, a timeout or an abort signal, whichever comes first, and unsubscribes exactly once. */
 
 export interface WaitLimits {
   readonly signal?: AbortSignal | undefined;
@@ -8,8 +8,8 @@ export interface WaitLimits {
 export type WaitAbortReason = { readonly kind: 'timeout'; readonly afterMs: number } | { readonly kind: 'aborted' };
 
 /**
- * @param begin subscribes, and returns what undoes the subscription.
- * @param failure makes the error for a wait that ended without its event.
+ * @param createError - creates the error for a timeout or an abort
+ * @param subscribe - subscribes to the event and returns a function that unsubscribes
  */
 export function waitFor<T>(
   limits: WaitLimits,

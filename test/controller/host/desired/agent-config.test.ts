@@ -6,21 +6,21 @@ import {
 } from '../../../../src/controller/host/desired/agent-config.ts';
 import { loadExampleTopology } from './example-topologies.ts';
 
-describe('the agent’s configuration file', () => {
-  it('is JSON with the members that the agent reads', () => {
+describe('agent configuration file', () => {
+  it('is JSON with the fields that the agent reads', () => {
     const config = loadExampleTopology('dr');
     const file: unknown = JSON.parse(renderAgentConfigFile(serializeAgentConfig(config, 'lb2'), 'f00d', 7));
     expect(file).toMatchObject({ generation: 7, hash: 'f00d', self: 'lb2', config: { cluster: 'shop' } });
   });
 
-  it('hashes the same text on every director, whatever the order of keys', () => {
+  it('has the same hash regardless of key order', () => {
     const config = loadExampleTopology('dr');
     const reordered = Object.fromEntries(Object.entries(config).reverse()) as unknown as typeof config;
     expect(serializeConfigForHash(reordered)).toBe(serializeConfigForHash(config));
     expect(serializeConfigForHash({ ...config, cluster: 'other' })).not.toBe(serializeConfigForHash(config));
   });
 
-  it('does not change with how hosts are reached or with their sysctls, which are no business of the agents', () => {
+  it('has the same hash after SSH settings or host sysctls change', () => {
     const config = loadExampleTopology('dr');
     const directors = config.directors.map((director) => ({
       ...director,

@@ -18,8 +18,8 @@ const ARP = {
   'net.ipv4.conf.lo.arp_announce': '2',
 };
 
-describe('what hosts shall be', () => {
-  it('puts a VIP of direct routing on lo, whole, with ARP suppression and nothing else', () => {
+describe('desired host state', () => {
+  it('puts a DR VIP on lo as a /32, with ARP suppression only', () => {
     const web1 = host('web1', loadExampleTopology('dr'));
     expect(web1.placed).toEqual({
       vips: [{ device: 'lo', address: '10.77.1.100', prefixLength: 32 }],
@@ -34,7 +34,7 @@ describe('what hosts shall be', () => {
     expect(web1.director).toBeNull();
   });
 
-  it('puts a tunnelled VIP on tunl0, with loose reverse-path filtering there only', () => {
+  it('puts a TUN VIP on tunl0, with loose reverse-path filtering on that device only', () => {
     const web1 = host('web1', loadExampleTopology('tun'));
     expect(web1.placed.vips).toEqual([{ device: 'tunl0', address: '10.77.1.102', prefixLength: 32 }]);
     expect(web1.placed.tunnel).toBe(true);
@@ -43,7 +43,7 @@ describe('what hosts shall be', () => {
     expect(web1.inbound).toContainEqual({ family: 4, protocol: 'ipip', port: null, purpose: 'service web' });
   });
 
-  it('takes tunnelled IPv6 by ip6tnl0, with the VIP on lo: IPv6 has no reverse-path filter', () => {
+  it('uses ip6tnl0 for IPv6 tunnels and puts the VIP on lo', () => {
     const config = loadExampleTopology('ipv6');
     const tunnelled = {
       ...config,
@@ -59,7 +59,7 @@ describe('what hosts shall be', () => {
     expect(host('lb1', tunnelled).onLink).toEqual([]);
   });
 
-  it('gives a NAT realserver a return route, answers to every director apart, and no VIP', () => {
+  it('gives a NAT realserver a return route that exempts director addresses, and no VIP', () => {
     const web2 = host('web2', loadExampleTopology('nat'));
     expect(web2.placed).toEqual({
       vips: [],
@@ -77,7 +77,7 @@ describe('what hosts shall be', () => {
     expect(web2.inbound).toEqual([{ family: 4, protocol: 'tcp', port: 80, purpose: 'service web' }]);
   });
 
-  it('uses tunl0 for a VIP that both a DR and a TUN service have, because only there both work', () => {
+  it('puts a VIP shared by a DR and a TUN service on tunl0', () => {
     const [dr, tun] = [loadExampleTopology('dr'), loadExampleTopology('tun')];
     const shared = {
       ...dr,
@@ -86,7 +86,7 @@ describe('what hosts shall be', () => {
     expect(host('web1', shared).placed.vips).toEqual([{ device: 'tunl0', address: '10.77.1.100', prefixLength: 32 }]);
   });
 
-  it('leaves a realserver alone that no service uses', () => {
+  it('configures nothing on a realserver that no service uses', () => {
     const config = loadExampleTopology('dr');
     const services = config.services.map((service) => ({
       ...service,
@@ -97,11 +97,11 @@ describe('what hosts shall be', () => {
     expect(web2.sysctls).toEqual({});
   });
 
-  it('gives a director its modules, redirects off, and forwarding only for NAT', () => {
+  it('gives a director its modules, disables redirects, and enables forwarding only for NAT', () => {
     const dr = host('lb1', loadExampleTopology('dr'));
     expect(dr.modules).toEqual([
       ...['ip_vs', 'ip_vs_wrr'].map((name) => ({ name, required: true })),
-      // of the relay, where nf_tables cannot mark
+      // The handover relay marks packets with iptables if nf_tables cannot.
       ...['iptable_mangle', 'xt_mark'].map((name) => ({ name, required: false })),
     ]);
     for (const name of ['nat', 'one-director'])
@@ -122,7 +122,7 @@ describe('what hosts shall be', () => {
     expect(Object.entries(host('lb1', loadExampleTopology('nat')).sysctls)[0]).toEqual(['net.ipv4.ip_forward', '1']);
   });
 
-  it('does for IPv6 what it needs: a whole VIP without ARP suppression, a return route, forwarding and marks of its family', () => {
+  it('configures IPv6 VIPs, return routes, forwarding and marking modules, without ARP suppression', () => {
     const config = loadExampleTopology('ipv6');
     const web1 = host('web1', config);
     expect(web1.placed.vips).toEqual([{ device: 'lo', address: 'fd77:1::100', prefixLength: 128 }]);
@@ -161,7 +161,7 @@ describe('what hosts shall be', () => {
     ]);
   });
 
-  it('has a realserver of both families hold the VIPs of both, and take tunnels of both', () => {
+  it('gives a dual-stack realserver VIPs and tunnels for both families', () => {
     const text = `cluster: a
 directors: { lb1: { dip: { eth1: [10.0.0.1, "2001:db8::1"] }, vips: [10.0.0.9, "2001:db8::9"] } }
 realservers: { web1: { rip: [10.0.0.2, "2001:db8::2"], gateway: "2001:db8::9" } }
@@ -202,7 +202,7 @@ services:
     ]);
   });
 
-  it('lets SCTP in, and has its ports matched where a mark stands for it', () => {
+  it('accepts SCTP, and loads xt_sctp for an SCTP fwmark service', () => {
     const config = loadExampleTopology('fwmark');
     const listen = config.services[0]!.listen.map((listener) => ({ ...listener, protocol: 'sctp' as const }));
     const sctp = { ...config, services: config.services.map((service) => ({ ...service, listen })) };
@@ -212,7 +212,7 @@ services:
       expect(host(name, sctp).inbound).toContainEqual(expect.objectContaining({ protocol: 'sctp', port: 443 }));
   });
 
-  it('prepares a director for virtual MACs: the base neither answers for VIPs nor asks in their name', () => {
+  it('suppresses ARP for VIPs on the base interface of a virtual MAC', () => {
     const config = loadExampleTopology('dr');
     const virtualMac = { enabled: true, transmitFrom: 'base' } as const;
     const lb1 = host('lb1', {
@@ -240,7 +240,7 @@ services:
     expect(host('lb1', config).sysctls).not.toHaveProperty('net.ipv4.conf.eth1.arp_ignore');
   });
 
-  it('writes them into the files for udev and NetworkManager, with nothing to put back of what comes and goes', () => {
+  it('writes virtual MAC interfaces to the sysctl and NetworkManager files, without original values', () => {
     const config = loadExampleTopology('dr');
     const virtualMac = { enabled: true, transmitFrom: 'base' } as const;
     const lb1 = host('lb1', {
@@ -257,13 +257,13 @@ services:
     );
   });
 
-  it('needs realservers of direct routing on-link, and no others', () => {
+  it('requires only DR realservers to be on-link', () => {
     expect(host('lb1', loadExampleTopology('dr')).onLink).toEqual(['10.77.1.21', '10.77.1.22']);
     expect(host('lb1', loadExampleTopology('nat')).onLink).toEqual([]);
     expect(host('lb1', loadExampleTopology('tun')).onLink).toEqual([]);
   });
 
-  it('asks a firewall for VRRP, the services, connection sync and the exchange', () => {
+  it('lists VRRP, services, connection sync and peer sync as inbound traffic', () => {
     expect(host('lb1', loadExampleTopology('dr')).inbound).toEqual([
       { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' },
       { family: 4, protocol: 'tcp', port: 80, halfSeen: true, purpose: 'service http' },
@@ -272,7 +272,7 @@ services:
     ]);
   });
 
-  it('asks a firewall to let answers of NAT realservers through', () => {
+  it('lists replies from NAT realservers as forwarded traffic', () => {
     const { inbound } = host('lb1', loadExampleTopology('one-director'));
     expect(inbound.filter(({ passing }) => passing === undefined).map(({ protocol }) => protocol)).toEqual(['tcp']);
     const passing = inbound.flatMap((item) =>
@@ -281,7 +281,7 @@ services:
     expect(passing).toEqual(['10.77.2.21 tcp 80', '10.77.2.22 tcp 80']);
   });
 
-  it('lets neighbours of IPv6 VIPs in, and VRRP of both families', () => {
+  it('lists neighbour discovery for IPv6 VIPs, and VRRP for both families', () => {
     const dr = loadExampleTopology('dr');
     const [four] = dr.instances;
     const six = { ...four!, name: 'six', family: 6 as const };
@@ -294,14 +294,14 @@ services:
     ]);
   });
 
-  it('needs no IPVS where nothing is balanced', () => {
+  it('needs no IPVS in a topology without services', () => {
     const lb1 = host('lb1', loadExampleTopology('vrrp-only'));
     expect(lb1.modules).toEqual([]);
     expect(Object.keys(lb1.sysctls).filter((key) => key.includes('.vs.'))).toEqual([]);
     expect(lb1.director?.usesIpvs).toBe(false);
   });
 
-  it('makes one host of a name that is both, without a silent VIP on a director', () => {
+  it('merges a director and a realserver with the same name, and puts no VIP on its lo', () => {
     const config = loadExampleTopology('dr');
     const both = host('web1', {
       ...config,
@@ -312,7 +312,7 @@ services:
   });
 
   it.each(['dr', 'dual-master', 'fwmark', 'nat', 'one-director', 'tun', 'vrrp-only'])(
-    'names every host of %s once, directors first',
+    'lists every host of %s once, directors first',
     (name) => {
       const config = loadExampleTopology(name);
       const hosts = buildDesiredHosts(config).map((wanted) => wanted.host);

@@ -1,4 +1,4 @@
-/** The shipped topologies, loaded: what tests of the provisioner start from. */
+/** Loads the example topologies that ship with lvsctl. */
 import { readFileSync } from 'node:fs';
 import type { Config } from '../../../../src/model/config/config.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';

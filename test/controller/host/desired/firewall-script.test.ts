@@ -1,6 +1,6 @@
 /**
- * The firewall script and the lock of iptables-legacy, which its restore takes at a table's first line and keeps until COMMIT.
- * Stand-ins, so that the order is certain; the real programs are in test/lab/hostile-apply.test.ts.
+ * Tests the firewall script against the iptables-legacy lock, which iptables-restore holds from a table's first line
+ * until COMMIT. Stubs make the ordering deterministic; the lab tests use the real programs.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -9,13 +9,13 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { renderFirewallScript } from '../../../../src/controller/host/desired/firewall-script.ts';
 
-/** More than a pipe holds: who writes them all has a reader that has begun. */
+/** The rules exceed the pipe buffer, so the reader must have started before the writer finishes. */
 const RULES = Array.from({ length: 4_000 }, (_, port) => `-p tcp --dport ${port + 1} -j ACCEPT`);
 
 it.each([
   ['has no jump to our chain yet', 1, []],
   ['has the jump already', 0, ['-D INPUT -j lvsctl-INPUT']],
-])('asks a table that %s nothing while its own restore holds the lock', (_what, status, deleted) => {
+])('does not call iptables while iptables-restore holds the lock, for a table that %s', (_what, status, deleted) => {
   const cwd = mkdtempSync(join(tmpdir(), 'firewall-script-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const input = `exec 3>&2

@@ -36,8 +36,8 @@ const settings = (...args: Parameters<typeof lb1>) =>
   );
 const VIA = 'checks: [{ tcp: true, via: vip }]';
 
-describe('what in-path probes need of a director', () => {
-  it('is that it takes answers from its own VIP where they come in, and a loose filter where the VIP is elsewhere', () => {
+describe('director settings for in-path probes', () => {
+  it('sets accept_local on the probe interface, and loose rp_filter if the VIP is on another interface', () => {
     expect(settings(`mode: dr, ${VIA}`)).toEqual(['eth1.accept_local=1', 'eth2.accept_local=1', 'eth2.rp_filter=2']);
     expect(settings(`mode: tun, realservers: [near], ${VIA}`)).toEqual(['eth1.accept_local=1']);
     expect(settings(`mode: dr, realservers: [near], ${VIA}`, ', virtual_mac: { enabled: true }')).toContain(
@@ -45,18 +45,18 @@ describe('what in-path probes need of a director', () => {
     );
   });
 
-  it('is nothing of that with NAT, nor without such checks', () => {
+  it('sets no sysctls for NAT or without in-path checks', () => {
     expect(settings(`mode: nat, ${VIA}`)).toEqual([]);
     expect(settings('mode: dr, checks: [{ tcp: true }]')).toEqual([]);
   });
 
-  it('gives way to what the topology says', () => {
+  it('lets sysctls in the topology take precedence', () => {
     expect(
       settings(`mode: dr, realservers: [near], ${VIA}`, '', ', sysctl: { net.ipv4.conf.eth1.accept_local: 0 }'),
     ).toEqual(['eth1.accept_local=0']);
   });
 
-  it('tells what it costs', () => {
+  it('explains the side effect of accept_local in the plan', () => {
     const facts = freshFacts({ sysctls: { 'net.ipv4.conf.eth1.accept_local': '0' } });
     const result = setSysctls.decide(lb1(`mode: dr, realservers: [near], ${VIA}`), facts, {} as OperationContext);
     expect('changes' in result && result.changes).toEqual([
@@ -68,13 +68,13 @@ describe('what in-path probes need of a director', () => {
     ]);
   });
 
-  it('loads the scheduler of their services, beside those of the topology', () => {
+  it('loads the rr scheduler in addition to those of the topology', () => {
     const names = (service: string) => lb1(service).modules.map(({ name }) => name);
     expect(names(`mode: dr, ${VIA}`)).toEqual(expect.arrayContaining(['ip_vs_rr', 'ip_vs_wrr']));
     expect(names('mode: dr')).not.toContain('ip_vs_rr');
   });
 
-  it('is a way through the firewall for the answers', () => {
+  it('requires the firewall to accept probe replies', () => {
     const filter = {
       hook: 'input' as const,
       families: [4] as const,

@@ -1,4 +1,4 @@
-/** Which modules are loaded at boot: the required ones by systemd, those and the optional ones by the director's script. */
+/** systemd loads the required modules at boot. The director's boot script also loads the optional ones. */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,14 +16,14 @@ const MODULES = [
   { name: 'xt_mark', required: false },
 ];
 
-describe('the file of modules', () => {
-  it('keeps optional ones from systemd, to which a module that is not there is a failed unit', () => {
+describe('modules-load.d file', () => {
+  it('hides optional modules from systemd, which would fail if they are missing', () => {
     const lines = renderModulesFile(MODULES).split('\n');
     expect(lines.filter((line) => line !== '' && !/^[#;]/.test(line))).toEqual(['ip_vs']);
     expect(renderModulesFile([])).toBe('');
   });
 
-  it("is read whole by the director's script, in which an optional one that is not there is nothing", () => {
+  it('lets the director script load all modules and ignore a missing optional one', () => {
     const [file, log, modprobe] = ['lvsctl.conf', 'log', 'modprobe'].map((name) => join(folder, name)) as [string, string, string]; // biome-ignore format: short
     writeFileSync(file, `# Managed\n${renderModulesFile(MODULES)}`);
     writeFileSync(modprobe, `#!/bin/sh\necho "$@" >>${log}\n[ "$2" != xt_mark ]\n`);

@@ -26,8 +26,8 @@ function script(wanted: DesiredHost): string {
   return files.find(({ path }) => path === MANAGED_PATHS.realserverScript)?.content ?? '';
 }
 
-describe('tunnels of realservers', () => {
-  it('unpacks GUE at its port and takes what is left by tunl0', () => {
+describe('realserver tunnels', () => {
+  it('decapsulates GUE on its UDP port and receives the result on tunl0', () => {
     const web1 = host('web1', withTunnels(GUE));
     expect(web1.placed).toMatchObject({
       vips: [{ device: 'tunl0', address: VIP }],
@@ -41,7 +41,7 @@ describe('tunnels of realservers', () => {
     expect(web1.inbound.some(({ protocol }) => protocol === 'ipip')).toBe(false);
   });
 
-  it.each([true, false])('makes a GRE device of its own, as the directors send: checksum %s', (checksum) => {
+  it.each([true, false])("creates a GRE device that matches the directors' setting: checksum %s", (checksum) => {
     const web1 = host('web1', withTunnels({ ...GRE, checksum }));
     expect(web1.placed).toMatchObject({
       vips: [{ device: 'lvs-gre', address: VIP }],
@@ -55,14 +55,14 @@ describe('tunnels of realservers', () => {
     expect(web1.inbound).toContainEqual({ family: 4, protocol: 'gre', port: null, purpose: 'service web0' });
   });
 
-  it('puts a VIP on every device that it comes by, and a port once', () => {
+  it('puts a VIP on every tunnel device that uses it, and lists each GUE port once', () => {
     const other = { ...GUE, port: 400 };
     const web1 = host('web1', withTunnels(GUE, GRE, other, { ...GUE, checksum: false }));
     expect(web1.placed.vips.map(({ device }) => device)).toEqual(['lvs-gre', 'tunl0']);
     expect(web1.placed.guePorts).toEqual([400, 6080]);
   });
 
-  it('makes them again at boot, and takes them away at the end', () => {
+  it('creates the tunnels on start and removes them on stop', () => {
     const text = script(host('web1', withTunnels(GUE, GRE)));
     const lines = text.split('\n').map((line) => line.trim());
     expect(lines).toEqual(
@@ -76,20 +76,20 @@ describe('tunnels of realservers', () => {
         'ip link del lvs-gre 2>/dev/null',
       ]),
     );
-    // A sysctl of a device, and an address on it, come after the device.
+    // The device must exist before its sysctls and addresses are set.
     const at = (part: string) => text.indexOf(part);
     expect(at('ip link add lvs-gre')).toBeLessThan(at('value net/ipv4/conf/lvs-gre/rp_filter'));
     expect(at('value net/ipv4/conf/lvs-gre/rp_filter')).toBeLessThan(at('vip 10.77.1.102/32 lvs-gre'));
     expect(script(host('web1', withTunnels({ ...GRE, checksum: false })))).toContain('gre local 10.77.1.21 ||');
   });
 
-  it('tells clients what fits, where something is tunnelled', () => {
+  it('sets the MSS only if there is a tunnel', () => {
     expect(script(host('web1', withTunnels(GUE)))).toContain('\n  segments 32 &\n');
     expect(script(host('web1', withTunnels(GRE)))).toContain('\n  segments 28 &\n');
     expect(script(host('web1', loadExampleTopology('dr')))).not.toContain('segments');
   });
 
-  it('has NetworkManager leave the device alone', () => {
+  it('marks the GRE device as unmanaged in NetworkManager', () => {
     const files = buildManagedFiles(
       host('web1', withTunnels(GRE)),
       {},
@@ -101,10 +101,10 @@ describe('tunnels of realservers', () => {
   });
 });
 
-describe('kernels of directors', () => {
+describe('director kernel requirements', () => {
   const needs = (config: Config) => host('lb1', config).director?.kernelNeeds;
 
-  it('must know the tunnels', () => {
+  it('depend on the tunnel type and checksum', () => {
     expect(needs(withTunnels(GUE, { ...GUE, checksum: false }, GRE, { ...GRE, type: 'ipip' }))).toEqual([
       { what: 'service web0 is tunnelled by gue with a checksum', atLeast: [5, 3] },
       { what: 'service web1 is tunnelled by gue', atLeast: [5, 2] },
@@ -112,7 +112,7 @@ describe('kernels of directors', () => {
     ]);
   });
 
-  it('are asked only for what is tunnelled: a service, or its sorry server', () => {
+  it('apply only if the service or its sorry server uses TUN', () => {
     const config = withTunnels(GRE);
     const [service] = config.services;
     const sorry = { kind: 'host', address: VIP, port: null, mode: 'tun', quiesce: false, checks: [] } as const;

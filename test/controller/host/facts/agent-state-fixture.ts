@@ -1,4 +1,4 @@
-/** An agent's state as one would answer that runs and is well; tests change what they are about. */
+/** Builds the state of a healthy, running agent. Tests override the fields that they need. */
 import type { AgentState, InstanceState } from '../../../../src/model/status/agent-state.ts';
 
 export function agentState(change: Partial<AgentState> = {}): AgentState {

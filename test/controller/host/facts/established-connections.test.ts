@@ -13,7 +13,7 @@ import type { Address } from '../../../../src/model/address.ts';
 
 const address = (text: string): Address => text as Address;
 
-/** As Linux 6.1 prints it. */
+/** Output from Linux 6.1. */
 const TABLE = `Pro FromIP   FPrt ToIP     TPrt DestIP   DPrt State       Expires PEName PEData
 TCP 0A4D01FE 8F3C 0A4D0164 0050 0A4D0115 0050 ESTABLISHED     899
 TCP 0A4D01FE 8F3E 0A4D0164 01BB 0A4D0116 01BB ESTABLISHED     12
@@ -24,13 +24,13 @@ IP  0A4D01FE 0000 4C56FFFF 0000 0A4D010B 0000 ASSURED         47
 TCP 2001:0db8:0000:0000:0000:0000:0000:0001 8F3C 2001:0db8:0000:0000:0000:0000:0000:0064 0050 2001:0db8:0000:0000:0000:0000:0000:0015 0050 ESTABLISHED     899
 `;
 
-/** `10.77.1.100`, or with a port `10.77.1.100/443`. */
+/** Parses `10.77.1.100`, or `10.77.1.100/443` with a port. */
 function endpoint(text: string): Endpoint {
   const [host = '', port = '0'] = text.split('/');
   return { address: address(host), port: Number(port) };
 }
 
-/** What a host with this table prints when it is asked. */
+/** Runs the fact script against the given connection table and returns its output. */
 function runFactScript(listeners: readonly Endpoint[], table = TABLE): string {
   const folder = mkdtempSync(join(tmpdir(), 'conns-'));
   try {
@@ -47,31 +47,31 @@ const keys = (vips: readonly string[], table?: string): string[] => [
 ];
 
 describe('established connections', () => {
-  it('are those of the listeners that were asked for, of either family', () => {
+  it('are filtered by listener, for IPv4 and IPv6', () => {
     expect(keys(['10.77.1.100'])).toEqual(['0A4D01FE 8F3C 0A4D0164 0050', '0A4D01FE 8F3E 0A4D0164 01BB']);
     expect(keys(['10.77.1.101', '2001:db8::64'])).toEqual([
       '0A4D01FE 8F3F 0A4D0165 0050',
       '2001:0db8:0000:0000:0000:0000:0000:0001 8F3C 2001:0db8:0000:0000:0000:0000:0000:0064 0050',
     ]);
     expect(keys(['10.77.1.99'])).toEqual([]);
-    // a VIP may have one port in DR and another in NAT
+    // A VIP may use DR on one port and NAT on another.
     expect(keys(['10.77.1.100/443', '10.77.1.101/81'])).toEqual(['0A4D01FE 8F3E 0A4D0164 01BB']);
     expect(keys(['10.77.1.100'], '')).toEqual([]);
   });
 
-  it('are not whole when the transport brought a part only', () => {
+  it('are marked incomplete if the output was truncated', () => {
     const whole = runFactScript([endpoint('10.77.1.100')]);
     expect(establishedFact.parse(whole).isWhole).toBe(true);
     expect(establishedFact.parse(whole.slice(0, -5)).isWhole).toBe(false);
     expect(establishedFact.parse('').isWhole).toBe(false);
   });
 
-  it('are asked for as the kernel writes them', () => {
+  it('are matched using the kernel address format', () => {
     expect(toKernelAddress(address('10.77.1.100'))).toBe('0A4D0164');
     expect(toKernelAddress(address('2001:db8::64'))).toBe('2001:0db8:0000:0000:0000:0000:0000:0064');
   });
 
-  it('are unknown to a successor that does not have them, or relays them to their director', () => {
+  it('count as unsynced if the new MASTER lacks them or relays them to the old MASTER', () => {
     const toConnections = (connections: Record<string, string>) => ({
       connections: new Map(Object.entries(connections)),
       isWhole: true,

@@ -12,8 +12,8 @@ import { agentState } from './agent-state-fixture.ts';
 
 const BODY = '7f7c4382a822630c47e574a387be528556dae7a1e1871e4d11e4c5c2768c467c';
 
-describe('facts', () => {
-  it('reads the system, and null for what it does not know', () => {
+describe('fact parsers', () => {
+  it('parses system facts, with null for unknown values', () => {
     const printed = 'kernel 6.1.176\nos "rhel fedora"\nos rocky\narch x64\nsystemd\nlibstdcxx\nglibc 2.36\n';
     expect(systemFact.parse(printed)).toEqual({
       architecture: 'x64',
@@ -33,11 +33,11 @@ describe('facts', () => {
     ['machine aarch64\narch x64\n', null],
     ['machine riscv64\narch x64\n', null],
     ['arch arm64\n', 'arm64'],
-  ])('takes the loader of the machine, not one that an emulator needs: %j', (printed, architecture) => {
+  ])('chooses the loader that matches the CPU, not one installed for an emulator: %j', (printed, architecture) => {
     expect(systemFact.parse(printed).architecture).toBe(architecture);
   });
 
-  it('reads modules', () => {
+  it('parses module states', () => {
     expect(modulesFact.parse('ip_vs loaded\nip_vs_mh absent\nip_vs_sh available\nip_vs_rr maybe\n')).toEqual({
       ip_vs: 'loaded',
       ip_vs_mh: 'absent',
@@ -45,7 +45,7 @@ describe('facts', () => {
     });
   });
 
-  it('reads sysctls with single spaces, and finds the key of an interface with a dot in its name', () => {
+  it('normalizes sysctl whitespace and handles interface names with a dot', () => {
     const texts = {
       '/proc/sys/net/ipv4/vs/sync_threshold': '2\t50\n',
       '/proc/sys/net/ipv4/conf/eth1.5/arp_ignore': '1\n',
@@ -58,7 +58,7 @@ describe('facts', () => {
     expect(toSysctlPath('net.ipv4.conf.eth1/5.arp_ignore')).toBe('/proc/sys/net/ipv4/conf/eth1.5/arp_ignore');
   });
 
-  it('reads files: ours by their header, others without, and their records', () => {
+  it('recognises managed files by their header and extracts their records', () => {
     const texts = {
       '/etc/a': `#!/bin/sh\n# Ours: 1. sha256 ${BODY}\n#: was k 1\n#:was k 2\n`,
       '/etc/b': `\n\n# Ours: 1. sha256 ${BODY}\n#: was k 3\n`,
@@ -75,7 +75,7 @@ describe('facts', () => {
     expect(extractRecords(files, marks)).toEqual(['was k 1']);
   });
 
-  it('reads what others than root can change on the way to a program', () => {
+  it('finds path components that non-root users can modify', () => {
     const printed = `f: /opt/a
 drwxr-xr-x root   root   /
 drwxrwxrwt root   root   opt
@@ -101,7 +101,7 @@ drwxr-xr-x root root /
     expect(rootProgramsFact.parse('namei: command not found\n')).toEqual({});
   });
 
-  it('reads what was placed and what sysctls were', () => {
+  it('parses network records and original sysctl values', () => {
     const records = [
       'placed by lvsctl',
       'tunnel tunl0',
@@ -136,7 +136,7 @@ drwxr-xr-x root root /
     });
   });
 
-  it('reads units, and knows nothing of those that were not said', () => {
+  it('parses unit states and omits units without output', () => {
     expect(unitsFact.parse('active lvs-agent.service\nenabled lvs-agent.service\nstale lvs-vrrp.service\n')).toEqual({
       'lvs-agent.service': { active: true, enabled: true, stale: false },
       'lvs-vrrp.service': { active: false, enabled: false, stale: true },
@@ -144,12 +144,12 @@ drwxr-xr-x root root /
   });
 });
 
-describe('the agent', () => {
+describe('agent fact', () => {
   const response = (status: string, body: string) =>
     `answer\nHTTP/1.1 ${status}\r\nContent-Type: application/json\r\n\r\n${body}`;
   const releases = 'release aa 11\ncurrent bb\nrelease bb 22\ncommand\n';
 
-  it('tells its releases and its state', () => {
+  it('parses the releases and the state', () => {
     const facts = agentFact.parse(releases + response('200 OK', JSON.stringify(agentState())));
     expect(facts).toMatchObject({
       current: 'bb',
@@ -167,13 +167,13 @@ describe('the agent', () => {
     [response('503 Busy', '{}'), 'it answered with status 503'],
     [response('200 OK', '{"schema":1'), 'its answer is no JSON'],
     [response('200 OK', '{"schema":2}'), 'its state is not understood'],
-  ])('has no state after %j', (printed, silence) => {
+  ])('has no state for the output %j', (printed, silence) => {
     const facts = agentFact.parse(printed);
     expect(facts.state).toBeNull();
     expect(facts.silence).toContain(silence);
   });
 
-  it('finds the body of an HTTP answer, whatever lines it has', () => {
+  it('parses an HTTP response and rejects incomplete or invalid ones', () => {
     expect(parseRawHttpResponse('HTTP/1.1 422 X\r\nA: b\r\n\r\n{"error":"x"}\n')).toEqual({
       status: 422,
       body: '{"error":"x"}\n',

@@ -1,4 +1,4 @@
-/** The script parts, run for real by the shells of the hosts: dash, and bash as POSIX sh. They only read. */
+/** Runs the read-only fact scripts in real shells: dash, and bash in POSIX mode. */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { machine, tmpdir } from 'node:os';
@@ -31,7 +31,7 @@ describe.each(SHELLS)('%s', (shell, options) => {
   const run = (script: string) =>
     execFileSync(shell, [...options, '-c', `f() {\n${script}\n}\nf </dev/null`], { encoding: 'utf8' });
 
-  it('tells this machine', () => {
+  it('reads the system facts of this machine', () => {
     const facts = systemFact.parse(run(systemFact.script({ release: 'none' })));
     expect(facts.kernel).toMatch(/^\d+\.\d+/);
     expect(facts.distribution).toContain('debian');
@@ -40,15 +40,15 @@ describe.each(SHELLS)('%s', (shell, options) => {
     expect(facts.glibc).toMatch(/^2\.\d+$/);
   });
 
-  it('tells the wall clock of this machine, and none where there is no /proc', () => {
+  it('reads the wall clock, and returns null without /proc', () => {
     const before = Date.now();
     const clock = clockFact.parse(run(clockFact.script(null))) ?? 0;
     expect(clock).toBeGreaterThan(before - CLOCK_RESOLUTION_MS);
-    expect(clock).toBeLessThanOrEqual(Date.now() + 10); // /proc/uptime rounds, too
+    expect(clock).toBeLessThanOrEqual(Date.now() + 10); // /proc/uptime is rounded too.
     expect(clockFact.parse(run(clockFact.script({ root: join(folder, 'none') })))).toBeNull();
   });
 
-  it('reads files byte for byte, numbers below /proc/sys whole, and leaves out what is not there', () => {
+  it('reads files and /proc/sys values exactly, and omits missing files', () => {
     const contents = ['text\n\n', '', 'no end', '\n', 'last\n'];
     const paths = contents.map((content, at) => {
       const path = join(folder, `text ${at}`);
@@ -65,7 +65,7 @@ describe.each(SHELLS)('%s', (shell, options) => {
     expect(Object.keys(texts)).not.toContain(join(folder, 'missing'));
   });
 
-  it('reads the network, and nothing from a table that is not there', () => {
+  it('reads the network state and tolerates a missing routing table', () => {
     const baseQuery = { table: 19_542, destinations: [], interfaces: ['lo', 'none0'], ipv6: false };
     const facts = networkFact.parse(run(networkFact.script(baseQuery)));
     expect(facts.addresses).toContainEqual({ device: 'lo', address: '127.0.0.1', prefixLength: 8 });
@@ -83,19 +83,19 @@ describe.each(SHELLS)('%s', (shell, options) => {
     }
   });
 
-  it('asks for tunnels only where there may be some', () => {
+  it('queries a tunnel device only if it exists', () => {
     const facts = tunnelsFact.parse(run(tunnelsFact.script({ greDevice: 'none0' })));
     expect(facts.gre).toBeNull();
     expect(run(tunnelsFact.script({ greDevice: 'lo' }))).toContain('LOOPBACK');
   });
 
-  it('asks for routes only where there may be tunnels', () => {
+  it('queries routes only if there may be tunnels', () => {
     expect(run(routesFact.script({ tunnelled: false, tunnelDevices: ['none0', 'none1'] }))).toBe('');
     expect(run(routesFact.script({ tunnelled: true, tunnelDevices: [] }))).toMatch(/^mtu lo \d+$/m);
     expect(run(routesFact.script({ tunnelled: false, tunnelDevices: ['none0', 'lo'] }))).toMatch(/^mtu lo \d+$/m);
   });
 
-  it('tells whole releases by their stamps, of this version and the one before, from what a cut off upload left', () => {
+  it('distinguishes complete releases, in both stamp formats, from interrupted uploads', () => {
     const root = join(folder, `agent-${shell}`);
     const release = (name: string, stamp: string | null) => {
       mkdirSync(join(root, 'releases', name), { recursive: true });
@@ -119,7 +119,7 @@ describe.each(SHELLS)('%s', (shell, options) => {
     expect(facts.leftovers).toEqual([join(root, 'releases/cc'), join(root, 'incoming')]);
   });
 
-  it.runIf(process.getuid?.() === 0)('finds what others than root can change on the way to a program', () => {
+  it.runIf(process.getuid?.() === 0)('finds path components that non-root users can modify', () => {
     const open = join(folder, `open-${shell}`);
     mkdirSync(open);
     const own = join(folder, `own-${shell}`);
@@ -143,7 +143,7 @@ describe.each(SHELLS)('%s', (shell, options) => {
     });
   });
 
-  it('finds keepalived, how it was started, and all files of its configuration', () => {
+  it('finds keepalived, its start-up options and all its configuration files', () => {
     const root = join(folder, `keepalived-${shell}`);
     const nothing = { installed: false, config: '/etc/keepalived/keepalived.conf', files: {} };
     expect(keepalivedFact.parse(run(keepalivedFact.script({ root })))).toEqual(nothing);
@@ -164,12 +164,12 @@ describe.each(SHELLS)('%s', (shell, options) => {
         [`${root}/etc/keepalived/conf.d/a b.conf`]: 'files\nno end',
       },
     });
-    // What it was really started with goes first.
+    // The arguments of the running process take precedence.
     file('run/keepalived.pid', `${process.pid}\n`);
     expect(keepalivedFact.parse(run(keepalivedFact.script({ root }))).config).toBe('/etc/keepalived/keepalived.conf');
   });
 
-  it('tells who manages an interface, and who does so gently', () => {
+  it('detects network managers, except those configured to keep foreign addresses', () => {
     const root = join(folder, `rivals-${shell}`);
     const file = (path: string, content: string) => {
       mkdirSync(join(root, path, '..'), { recursive: true });
@@ -213,7 +213,7 @@ FWM  00000006 wlc persistent 360 FFFFFFFF
     });
   });
 
-  it('ends well where there is nothing to be found', () => {
+  it('succeeds if there is nothing to report', () => {
     const empty = { interfaces: ['none'], socket: '/none', root: join(folder, 'nowhere') };
     expect(conflictsFact.parse(run(conflictsFact.script(empty)))).toMatchObject({ networkd: {}, services: [] });
     const nowhere = join(folder, 'nowhere');

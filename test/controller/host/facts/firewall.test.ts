@@ -1,4 +1,4 @@
-/** What the firewall fact prints, read: tables of iptables and chains of nftables, one behind the other. */
+/** Tests parsing the firewall fact's output, a sequence of iptables tables and nftables chains. */
 import { describe, expect, it } from 'vitest';
 import { firewallFact } from '../../../../src/controller/host/facts/firewall.ts';
 
@@ -8,7 +8,7 @@ const RULE =
   '{"rule": {"family": "inet", "table": "own", "chain": "in", "expr": [{"counter": null}, {"accept": null}]}}';
 
 describe('the firewall fact', () => {
-  it('has a filter for each table that filters', () => {
+  it('returns one filter per base chain', () => {
     const printed = [
       'table iptables-legacy',
       '-P INPUT DROP',
@@ -43,7 +43,7 @@ describe('the firewall fact', () => {
     expect(filters[3]?.chains).toEqual({ in: [{ ...any, verdict: 'accept' }], through: [] });
   });
 
-  it('has none where nothing filters, or the program is missing', () => {
+  it('returns no filters if there are no rules or the program is missing', () => {
     for (const printed of ['', 'table iptables', 'chain inet own in', 'chain inet own in\nError: syntax'])
       expect(firewallFact.parse(printed)).toEqual({ filters: [] });
   });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type NetworkQuery, networkFact } from '../../../../src/controller/host/facts/network.ts';
 
-/** As iproute2 6.1 printed it on a director and on a realserver. */
+/** Output from iproute2 6.1 on a director and on a realserver. */
 const DIRECTOR = `up eth1
 1: lo    inet 127.0.0.1/8 scope host lo\\       valid_lft forever preferred_lft forever
 1: lo    inet6 ::1/128 scope host noprefixroute \\       valid_lft forever preferred_lft forever
@@ -25,7 +25,7 @@ default via 10.77.2.1 dev eth2
 `;
 
 describe('addresses, rules and routes', () => {
-  it('reads a director', () => {
+  it('parses the output of a director', () => {
     expect(networkFact.parse(DIRECTOR)).toEqual({
       addresses: [
         { device: 'lo', address: '127.0.0.1', prefixLength: 8 },
@@ -46,7 +46,7 @@ describe('addresses, rules and routes', () => {
     });
   });
 
-  it('reads a realserver with a tunnel and a return route', () => {
+  it('parses the output of a realserver with a tunnel and a return route', () => {
     const facts = networkFact.parse(REALSERVER);
     expect(facts.returnVias).toEqual(['10.77.2.1']);
     expect(facts.rules.slice(1, 3)).toEqual([
@@ -56,7 +56,7 @@ describe('addresses, rules and routes', () => {
     expect(facts.addresses.at(-1)).toEqual({ device: 'tunl0', address: '10.77.1.102', prefixLength: 32 });
   });
 
-  it('reads rules and the table of IPv6, and ways that routers advertise', () => {
+  it('parses IPv6 rules, return routes and routes from router advertisements', () => {
     const facts = networkFact.parse(`0:\tfrom all lookup local
 32766:\tfrom all lookup main
 fd77:1::21 from :: dev eth1 proto kernel src fd77:1::11 metric 256 pref medium
@@ -77,7 +77,7 @@ default via fd77:2::1 dev eth2 metric 1024 pref medium
     });
   });
 
-  it('asks for those of IPv6 apart, where there may be any', () => {
+  it('queries IPv6 in a separate batch, only if needed', () => {
     const script = (ipv6: NetworkQuery['ipv6']) =>
       networkFact.script({ table: 7, destinations: [], interfaces: [], ipv6 });
     expect(script(true)).toMatch(/if true; then\n.*ip -6 -o -force -batch/s);
@@ -85,11 +85,11 @@ default via fd77:2::1 dev eth2 metric 1024 pref medium
     expect(script(false)).toMatch(/if false; then/);
   });
 
-  it('takes an address of the host itself for no way to a realserver', () => {
+  it('ignores a route lookup that resolves to a local address', () => {
     expect(networkFact.parse('local 10.77.1.11 dev lo src 10.77.1.11 uid 0 \\    cache <local> \n').ways).toEqual({});
   });
 
-  it.each(['', 'garbage', '3: eth1 inet nonsense/99', '1:', '\u0000\u0007'])('reads nothing out of %j', (text) => {
+  it.each(['', 'garbage', '3: eth1 inet nonsense/99', '1:', '\u0000\u0007'])('returns empty facts for %j', (text) => {
     expect(networkFact.parse(text)).toEqual({
       addresses: [],
       rules: [],

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { routesFact } from '../../../../src/controller/host/facts/routes.ts';
 
-/** As iproute2 6.1 printed it. */
+/** Output from iproute2 6.1. */
 const PRINTED = `mtu d0 1500
 mtu d1 9000
 mtu lo 65536
@@ -17,7 +17,7 @@ unreachable 10.5.0.0/16
 `;
 
 describe('routes', () => {
-  it('reads those of one way, as ip takes them again', () => {
+  it('parses single-path routes into arguments that ip accepts', () => {
     expect(routesFact.parse(PRINTED).map(({ words, ...rest }) => ({ ...rest, words: words.join(' ') }))).toEqual([
       { words: 'default via 10.1.0.254 dev d0 proto dhcp metric 100', device: 'd0', mtu: 1500, advmss: 1428 },
       { words: '10.1.0.0/24 dev d0 proto kernel scope link src 10.1.0.1', device: 'd0', mtu: 1500, advmss: null },
@@ -26,7 +26,7 @@ describe('routes', () => {
   });
 
   it.each(['', 'garbage', 'mtu d0', 'default via', 'default via 10.0.0.1 dev ', '\u0000'])(
-    'reads nothing out of %j',
+    'returns no routes for %j',
     (text) => {
       expect(routesFact.parse(text)).toEqual([]);
     },

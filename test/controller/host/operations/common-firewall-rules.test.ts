@@ -1,4 +1,4 @@
-/** Rules that ordinary firewalls have, from their text to what is found to be dropped. */
+/** Tests common firewall rule sets, from parsing to detecting dropped traffic. */
 import { expect, it } from 'vitest';
 import type { InboundTraffic } from '../../../../src/controller/host/desired/desired-host.ts';
 import { parseIptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
@@ -18,14 +18,14 @@ function nft(...rules: object[][]): PacketFilter | undefined {
   return parseNftablesFilter('inet', 'filter', 'in', JSON.stringify({ nftables }));
 }
 
-it('a rule of nftables for one protocol or family lets no other in', () => {
+it('an nftables rule for one protocol or family does not accept others', () => {
   expect(dropped(nft([match('icmp', 'type', 'echo-request'), { accept: null }]))).toEqual([4, 6]);
   expect(dropped(nft([match('udp', 'sport', 67), { accept: null }]))).toEqual([4, 6]);
   expect(dropped(nft([match('ip', 'saddr', '10.0.0.1'), { accept: null }]))).toEqual([6]);
   expect(dropped(nft([match('ip6', 'saddr', 'fe80::1'), { accept: null }]))).toEqual([4]);
 });
 
-it('what has returned from a chain meets no more of it', () => {
+it('a packet that returns from a chain skips the rest of that chain', () => {
   const ufw = [
     '-P INPUT DROP',
     '-A INPUT -j not-local',

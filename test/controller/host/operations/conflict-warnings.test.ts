@@ -1,4 +1,4 @@
-/** The preflight warns of a manager that will fight for the addresses, and of whoever else made services in IPVS. */
+/** Tests the warnings about other software that manages addresses or has created IPVS services. */
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
 import type { ConflictFacts } from '../../../../src/controller/host/facts/conflicting-services.ts';
@@ -14,8 +14,8 @@ const NONE: ConflictFacts = { networkd: {}, networkManager: [], dhcpcd: false, s
 const active = { active: true, enabled: true, stale: false };
 const fresh = (rivals: Partial<ConflictFacts>, units = {}) => freshFacts({ rivals: { ...NONE, ...rivals }, units });
 
-describe('preflight', () => {
-  it('warns of nothing on a director of its own, and never on a realserver', () => {
+describe('conflict warnings', () => {
+  it('reports nothing on a dedicated director or on any realserver', () => {
     expect(listConflictWarnings(lb1!, fresh({}))).toEqual([]);
     expect(listConflictWarnings(web1!, fresh({ dhcpcd: true }))).toEqual([]);
     expect(listConflictWarnings(lb1!, freshFacts())).toEqual([]);
@@ -44,19 +44,19 @@ describe('preflight', () => {
       {},
       'IPVS has services that the topology does not name (tcp 10.9.9.9:99, fwm 6, udp [2001:db8::1]:53 and 1 more); they stay',
     ],
-  ])('warns of a manager that will fight: %s', (_who, rivals, units, expectedText) => {
+  ])('warns about %s', (_who, rivals, units, expectedText) => {
     const warnings = listConflictWarnings(lb1!, fresh(rivals, units));
     expect(warnings).toHaveLength(1);
     expect(warnings[0]).toContain(expectedText);
   });
 
-  it('takes what has a reserved mark for an agent’s that does not run now', () => {
+  it('treats services with a reserved fwmark as belonging to a stopped agent', () => {
     expect(listConflictWarnings(lb1!, fresh({ services: [`fwm ${0x4c56_0000}`, `fwm ${0x4c56_ffff}`] }))).toEqual([]);
     const beyond = fresh({ services: [`fwm ${0x4c57_0000}`] });
     expect(listConflictWarnings(lb1!, beyond)[0]).toContain(`(fwm ${0x4c57_0000})`);
   });
 
-  it('believes a running agent about whose services they are', () => {
+  it("uses the running agent's state to identify foreign services", () => {
     const service = {
       protocol: 'tcp' as const,
       address: '10.9.9.9',
@@ -78,7 +78,7 @@ describe('preflight', () => {
     expect(listConflictWarnings(lb1!, facts)).toEqual([expect.stringContaining('(tcp 10.9.9.9:99)')]);
   });
 
-  it('refuses a director on which another program balances', () => {
+  it('rejects a director that runs keepalived or ldirectord', () => {
     for (const [name, remedy] of [
       ['keepalived', 'lvsctl migrate lb1'],
       ['ldirectord', 'systemctl disable --now ldirectord'],

@@ -18,8 +18,8 @@ function options(wanted: ReturnType<typeof lb1>): string | undefined {
   return files.find(({ path }) => path === '/etc/modprobe.d/lvsctl.conf')?.content;
 }
 
-describe('the size of the connection table', () => {
-  it('stands in modprobe.d of a director that balances, and nowhere else', () => {
+describe('connection table size', () => {
+  it('is written to modprobe.d only if it is set and the director has services', () => {
     expect(options(lb1(20))).toContain('\noptions ip_vs conn_tab_bits=20\n');
     expect(options(lb1(null))).toBeUndefined();
     expect(options(lb1(20, 'vrrp-only'))).toBeUndefined();
@@ -28,7 +28,7 @@ describe('the size of the connection table', () => {
   it.each([
     [{ bits: 12, builtIn: false }, /2\^12 buckets.*2\^20.*the next boot brings the new one: reboot this director/],
     [{ bits: 12, builtIn: true }, /add ip_vs\.conn_tab_bits=20 there, and reboot this director/],
-  ])('is told where it is another: %j', (connectionTable, expected) => {
+  ])('causes a warning if the running size differs: %j', (connectionTable, expected) => {
     expect(listConnectionTableWarnings(lb1(20), freshFacts({ connectionTable }))).toEqual([
       expect.stringMatching(expected),
     ]);
@@ -39,11 +39,11 @@ describe('the size of the connection table', () => {
     { bits: 20, builtIn: false },
     { bits: 20, builtIn: true },
     { bits: null, builtIn: false },
-  ])('is not told where it is as wanted, or the module is yet to be loaded: %j', (connectionTable) => {
+  ])('causes no warning if the size matches or the module is not loaded: %j', (connectionTable) => {
     expect(listConnectionTableWarnings(lb1(20), freshFacts({ connectionTable }))).toEqual([]);
   });
 
-  it('is read from the parameter of the module, which has a state if it can be unloaded', () => {
+  it('is parsed from the module parameter, and initstate identifies a loadable module', () => {
     const parameter = { '/sys/module/ip_vs/parameters/conn_tab_bits': '12\n' };
     expect(parseConnectionTable({ ...parameter, '/sys/module/ip_vs/initstate': 'live\n' })).toEqual({
       bits: 12,

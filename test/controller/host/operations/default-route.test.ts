@@ -14,8 +14,8 @@ const hostWide: DesiredHost = { ...web1, placed: { ...web1.placed, returnRoute: 
 const gatewayFile = { [MANAGED_PATHS.hostRoute]: { content: `${route.via}\n`, managed: null } };
 const confirmed = { ...convergedFacts(hostWide), files: gatewayFile };
 
-describe('the default route of a whole host', () => {
-  it('is shown in a plan and begun elsewhere, by which it can be confirmed', () => {
+describe('host-wide default route', () => {
+  it('appears in the plan without commands, because apply sets and confirms it separately', () => {
     for (const facts of [freshFacts(), { ...confirmed, files: {} }, { ...confirmed, network: freshFacts().network }])
       expect(hostRouteOperation.decide(hostWide, facts, CONTEXT)).toMatchObject({
         changes: [{ sign: '+', what: `default route of the host by ${route.via}` }],
@@ -23,7 +23,7 @@ describe('the default route of a whole host', () => {
       });
   });
 
-  it('is left alone where it is there and confirmed, also while the realserver grows', () => {
+  it('is unchanged if present and confirmed, also during the add-only phase', () => {
     expect(hostRouteOperation.decide(hostWide, confirmed, CONTEXT)).toEqual({ nothing: 'confirmed, and there' });
     expect(hostRouteOperation.decide(buildAddOnlyState(web1, confirmed), confirmed, CONTEXT)).toEqual({
       nothing: 'confirmed, and there',
@@ -31,7 +31,7 @@ describe('the default route of a whole host', () => {
     expect(hostRouteOperation.decide(web1, convergedFacts(web1), CONTEXT)).toEqual({ nothing: 'stays as it is' });
   });
 
-  it('is taken back when it is no longer wanted', () => {
+  it('is removed when it is no longer needed', () => {
     const result = hostRouteOperation.decide(web1, confirmed, CONTEXT);
     expect('commands' in result && result.commands.map(renderForDisplay)).toEqual([
       `ip -4 route del 0.0.0.0/1 via ${route.via}`,

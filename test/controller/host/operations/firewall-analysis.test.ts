@@ -1,4 +1,4 @@
-/** What a firewall lets in: iptables and nftables, judged alike. */
+/** Tests the analysis of iptables and nftables rules. */
 import { describe, expect, it } from 'vitest';
 import type { InboundTraffic } from '../../../../src/controller/host/desired/desired-host.ts';
 import { parseIptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
@@ -28,14 +28,14 @@ it.each([
   [tables(DROP), 'iptables -I INPUT -p 47 -j ACCEPT'],
   [tables(DROP, '-A INPUT -p gre -j ACCEPT'), undefined],
   [tables(DROP, '-A INPUT -p 47 -j ACCEPT'), undefined],
-])('GRE is let in by name or by number (%#)', (filter, command) => {
+])('recognises GRE by name or by number (%#)', (filter, command) => {
   const gre: InboundTraffic = { family: 4, protocol: 'gre', port: null, purpose: 'service web' };
   const blocked = findBlockedTraffic(filter, [gre]);
   expect(buildAcceptCommands(filter, blocked)[0]).toBe(command);
   expect(describeBlockedTraffic(blocked)).toEqual(command === undefined ? [] : ['protocol 47 (service web)']);
 });
 
-describe('iptables in front of IPVS', () => {
+describe('iptables analysis', () => {
   it.each<[string, readonly string[], readonly string[]]>([
     ['a policy of ACCEPT', ['-P INPUT ACCEPT'], []],
     ['nothing accepted', [DROP], BOTH],
@@ -71,7 +71,7 @@ describe('iptables in front of IPVS', () => {
     expect(listBlocked(tables(...rules), http, vrrp)).toEqual(expected);
   });
 
-  it('with rules for other interfaces is closed to what comes in by that of a virtual MAC', () => {
+  it('reports traffic on a virtual MAC interface as blocked if the rules name other interfaces', () => {
     const virtual: InboundTraffic = { ...http, interface: 'vrrp.51' };
     const rule = (on: string): PacketFilter => tables(DROP, `-A INPUT -i ${on} -p tcp -m tcp --dport 80 -j ACCEPT`);
     expect(listBlocked(rule('eth1'), virtual)).toEqual(['tcp port 80 by vrrp.51 (service http)']);
@@ -88,7 +88,7 @@ describe('iptables in front of IPVS', () => {
       expect(listBlocked(nft(on), virtual)).toEqual([]);
   });
 
-  it('must let in what IPVS forwards before a rule that drops INVALID, whatever the policy', () => {
+  it('requires IPVS traffic to be accepted before a rule that drops INVALID, with any policy', () => {
     const invalid = '-A INPUT -m conntrack --ctstate INVALID -j DROP';
     const open = '-A INPUT -p tcp -m tcp --dport 80 -j ACCEPT';
     const early = ['tcp port 80 (service http) before the rule that drops INVALID'];
@@ -100,7 +100,7 @@ describe('iptables in front of IPVS', () => {
     expect(listBlocked(tables(DROP, onlyNew, invalid), forwarded)).toEqual(early);
   });
 
-  it('is asked for what passes through, too: answers of realservers behind NAT', () => {
+  it('checks the FORWARD chain for replies from NAT realservers', () => {
     const replies: InboundTraffic = {
       family: 4,
       protocol: 'tcp',
@@ -111,7 +111,7 @@ describe('iptables in front of IPVS', () => {
     };
     const through = (...lines: readonly string[]) => parseIptablesFilter('iptables', [DROP, ...lines], 'FORWARD')!;
     const open = ['what 10.77.2.21 sends from tcp port 8080 through this host (answers of service app)'];
-    // as docker leaves it
+    // The rules that Docker creates.
     const closed = through(
       '-P FORWARD DROP',
       '-A FORWARD -o docker0 -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT',
@@ -128,7 +128,7 @@ describe('iptables in front of IPVS', () => {
     expect(listBlocked(tables(DROP), replies)).toEqual([]);
   });
 
-  it('is asked by family: ip6tables lets in VRRP and neighbours of IPv6, or does not', () => {
+  it('checks IPv6 VRRP and neighbour discovery against ip6tables only', () => {
     expect(listBlocked(tables(DROP), vrrp6, neighbours)).toEqual([]);
     expect(listBlocked(tables6(DROP), http, vrrp)).toEqual([]);
     expect(listBlocked(tables6(DROP), vrrp6, neighbours)).toEqual([
@@ -142,7 +142,7 @@ describe('iptables in front of IPVS', () => {
     expect(listBlocked(tables6(DROP, '-A INPUT -p ipv6-icmp -j ACCEPT'), neighbours)).toEqual([]);
   });
 
-  it('is opened by commands for the head of the chain, after which nothing is blocked any more', () => {
+  it('suggests commands that insert rules at the start of the chain and unblock all traffic', () => {
     const needs: InboundTraffic[] = [forwarded, vrrp, { family: 4, protocol: 'ipip', port: null, purpose: 'x' }, http];
     const rules = ['-A INPUT -m conntrack --ctstate INVALID -j DROP'];
     const filter = parseIptablesFilter('iptables-legacy', [DROP, ...rules])!;
@@ -163,7 +163,7 @@ describe('iptables in front of IPVS', () => {
 const CHAIN = { family: 'inet', table: 'filter', name: 'input', hook: 'input', type: 'filter', prio: 0 };
 type Statement = Readonly<Record<string, unknown>>;
 
-/** A table as nft prints it. */
+/** Builds a filter from a table in nft's JSON format. */
 function nft(
   policy: 'accept' | 'drop',
   rules: readonly (readonly Statement[])[],
@@ -188,7 +188,7 @@ const meta = (key: string): Statement => ({ meta: { key } });
 const [accept, drop, counter] = [{ accept: null }, { drop: null }, { counter: { packets: 1, bytes: 2 } }];
 const state = { ct: { key: 'state' } };
 
-describe('nftables in front of IPVS', () => {
+describe('nftables analysis', () => {
   it.each<[string, PacketFilter, readonly string[]]>([
     ['a policy of accept', nft('accept', []), []],
     ['nothing accepted', nft('drop', []), BOTH],
@@ -248,7 +248,7 @@ describe('nftables in front of IPVS', () => {
     expect(listBlocked(filter, http, vrrp)).toEqual(expected);
   });
 
-  it('lets in neighbours by their types, also beside types that are none of ours', () => {
+  it('recognises neighbour discovery types, also in a set with other types', () => {
     const types = (right: unknown) => nft('drop', [[match(payload('icmpv6', 'type'), right), accept]]);
     expect(listBlocked(types({ set: ['nd-router-advert', 'nd-neighbor-solicit'] }), neighbours)).toEqual([]);
     expect(listBlocked(types(135), neighbours)).toEqual([]);
@@ -257,14 +257,14 @@ describe('nftables in front of IPVS', () => {
     expect(listBlocked(nft('drop', [[match(payload('ip6', 'nexthdr'), 'ipv6-icmp'), accept]]), neighbours)).toEqual([]);
   });
 
-  it('must let in what IPVS forwards before a rule that drops INVALID', () => {
+  it('requires IPVS traffic to be accepted before a rule that drops INVALID', () => {
     const invalid = [match(state, 'invalid', 'in'), drop];
     const open = [match(payload('tcp', 'dport'), 80), accept];
     expect(listBlocked(nft('drop', [invalid, open]), forwarded)).toHaveLength(1);
     expect(listBlocked(nft('drop', [open, invalid]), forwarded)).toEqual([]);
   });
 
-  it('is opened by commands for the head of the chain', () => {
+  it('suggests commands that insert rules at the start of the chain', () => {
     const filter = nft('drop', []);
     expect(buildAcceptCommands(filter, findBlockedTraffic(filter, [http, vrrp, vrrp6, neighbours]))).toEqual([
       'nft insert rule inet filter input tcp dport 80 accept',
@@ -273,7 +273,7 @@ describe('nftables in front of IPVS', () => {
     ]);
   });
 
-  it('is left alone where it is not understood', () => {
+  it('reports nothing for input that it cannot parse', () => {
     for (const text of ['', '{', '[]', '{"nftables":[]}', '{"nftables":[{"chain":{"name":"other"}}]}'])
       expect(parseNftablesFilter('inet', 'filter', 'input', text)).toBeUndefined();
     for (const expr of [null, 7, [null, 7, {}], [{ match: null }, { vmap: 1 }, { vmap: { data: { set: [1, []] } } }]])

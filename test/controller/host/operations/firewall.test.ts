@@ -1,4 +1,4 @@
-/** `firewall: manage`: which rules come, stay and go, and what is run for it. */
+/** Tests which rules `firewall: manage` adds, keeps and removes, and which commands it runs. */
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
 import type { DesiredHost } from '../../../../src/controller/host/desired/desired-host.ts';
@@ -17,14 +17,14 @@ import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { CONTEXT, freshFacts } from './host-facts-fixture.ts';
 
 const lb1: DesiredHost = { ...buildDesiredHosts(loadExampleTopology('dr'))[0]!, opens: true };
-/** It lets in what directors tell each other, from some. */
+/** The host's own rules, which accept peer sync from one subnet. */
 const OWN = ['-P INPUT DROP', '-A INPUT -s 10.77.1.0/24 -p udp -m udp --dport 8112 -j ACCEPT'];
 const firewallWith = (...rules: readonly string[]): HostFacts['firewall'] => ({
   filters: [parseIptablesFilter('iptables', [...OWN, ...rules])!],
 });
 const unit = { active: true, enabled: true, stale: false };
 
-/** As the host is after our script has run. */
+/** Returns the host's facts after the firewall script has run. */
 function factsAfterScript(desired: DesiredHost, before: HostFacts): HostFacts {
   const openings = listAcceptRules(desired, before);
   const rules = openings.map(({ rule }) => `-A lvsctl-INPUT ${rule}`);
@@ -47,7 +47,7 @@ function planFirewall(desired: DesiredHost, facts: HostFacts): { changes: string
 describe('firewall: manage', () => {
   const closed = freshFacts({ firewall: firewallWith() });
 
-  it('opens what is dropped, and nothing that the host lets in from some', () => {
+  it('adds rules for dropped traffic, but not for traffic accepted from some sources', () => {
     expect(planFirewall(lb1, closed)).toEqual({
       changes: [
         '+ firewall iptables INPUT: -p 112 -j ACCEPT (dropped so far)',
@@ -60,7 +60,7 @@ describe('firewall: manage', () => {
     expect(checkPreconditions({ ...lb1, director: null, modules: [], onLink: [] }, closed, 'manage')).toEqual([]);
   });
 
-  it('has nothing to do once that is there, and puts back what somebody took away', () => {
+  it('changes nothing if the rules exist, and restores them if they were removed', () => {
     const facts = factsAfterScript(lb1, closed);
     expect(planFirewall(lb1, facts)).toBe('nothing that is needed is dropped');
     expect(planFirewall(lb1, { ...facts, firewall: closed.firewall })).toEqual({
@@ -69,7 +69,7 @@ describe('firewall: manage', () => {
     });
   });
 
-  it('takes back exactly what it opened when the topology no longer asks', () => {
+  it('removes its rules when the firewall is no longer managed', () => {
     const facts = factsAfterScript(lb1, closed);
     const script = { content: '', managed: 'x' };
     const installed = {
@@ -94,14 +94,14 @@ describe('firewall: manage', () => {
     );
   });
 
-  it('keeps a realserver open until no director sends it anything', () => {
+  it('keeps obsolete rules until the last rollout phase', () => {
     const facts = factsAfterScript(lb1, closed);
     const less = { ...lb1, inbound: lb1.inbound.filter(({ protocol }) => protocol === 'vrrp') };
     expect(planFirewall(buildAddOnlyState(less, facts), facts)).toBe('nothing that is needed is dropped');
     expect(planFirewall(less, facts)).toMatchObject({ commands: ['systemctl reload lvs-firewall.service'] });
   });
 
-  it('closes a chain in which nothing is opened any more, while others stay open', () => {
+  it('removes a chain that is no longer needed and keeps the others', () => {
     const facts = factsAfterScript(lb1, closed);
     const former = { program: 'nft', table: 'inet own', base: 'in', rule: 'tcp dport 80 accept' };
     expect(planFirewall(lb1, { ...facts, opened: [...facts.opened, former] })).toEqual({
@@ -113,7 +113,7 @@ describe('firewall: manage', () => {
     });
   });
 
-  it('says that firewalld forgets it', () => {
+  it('warns that reloading firewalld removes the rules', () => {
     const [filter] = closed.firewall.filters;
     const firewalld = { ...filter!, program: 'nft', table: 'inet firewalld', base: 'filter_INPUT' };
     expect(listFirewallWarnings(lb1, closed)).toEqual([]);
@@ -122,7 +122,7 @@ describe('firewall: manage', () => {
     );
   });
 
-  it('finds in its script what it opened', () => {
+  it('reads its rules back from the records in the script', () => {
     const openings = listAcceptRules(lb1, closed);
     const records = renderFirewallScript(openings)
       .split('\n')

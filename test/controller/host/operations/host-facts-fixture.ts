@@ -1,4 +1,4 @@
-/** Facts of hosts that are as a fresh installation leaves them; tests change what they are about. */
+/** Builds the facts of a freshly installed host. Tests override the fields that they need. */
 import { createHash } from 'node:crypto';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/controller/host/desired/desired-host.ts';
 import { buildManagedFiles } from '../../../../src/controller/host/desired/managed-file-set.ts';
@@ -74,7 +74,7 @@ export function runningAgent(change: Partial<AgentFacts> = {}): AgentFacts {
   };
 }
 
-/** As the host is once all that is wanted has been done. */
+/** Returns the facts of a host that already matches the desired state. */
 export function convergedFacts(desired: DesiredHost): HostFacts {
   const { placed } = desired;
   const route = placed.returnRoute;

@@ -11,8 +11,8 @@ const all = buildDesiredHosts(loadExampleTopology('ipv6'));
 const [lb1, web1, web3] = ['lb1', 'web1', 'web3'].map((name) => all.find(({ host }) => host === name)!);
 const ON_LO = 'net.ipv6.conf.lo.disable_ipv6';
 
-describe('what a host must be like for IPv6', () => {
-  it('is asked of those whom it concerns', () => {
+describe('IPv6 preconditions', () => {
+  it('queries IPv6 facts only on hosts that need them', () => {
     expect(buildHostQuery(web1!, null).sysctls).toContain(ON_LO);
     expect(buildHostQuery(web3!, null)).toMatchObject({ ipv6: true });
     expect(buildHostQuery(web3!, null).sysctls).not.toContain(ON_LO);
@@ -20,13 +20,13 @@ describe('what a host must be like for IPv6', () => {
     expect(buildHostQuery(lb1!, null).destinations).toContain('2000::');
     for (const wanted of buildDesiredHosts(loadExampleTopology('nat'))) {
       const { sysctls, destinations, ipv6 } = buildHostQuery(wanted, null);
-      const queried = sysctls.filter((key) => key.includes('ipv6') && key !== FORWARDING_SYSCTLS[6]); // which may have to be put back
+      const queried = sysctls.filter((key) => key.includes('ipv6') && key !== FORWARDING_SYSCTLS[6]); // The forwarding sysctl is always read, because it may need to be restored.
       expect([...queried, ...destinations]).toEqual([]);
       expect(ipv6).toEqual({ ifThereIs: '/usr/local/lib/lvsctl/realserver' });
     }
   });
 
-  it('is a loopback that takes the VIP', () => {
+  it('requires IPv6 to be enabled on lo for an IPv6 VIP', () => {
     expect(findIpv6Problems(web1!, freshFacts({ sysctls: { [ON_LO]: '0' } }))).toEqual([]);
     expect(findIpv6Problems(web1!, freshFacts({ sysctls: { [ON_LO]: '1' } }))).toEqual([
       'it shall hold fd77:1::100 on lo, and IPv6 is switched off there; set net.ipv6.conf.lo.disable_ipv6=0.',
@@ -37,7 +37,7 @@ describe('what a host must be like for IPv6', () => {
     expect(findIpv6Problems(web3!, freshFacts())).toEqual([]);
   });
 
-  it('is a default route that does not go when the director begins to forward', () => {
+  it('rejects a default route that would be lost when forwarding is enabled', () => {
     const facts = (change: Partial<HostFacts>, advertised = true): HostFacts => {
       const route = { device: 'eth1', via: address('fe80::1'), ...(advertised ? { advertised: true as const } : {}) };
       const { network } = freshFacts();
@@ -48,7 +48,8 @@ describe('what a host must be like for IPv6', () => {
       'its IPv6 default route on eth1 comes by router advertisements, which the kernel ignores once it forwards, as NAT needs; give the director `sysctl: { net.ipv6.conf.eth1.accept_ra: 2 }` or a fixed route.',
     ]);
     expect(findIpv6Problems(lb1!, facts({}, false))).toEqual([]);
-    // it forwards already, somebody else listens to routers, or the topology says so
+    // No problem if forwarding is already on, the kernel does not handle the advertisements, or the topology sets
+    // accept_ra=2.
     expect(findIpv6Problems(lb1!, facts({ sysctls: { 'net.ipv6.conf.all.forwarding': '1' } }))).toEqual([]);
     expect(findIpv6Problems(lb1!, facts({ sysctls: { 'net.ipv6.conf.eth1.accept_ra': '0' } }))).toEqual([]);
     const overridden = { ...lb1!, sysctls: { ...lb1!.sysctls, 'net.ipv6.conf.eth1.accept_ra': '2' } };

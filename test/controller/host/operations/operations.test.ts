@@ -1,4 +1,4 @@
-/** Every operation as data: what is wanted, what is there, the commands as people read them, or why there are none. */
+/** Table-driven tests of the operations: desired state and facts in, commands or the reason for no change out. */
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/controller/host/desired/desired-host.ts';
@@ -31,7 +31,7 @@ const nat = host('nat', 'web1');
 const natOverIpv6 = host('ipv6', 'web3');
 const tun = host('tun', 'web1');
 const director = host('dr', 'lb1');
-/** With a virtual MAC. */
+/** A director with a virtual MAC. */
 const virtual = ((config): DesiredHost => {
   const virtualMac = { enabled: true, transmitFrom: 'base' } as const;
   const instances = config.instances.map((instance) => ({ ...instance, virtualMac }));
@@ -45,7 +45,7 @@ interface Case {
   readonly operation: Operation;
   readonly wanted: DesiredHost;
   readonly facts: HostFacts;
-  /** Commands as people see them, or the reason for none. */
+  /** The commands as displayed, or the reason why there are none. */
   readonly expected: readonly string[] | string;
 }
 
@@ -486,7 +486,7 @@ describe('operations', () => {
   });
 
   it.each(['dr', 'nat', 'tun', 'fwmark', 'dual-master', 'one-director', 'vrrp-only'])(
-    'have nothing to do on any host of %s once all is done',
+    'change nothing on any converged host of %s',
     (name) => {
       for (const wanted of buildDesiredHosts(loadExampleTopology(name))) {
         const { changes, steps, reasons } = planHostChanges(wanted, convergedFacts(wanted), CONTEXT);
@@ -496,7 +496,7 @@ describe('operations', () => {
     },
   );
 
-  it('take away before they add, and VIPs away before the sysctls that keep them silent', () => {
+  it('remove before they add, and remove VIPs before their ARP sysctls', () => {
     const { steps } = planHostChanges(
       nothing,
       { ...convergedFacts(dr), originals: { 'net.ipv4.conf.all.arp_ignore': '0' } },
@@ -510,7 +510,7 @@ describe('operations', () => {
     ).toEqual(['managed files', 'sysctls', 'VIPs', 'realserver unit']);
   });
 
-  it('never write a sysctl file that changes with what they themselves have set', () => {
+  it('render the same sysctl file before and after the values are applied', () => {
     const before = freshFacts({ sysctls: { 'net.ipv4.conf.all.arp_ignore': '0' } });
     const written = managedFilesOperation.decide(dr, before, CONTEXT);
     const after = {
@@ -527,8 +527,8 @@ describe('operations', () => {
 
 const NAMES = { hash: 'bb', node: '22', vrrpParts: 'b0' };
 
-describe('a release', () => {
-  it('is sent without Node where another one has the same', () => {
+describe('agent release', () => {
+  it('is uploaded without Node if another release has the same binary', () => {
     const there = runningAgent({ current: 'aa', releases: ['aa'], nodes: { '22': 'aa' } });
     expect(findMissingReleaseParts(there, 'bb', '22')).toBe('all but node');
     expect(findMissingReleaseParts(there, 'bb', '33')).toBe('all');
@@ -541,7 +541,7 @@ describe('a release', () => {
     );
   });
 
-  it('gets its name last, after every hash was verified and its stamp written', () => {
+  it('is renamed into place last, after verification and writing the stamp', () => {
     const commands = buildUnpackCommands(runningAgent({ nodes: {} }), NAMES).map(renderForDisplay);
     const [verify, stamp, rename] = ['sha256sum -c', '/stamp', 'mv -T'].map((word) =>
       commands.findIndex((command) => command.includes(word)),
@@ -552,7 +552,7 @@ describe('a release', () => {
   });
 });
 
-it('tells the agent in bytes, not characters', () => {
+it('sets the Content-Length of an agent request in bytes, not characters', () => {
   const command = buildAgentRequest('POST', '/v1/yield', '{"instance":"é"}\n');
   const { secret } = (command.kind === 'run' && typeof command.stdin === 'object' ? command.stdin : null)!;
   expect(secret).toBe(

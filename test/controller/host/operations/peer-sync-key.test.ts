@@ -19,7 +19,7 @@ function planKey(currentKey: string | null, exchange: OperationContext['exchange
   return [...changes, ...outcome.commands.map(renderForDisplay)];
 }
 
-describe('the exchange key', () => {
+describe('peer sync key', () => {
   it.each<[string, string | null, OperationContext['exchange'], readonly string[] | string]>([
     ['is planned where it is missing', null, { id: null, file: null }, ['+ exchange key (missing)']],
     [
@@ -44,11 +44,11 @@ describe('the exchange key', () => {
     expect(planKey(currentKey, exchange)).toEqual(expected);
   });
 
-  it('is nothing for a director alone', () => {
+  it('is not needed with a single director', () => {
     expect(planKey(null, { id: 'k1', file }, alone)).toBe('no other director');
   });
 
-  it('goes over the wire outside of any argv', () => {
+  it('is never sent as a command-line argument', () => {
     const facts = freshFacts({ agent: runningAgent({ exchangeKey: null }) });
     const outcome = peerSyncKeyOperation.decide(director!, facts, { ...CONTEXT, exchange: { id: 'k1', file } });
     const commands = 'commands' in outcome ? outcome.commands : [];

@@ -36,8 +36,8 @@ vrrp: { public: { vrid: 51, vips: [10.77.1.100], prefer: [lb1], track: { scripts
   return buildDesiredHosts(loaded.config)[0]!;
 };
 
-describe('what must hold before anything is changed', () => {
-  it("holds for scripts of root's own, and is asked of no others", () => {
+describe('preconditions', () => {
+  it('check path permissions only for scripts that run as root', () => {
     const wanted = withRootScript();
     expect(buildHostQuery(wanted, null).rootPrograms).toEqual(['/bin/sh', '/opt/check.sh']);
     expect(buildHostQuery(lb1, null).rootPrograms).toEqual([]);
@@ -47,7 +47,7 @@ describe('what must hold before anything is changed', () => {
     ]);
   });
 
-  it('holds for what notify runs as root, of instances and of groups', () => {
+  it('include notify commands of instances and sync groups that run as root', () => {
     const notify = { master: ['/opt/up.sh'], backup: null, fault: null, stop: null, any: ['/bin/sh', '/opt/any.sh'] };
     const config = configuration([instance({ notify: { ...notify, user: 'root' } })], {
       syncGroups: [
@@ -62,7 +62,7 @@ describe('what must hold before anything is changed', () => {
     ]);
   });
 
-  it('holds for what checks run as root, once for each command', () => {
+  it('include each script check that runs as root once', () => {
     const loaded = loadTopology(
       `cluster: a
 directors: { lb1: { dip: { eth1: 10.77.1.11 }, vips: [10.77.1.100] } }
@@ -78,7 +78,7 @@ services:
     ]);
   });
 
-  it('holds on a host that is fit', () => {
+  it('pass on a suitable host', () => {
     expect(checkPreconditions(lb1, ready, 'check')).toEqual([]);
   });
 
@@ -118,14 +118,14 @@ services:
       'its firewall (iptables, chain INPUT) drops what it needs; open protocol 112 (VRRP), tcp port 80 (service http), udp port 8848',
       { ...ready, firewall: closed },
     ],
-  ])('says one sentence: %s', (expectedText, facts) => {
+  ])('report a single problem: %s', (expectedText, facts) => {
     const problems = checkPreconditions(lb1, facts, 'check');
     expect(problems).toHaveLength(1);
     expect(problems[0]).toContain(expectedText);
     expect(problems[0]).toMatch(/^.*\.(\n {4}iptables .*)*$/);
   });
 
-  it('looks for the link-local address that IPv6 over multicast is sent from, a VIP not being one', () => {
+  it('require a link-local address other than a VIP for IPv6 multicast VRRP', () => {
     const speaker = { ...lb1.director!.instances[0]!, name: 'six', family: 6 as const, source: null };
     const vip = { address: address('fe80::100'), interface: 'eth1' };
     const wanted = { ...lb1, director: { ...lb1.director!, instances: [speaker], vips: [vip] } };
@@ -140,11 +140,11 @@ services:
       ]);
   });
 
-  it('does not look at a firewall that it is told to ignore', () => {
+  it('skip the firewall with `firewall: ignore`', () => {
     expect(checkPreconditions(lb1, { ...ready, firewall: closed }, 'ignore')).toEqual([]);
   });
 
-  it('takes glibc 2.28 and later, and 3.0', () => {
+  it('accept glibc 2.28 and later, including 3.0', () => {
     for (const glibc of ['2.28', '2.36', '3.0', null])
       expect(checkPreconditions(lb1, system({ glibc }), 'check')).toEqual([]);
   });

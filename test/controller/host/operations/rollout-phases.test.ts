@@ -7,15 +7,15 @@ import { address, convergedFacts, freshFacts } from './host-facts-fixture.ts';
 const web1 = (cluster: string) => buildDesiredHosts(loadExampleTopology(cluster)).find(({ host }) => host === 'web1')!;
 const [dr, nat, tun] = [web1('dr'), web1('nat'), web1('tun')];
 
-describe('the phases of a realserver', () => {
-  it('is simply what is wanted on a fresh host, but for the return route', () => {
+describe('realserver rollout phases', () => {
+  it('equal the desired state on a fresh host, except that the return route comes in phase 2', () => {
     expect(buildAddOnlyState(dr, freshFacts())).toEqual(dr);
     expect(buildAddOnlyState(tun, freshFacts())).toEqual(tun);
     expect(buildAddOnlyState(nat, freshFacts()).placed.returnRoute).toBeNull();
     expect(buildReturnRouteState(nat, freshFacts())).toEqual(nat);
   });
 
-  it('keeps a former VIP, silent, while the new one comes', () => {
+  it('keep an obsolete VIP and its ARP suppression while the new VIP is added', () => {
     const facts = { ...convergedFacts(dr), originals: dr.sysctls };
     const moved = {
       ...dr,
@@ -28,7 +28,7 @@ describe('the phases of a realserver', () => {
     expect(buildAddOnlyState({ ...nat, sysctls: {} }, facts).sysctls).toEqual(dr.sysctls);
   });
 
-  it('holds on to a return route until the very end, and moves it only in its phase', () => {
+  it('keep an obsolete return route until the end, and change the gateway only in phase 2', () => {
     const facts = convergedFacts(nat);
     expect(buildAddOnlyState(dr, facts).placed.returnRoute).toEqual(nat.placed.returnRoute);
     expect(buildReturnRouteState(dr, facts).placed.returnRoute).toEqual(nat.placed.returnRoute);
@@ -40,7 +40,7 @@ describe('the phases of a realserver', () => {
     expect(buildReturnRouteState(moved, facts).placed.returnRoute?.via).toBe('10.77.2.9');
   });
 
-  it('takes the tunnel down only at the end', () => {
+  it('keep an obsolete tunnel until the end', () => {
     expect(buildAddOnlyState(dr, convergedFacts(tun)).placed).toMatchObject({
       tunnel: true,
       vips: [{ device: 'lo' }, { device: 'tunl0' }],

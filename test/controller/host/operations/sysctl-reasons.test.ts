@@ -5,7 +5,7 @@ import { loadExampleTopology } from '../desired/example-topologies.ts';
 
 const TOPOLOGIES = ['dr', 'nat', 'tun', 'fwmark', 'dual-master', 'ipv6', 'full'];
 
-it('every sysctl has a reason but those that a topology itself asks for', () => {
+it('explains every sysctl except those that the topology sets explicitly', () => {
   const set = TOPOLOGIES.flatMap((name) =>
     buildDesiredHosts(loadExampleTopology(name)).flatMap(({ sysctls, director }) =>
       Object.entries({ ...sysctls, ...director?.virtualSysctls }),
@@ -16,6 +16,6 @@ it('every sysctl has a reason but those that a topology itself asks for', () => 
   expect([...new Set(unexplained)].sort()).toEqual(['net.core.netdev_max_backlog=10000', 'net.core.somaxconn=4096']);
 });
 
-it('of a value that is not ours nothing is said', () => {
+it('gives no reason for a value that lvsctl does not set', () => {
   expect(explainSysctl('net.ipv4.vs.conn_reuse_mode', '1')).toBe('');
 });

@@ -26,7 +26,7 @@ const route = (advmss: number | null, change: Partial<RouteFact> = {}): RouteFac
   ...change,
 });
 
-/** @returns the end of each command, or why there is none */
+/** @returns the end of each command, or the reason why there are none */
 function planMss(
   desired: RealserverNetwork,
   placed: RealserverNetwork,
@@ -42,18 +42,18 @@ function planMss(
 const FITS = 'what clients send fits into the tunnel';
 const NONE = 'nothing is tunnelled';
 
-describe('the size of segments', () => {
+describe('tunnel MSS', () => {
   it.each([
     [IPIP, 'dev eth0 advmss 1440'],
     [gre(false), 'dev eth0 advmss 1436'],
     [gre(true), 'dev eth0 advmss 1432'],
     [GUE, 'dev eth0 advmss 1428'],
     [{ ...GUE, ...gre(true), guePorts: [6080] }, 'dev eth0 advmss 1428'],
-  ])('is what fits into the largest tunnel (%#)', (desired, expected) => {
+  ])('fits the tunnel with the largest overhead (%#)', (desired, expected) => {
     expect(planMss(desired, EMPTY_REALSERVER_NETWORK, route(null))).toEqual([expected]);
   });
 
-  it('goes by the MTU of each device, and leaves the tunnels and the loopback out', () => {
+  it('depends on each device MTU, and is not set on tunnel devices or lo', () => {
     const routes = [route(null, { mtu: 9000 }), ...['lo', 'tunl0', 'lvs-gre'].map((device) => route(null, { device }))];
     expect(planMss(IPIP, EMPTY_REALSERVER_NETWORK, ...routes)).toEqual(['dev eth0 advmss 8940']);
   });
@@ -62,16 +62,16 @@ describe('the size of segments', () => {
     ['is there already', route(1440), FITS],
     ["is smaller by the host's own choice", route(1200), FITS],
     ['is too large', route(1460), ['dev eth0 advmss 1440']],
-  ])('is set unless it %s', (_title, routeFact, expected) => {
+  ])('handles an existing value that %s', (_title, routeFact, expected) => {
     expect(planMss(IPIP, EMPTY_REALSERVER_NETWORK, routeFact)).toEqual(expected);
   });
 
-  it('follows another tunnel, larger or smaller', () => {
+  it('is raised or lowered when the tunnel type changes', () => {
     expect(planMss(GUE, IPIP, route(1440))).toEqual(['dev eth0 advmss 1428']);
     expect(planMss(IPIP, GUE, route(1428))).toEqual(['dev eth0 advmss 1440']);
   });
 
-  it('is taken away where it was set for a tunnel, and nowhere else', () => {
+  it('is removed only if lvsctl set it for a tunnel', () => {
     expect(planMss(EMPTY_REALSERVER_NETWORK, GUE, route(1428))).toEqual(['dev eth0']);
     expect(planMss(EMPTY_REALSERVER_NETWORK, GUE, route(1200))).toBe(NONE);
     expect(planMss(EMPTY_REALSERVER_NETWORK, GUE, route(null))).toBe(NONE);

@@ -1,4 +1,4 @@
-/** Tunnels of realservers as data: what is wanted, what is there, the commands as people read them, or why there are none. */
+/** Tests the commands that add and remove realserver tunnels. */
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/controller/host/desired/desired-host.ts';
@@ -35,7 +35,7 @@ function planOperation(operation: typeof addTunnels, desired: DesiredHost, facts
 }
 
 describe('tunnels', () => {
-  it('come after their modules, and before sysctls and VIPs on them', () => {
+  it('are created after their modules, and before their sysctls and VIPs', () => {
     const modules = { ipip: 'available', fou: 'available', ip_gre: 'available' } as const;
     expect(commands({ ...gre, sysctls: { 'net.ipv4.conf.lvs-gre.rp_filter': '2' } }, freshFacts({ modules }))).toEqual([
       'modprobe -a ip_gre',
@@ -47,18 +47,18 @@ describe('tunnels', () => {
     expect(planOperation(addTunnels, gue, freshFacts())).toEqual(['ip link set tunl0 up', 'ip fou add port 6080 gue']);
   });
 
-  it('set the sysctls of a device that is made while its module is loaded already', () => {
+  it('get their sysctls when the device is new but the module is already loaded', () => {
     const facts = freshFacts({ modules: { ip_gre: 'loaded' } });
     expect(commands(gre, facts).join('\n')).toContain('net.ipv4.conf.lvs-gre.rp_filter=2');
   });
 
-  it.each([ipip, gue, gre, greWithoutChecksum])('are left alone where they are there (%#)', (desired) => {
+  it.each([ipip, gue, gre, greWithoutChecksum])('are unchanged if they already exist (%#)', (desired) => {
     const facts = convergedFacts(desired);
     expect(planOperation(addTunnels, desired, facts)).toBe('every tunnel is there');
     expect(planHostChanges(desired, facts, CONTEXT)).toMatchObject({ changes: [], steps: [] });
   });
 
-  it('bring a device up that is down', () => {
+  it('are brought up if the device is down', () => {
     const facts = { ...convergedFacts(gre), tunnels: { guePorts: [], gre: { ...gre.placed.gre!, isUp: false } } };
     expect(planOperation(addTunnels, gre, facts)).toEqual(['ip link set lvs-gre up']);
   });
@@ -69,7 +69,7 @@ describe('tunnels', () => {
       'has another address',
       { ...gre, placed: { ...gre.placed, gre: { ...gre.placed.gre!, local: address('10.77.1.9') } } },
     ],
-  ])('make a device anew that %s, with all that goes with it', (_title, desired) => {
+  ])('recreate a device that %s, with its sysctls and VIPs', (_title, desired) => {
     const local = desired.placed.gre!.local;
     expect(commands(desired, convergedFacts(gre))).toEqual([
       'ip link del lvs-gre',
@@ -80,7 +80,7 @@ describe('tunnels', () => {
     ]);
   });
 
-  it('grow beside each other, and what is no longer wanted goes at the end', () => {
+  it('coexist during a change, and obsolete ones are removed last', () => {
     const facts = { ...convergedFacts(gue), originals: gue.sysctls };
     const grown = buildAddOnlyState(gre, facts);
     expect(grown.placed).toMatchObject({ tunnel: true, guePorts: [6080], gre: gre.placed.gre });
@@ -91,7 +91,7 @@ describe('tunnels', () => {
     expect(removesTunnel(gue.placed, gue.placed)).toBe(false);
   });
 
-  it('are taken away, and only where lvsctl has placed them', () => {
+  it('are removed only if lvsctl created them', () => {
     expect(planOperation(removeTunnels, nothing, convergedFacts(gre))).toEqual(['ip link del lvs-gre']);
     expect(removesTunnel(EMPTY_REALSERVER_NETWORK, gre.placed)).toBe(true);
     for (const desired of [ipip, gue, gre])
@@ -101,15 +101,15 @@ describe('tunnels', () => {
   });
 });
 
-describe('the version of a kernel', () => {
+describe('kernel version check', () => {
   const needs = [{ what: 'service web is tunnelled by gre', atLeast: [5, 3] }] as const;
   const problems = (kernel: string) => checkKernelVersion(needs, { ...freshFacts().system, kernel });
 
-  it.each(['5.3.0', '5.10.0-28-amd64', '6.1.176', '10.0', ''])('%j will do', (kernel) => {
+  it.each(['5.3.0', '5.10.0-28-amd64', '6.1.176', '10.0', ''])('accepts %j', (kernel) => {
     expect(problems(kernel)).toEqual([]);
   });
 
-  it.each(['5.2.21', '4.19.0-26-amd64', '3.10.0'])('%j is too old', (kernel) => {
+  it.each(['5.2.21', '4.19.0-26-amd64', '3.10.0'])('rejects %j as too old', (kernel) => {
     expect(problems(kernel)).toEqual([
       `service web is tunnelled by gre, for which IPVS needs Linux 5.3, and this is ${kernel}; upgrade it, or use \`tunnel: { type: ipip }\`.`,
     ]);

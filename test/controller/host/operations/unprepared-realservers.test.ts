@@ -47,14 +47,14 @@ const failing = {
   latencyMs: null,
 } as const;
 
-describe('a realserver that cannot be read', () => {
+describe('an unreachable realserver', () => {
   it.each<[string, HostFacts]>([
     ['directors that send it what they sent it before', known],
     [
       'a director that took it out of the table while its check fails',
       director({ ipvs: service({}), checks: [failing] }),
     ],
-  ])('may be left alone by %s', (_what, facts) => {
+  ])('can be skipped with %s', (_what, facts) => {
     expect(listUnpreparedServices(web2('dr'), [known, facts])).toEqual([]);
   });
 
@@ -64,18 +64,18 @@ describe('a realserver that cannot be read', () => {
     ['that forwards by another method', director({ ipvs: service({}, 'tun') })],
     ['that does not know it', director({ ipvs: service({}) })],
     ['that knows it for another service', director({ ipvs: service({ name: 'other' }, 'dr') })],
-  ])('would get something new of a director %s', (_what, facts) => {
+  ])('would receive new traffic from a director %s', (_what, facts) => {
     expect(listUnpreparedServices(web2('dr'), [known, facts])).toEqual(['http']);
   });
 
-  it('by a mark: the VIP is that of an instance', () => {
+  it('is matched to a fwmark service by the VIPs of the VRRP instances', () => {
     const ipvs = service({ name: 'web', address: '', port: 0, mark: 1 }, 'dr');
     const vrrp = { ...agentState().vrrp, instances: [instanceState({ vips: ['10.77.1.105'] })] };
     expect(listUnpreparedServices(web2('fwmark'), [director({ ipvs, vrrp })])).toEqual([]);
     expect(listUnpreparedServices(web2('fwmark'), [director({ ipvs })])).toEqual(['web']);
   });
 
-  it('needs nothing with weight 0, and in NAT without a return route of ours', () => {
+  it('needs no preparation with weight 0, or with NAT and no managed return route', () => {
     const config = loadExampleTopology('dr');
     const off = config.services.map((item) => ({
       ...item,

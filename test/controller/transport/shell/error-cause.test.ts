@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { extractErrorCause, suggestRemedy } from '../../../../src/controller/transport/shell/error-cause.ts';
 
-// As GNU tar 1.34, coreutils 9.1 and kmod 30 said it on a Debian 12.
-describe('why a program failed', () => {
+// Output from GNU tar 1.34, coreutils 9.1 and kmod 30 on Debian 12.
+describe('error cause', () => {
   it.each([
     [
       'tar: node: Wrote only 4608 of 10240 bytes\ntar: ./node: Cannot write: No space left on device\ntar: Exiting with failure status due to previous errors\n',
@@ -14,7 +14,7 @@ describe('why a program failed', () => {
     ],
     ['one\n  two  \n', 'two'],
     ['', ''],
-  ])('%j is %j', (stderr, cause) => {
+  ])('of %j is %j', (stderr, cause) => {
     expect(extractErrorCause(stderr)).toBe(cause);
   });
 
@@ -25,7 +25,7 @@ describe('why a program failed', () => {
     expect(suggestRemedy(cause)).toMatch(words);
   });
 
-  it('knows no remedy for anything else', () => {
+  it('has no remedy for other errors', () => {
     expect(suggestRemedy('tar: bad header')).toBeNull();
   });
 });

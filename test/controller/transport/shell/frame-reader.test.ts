@@ -7,7 +7,7 @@ const RS = '\x1e';
 
 const toBytes = (text: string): Uint8Array => Uint8Array.from(text, (character) => character.charCodeAt(0));
 
-/** Frames with neighbouring data joined, so that it does not matter where chunks were cut. */
+/** Merges adjacent data frames, so that the result does not depend on chunk boundaries. */
 function read(chunks: readonly Uint8Array[]): unknown[] {
   const reader = new FrameReader(NONCE);
   const frames: Frame[] = chunks.flatMap((chunk) => reader.push(chunk));
@@ -42,11 +42,11 @@ const EXPECTED = [
 ];
 
 describe('frames', () => {
-  it('are read whole', () => {
+  it('are parsed from a single chunk', () => {
     expect(read([toBytes(SAMPLE)])).toEqual(EXPECTED);
   });
 
-  it('are read the same when cut at any byte, and byte by byte', () => {
+  it('are parsed identically when split at any byte, and byte by byte', () => {
     const bytes = toBytes(SAMPLE);
     for (let cut = 0; cut <= bytes.length; cut += 1) {
       expect(read([bytes.subarray(0, cut), bytes.subarray(cut)])).toEqual(EXPECTED);
@@ -66,12 +66,12 @@ describe('frames', () => {
     ['a carriage return', `${RS}${NONCE} B 0 - -\r\n`],
     ['a line that never ends', `${RS}${NONCE} B ${'0'.repeat(500)}`],
     ['separators only', RS.repeat(100)],
-  ])('data that looks like one stays data: %s', (_what, text) => {
+  ])('treats an invalid frame as data: %s', (_what, text) => {
     expect(read([toBytes(text)])).toEqual([text]);
     expect(read([...toBytes(text)].map((byte) => Uint8Array.of(byte)))).toEqual([text]);
   });
 
-  it('come through any output around them, in any chunks', () => {
+  it('are found within arbitrary output and with any chunking', () => {
     const noise = fc.array(fc.constantFrom(RS, NONCE, `${RS}${NONCE}`, ' E 0 0 -', '\n', 'x', '\xff'), {
       maxLength: 12,
     });
@@ -90,7 +90,7 @@ describe('frames', () => {
     );
   });
 
-  it('are never held back beyond one frame', () => {
+  it('never cause more than one frame length to be buffered', () => {
     const reader = new FrameReader(NONCE);
     for (let count = 0; count < 10_000; count += 1) reader.push(toBytes(`${RS}${NONCE} B 1`));
     expect(reader.takeBuffered().length).toBeLessThanOrEqual(80);

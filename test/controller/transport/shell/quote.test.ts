@@ -16,24 +16,24 @@ describe('quote', () => {
     ['=x', "'=x'"],
     ['a\nb', "'a\nb'"],
     ['*', "'*'"],
-  ])('%j is written %s', (text, quoted) => {
+  ])('quotes %j as %s', (text, quoted) => {
     expect(quote(text)).toBe(quoted);
   });
 
-  it('never lets a program be an assignment', () => {
+  it('quotes a program name that looks like an assignment', () => {
     expect(quoteProgram('a=b')).toBe("'a=b'");
     expect(quoteProgram('ip')).toBe('ip');
   });
 
-  it('refuses NUL', () => {
+  it('rejects NUL', () => {
     expect(() => quote('a\0b')).toThrow(UnquotableError);
   });
 
-  it.each(['dash', 'bash'])('comes out of %s as it went in, whatever it is', (shell) => {
+  it.each(['dash', 'bash'])('round-trips arbitrary text through %s', (shell) => {
     const texts = fc.sample(fc.string({ unit: 'binary', maxLength: 12 }), 300).map((text) => text.replaceAll('\0', ''));
     const script = texts.map((text) => `printf '%s\\0' ${quote(text)}`).join('\n');
     const out = execFileSync(shell, { input: script, encoding: 'utf8' });
-    // Lone surrogates are no characters: they become U+FFFD when they are written as UTF-8.
+    // Lone surrogates become U+FFFD when they are encoded as UTF-8.
     expect(out.split('\0').slice(0, -1)).toEqual(texts.map((text) => text.toWellFormed()));
   });
 });

@@ -77,16 +77,16 @@ describe('render', () => {
     ['no program', { kind: 'run', argv: [] }],
     ['a relative path', { kind: 'write', path: 'etc/x', content: '', mode: 0o600 }],
     ['a folder', { kind: 'remove', path: '/etc/' }],
-  ] as const)('refuses %s', (_what, command) => {
+  ] as const)('rejects %s', (_what, command) => {
     expect(() => renderForShell(command)).toThrow(InvalidCommandError);
   });
 
-  it('shows no secret and no control character to people', () => {
+  it('masks secrets and escapes control characters for display', () => {
     expect(renderForDisplay({ kind: 'run', argv: ['x', { secret: 'hunter2' }] })).toBe('x ***');
     expect(renderForDisplay({ kind: 'run', argv: ['x', 'a\x1b[2Jb'] })).toBe(String.raw`x 'a\x1b[2Jb'`);
   });
 
-  it('knows the folder whose entries change', () => {
+  it('returns the folder that a command changes', () => {
     expect(getChangedFolder({ kind: 'link', path: '/a/b', target: 'c' })).toBe('/a');
     expect(getChangedFolder({ kind: 'remove', path: '/a' })).toBe('/');
     expect(getChangedFolder({ kind: 'run', argv: ['true'] })).toBeUndefined();

@@ -19,13 +19,13 @@ function runSteps(shell: string, steps: readonly Step[]): ScriptResult & { reado
   return { ...transcript.result(), done: transcript.done };
 }
 
-/** busybox where it is installed: realservers may have nothing else. */
+/** busybox is tested if installed, because some realservers have no other shell. */
 const SHELLS = ['dash', 'bash', 'busybox sh'].filter(
   (shell) => spawnSync(shell.split(' ')[0] ?? '', ['--help']).error === undefined,
 );
 
 describe.each(SHELLS)('a script in %s', (shell) => {
-  it('tells which command of a step failed', () => {
+  it('reports which command of a step failed', () => {
     const { failed, done } = runSteps(shell, [
       {
         name: 'three',
@@ -42,12 +42,12 @@ describe.each(SHELLS)('a script in %s', (shell) => {
     expect(done).toBe(true);
   });
 
-  it('takes a program that is not there as a failure of its step', () => {
+  it('fails the step if a program does not exist', () => {
     const { failed } = runSteps(shell, [{ name: 'x', commands: [{ kind: 'run', argv: ['no-such-program-at-all'] }] }]);
     expect(failed).toMatchObject({ exitCode: 127, failedCommand: 0 });
   });
 
-  it('is not ended by an isolated step that exits, nor changed by it', () => {
+  it('is not affected by exit or cd in an isolated step', () => {
     const { steps } = runSteps(shell, [
       { name: 'leaves', text: 'cd /tmp; PATH=; exit 0', isolated: true },
       { name: 'after', text: 'pwd; [ -n "$PATH" ] && echo path' },
@@ -55,7 +55,7 @@ describe.each(SHELLS)('a script in %s', (shell) => {
     expect(steps[1]?.stdout).toBe('/\npath\n');
   });
 
-  it('cannot be faked by what a step prints', () => {
+  it('ignores forged frames in step output', () => {
     const { steps } = runSteps(shell, [
       {
         name: 'liar',
@@ -66,7 +66,7 @@ describe.each(SHELLS)('a script in %s', (shell) => {
     expect(steps.map(({ exitCode }) => exitCode)).toEqual([0, 0]);
   });
 
-  it('leaves files, links and folders as asked', () => {
+  it('writes files and links, and refuses to overwrite a folder', () => {
     const folder = mkdtempSync(join(tmpdir(), 'lvsctl-script-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     mkdirSync(join(folder, 'taken'));
@@ -91,14 +91,14 @@ describe.each(SHELLS)('a script in %s', (shell) => {
     expect(readFileSync('/etc/passwd', 'utf8')).toContain('root:');
   });
 
-  it('has an empty step', () => {
+  it('accepts an empty step and an empty script', () => {
     expect(runSteps(shell, [{ name: 'nothing', commands: [] }])).toMatchObject({ failed: null, done: true });
     expect(runSteps(shell, [])).toMatchObject({ steps: [], failed: null, done: true });
   });
 });
 
-describe('a script that is cut off on its way', () => {
-  it.each(['dash', 'bash'])('is not begun by %s, wherever it is cut', (shell) => {
+describe('a truncated script', () => {
+  it.each(['dash', 'bash'])('is never started by %s, wherever it is cut', (shell) => {
     const text = renderScript([{ name: 'marks', text: 'echo RAN' }], NONCE);
     for (const cut of [text.length - 2, text.length - 10, Math.floor(text.length / 2), 20]) {
       const { stdout } = spawnSync(shell, { input: PRELUDE + text.slice(0, cut), encoding: 'utf8' });
@@ -107,8 +107,8 @@ describe('a script that is cut off on its way', () => {
   });
 });
 
-describe('scriptText', () => {
-  it('refuses a nonce that could be guessed or would break a frame', () => {
+describe('renderScript', () => {
+  it('rejects a malformed nonce', () => {
     expect(() => renderScript([], 'short')).toThrow(RangeError);
   });
 

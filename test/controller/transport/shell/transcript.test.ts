@@ -12,7 +12,7 @@ const frame = (text: string): Uint8Array => new TextEncoder().encode(`\x1e${NONC
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 describe('transcript', () => {
-  it('waits for both streams, however far they run apart', () => {
+  it('completes a step only after both streams have ended it', () => {
     const transcript = new Transcript(STEPS, NONCE);
     expect(transcript.push('stdout', frame('B 0 - -'))).toEqual([]);
     transcript.push('stdout', encode('out'));
@@ -44,7 +44,7 @@ describe('transcript', () => {
     expect(transcript.interrupted().step).toBe('one');
   });
 
-  it('is not confused by one who knows the nonce: it never throws, and results stay in order', () => {
+  it('never throws and keeps results in order for any sequence of valid frames', () => {
     const text = fc.constantFrom(
       'B 0 - -',
       'B 1 - -',
@@ -65,7 +65,7 @@ describe('transcript', () => {
     );
   });
 
-  it('keeps what fits, exactly to the byte, and says so', () => {
+  it('truncates output exactly at the limit and marks it as truncated', () => {
     const transcript = new Transcript(STEPS, NONCE, { stdoutBytes: 4, stderrBytes: 2 });
     for (const stream of ['stdout', 'stderr'] as const) {
       transcript.push(stream, frame('B 0 - -'));
@@ -76,7 +76,7 @@ describe('transcript', () => {
     expect(transcript.result().steps[0]).toMatchObject({ stdout: 'abcd', stderr: 'ab', truncated: true });
   });
 
-  it('decodes characters that are cut between chunks, and replaces bytes that are none', () => {
+  it('decodes characters split across chunks and replaces invalid bytes', () => {
     const transcript = new Transcript(STEPS, NONCE);
     const bytes = encode('é漢');
     transcript.push('stderr', frame('B 0 - -'));
@@ -88,7 +88,7 @@ describe('transcript', () => {
     expect(transcript.result().steps[0]?.stdout).toBe('é漢�');
   });
 
-  it('remembers what the shell complained of outside all steps', () => {
+  it('keeps shell errors printed outside any step', () => {
     const transcript = new Transcript(STEPS, NONCE);
     transcript.push('stderr', encode('sh: syntax error'));
     expect(transcript.interrupted()).toEqual({ step: null, stderr: 'sh: syntax error' });

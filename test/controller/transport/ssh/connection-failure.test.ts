@@ -15,7 +15,7 @@ import {
 const failure = (phase: ConnectionPhase, reason: FailureReason, cause?: unknown): ConnectionFailure =>
   new ConnectionFailure({ host: 'lb1', target: '10.0.0.1:22', become: 'sudo', phase, reason, cause });
 
-/** Every reason with the whole sentence, and the exit code it stands for alone. */
+/** Every reason, with its exit code and complete message. */
 const CASES: readonly (readonly [ConnectionPhase, FailureReason, number, string])[] = [
   ['connect', { kind: 'refused' }, 4, 'connection refused: nothing listens on this port'],
   ['connect', { kind: 'no-route' }, 4, 'no route to it'],
@@ -120,7 +120,7 @@ const CASES: readonly (readonly [ConnectionPhase, FailureReason, number, string]
   ['lost', { kind: 'closed' }, 2, 'the connection was lost'],
 ];
 
-describe('a failure of a host', () => {
+describe('ConnectionFailure', () => {
   it.each(CASES)('%s %j', (phase, reason, code, message) => {
     const error = failure(phase, reason);
     expect(error.message).toBe(`lb1 (10.0.0.1:22): ${message}`);
@@ -128,14 +128,14 @@ describe('a failure of a host', () => {
     expect(error.hints.every((hint) => !hint.includes('\n'))).toBe(true);
   });
 
-  it('takes the last line of its cause, never a stack', () => {
+  it('uses only the last line of its cause in the message', () => {
     const cause = new Error('first\nsecond');
     expect(failure('connect', { kind: 'other' }, cause).message).toBe('lb1 (10.0.0.1:22): cannot be reached: second');
     expect(failure('connect', { kind: 'other' }, cause).cause).toBe(cause);
   });
 });
 
-describe('what sudo and doas say when they refuse', () => {
+describe('sudo and doas errors', () => {
   it.each([
     ['sudo: a password is required', 'become-password'],
     ['sudo: no tty present and no askpass program specified', 'become-password'],
@@ -152,33 +152,33 @@ describe('what sudo and doas say when they refuse', () => {
     expect(parseBecomeError(stderr)).toEqual({ kind });
   });
 
-  it('is not found in other complaints', () => {
+  it('ignores unrelated errors', () => {
     expect(parseBecomeError('bash: /bin/sh: No such file or directory')).toBeUndefined();
   });
 });
 
-describe('becomeLine', () => {
+describe('buildBecomeCommand', () => {
   const host = { become: 'sudo', becomePassword: null } as HostConnection;
 
-  it('has one sudo, a program that announces itself, and quoted arguments', () => {
+  it('runs sudo once, prints the ready marker, and quotes the arguments', () => {
     const line = buildBecomeCommand(host, ['cat', "it's"], 'f00', true);
     expect(line).toBe(
       String.raw`exec sudo -n -- /bin/sh -c 'printf '\''%s\n'\'' "$0"; exec "$@"' lvs-ready-f00 cat 'it'\''s'`,
     );
   });
 
-  it('never carries the password', () => {
+  it('never includes the password', () => {
     const line = buildBecomeCommand({ ...host, becomePassword: 'hunter2' }, ['cat'], 'f00', true);
     expect(line).not.toContain('hunter2');
     expect(line).toContain('sudo -S -p lvs-password-f00 -- ');
   });
 
-  it('lets a shell announce itself', () => {
+  it('lets a shell print the ready marker itself', () => {
     expect(buildShellCommand(host)).toBe('exec sudo -n -- /bin/sh');
     expect(buildReadyEcho('f00')).toBe('echo lvs-ready-f00\n');
   });
 
-  it('leaves sudo out when it is not wanted', () => {
+  it('omits sudo if it is not needed', () => {
     expect(buildBecomeCommand(host, ['cat'], 'f00', false)).not.toContain('sudo');
     expect(buildBecomeCommand({ ...host, become: 'none' }, ['cat'], 'f00', true)).not.toContain('sudo');
     expect(buildBecomeCommand({ ...host, become: 'doas' }, ['cat'], 'f00', true)).toContain('doas -n -- ');

@@ -5,7 +5,7 @@ import { watchForDeadConnection } from '../../../../src/controller/transport/ssh
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-it('gives a host up that says nothing for half a minute, once', () => {
+it('reports a timeout once after 30 s without data', () => {
   const giveUp = vi.fn();
   watchForDeadConnection(new PassThrough(), giveUp);
   vi.advanceTimersByTime(25_000);
@@ -14,7 +14,7 @@ it('gives a host up that says nothing for half a minute, once', () => {
   expect(giveUp).toHaveBeenCalledTimes(1);
 });
 
-it('is patient with one that says something now and then, whatever it is', () => {
+it('keeps a connection that occasionally receives any data', () => {
   const giveUp = vi.fn();
   const stream = new PassThrough();
   watchForDeadConnection(stream, giveUp);
@@ -25,7 +25,7 @@ it('is patient with one that says something now and then, whatever it is', () =>
   expect(giveUp).not.toHaveBeenCalled();
 });
 
-it('asks no more once the connection is closed', () => {
+it('stops watching when the connection closes', () => {
   const giveUp = vi.fn();
   const stream = new PassThrough();
   watchForDeadConnection(stream, giveUp);

@@ -1,4 +1,4 @@
-/** This machine as a host: the same scripts, uploads and streams, without SSH. */
+/** Tests scripts, uploads and streams on the local machine, without SSH. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-it('runs scripts in one shell that stays, up to the step that fails', async () => {
+it('runs scripts in one persistent shell and stops at the first failed step', async () => {
   const runTexts = async (...texts: string[]) => {
     const { steps, failed } = await connection.runScript(
       texts.map((item, index) => ({ name: `${index}`, text: item })),
@@ -32,7 +32,7 @@ it('runs scripts in one shell that stays, up to the step that fails', async () =
   expect(await runTexts('echo "$kept"')).toEqual({ out: ['1\n'], failed: undefined });
 });
 
-it('takes files, and programs that talk', async () => {
+it('uploads files and streams data through a program', async () => {
   const path = join(folder, 'file');
   await connection.upload(path, Buffer.from('content'), { size: 7 });
   expect(readFileSync(path, 'utf8')).toBe('content');

@@ -1,4 +1,4 @@
-/** The transport against an SSH server of ssh2's own, which can be made to misbehave as sshd never would. */
+/** Tests the transport against an ssh2 server, which can be made to misbehave in ways that sshd does not. */
 import ssh2, { type AuthContext, type ServerChannel, type Connection as ServerConnection } from 'ssh2';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createConnect } from '../../../../src/controller/transport/ssh/connect.ts';
@@ -8,12 +8,12 @@ import {
   type ConnectionPhase,
 } from '../../../../src/controller/transport/ssh/connection-failure.ts';
 
-/** Of ed25519, ssh2 makes one in 256 that it cannot read: it takes a zero at the beginning away. */
+/** Uses ECDSA because ssh2 strips a leading zero from 1 in 256 generated ed25519 keys and then cannot read them. */
 const HOST_KEY = ssh2.utils.generateKeyPairSync('ecdsa', { bits: 256 });
 
 interface Behaviour {
   readonly login?: (context: AuthContext, client: ServerConnection) => void;
-  /** What happens when a program is started; unset: nothing, for ever. */
+  /** Called when a program is started. If unset, the server never responds. */
   readonly exec?: (accept: () => ServerChannel, reject: () => void, client: ServerConnection) => void;
   readonly refuseSessions?: true;
 }
@@ -75,7 +75,10 @@ async function connectTo(behaviour: Behaviour): Promise<Connection> {
   return connection;
 }
 
-/** Where a wait ends that is given more and more time: a busy machine takes its own to come so far. */
+/**
+ * Doubles the timeout until it expires in the expected phase, because a busy machine may need longer to reach that
+ * phase.
+ */
 async function expectTimeoutInPhase(
   work: (timeoutMs: number) => Promise<unknown>,
   phase: ConnectionPhase,
@@ -91,14 +94,14 @@ async function expectTimeoutInPhase(
 
 const NOTHING = [{ name: 'nothing', text: ':' }];
 
-describe('a server that', () => {
-  it('refuses the login', async () => {
+describe('handles a server that', () => {
+  it('rejects the login', async () => {
     const host = await serve({ login: (context) => context.reject() });
     const error = await expectFailure(createConnect()(host));
     expect(error.message).toMatch(/the login as u was refused \(tried a password, a password when asked\)$/);
   });
 
-  it('asks for the password as a question', async () => {
+  it('uses keyboard-interactive authentication', async () => {
     const host = await serve({
       login: (context) => {
         if (context.method !== 'keyboard-interactive') return context.reject(['keyboard-interactive']);
@@ -111,24 +114,24 @@ describe('a server that', () => {
     await (await createConnect()(host)).close();
   });
 
-  it('goes away during the login', async () => {
+  it('disconnects during the login', async () => {
     const host = await serve({ login: (_context, client) => client.end() });
     expect((await expectFailure(createConnect()(host))).code).toBe(4);
   });
 
-  it('never answers the login', async () => {
+  it('never responds to the login', async () => {
     const host = await serve({ login: () => {} });
     expect((await expectFailure(createConnect()(host, { connectTimeoutMs: 200 }))).message).toContain(
       'no answer within 0.2 s',
     );
   });
 
-  it('refuses channels', async () => {
+  it('rejects channels', async () => {
     const connection = await connectTo({ refuseSessions: true });
     expect(await expectFailure(connection.open(['true']))).toMatchObject({ phase: 'channel', code: 2 });
   });
 
-  it('refuses programs', async () => {
+  it('rejects exec requests', async () => {
     const connection = await connectTo({ exec: (_accept, reject) => reject() });
     expect(await expectFailure(connection.runScript(NOTHING))).toMatchObject({ phase: 'channel', code: 2 });
   });
@@ -140,7 +143,7 @@ describe('a server that', () => {
     await expectTimeoutInPhase((timeoutMs) => started.runScript(NOTHING, { timeoutMs }), 'become');
   });
 
-  it('ends the program at once, by exit or by signal', async () => {
+  it('ends the program immediately, with an exit code or a signal', async () => {
     const exits = await connectTo({
       exec: (accept) => {
         const channel = accept();
@@ -160,12 +163,12 @@ describe('a server that', () => {
     expect((await expectFailure(killed.open(['true']))).message).toMatch(/was killed$/);
   });
 
-  it('goes away while a program starts', async () => {
+  it('disconnects while a program starts', async () => {
     const connection = await connectTo({ exec: (_accept, _reject, client) => client.end() });
     expect((await expectFailure(connection.open(['true']))).phase).toBe('lost');
   });
 
-  it('speaks without end before the program runs', async () => {
+  it('sends endless output before the program starts', async () => {
     const connection = await connectTo({
       exec: (accept) => {
         const channel = accept();

@@ -54,14 +54,14 @@ const environment = { sshConfig: parseSshConfig(CONFIG), home: '/home/me', local
 const resolve = (settings: HostSettings): HostConnection => resolveHost(settings, environment);
 
 describe('resolveHost', () => {
-  it("leaves a key with a certificate beside it to the system's ssh", () => {
+  it('uses the system ssh for a key that has a certificate file', () => {
     const signed = { ...environment, exists: (path: string) => path === '/home/me/.ssh/id_ed25519-cert.pub' };
     expect(resolveHost({ name: 'web1' }, signed).openssh).toContain('web1');
     for (const other of [{ identity: '~/other' }, { password: 'word' }, { transport: 'ssh2' as const }])
       expect(resolveHost({ name: 'web1', ...other }, signed).openssh).toBeUndefined();
   });
 
-  it('falls back to what OpenSSH does', () => {
+  it('falls back to the OpenSSH defaults', () => {
     expect(resolve({ name: 'web1' })).toEqual({
       name: 'web1',
       address: 'web1',
@@ -81,7 +81,7 @@ describe('resolveHost', () => {
     });
   });
 
-  it('takes ssh_config, and what is written for the host before it', () => {
+  it('reads ssh_config, and gives explicit host settings precedence', () => {
     expect(resolve({ name: 'lb1', fallbackAddress: '10.0.0.1' })).toMatchObject({
       address: 'lb1.mgmt.example.com',
       port: 2222,
@@ -98,7 +98,7 @@ describe('resolveHost', () => {
     });
   });
 
-  it('dials the written address, else the HostName, else the fallback', () => {
+  it('uses the explicit address, then HostName, then the fallback address', () => {
     expect(resolve({ name: 'lb1', address: '10.0.0.9' })).toMatchObject({ address: '10.0.0.9', user: 'me', port: 22 });
     expect(resolve({ name: 'web9', fallbackAddress: '10.0.0.5' })).toMatchObject({
       name: 'web9',
@@ -107,21 +107,21 @@ describe('resolveHost', () => {
     });
   });
 
-  it("leaves a certificate to the system's ssh, and says there what was written for the host", () => {
+  it('uses the system ssh for CertificateFile and passes the explicit settings', () => {
     const { openssh } = resolve({ name: 'signed', port: 2222, jump: 'bastion' });
     expect(openssh).toEqual(expect.arrayContaining(['HostName=signed', 'Port=2222', 'ProxyJump=bastion']));
     expect(openssh?.slice(-2)).toEqual(['--', 'signed']);
     expect(resolve({ name: 'signed', transport: 'ssh2' }).openssh).toBeUndefined();
   });
 
-  it('fills the tokens of a ProxyCommand', () => {
+  it('expands the tokens of a ProxyCommand', () => {
     const { proxyCommand } = resolve({ name: 'x', address: 'proxied', port: 2022, user: 'u' });
     expect(proxyCommand).toBe('/usr/bin/nc -X "a b" proxied 2022 u proxied %');
     expect(resolve({ name: 'proxied', proxyCommand: 'none' }).proxyCommand).toBeNull();
     expect(resolve({ name: 'y', proxyCommand: '~/proxy %h %p' }).proxyCommand).toBe('~/proxy y 22');
   });
 
-  it('resolves each jump host by itself, the first one first', () => {
+  it('resolves each jump host separately, in connection order', () => {
     const { jumps, proxyCommand } = resolve({ name: 'jumped', identity: '~/key' });
     expect(proxyCommand).toBeNull();
     expect(jumps.map(({ user, address, port, become }) => `${user}@${address}:${port} ${become}`)).toEqual([
@@ -138,12 +138,12 @@ describe('resolveHost', () => {
     expect(resolve({ name: 'jumped', jump: 'none' }).jumps).toEqual([]);
   });
 
-  it('is not led in circles', () => {
+  it('detects jump host loops', () => {
     expect(resolve({ name: 'round' }).jumps).toEqual([]);
     expect(() => resolve({ name: 'ping' })).toThrow('its jump hosts lead back to each other');
   });
 
-  it('reads the policies of host keys, and never asks', () => {
+  it('reads the host key policy and treats "ask" as strict', () => {
     expect(resolve({ name: 'careless' })).toMatchObject({
       hostKeyPolicy: 'off',
       agentSocket: null,
@@ -162,17 +162,17 @@ describe('resolveHost', () => {
     [{ name: 'a', address: '-oProxyCommand=x' }],
     [{ name: 'a', address: '' }],
     [{ name: 'a', user: '$(reboot)', proxyCommand: 'nc %r@%h' }],
-  ])('refuses what a shell would take for more than a name: %j', (settings) => {
+  ])('rejects names that could inject shell syntax or options: %j', (settings) => {
     expect(() => resolve(settings)).toThrow(/is no (host name or address|user name)/);
   });
 
-  it('runs no program to find out', () => {
+  it('does not run Match exec commands', () => {
     expect(resolve({ name: 'dangerous' }).user).toBe('me');
   });
 });
 
 describe('ssh_config files', () => {
-  it('include others, relative to ~/.ssh, and go on with the block they stood in', () => {
+  it('resolve Include relative to ~/.ssh and then continue the enclosing block', () => {
     const home = mkdtempSync(join(tmpdir(), 'lvsctl-home-'));
     onTestFinished(() => rmSync(home, { recursive: true }));
     mkdirSync(join(home, '.ssh/conf.d'), { recursive: true });

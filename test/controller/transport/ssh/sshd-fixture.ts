@@ -1,4 +1,4 @@
-/** A real OpenSSH sshd on a high loopback port, with keys of its own, for tests. */
+/** Runs a real OpenSSH sshd for tests, on a high loopback port and with its own keys. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -9,17 +9,17 @@ import type { HostConnection } from '../../../../src/controller/transport/ssh/co
 export interface Sshd {
   readonly port: number;
   readonly folder: string;
-  /** A connection that works, to be spoilt by tests. */
+  /** Working connection settings, which tests can modify to cause failures. */
   readonly host: HostConnection;
-  /** The public host key as in known_hosts, without a name. */
+  /** The public host key in known_hosts format, without a host name. */
   readonly hostKey: string;
   stop(): Promise<void>;
 }
 
 export interface SshdOptions {
-  /** Lines for sshd_config. */
+  /** Extra lines for sshd_config. */
   readonly config?: readonly string[];
-  /** A command that runs sshd, for namespaces. */
+  /** A wrapper command that runs sshd, for example in a namespace. */
   readonly wrap?: readonly string[];
   readonly hostKeyType?: 'ed25519' | 'rsa' | 'ecdsa';
 }
@@ -112,7 +112,7 @@ function stop(child: ChildProcess, folder: string): Promise<void> {
     };
     if (child.exitCode !== null || child.signalCode !== null) return done();
     child.once('exit', done);
-    // One that forks into a process namespace keeps SIGTERM to itself (unshare(1)).
+    // A wrapper that forks into a PID namespace does not forward SIGTERM (unshare(1)).
     child.kill('SIGKILL');
   });
 }

@@ -5,7 +5,7 @@ import { type WaitAbortReason, waitFor } from '../../../../src/controller/transp
 const toError = (why: WaitAbortReason): Error => new Error(why.kind);
 
 describe('waitFor', () => {
-  it('ends by its event, and undoes its subscription once', async () => {
+  it('resolves on the event and unsubscribes once', async () => {
     let undone = 0;
     const result = await waitFor<number>({ timeoutMs: 1000 }, toError, (resolve) => {
       setImmediate(() => {
@@ -19,7 +19,7 @@ describe('waitFor', () => {
     expect([result, undone]).toEqual([1, 1]);
   });
 
-  it('undoes a subscription that was over before it was made', async () => {
+  it('unsubscribes if the event fires during subscription', async () => {
     let undone = 0;
     await waitFor<void>({ timeoutMs: 1000 }, toError, (resolve) => {
       resolve();
@@ -30,7 +30,7 @@ describe('waitFor', () => {
     expect(undone).toBe(1);
   });
 
-  it('ends by its limit, its signal, or a signal that fired before', async () => {
+  it('rejects on a timeout, an abort, or an already aborted signal', async () => {
     const never = (): (() => void) => () => {};
     await expect(waitFor({ timeoutMs: 10 }, toError, never)).rejects.toThrow('timeout');
     const abort = new AbortController();
@@ -47,8 +47,8 @@ describe('waitFor', () => {
   });
 });
 
-describe('gate', () => {
-  it('lets no more in than its width, in order, and goes on after failures', async () => {
+describe('semaphore', () => {
+  it('limits concurrency, keeps the order, and continues after failures', async () => {
     let active = 0;
     let peak = 0;
     const order: number[] = [];
@@ -73,7 +73,7 @@ describe('gate', () => {
     ]);
   });
 
-  it('forgets one who leaves the queue', async () => {
+  it('removes an aborted task from the queue', async () => {
     const narrow = createSemaphore(1);
     let open = (): void => {};
     const first = narrow.run(
