@@ -82,17 +82,17 @@ NotifyAccess=main
 WatchdogSec=30
 TimeoutStartSec=60
 TimeoutStopSec=20
-# Commands of notify get the time that the agent gives them; it ends them itself.
+# Send SIGTERM only to the agent, which waits for running notify commands and stops them itself.
 KillMode=mixed
 ExecStartPre=-+${MANAGED_PATHS.directorScript}
 ExecStart=${AGENT_PATHS.current}/node ${AGENT_PATHS.current}/agent.mjs --config ${AGENT_PATHS.config} --socket ${AGENT_PATHS.controlSocket} --vrrp-socket ${AGENT_PATHS.vrrpSocket}
 ExecStop=${toUnsandboxedCommand(buildStopScript(AGENT_UNIT, `; systemctl stop --no-block ${VRRP_UNIT}`))}
 RestrictRealtime=yes
-# IPVS, raw sockets and low ports; starting scripts as ${SCRIPT_USER} (they keep none of these) and ending them.
+# Needed for IPVS, raw sockets and low ports, and to start and kill scripts as ${SCRIPT_USER} (without capabilities).
 CapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_RAW CAP_NET_BIND_SERVICE CAP_SETUID CAP_SETGID CAP_SETPCAP CAP_KILL
-# sloppy_tcp and others while a hand-over lasts; there only where ip_vs is loaded.
+# The agent changes sloppy_tcp and other settings during a handover. The path exists only if ip_vs is loaded.
 ReadWritePaths=-/proc/sys/net/ipv4/vs
-# Raised for the moment in which the kernel's sync daemon starts.
+# The agent raises this limit briefly while it starts the kernel's sync daemon.
 ReadWritePaths=-/proc/sys/net/core/rmem_max
 ${SHARED_UNIT_SETTINGS}
 
@@ -116,6 +116,11 @@ export const VRRP_NODE_OPTIONS = [
  * The unit runs an active and a standby VRRP process (see twin.c), so a reload switches releases without a gap.
  * Real-time CPU use is limited, so a runaway loop is killed before it freezes a CPU. SIGTERM goes only to twin, which
  * forwards it once.
+ *
+ * Any change to this text, even to a comment, makes the next apply restart the VRRP unit instead of reloading it.
+ *
+ * ExecStop usually finds the handover file that lvs-agent has created. Otherwise it drops its real-time priority before it
+ * inspects the job list, because on a single CPU it would delay the kernel's packet processing (ksoftirqd).
  */
 export function renderVrrpUnit(): string {
   return `[Unit]

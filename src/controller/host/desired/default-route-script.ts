@@ -20,12 +20,12 @@ export const ROUTE_TRIAL_SECONDS = 40;
 export function renderHostRouteFunctions(via: Address, confirmedFile: string): string {
   const family = getFamily(via);
   const halves = HALF_DEFAULT_ROUTES[family].join(' ');
-  return `abroad() { # GATEWAY; none: by the host's own default route again
+  return `abroad() { # GATEWAY: routes all off-link traffic through it. An empty value restores the host's own default route.
   for half in ${halves}; do
     if [ -n "$1" ]; then ip -${family} route replace "$half" via "$1"; else ip -${family} route del "$half" 2>/dev/null; fi
   done
 }
-trial() { # SECONDS: the new gateway, and the former one after that unless it is confirmed
+trial() { # SECONDS: switches to the new gateway, and reverts after this time unless the change is confirmed.
   rm -f ${ROUTE_TRIAL_FILE}.*
   : >${ROUTE_TRIAL_FILE}
   sleep ${TRIAL_START_DELAY_SECONDS}

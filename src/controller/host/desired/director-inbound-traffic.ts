@@ -44,7 +44,7 @@ export function listDirectorInboundTraffic(
   return [
     ...families.map((family): InboundTraffic => ({ family, protocol: 'vrrp', port: null, purpose: 'VRRP' })),
     ...neighbours.map(
-      (port): InboundTraffic => ({ family: 6, protocol: 'icmpv6', port, purpose: 'neighbours of IPv6 VIPs' }),
+      (port): InboundTraffic => ({ family: 6, protocol: 'icmpv6', port, purpose: 'IPv6 neighbour discovery' }),
     ),
     ...services,
     ...listNatReplyTraffic(config, memberships, director),
@@ -65,7 +65,7 @@ export function listDirectorInboundTraffic(
         family,
         protocol: 'udp',
         port: PEER_SYNC_PORT,
-        purpose: 'exchange between directors',
+        purpose: 'peer state sync',
       }),
     ),
   ];
@@ -100,7 +100,7 @@ function listNatReplyTraffic(
           port: (port ?? listenPort) || null,
           passing: { from, interfaces },
           halfSeen: true,
-          purpose: `answers of service ${name}`,
+          purpose: `replies of service ${name}`,
         }),
       ),
     );

@@ -88,13 +88,13 @@ function listRootScripts(config: Config, director: string): DesiredDirector['roo
   );
   const groups = config.syncGroups.filter(({ members }) => instances.some(({ name }) => members.includes(name)));
   const notified = [...instances, ...groups].map(({ name, notify: { user, ...commands } }) => ({
-    name: `notify of ${name}`,
+    name: `a notify command of ${name}`,
     user,
     commands: Object.values(commands).filter((command) => command !== null),
   }));
   const checked = config.services.flatMap(listCheckScripts);
   const services = config.services.map(({ name, quorum, notify }) => ({
-    name: `commands of ${name}`,
+    name: `a quorum or notify command of service ${name}`,
     user: notify.user,
     commands: [quorum.up, quorum.down, notify.up, notify.down].filter((command) => command !== null),
   }));
@@ -113,7 +113,7 @@ function listCheckScripts({
   const all = [...realservers.flatMap(({ checks }) => checks), ...(sorry?.kind === 'host' ? sorry.checks : [])];
   const scripts = all.flatMap((checkConfig) => (checkConfig.kind === 'script' ? [checkConfig] : []));
   const commands = new Map(scripts.map((script) => [JSON.stringify([script.user, script.run]), script]));
-  return [...commands.values()].map(({ user, run }) => ({ name: `script check of service ${name}`, user, commands: [run] })); // biome-ignore format: one line
+  return [...commands.values()].map(({ user, run }) => ({ name: `a script check of service ${name}`, user, commands: [run] })); // biome-ignore format: one line
 }
 
 function formatListeners({ mark, listen }: ServiceConfig): string[] {

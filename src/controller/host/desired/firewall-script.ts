@@ -15,7 +15,7 @@ export function getAcceptChainName(base: string): string {
 export function renderFirewallScript(acceptRules: readonly FirewallAcceptRule[]): string {
   const filters = [...Map.groupBy(acceptRules, ({ program, table, base }) => `${program}|${table}|${base}`).values()];
   return `#!/bin/sh
-# Lets in what the cluster needs: \`start\` at boot and when the firewall was loaded anew, \`stop\` takes exactly that back.
+# Opens the firewall for cluster traffic. \`start\` adds the rules, at boot and after a firewall reload. \`stop\` removes them.
 ${acceptRules.map(formatRuleRecord).join('\n')}
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 
@@ -68,7 +68,7 @@ function renderOpenCall(acceptRules: readonly FirewallAcceptRule[]): string {
  * holds the xtables lock from its first line until COMMIT. Calling iptables inside the pipeline that feeds it would
  * deadlock and block every other iptables call on the host.
  */
-const SHELL_FUNCTIONS = `open_tables() { # PROGRAM CHAIN; our rules come in by stdin
+const SHELL_FUNCTIONS = `open_tables() { # PROGRAM CHAIN; reads the rules from stdin
   jump=
   ! "$1" -C "$2" -j "lvsctl-$2" 2>/dev/null || jump=there
   {
@@ -86,7 +86,7 @@ jumps() { # TABLE CHAIN
   # shellcheck disable=SC2086
   nft -a list chain $1 "$2" 2>/dev/null | sed -n "s/.*jump lvsctl-$2 .*# handle \\([0-9]*\\)\\$/delete rule $1 $2 handle \\1/p"
 }
-open_nftables() { # TABLE CHAIN; our rules come in by stdin
+open_nftables() { # TABLE CHAIN; reads the rules from stdin
   {
     printf 'add chain %s lvsctl-%s\\nflush chain %s lvsctl-%s\\n' "$1" "$2" "$1" "$2"
     sed "s/^/add rule $1 lvsctl-$2 /"

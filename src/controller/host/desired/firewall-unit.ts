@@ -13,7 +13,7 @@ const FIREWALL_LOADER_UNITS =
  */
 export function renderFirewallUnit(): string {
   return `[Unit]
-Description=LVS: what the cluster needs of this host's firewall
+Description=LVS: firewall rules for cluster traffic
 After=local-fs.target ${FIREWALL_LOADER_UNITS}
 PartOf=${FIREWALL_LOADER_UNITS}
 ReloadPropagatedFrom=${FIREWALL_LOADER_UNITS}

@@ -34,7 +34,7 @@ export function listInPathReplyTraffic({ services }: Config): InboundTraffic[] {
     port,
     lastPort,
     halfSeen: true as const,
-    purpose: 'answers to checks via: vip',
+    purpose: 'replies to checks with via: vip',
   }));
 }
 

@@ -15,7 +15,7 @@ export interface KernelRequirement {
 export function listKernelRequirements(services: readonly ServiceConfig[]): KernelRequirement[] {
   return services.filter(isTunnelled).flatMap(({ name, tunnel: { type, checksum } }): KernelRequirement[] => {
     if (type === 'ipip') return [];
-    const what = `service ${name} is tunnelled by ${type}${type === 'gue' && checksum ? ' with a checksum' : ''}`;
+    const what = `service ${name} uses a ${type} tunnel${type === 'gue' && checksum ? ' with checksums' : ''}`;
     return [{ what, atLeast: type === 'gue' && !checksum ? [5, 2] : [5, 3] }];
   });
 }

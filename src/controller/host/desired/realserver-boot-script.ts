@@ -23,20 +23,20 @@ export function needsRealserverUnit({ vips, tunnel, tunnel6, returnRoute }: Real
 export function renderRealserverScript(placed: RealserverNetwork, sysctls: Readonly<Record<string, string>>): string {
   const hostWide = placed.returnRoute?.hostWide ? placed.returnRoute : null;
   return `#!/bin/sh
-# Makes this host a realserver: \`start\` at boot, \`stop\` takes everything but the sysctls away again.
+# Configures this host as a realserver. \`start\` runs at boot. \`stop\` undoes everything except the sysctls.
 ${renderRecords(placed)}
 set -u
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 
-value() { # KEY'S PATH, VALUE; a key that does not exist here is not needed
+value() { # PATH VALUE: sets a sysctl, if it exists on this host
   [ ! -e "/proc/sys/$1" ] || printf '%s\\n' "$2" >"/proc/sys/$1"
 }
-vip() { # ADDRESS/BITS DEVICE, and options
+vip() { # ADDRESS/BITS DEVICE [OPTION...]: adds a VIP, unless it exists
   address=$1 device=$2
   shift 2
   ip addr add "$address" dev "$device" "$@" 2>/dev/null || [ -n "$(ip -o addr show dev "$device" to "$address")" ]
 }
-${getTunnelOverhead(placed) > 0 ? TUNNEL_FUNCTIONS : ''}${hostWide ? renderHostRouteFunctions(hostWide.via, MANAGED_PATHS.hostRoute) : ''}rule() { # FAMILY PRIORITY, the rule as \`ip rule\` shows it
+${getTunnelOverhead(placed) > 0 ? TUNNEL_FUNCTIONS : ''}${hostWide ? renderHostRouteFunctions(hostWide.via, MANAGED_PATHS.hostRoute) : ''}rule() { # FAMILY PRIORITY RULE...: adds a policy rule, written as \`ip rule\` prints it, unless it exists
   family=$1 priority=$2
   shift 2
   case "$(ip "$family" rule)" in *"from $*"*) ;; *) ip "$family" rule add from "$@" priority "$priority" ;; esac
@@ -64,7 +64,7 @@ esac
 const TUNNEL_FUNCTIONS = `gue() { # PORT
   case "$(ip fou show 2>/dev/null)" in *"port $1 gue"*) ;; *) ip fou add port "$1" gue ;; esac
 }
-segments() { # OVERHEAD of a tunnel: what clients send has to fit into it. At boot a default route may come later than this runs
+segments() { # OVERHEAD: lowers the MSS so that client packets fit through the tunnel. Retries until a default route exists.
   tries=0
   while [ "$tries" -lt 12 ]; do
     ip -4 route show | while read -r route; do

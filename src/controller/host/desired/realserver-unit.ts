@@ -6,7 +6,7 @@ export const REALSERVER_UNIT = 'lvs-realserver.service';
 /** The unit does not wait for network-online: a VIP on lo does not need it, and the script retries its route. */
 export function renderRealserverUnit(): string {
   return `[Unit]
-Description=LVS realserver: silent VIPs and the way back
+Description=LVS realserver: VIPs, tunnels and return routes
 After=network.target systemd-modules-load.service systemd-sysctl.service
 
 [Service]

@@ -81,14 +81,14 @@ fi
 
 function parseStateResponse(response: string): Pick<AgentFacts, 'state' | 'silence'> {
   const parsed = parseRawHttpResponse(response);
-  if (parsed === null) return { state: null, silence: `it did not answer (${response.trim().slice(0, 200)})` };
-  if (parsed.status !== 200) return { state: null, silence: `it answered with status ${parsed.status}` };
+  if (parsed === null) return { state: null, silence: `the request failed (${response.trim().slice(0, 200)})` };
+  if (parsed.status !== 200) return { state: null, silence: `it returned HTTP status ${parsed.status}` };
   try {
     const state = agentState.safeParse(JSON.parse(parsed.body));
     if (state.success) return { state: state.data, silence: null };
     const issue = state.error.issues[0];
-    return { state: null, silence: `its state is not understood (${issue?.path.join('.')}: ${issue?.message})` };
+    return { state: null, silence: `its state has an unexpected format (${issue?.path.join('.')}: ${issue?.message})` };
   } catch {
-    return { state: null, silence: 'its answer is no JSON' };
+    return { state: null, silence: 'its response is not valid JSON' };
   }
 }

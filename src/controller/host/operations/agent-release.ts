@@ -66,14 +66,14 @@ export const agentReleaseOperation: Operation = {
   name: 'agent release',
   decide({ director }, { agent }, context) {
     const desired = context.release;
-    if (director === null || agent === null || desired === null) return { nothing: 'no director' };
+    if (director === null || agent === null || desired === null) return { nothing: 'not a director' };
     const changes: Change[] = [];
     const commands: Command[] = [];
     if (!agent.releases.includes(desired)) {
       changes.push({ sign: '+', what: `release ${desired.slice(0, 12)}`, why: 'not uploaded yet' });
     }
     if (agent.current !== desired) {
-      const why = agent.current === null ? 'none was in use' : `was ${agent.current.slice(0, 12)}`;
+      const why = agent.current === null ? 'no release was active' : `was ${agent.current.slice(0, 12)}`;
       changes.push({
         sign: agent.current === null ? '+' : '~',
         what: `${AGENT_PATHS.current} → ${desired.slice(0, 12)}`,
@@ -88,15 +88,13 @@ export const agentReleaseOperation: Operation = {
     const older = listObsoleteReleases(agent, desired);
     if (older.length > 0) {
       const names = older.map((item) => item.slice(0, 12)).join(', ');
-      changes.push({ sign: '-', what: `release ${names}`, why: 'older than the last two' });
+      changes.push({ sign: '-', what: `release ${names}`, why: 'only two releases are kept' });
     }
     const partialUploads = agent.leftovers.filter((path) => path !== `${AGENT_PATHS.releases}/${desired}`);
-    changes.push(
-      ...partialUploads.map((what) => ({ sign: '-', what, why: 'left by an upload that was cut off' }) as const),
-    );
+    changes.push(...partialUploads.map((what) => ({ sign: '-', what, why: 'left by an interrupted upload' }) as const));
     const obsolete = [...older.map((item) => `${AGENT_PATHS.releases}/${item}`), ...partialUploads];
     if (obsolete.length > 0) commands.push(runCommand('rm', '-rf', ...obsolete));
-    return toOperationResult(changes, commands, 'the release is in use');
+    return toOperationResult(changes, commands, 'the release is up to date');
   },
 };
 

@@ -26,12 +26,12 @@ export const STOP_AGENT: Command = {
 const NO_SUCH_USER = 6;
 
 export function removeAgent({ agent, system }: HostFacts): OperationResult {
-  if (agent === null) return { nothing: 'no director' };
+  if (agent === null) return { nothing: 'not a director' };
   const { releases, leftovers, command, exchangeKey } = agent;
   const isInstalled = releases.length > 0 || leftovers.length > 0 || command || exchangeKey !== null;
-  const why = 'nothing of lvsctl stays';
+  const why = 'lvsctl is being removed from this host';
   const changes: Change[] = [
-    ...(isInstalled ? [{ sign: '-', what: `${AGENT_PATHS.root} and what the agent kept`, why } as const] : []),
+    ...(isInstalled ? [{ sign: '-', what: `${AGENT_PATHS.root} and the agent's data`, why } as const] : []),
     ...(system.scriptUser ? [{ sign: '-', what: `user ${SCRIPT_USER}`, why } as const] : []),
   ];
   const folders = [AGENT_PATHS.root, AGENT_PATHS.config, AGENT_PATHS.controlSocket].map((path) =>
@@ -43,5 +43,5 @@ export function removeAgent({ agent, system }: HostFacts): OperationResult {
       ? [{ kind: 'run', argv: ['userdel', SCRIPT_USER], ok: [0, NO_SUCH_USER] } satisfies Command]
       : []),
   ];
-  return toOperationResult(changes, commands, 'no agent is left');
+  return toOperationResult(changes, commands, 'the agent is not installed');
 }

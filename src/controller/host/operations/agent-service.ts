@@ -18,7 +18,7 @@ export const AGENT_STEP = 'agent';
 export const agentOperation: Operation = {
   name: AGENT_STEP,
   decide(desired, facts, context) {
-    if (desired.director === null || facts.agent === null) return { nothing: 'no director' };
+    if (desired.director === null || facts.agent === null) return { nothing: 'not a director' };
     const start = findAgentStartReason(desired, facts, context);
     const vrrp = findVrrpRestartReason(desired, facts, context);
     const config = findConfigChangeReason(facts, context);
@@ -27,7 +27,7 @@ export const agentOperation: Operation = {
       ...(config === null
         ? []
         : [{ sign: '~', what: `configuration, generation ${context.generation}`, why: config } as const]),
-      ...(enabled ? [] : [{ sign: '+', what: `${AGENT_UNIT} enabled`, why: 'would not run at boot' } as const]),
+      ...(enabled ? [] : [{ sign: '+', what: `${AGENT_UNIT} enabled`, why: 'would not start at boot' } as const]),
       ...(vrrp === null ? [] : [{ sign: '~', what: `${VRRP_UNIT} ${vrrp.verb}ed`, why: vrrp.why } as const]),
       ...(start === null ? [] : [{ sign: '~', what: `${AGENT_UNIT} ${start.verb}ed`, why: start.why } as const]),
     ];
@@ -40,7 +40,7 @@ export const agentOperation: Operation = {
       ...(start ? [runCommand('systemctl', start.verb, AGENT_UNIT)] : []),
       ...(!start && config !== null ? [buildAgentRequest('PUT', '/v1/config', file)] : []),
     ];
-    return toOperationResult(changes, commands, 'runs with this configuration');
+    return toOperationResult(changes, commands, 'already running with this configuration');
   },
 };
 
@@ -63,9 +63,9 @@ export function buildAgentRequest(method: 'PUT' | 'POST', path: string, body: st
 }
 
 function findConfigChangeReason({ agent }: HostFacts, { configHash, generation }: OperationContext): string | null {
-  if (!agent?.state) return `the agent does not answer: ${agent?.silence ?? 'unknown'}`;
+  if (!agent?.state) return `cannot read the agent's state: ${agent?.silence ?? 'unknown reason'}`;
   if (agent.state.config.hash !== configHash) return 'the topology has changed';
-  return agent.state.config.generation === generation ? null : 'the same under an older number';
+  return agent.state.config.generation === generation ? null : 'same content, but the agent has an older generation';
 }
 
 function findAgentStartReason(
@@ -74,10 +74,15 @@ function findAgentStartReason(
   context: OperationContext,
 ): { verb: 'start' | 'restart'; why: string } | null {
   const unit = facts.units[AGENT_UNIT];
-  if (!unit?.active) return { verb: 'start', why: 'does not run' };
+  if (!unit?.active) return { verb: 'start', why: 'not running' };
   const state = facts.agent?.state;
-  if (!state) return { verb: 'restart', why: `runs, but ${facts.agent?.silence ?? 'does not answer'}` };
-  if (state.release !== context.release) return { verb: 'restart', why: `runs release ${state.release.slice(0, 12)}` };
+  if (!state)
+    return {
+      verb: 'restart',
+      why: `the unit is active, but the agent's state cannot be read: ${facts.agent?.silence ?? 'no response'}`,
+    };
+  if (state.release !== context.release)
+    return { verb: 'restart', why: `currently running release ${state.release.slice(0, 12)}` };
   return hasUnitChanged(MANAGED_PATHS.agentUnit, AGENT_UNIT, desired, facts, context)
     ? { verb: 'restart', why: UNIT_CHANGED }
     : null;
@@ -94,17 +99,17 @@ function findVrrpRestartReason(
   context: OperationContext,
 ): { verb: 'restart' | 'reload'; why: string } | null {
   if (!facts.units[AGENT_UNIT]?.active && !facts.units[VRRP_UNIT]?.active) return null;
-  if (!facts.units[VRRP_UNIT]?.active) return { verb: 'restart', why: 'does not run' };
+  if (!facts.units[VRRP_UNIT]?.active) return { verb: 'restart', why: 'not running' };
   if (hasUnitChanged(MANAGED_PATHS.vrrpUnit, VRRP_UNIT, desired, facts, context))
     return { verb: 'restart', why: UNIT_CHANGED };
   const state = facts.agent?.state;
   const running = state?.vrrp.release ?? state?.release ?? facts.agent?.current ?? null;
   if (running === null || running === context.release) return null;
   if (facts.agent?.vrrpParts[running] === context.vrrpParts) return null;
-  return { verb: 'reload', why: `runs release ${running.slice(0, 12)}` };
+  return { verb: 'reload', why: `currently running release ${running.slice(0, 12)}` };
 }
 
-const UNIT_CHANGED = 'its unit has changed';
+const UNIT_CHANGED = 'the unit file has changed';
 
 function hasUnitChanged(
   path: string,

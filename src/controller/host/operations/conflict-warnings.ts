@@ -21,22 +21,24 @@ export function listConflictWarnings({ director }: DesiredHost, { rivals, units,
   return [
     ...Object.entries(isRunning('systemd-networkd') ? rivals.networkd : {}).map(
       ([name, file]) =>
-        `systemd-networkd takes the VIPs off ${name} whenever it configures that anew; they come back within 100 ms; with KeepConfiguration=yes in ${file} they stay.`,
+        `systemd-networkd removes the VIPs from ${name} whenever it reconfigures the interface. The agent restores them within 100 ms. To prevent this, set KeepConfiguration=yes in ${file}.`,
     ),
     ...(isRunning('NetworkManager') ? rivals.networkManager : []).map(
       (name) =>
-        `NetworkManager takes the VIPs off ${name} whenever its connection is activated anew; they come back within 100 ms; with ${name} among its unmanaged-devices they stay.`,
+        `NetworkManager removes the VIPs from ${name} whenever it reactivates the connection. The agent restores them within 100 ms. To prevent this, add ${name} to NetworkManager's unmanaged-devices.`,
     ),
     ...(rivals.dhcpcd
-      ? ["dhcpcd runs here: VRRP speaks from the director's own address, which must not change; give it a fixed one."]
+      ? [
+          "dhcpcd is running. VRRP uses the director's own address, which must not change. Give the director a static address.",
+        ]
       : []),
     ...CLOUD_AGENT_UNITS.filter((unit) => units[unit]?.active).map(
-      (unit) => `${unit} runs here and may take addresses away that its cloud has not assigned.`,
+      (unit) => `${unit} is running and may remove addresses that the cloud provider has not assigned, including VIPs.`,
     ),
     ...(foreign.length === 0
       ? []
       : [
-          `IPVS has services that the topology does not name (${formatShortList(foreign)}); they stay as they are; if another program made them, stop it, for it may change others too; what nobody needs is deleted with ipvsadm -D.`,
+          `IPVS has services that are not in the topology (${formatShortList(foreign)}). lvsctl does not change them. If another program created them, stop it, because it may also change lvsctl's services. Delete unused services with ipvsadm -D.`,
         ]),
   ];
 }

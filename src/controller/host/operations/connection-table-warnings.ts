@@ -10,9 +10,9 @@ export function listConnectionTableWarnings({ director }: DesiredHost, { connect
   const { bits, builtIn } = connectionTable;
   if (desiredBits === null || bits === null || bits === desiredBits) return [];
   const remedy = builtIn
-    ? `ip_vs is built into this kernel, which takes the size from its command line only: add ip_vs.conn_tab_bits=${desiredBits} there, and reboot`
-    : `the size is fixed while ip_vs is loaded, and the next boot brings the new one: reboot`;
+    ? `ip_vs is built into this kernel, so add ip_vs.conn_tab_bits=${desiredBits} to the kernel command line`
+    : 'The size cannot change while ip_vs is loaded';
   return [
-    `IPVS runs with a connection table of 2^${bits} buckets, and the topology asks for 2^${desiredBits}; ${remedy} this director once another one is MASTER (lvsctl failover); it serves as it is until then.`,
+    `the IPVS connection table has 2^${bits} buckets, but the topology sets 2^${desiredBits}. ${remedy}. To use the new size, make another director MASTER (lvsctl failover) and reboot this one. It keeps working until then.`,
   ];
 }

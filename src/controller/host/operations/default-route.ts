@@ -11,30 +11,30 @@ import type { HostFacts } from '../facts/host-facts.ts';
 import { type Operation, runCommand, toOperationResult } from './operation.ts';
 
 /** The prefix that identifies this change, which has no commands here because apply performs it separately. */
-export const HOST_ROUTE_LABEL = 'default route of the host';
+export const HOST_ROUTE_LABEL = 'default route';
 
 export const hostRouteOperation: Operation = {
   name: 'host route',
   decide(desired, facts) {
     const pending = findPendingHostRoute(desired, facts);
     if (pending !== null) {
-      const why = `taken back after ${ROUTE_TRIAL_SECONDS} s unless a new SSH connection has come by it`;
-      return toOperationResult([{ sign: '+', what: `${HOST_ROUTE_LABEL} by ${pending.via}`, why }], [], '');
+      const why = `reverted after ${ROUTE_TRIAL_SECONDS} s unless a new SSH connection confirms that it works`;
+      return toOperationResult([{ sign: '+', what: `${HOST_ROUTE_LABEL} via ${pending.via}`, why }], [], '');
     }
-    if (desired.placed.returnRoute?.hostWide) return { nothing: 'confirmed, and there' };
+    if (desired.placed.returnRoute?.hostWide) return { nothing: 'the route exists and is confirmed' };
     const obsolete = facts.placed.returnRoute?.hostWide ? facts.network.halfVias : [];
     const hasGatewayFile = facts.files[MANAGED_PATHS.hostRoute] !== undefined;
     return toOperationResult(
       obsolete.map((via) => ({
         sign: '-',
-        what: `${HOST_ROUTE_LABEL} by ${via}`,
-        why: 'no longer wanted; its own one counts again',
+        what: `${HOST_ROUTE_LABEL} via ${via}`,
+        why: "no longer needed; the host's own default route applies again",
       })),
       [
         ...obsolete.flatMap(buildRemoveCommands),
         ...(hasGatewayFile ? [{ kind: 'remove', path: MANAGED_PATHS.hostRoute } as const] : []),
       ],
-      'stays as it is',
+      'the default route is not managed',
     );
   },
 };

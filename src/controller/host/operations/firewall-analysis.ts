@@ -156,6 +156,6 @@ function describeTraffic({
   const number = PROTOCOL_NUMBERS[protocol];
   if (number !== undefined) return `protocol ${number} (${purpose})`;
   const what = port === null ? protocol : `${protocol} port ${formatRange(port, lastPort, '–')}`;
-  if (passing) return `what ${passing.from} sends from ${what} through this host (${purpose})`;
-  return `${what}${interfaces === undefined ? '' : ` by ${interfaces}`} (${purpose})`;
+  if (passing) return `forwarded traffic from ${passing.from} ${what} (${purpose})`;
+  return `${what}${interfaces === undefined ? '' : ` on ${interfaces}`} (${purpose})`;
 }

@@ -22,16 +22,16 @@ export const firewallOperation: Operation = {
     const missing = acceptRules.filter((opening) => !opened.some((other) => isSameAcceptRule(opening, other)));
     const obsolete = opened.filter((openedFacts) => !acceptRules.some((other) => isSameAcceptRule(openedFacts, other)));
     const changes = [
-      ...missing.map((opening) => describeRuleChange('+', opening, 'dropped so far')),
+      ...missing.map((opening) => describeRuleChange('+', opening, 'currently blocked')),
       ...obsolete.map((openedFacts) => describeRuleChange('-', openedFacts, 'no longer needed')),
       ...(acceptRules.length > 0 && !facts.units[FIREWALL_UNIT]?.enabled
-        ? [{ sign: '+', what: `${FIREWALL_UNIT} enabled`, why: 'would not run at boot' } satisfies Change]
+        ? [{ sign: '+', what: `${FIREWALL_UNIT} enabled`, why: 'would not start at boot' } satisfies Change]
         : []),
       ...(missing.length === 0 && isTrafficBlocked(desired, facts)
-        ? [{ sign: '~', what: 'firewall', why: 'our rules are gone from it' } satisfies Change]
+        ? [{ sign: '~', what: 'firewall', why: 'the rules that lvsctl added are missing' } satisfies Change]
         : []),
     ];
-    const nothing = desired.opens ? 'nothing that is needed is dropped' : 'not ours to open';
+    const nothing = desired.opens ? 'no required traffic is blocked' : 'the firewall is not managed';
     // If no rules remain, removing the unit has already stopped it, which removed all our rules.
     const commands =
       acceptRules.length === 0
@@ -73,7 +73,7 @@ function isTrafficBlocked({ opens, inbound }: DesiredHost, { firewall: { filters
 export function listFirewallWarnings(desired: DesiredHost, facts: HostFacts): string[] {
   return listAcceptRules(desired, facts).some(({ table }) => table === 'inet firewalld')
     ? [
-        `firewall-cmd --reload forgets what lvsctl opens; run systemctl reload ${FIREWALL_UNIT} after it, or open the same in firewalld itself.`,
+        `firewall-cmd --reload removes the rules that lvsctl adds. Run systemctl reload ${FIREWALL_UNIT} afterwards, or allow the same traffic in firewalld.`,
       ]
     : [];
 }

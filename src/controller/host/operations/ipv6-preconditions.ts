@@ -35,8 +35,8 @@ function checkIpv6Enabled({ placed }: DesiredHost, { sysctls }: HostFacts): stri
   if (vip === undefined || disabled === '0') return [];
   return [
     disabled === undefined
-      ? `it shall hold ${vip.address}, and its kernel runs without IPv6; boot without ipv6.disable=1, or load the module ipv6.`
-      : `it shall hold ${vip.address} on lo, and IPv6 is switched off there; set ${DISABLED_ON_LO}=0.`,
+      ? `cannot add VIP ${vip.address}: IPv6 is not available in the kernel. Boot without ipv6.disable=1, or load the ipv6 module.`
+      : `cannot add VIP ${vip.address}: IPv6 is disabled on lo. Set ${DISABLED_ON_LO}=0.`,
   ];
 }
 
@@ -47,7 +47,7 @@ function checkAdvertisedDefaultRoute(desired: DesiredHost, { sysctls, network }:
   const key = getAcceptRaKey(route.device);
   if (sysctls[key] !== '1' || desired.sysctls[key] === '2') return [];
   return [
-    `its IPv6 default route on ${route.device} comes by router advertisements, which the kernel ignores once it forwards, as NAT needs; give the director \`sysctl: { ${key}: 2 }\` or a fixed route.`,
+    `NAT requires IPv6 forwarding, which would remove the default route on ${route.device} because it comes from router advertisements. Set \`sysctl: { ${key}: 2 }\` for this director, or add a static route.`,
   ];
 }
 

@@ -11,7 +11,7 @@ export const kernelModulesOperation: Operation = {
     return toOperationResult(
       missing.map((name) => ({ sign: '+', what: `module ${name}`, why: 'not loaded' })),
       missing.length === 0 ? [] : [runCommand('modprobe', '-a', ...missing)],
-      'every module is loaded',
+      'all modules are loaded',
     );
   },
 };

@@ -16,6 +16,6 @@ export function checkKernelVersion(
     )
     .map(
       ({ what, atLeast }) =>
-        `${what}, for which IPVS needs Linux ${atLeast.join('.')}, and this is ${kernel}; upgrade it, or use \`tunnel: { type: ipip }\`.`,
+        `${what}, which requires Linux ${atLeast.join('.')}, but this host runs ${kernel}. Upgrade the kernel, or use \`tunnel: { type: ipip }\`.`,
     );
 }

@@ -28,7 +28,7 @@ export const managedFilesOperation: Operation = {
     return toOperationResult(
       [...differing.map((file) => describeFileChange(file, facts)), ...obsolete.map(describeRemoval)],
       commands,
-      'every file is as it should be',
+      'all files are up to date',
     );
   },
 };
@@ -84,13 +84,17 @@ function buildRemoveCommands(path: string): Command[] {
 }
 
 function describeRemoval(path: string): Change {
-  return { sign: '-', what: path, why: 'no longer wanted' };
+  return { sign: '-', what: path, why: 'no longer needed' };
 }
 
 function describeFileChange({ path, content }: ManagedFile, facts: HostFacts): Change {
   const current = facts.files[path];
   if (current === undefined) return { sign: '+', what: path, why: 'missing' };
-  if (current.managed === null) return { sign: '~', what: path, why: 'not written by lvsctl; replaced' };
+  if (current.managed === null) return { sign: '~', what: path, why: 'not written by lvsctl; will be replaced' };
   const edited = content.includes(`sha256 ${current.managed}\n`) && current.content !== content;
-  return { sign: '~', what: path, why: edited ? 'edited by hand' : 'from an earlier topology or version' };
+  return {
+    sign: '~',
+    what: path,
+    why: edited ? 'edited by hand' : 'written for an earlier topology or lvsctl version',
+  };
 }

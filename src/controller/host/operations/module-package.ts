@@ -31,6 +31,6 @@ const MODULE_PACKAGES: readonly ModulePackage[] = [
 export function suggestModulePackage({ distribution, kernel }: Pick<SystemFacts, 'distribution' | 'kernel'>): string {
   const source = MODULE_PACKAGES.find((candidate) => distribution.includes(candidate.distribution));
   return source === undefined || kernel === ''
-    ? "install the kernel's extra modules or another kernel"
+    ? "install the kernel's extra modules or a different kernel"
     : `install it: ${source.command(kernel)}`;
 }

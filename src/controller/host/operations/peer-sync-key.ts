@@ -9,13 +9,13 @@ export const peerSyncKeyOperation: Operation = {
   name: 'exchange key',
   decide({ director }, { agent }, { exchange }) {
     if (!director?.exchanges || agent === null) return { nothing: 'no other director' };
-    if (exchange === null) return { nothing: 'made when all directors can be read' };
+    if (exchange === null) return { nothing: 'the key cannot be created until all directors are reachable' };
     const currentKey = agent.exchangeKey;
-    if (currentKey !== null && currentKey === exchange.id) return { nothing: 'the same as on the other directors' };
+    if (currentKey !== null && currentKey === exchange.id) return { nothing: 'the key matches the other directors' };
     const change: Change =
       currentKey === null
-        ? { sign: '+', what: 'exchange key', why: 'missing' }
-        : { sign: '~', what: 'exchange key', why: 'other directors have another' };
+        ? { sign: '+', what: 'peer sync key', why: 'missing' }
+        : { sign: '~', what: 'peer sync key', why: 'differs from the key on the other directors' };
     if (exchange.file === null) return toOperationResult([change], [], '');
     return toOperationResult(
       [change],

@@ -40,17 +40,21 @@ function checkDirector(desired: DesiredHost, { system, units, network, agent, ch
   return [
     ...(system.systemd
       ? []
-      : ['the agent runs under systemd, and systemd does not run here; choose another host as director.']),
+      : ['the agent requires systemd, which is not running on this host. Use a different host as director.']),
     ...(system.architecture === null ? [describeUnsupportedMachine(system.machine)] : []),
-    ...(tooOld ? [`the agent needs glibc 2.28 and this is ${system.glibc}; upgrade the system.`] : []),
+    ...(tooOld
+      ? [`the agent requires glibc 2.28 or later, but this host has ${system.glibc}. Upgrade the operating system.`]
+      : []),
     ...(system.libstdcxx || agent?.state
       ? []
-      : ['the agent needs libstdc++.so.6; install the package libstdc++6 (Debian) or libstdc++.']),
+      : ['the agent requires libstdc++.so.6. Install the package libstdc++6 (Debian) or libstdc++.']),
     ...checkConflictingServices(desired, units),
     ...(desired.director?.interfaces ?? []).flatMap(({ name, address }) =>
       network.addresses.some((hostAddress) => hostAddress.device === name && hostAddress.address === address)
         ? []
-        : [`the topology gives it ${address} on ${name}, and that address is not there; correct dip or the interface.`],
+        : [
+            `the topology expects ${address} on ${name}, but the interface does not have that address. Correct \`dip\` in the topology, or configure the interface.`,
+          ],
     ),
     ...(desired.director?.rootScripts ?? []).flatMap(({ name, files }) =>
       files.flatMap((file) => {
@@ -58,7 +62,7 @@ function checkDirector(desired: DesiredHost, { system, units, network, agent, ch
         return part === undefined
           ? []
           : [
-              `${name} would run ${file} as root, and others than root can change '${part}' on the way to it; make it root's alone, or name another user.`,
+              `${name} would run ${file} as root, but non-root users can modify '${part}' in its path. Make it owned and writable only by root, or set a different \`user\`.`,
             ];
       }),
     ),
@@ -69,11 +73,13 @@ function checkConflictingServices({ host }: DesiredHost, units: HostFacts['units
   return [
     ...(units[KEEPALIVED_UNIT]?.active
       ? [
-          `keepalived runs here and would fight for the addresses; lvsctl migrate ${host} puts lvs-agent in its place, with a way back.`,
+          `keepalived is running and would conflict with lvs-agent over the VIPs. Run lvsctl migrate ${host} to replace it; the migration can be undone.`,
         ]
       : []),
     ...(units['ldirectord.service']?.active
-      ? ['ldirectord runs here and would fight for the IPVS table; stop it first (systemctl disable --now ldirectord).']
+      ? [
+          'ldirectord is running and would conflict with lvs-agent over the IPVS table. Stop it first (systemctl disable --now ldirectord).',
+        ]
       : []),
   ];
 }
@@ -89,36 +95,38 @@ function checkLinkLocalAddresses({ instances, vips }: DesiredDirector, { address
     )
     .map(
       ({ name, interface: device }) =>
-        `instance ${name} speaks IPv6 from the link-local address of ${device}, and it has none; enable IPv6 there (sysctl net.ipv6.conf.${device}.disable_ipv6=0) or set \`transport: unicast\`.`,
+        `VRRP instance ${name} needs an IPv6 link-local address on ${device}, but there is none. Enable IPv6 on the interface (sysctl net.ipv6.conf.${device}.disable_ipv6=0), or set \`transport: unicast\`.`,
     );
 }
 
 function describeUnsupportedMachine(machine: string | null): string {
   const known = machine === null || machine === 'x86_64' || machine === 'aarch64';
-  const what = known ? 'has the loader of neither' : `is ${machine}`;
-  return `the agent runs on x86_64 and aarch64 with glibc, and this host ${what}; choose another host as director.`;
+  const what = known ? 'has no glibc loader for either' : `is ${machine}`;
+  return `the agent requires x86_64 or aarch64 with glibc, but this host ${what}. Use a different host as director.`;
 }
 
 function checkSystemd({ system }: HostFacts): string[] {
   return system.systemd
     ? []
     : [
-        'VIPs, routes and what is opened in the firewall are kept over a reboot by a systemd unit, and systemd does not run here.',
+        'systemd is not running on this host. lvsctl needs it to restore VIPs, routes and firewall rules after a reboot.',
       ];
 }
 
 function describeMissingModule(name: string, { system }: HostFacts): string {
-  return `the kernel has no module ${name}; ${suggestModulePackage(system)}.`;
+  return `kernel module ${name} is missing; ${suggestModulePackage(system)}.`;
 }
 
 function checkOnLink(address: DesiredHost['onLink'][number], { network }: HostFacts): string[] {
   const route = network.ways[address];
   if (route === undefined)
-    return [`realserver ${address} cannot be reached from here; direct routing needs it on-link.`];
+    return [
+      `there is no route to realserver ${address}. Direct routing requires it to be on the same network segment as the director.`,
+    ];
   return route.via === null
     ? []
     : [
-        `realserver ${address} is behind the router ${route.via}; direct routing needs it on-link: use mode tun or nat.`,
+        `realserver ${address} is behind the router ${route.via}, but direct routing requires the same network segment. Use mode tun or nat.`,
       ];
 }
 
@@ -129,7 +137,7 @@ function checkFirewall(inbound: readonly InboundTraffic[], { firewall }: HostFac
     const open = describeBlockedTraffic(blocked).join(', ');
     return [
       [
-        `its firewall (${formatFilterName(filter)}) drops what it needs; open ${open}, also where it is kept for the next boot, set \`firewall: manage\` to have it done, or \`firewall: ignore\` if something else accepts it.`,
+        `the firewall (${formatFilterName(filter)}) blocks required traffic. Allow ${open}, and save the rules for the next boot. Alternatively, set \`firewall: manage\` to let lvsctl add the rules, or \`firewall: ignore\` if the traffic is not really blocked.`,
         ...buildAcceptCommands(filter, blocked),
       ].join('\n    '),
     ];

@@ -12,11 +12,11 @@ export const realserverUnitOperation: Operation = {
     const changes: Change[] = [];
     const commands: Command[] = [];
     if (!unit?.enabled) {
-      changes.push({ sign: '+', what: `${REALSERVER_UNIT} enabled`, why: 'would not run at boot' });
+      changes.push({ sign: '+', what: `${REALSERVER_UNIT} enabled`, why: 'would not start at boot' });
       commands.push(runCommand('systemctl', 'enable', '--quiet', REALSERVER_UNIT));
     }
     if (!unit?.active) {
-      changes.push({ sign: '+', what: `${REALSERVER_UNIT} started`, why: 'is not active' });
+      changes.push({ sign: '+', what: `${REALSERVER_UNIT} started`, why: 'not active' });
       commands.push(runCommand('systemctl', 'start', REALSERVER_UNIT));
     }
     return toOperationResult(changes, commands, 'enabled and active');

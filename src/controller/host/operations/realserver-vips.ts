@@ -12,11 +12,15 @@ export const addVips: Operation = {
   name: 'VIPs',
   decide({ placed }, facts) {
     const missing = placed.vips.filter((vip) => !isAssigned(vip, facts) || isOnRebuiltDevice(vip, placed, facts));
-    const changes = missing.map((vip): Change => ({ sign: '+', what: formatVip(vip), why: 'not there' }));
+    const changes = missing.map((vip): Change => ({ sign: '+', what: formatVip(vip), why: 'missing' }));
     const commands = missing.map(({ address, prefixLength, device }) =>
       runCommand('ip', 'addr', 'add', `${address}/${prefixLength}`, 'dev', device, ...getVipAddressOptions(address)),
     );
-    return toOperationResult(changes, commands, placed.vips.length === 0 ? 'holds no VIP' : 'every VIP is there');
+    return toOperationResult(
+      changes,
+      commands,
+      placed.vips.length === 0 ? 'no VIPs are needed' : 'all VIPs are present',
+    );
   },
 };
 
@@ -28,11 +32,11 @@ export const removeVips: Operation = {
       (vip) => isAssigned(vip, facts) && !placed.vips.some((desired) => formatVip(desired) === formatVip(vip)),
     );
     return toOperationResult(
-      obsolete.map((vip): Change => ({ sign: '-', what: formatVip(vip), why: 'no longer wanted' })),
+      obsolete.map((vip): Change => ({ sign: '-', what: formatVip(vip), why: 'no longer needed' })),
       obsolete.map(({ address, prefixLength, device }) =>
         runCommand('ip', 'addr', 'del', `${address}/${prefixLength}`, 'dev', device),
       ),
-      'no former VIP is left',
+      'no obsolete VIPs',
     );
   },
 };

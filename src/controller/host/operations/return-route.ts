@@ -31,11 +31,11 @@ export const addReturnRoute: Operation = {
             {
               sign: via === null ? '+' : '~',
               what: `default via ${returnRoute.via} in table ${TABLE}`,
-              why: via === null ? 'not there' : `is via ${via}`,
+              why: via === null ? 'missing' : `currently via ${via}`,
             } as const,
           ]
         : []),
-      ...rules.map((rule): Change => ({ sign: '+', what: `rule ${formatRule(rule)}`, why: 'not there' })),
+      ...rules.map((rule): Change => ({ sign: '+', what: `rule ${formatRule(rule)}`, why: 'missing' })),
     ];
     const commands: Command[] = [
       ...(routeDiffers
@@ -43,7 +43,7 @@ export const addReturnRoute: Operation = {
         : []),
       ...rules.map((rule) => ipCommand(family, 'rule', 'add', ...toRuleArguments(rule))),
     ];
-    return toOperationResult(changes, commands, 'rule and route are there');
+    return toOperationResult(changes, commands, 'the rules and the route are present');
   },
 };
 
@@ -52,7 +52,7 @@ export const removeReturnRoute: Operation = {
   name: 'former return route',
   decide({ placed: { returnRoute } }, facts) {
     const { network, placed } = facts;
-    if (placed.returnRoute === null) return { nothing: 'none was placed' };
+    if (placed.returnRoute === null) return { nothing: 'no return route was configured' };
     const desired = returnRoute === null ? [] : buildRules(returnRoute).map(formatRule);
     const obsolete = network.rules
       .filter(({ priority }) => priority === RETURN_TABLE || priority === RETURN_TABLE - 1)
@@ -63,12 +63,12 @@ export const removeReturnRoute: Operation = {
     );
     return toOperationResult(
       [
-        ...obsolete.map((rule): Change => ({ sign: '-', what: `rule ${formatRule(rule)}`, why: 'no longer wanted' })),
+        ...obsolete.map((rule): Change => ({ sign: '-', what: `rule ${formatRule(rule)}`, why: 'no longer needed' })),
         ...emptied.map(
           (family): Change => ({
             sign: '-',
             what: `${family === 6 ? 'IPv6 ' : ''}table ${TABLE}`,
-            why: 'no longer wanted',
+            why: 'no longer needed',
           }),
         ),
       ],
@@ -76,7 +76,7 @@ export const removeReturnRoute: Operation = {
         ...obsolete.map((rule) => ipCommand(getFamily(rule.from as Address), 'rule', 'del', ...toRuleArguments(rule))),
         ...emptied.map((family) => ipCommand(family, 'route', 'flush', 'table', TABLE)),
       ],
-      'no former rule is left',
+      'no obsolete rules',
     );
   },
 };

@@ -5,9 +5,9 @@ import { type Operation, runCommand, toOperationResult } from './operation.ts';
 export const scriptUserOperation: Operation = {
   name: 'script user',
   decide({ director }, { system }) {
-    if (director === null || system.scriptUser) return { nothing: director === null ? 'no director' : 'exists' };
+    if (director === null || system.scriptUser) return { nothing: director === null ? 'not a director' : 'exists' };
     return toOperationResult(
-      [{ sign: '+', what: `user ${SCRIPT_USER}`, why: 'scripts run as it' }],
+      [{ sign: '+', what: `user ${SCRIPT_USER}`, why: 'runs check and notify scripts' }],
       [
         runCommand(
           'useradd',

@@ -27,12 +27,12 @@ export const setSysctls: Operation = {
       differs.map(([key, value]) => ({
         sign: '~',
         what: `sysctl ${key} = ${value}`,
-        why: `${live[key] === undefined ? 'comes with the module or the device' : `is ${live[key]}`}${explainSysctl(key, value)}`,
+        why: `${live[key] === undefined ? 'exists once the module or device is added' : `currently ${live[key]}`}${explainSysctl(key, value)}`,
       })),
       differs.length === 0
         ? []
         : [runCommand('sysctl', '-q', '-w', ...differs.map(([key, value]) => `${key}=${value}`))],
-      'every value is live',
+      'all values are correct',
     );
   },
 };
@@ -64,12 +64,12 @@ export const restoreSysctls: Operation = {
       toRestore.map(([key, value]) => ({
         sign: '-',
         what: `sysctl ${key}`,
-        why: `no longer wanted; back to ${value}`,
+        why: `no longer needed; restored to ${value}`,
       })),
       toRestore.length === 0
         ? []
         : [runCommand('sysctl', '-q', '-w', ...toRestore.map(([key, value]) => `${key}=${value}`))],
-      'nothing to put back',
+      'nothing to restore',
     );
   },
 };

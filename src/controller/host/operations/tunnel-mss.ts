@@ -17,7 +17,7 @@ export const tunnelMssOperation: Operation = {
     return toOperationResult(
       differing.map(([change]) => change),
       differing.map(([, command]) => command),
-      getTunnelOverhead(placed) === 0 ? 'nothing is tunnelled' : 'what clients send fits into the tunnel',
+      getTunnelOverhead(placed) === 0 ? 'no tunnels are used' : 'the MSS already fits the tunnel',
     );
   },
 };
@@ -32,10 +32,10 @@ function diffRoute(route: RouteFact, placed: Placed, facts: HostFacts): (readonl
   const what = `advmss of route ${route.words.slice(0, 3).join(' ')}`;
   if (desiredMss === null) {
     if (!wasSetByLvsctl) return [];
-    return [[{ sign: '-', what, why: 'nothing is tunnelled any more' }, buildRouteChange(route, [])]];
+    return [[{ sign: '-', what, why: 'tunnels are no longer used' }, buildRouteChange(route, [])]];
   }
   if (advmss !== null && (advmss === desiredMss || (advmss < desiredMss && !wasSetByLvsctl))) return [];
-  const why = `what clients send must fit into the tunnel; ${advmss === null ? 'is not set' : `is ${advmss}`}`;
+  const why = `client packets must fit through the tunnel; currently ${advmss ?? 'not set'}`;
   return [
     [{ sign: '~', what: `${what} = ${desiredMss}`, why }, buildRouteChange(route, ['advmss', String(desiredMss)])],
   ];

@@ -20,20 +20,16 @@ export const addTunnels: Operation = {
           .map((device) =>
             addAction(
               `interface ${device} up`,
-              'tunnelled packets come in by it',
+              'receives tunnelled packets',
               runCommand('ip', 'link', 'set', device, 'up'),
             ),
           ),
         ...ports.map((port) =>
-          addAction(
-            `GUE on UDP port ${port}`,
-            'not there',
-            runCommand('ip', 'fou', 'add', 'port', String(port), 'gue'),
-          ),
+          addAction(`GUE on UDP port ${port}`, 'missing', runCommand('ip', 'fou', 'add', 'port', String(port), 'gue')),
         ),
         ...planGreActions(placed, facts),
       ],
-      'every tunnel is there',
+      'all tunnels are present',
     );
   },
 };
@@ -50,11 +46,11 @@ function planGreActions({ gre }: Pick<RealserverNetwork, 'gre'>, facts: HostFact
   const make = [runCommand('ip', ...buildGreArguments(gre)), up];
   const { gre: current } = facts.tunnels;
   if (needsGreRebuild({ gre }, facts)) {
-    const why = 'is another: until the directors follow, what they send is dropped';
+    const why = 'recreated with new settings; tunnelled traffic is dropped until the directors are updated';
     return [[{ sign: '~', what, why }, runCommand('ip', 'link', 'del', GRE_DEVICE), ...make]];
   }
-  if (current === null) return [addAction(what, 'not there', ...make)];
-  return current.isUp ? [] : [addAction(`interface ${GRE_DEVICE} up`, 'tunnelled packets come in by it', up)];
+  if (current === null) return [addAction(what, 'missing', ...make)];
+  return current.isUp ? [] : [addAction(`interface ${GRE_DEVICE} up`, 'receives tunnelled packets', up)];
 }
 
 /** Removes obsolete tunnels that lvsctl created. Other tunnels are not changed. */
@@ -74,7 +70,7 @@ export const removeTunnels: Operation = {
           ? [removeAction(`interface ${GRE_DEVICE}`, runCommand('ip', 'link', 'del', GRE_DEVICE))]
           : []),
       ],
-      'no former tunnel is left',
+      'no obsolete tunnels',
     );
   },
 };
@@ -106,7 +102,7 @@ function addAction(what: string, why: string, ...commands: readonly Command[]): 
 }
 
 function removeAction(what: string, ...commands: readonly Command[]): TunnelAction {
-  return [{ sign: '-', what, why: 'no longer wanted' }, ...commands];
+  return [{ sign: '-', what, why: 'no longer needed' }, ...commands];
 }
 
 function toResult(actions: readonly TunnelAction[], nothing: string) {

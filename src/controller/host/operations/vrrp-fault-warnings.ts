@@ -12,6 +12,6 @@ export function listVrrpFaultWarnings({ director }: DesiredHost, { agent }: Host
     .filter(({ name, state }) => state === 'FAULT' && instanceNames.has(name))
     .map(
       ({ name, cause }) =>
-        `VRRP ${name} is in FAULT here (${cause}), so this director cannot serve it; see lvsctl status.`,
+        `VRRP instance ${name} is in FAULT state (${cause}), so this director cannot become its MASTER. Run lvsctl status for details.`,
     );
 }

@@ -57,9 +57,13 @@ export const staleHoldsOperation: Operation = {
   name: 'holds',
   decide(_desired, { agent }, { pinned }) {
     const held = listHeldInstances(agent);
-    if (held.length === 0 || pinned) return { nothing: held.length === 0 ? 'nothing is held' : 'still needed' };
+    if (held.length === 0 || pinned) return { nothing: held.length === 0 ? 'no holds' : 'the holds are still needed' };
     return toOperationResult(
-      held.map((instance) => ({ sign: '-', what: `hold of ${instance}`, why: 'left by an apply that ended early' })),
+      held.map((instance) => ({
+        sign: '-',
+        what: `hold on VRRP instance ${instance}`,
+        why: 'left by an interrupted apply',
+      })),
       [buildReleaseHoldsCommand()],
       '',
     );

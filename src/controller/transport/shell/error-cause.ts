@@ -15,8 +15,9 @@ export function extractErrorCause(stderr: string): string {
 
 /** Returns a hint for a system error, or null if there is none. */
 export function suggestRemedy(cause: string): string | null {
-  if (/No space left on device|Disk quota exceeded/.test(cause)) return 'Free some space there and apply again.';
-  if (/Read-only file system|Input\/output error/.test(cause)) return 'See what dmesg says there about its disk.';
-  if (/Cannot allocate memory/.test(cause)) return 'Free some memory there and apply again.';
+  if (/No space left on device|Disk quota exceeded/.test(cause))
+    return 'Free some disk space on the host, then run the command again.';
+  if (/Read-only file system|Input\/output error/.test(cause)) return 'Check dmesg on the host for disk errors.';
+  if (/Cannot allocate memory/.test(cause)) return 'Free some memory on the host, then run the command again.';
   return null;
 }

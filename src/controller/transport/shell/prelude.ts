@@ -12,13 +12,13 @@ export LC_ALL PATH
 umask 077
 cd /
 
-# lvs_mark KIND STEP [STATUS COMMAND]: a frame, on both streams
+# lvs_mark KIND STEP [STATUS COMMAND]: prints a frame on stdout and stderr
 lvs_mark() {
   printf '\036%s %s %s %s %s\n' "$lvs_nonce" "$1" "$2" "$3" "$4"
   printf '\036%s %s %s %s %s\n' "$lvs_nonce" "$1" "$2" "$3" "$4" >&2
 }
 
-# lvs_ok CODE...: whether the status of the command before is one of these
+# lvs_ok CODE...: succeeds if the previous command exited with one of these codes
 lvs_ok() {
   lvs_status=$?
   for lvs_code; do
@@ -27,7 +27,7 @@ lvs_ok() {
   return "$lvs_status"
 }
 
-# lvs_folder FOLDER: makes it, readable for all, as package managers do
+# lvs_folder FOLDER: creates the folder with mode 0755, as package managers do
 lvs_folder() {
   [ -d "$1" ] && return 0
   umask 022
@@ -37,12 +37,12 @@ lvs_folder() {
   return "$lvs_status"
 }
 
-# lvs_clear FILE: removes it if something is there
+# lvs_clear FILE: removes the file or link if it exists
 lvs_clear() {
   if [ -e "$1" ] || [ -L "$1" ]; then rm -f -- "$1"; fi
 }
 
-# lvs_write PATH NEW FOLDER UMASK MODE CONTENT; noclobber opens NEW with O_EXCL, so nobody's link is followed
+# lvs_write PATH NEW FOLDER UMASK MODE CONTENT; noclobber opens NEW with O_EXCL, so a planted link is never followed
 lvs_write() {
   if [ -d "$1" ]; then
     printf '%s: is a folder\n' "$1" >&2
@@ -67,7 +67,7 @@ lvs_remove() {
   lvs_clear "$1"
 }
 
-# lvs_link PATH NEW FOLDER TARGET; mv -T where there is one, or mv would move NEW into the folder that PATH points to
+# lvs_link PATH NEW FOLDER TARGET; tries mv -T first, because plain mv would move NEW into the folder that PATH points to
 lvs_link() {
   lvs_folder "$3" && lvs_clear "$2" || return
   ln -s -- "$4" "$2" || return

@@ -60,7 +60,7 @@ export function getChangedFolder(command: Command): string | undefined {
 
 function renderRun({ argv, stdin, ok = [] }: Extract<Command, { kind: 'run' }>): string {
   const [program, ...rest] = argv.map(rejectSecret);
-  if (program === undefined) throw new InvalidCommandError('a command without a program');
+  if (program === undefined) throw new InvalidCommandError('cannot run a command with an empty argv');
   const words = [quoteProgram(program), ...rest.map(quote)].join(' ');
   const onFailure = ok.some((code) => code !== 0) ? ` || lvs_ok ${ok.join(' ')} || return` : ' || return';
   return stdin === undefined ? `${words}${onFailure}\n` : renderWithStdin(words, revealValue(stdin), onFailure);
@@ -99,7 +99,7 @@ function renderWrite({ path, content, mode }: Extract<Command, { kind: 'write' }
 }
 
 function rejectSecret(word: CommandArgument): string {
-  if (typeof word !== 'string') throw new InvalidCommandError('a secret does not go into argv; give it by stdin');
+  if (typeof word !== 'string') throw new InvalidCommandError('a secret must be passed on stdin, not in argv');
   return word;
 }
 
@@ -109,7 +109,7 @@ function revealValue(word: CommandArgument): string {
 
 function requireAbsolutePath(path: string): string {
   if (!path.startsWith('/') || path.endsWith('/'))
-    throw new InvalidCommandError(`not the absolute path of a file: ${path}`);
+    throw new InvalidCommandError(`expected an absolute file path: ${path}`);
   return path;
 }
 

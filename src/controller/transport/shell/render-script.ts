@@ -13,7 +13,7 @@ const NONCE = /^[0-9a-f]{32}$/;
 
 /** @throws InvalidCommandError or UnquotableError, before anything is sent */
 export function renderScript(steps: readonly Step[], nonce: string): string {
-  if (!NONCE.test(nonce)) throw new RangeError('a nonce is 32 hexadecimal digits');
+  if (!NONCE.test(nonce)) throw new RangeError('the nonce must be 32 hexadecimal digits');
   const parts = steps.map((step, index) => renderStep(step, index));
   return `{\nlvs_nonce=${nonce}\nlvs_result=0\n${parts.join('')}${renderFolderSync(steps)}lvs_mark Z - - -\n}\n`;
 }
@@ -43,7 +43,7 @@ fi
 
 function renderStepBody(step: Step): string {
   if ('text' in step) {
-    if (step.text.includes('\0')) throw new RangeError(`step ${step.name}: NUL byte in its text`);
+    if (step.text.includes('\0')) throw new RangeError(`the text of step ${step.name} contains a NUL byte`);
     return step.isolated ? `(\n${step.text}\n)\n` : `${step.text}\n`;
   }
   if (step.commands.length === 0) return ':\n';

@@ -8,25 +8,25 @@ export function formatFailureMessage(facts: FailureDetails): string {
 }
 
 const PHASE_MESSAGES = {
-  resolve: 'its settings cannot be used',
-  connect: 'cannot be reached',
-  hostkey: 'its host key cannot be checked',
-  auth: 'the login failed',
-  become: 'becoming root failed',
-  channel: 'no channel could be opened on the connection',
-  command: 'the script failed',
-  lost: 'the connection was lost',
+  resolve: 'invalid SSH settings',
+  connect: 'cannot connect',
+  hostkey: 'cannot verify the host key',
+  auth: 'SSH login failed',
+  become: 'cannot become root',
+  channel: 'cannot open an SSH channel',
+  command: 'the remote script failed',
+  lost: 'the SSH connection was lost',
 } as const;
 
 const WAITED_FOR = {
-  resolve: 'its settings',
-  connect: 'the login',
-  hostkey: 'its host key',
-  auth: 'the login',
-  become: 'the root shell (does sudo hang?)',
-  channel: 'a channel',
-  command: 'the script to end',
-  lost: 'an answer',
+  resolve: 'the SSH settings',
+  connect: 'the SSH login',
+  hostkey: 'the host key',
+  auth: 'the SSH login',
+  become: 'the root shell to start',
+  channel: 'an SSH channel',
+  command: 'the remote script to finish',
+  lost: 'a response',
 } as const;
 
 type ReasonFormatters = {
@@ -36,55 +36,55 @@ type ReasonFormatters = {
 const REASON_FORMATTERS: ReasonFormatters = {
   other: (_reason, { phase, cause }) =>
     cause instanceof Error ? `${PHASE_MESSAGES[phase]}: ${extractErrorCause(cause.message)}` : PHASE_MESSAGES[phase],
-  timeout: ({ afterMs }, { phase }) => `no answer within ${afterMs / 1000} s while waiting for ${WAITED_FOR[phase]}`,
+  timeout: ({ afterMs }, { phase }) => `timed out after ${afterMs / 1000} s waiting for ${WAITED_FOR[phase]}`,
   aborted: () => 'interrupted',
-  refused: () => 'connection refused: nothing listens on this port',
-  'no-route': () => 'no route to it',
-  'unknown-name': () => 'its name cannot be resolved',
+  refused: () => 'connection refused: nothing is listening on this port',
+  'no-route': () => 'no route to host',
+  'unknown-name': () => 'cannot resolve the host name',
   'not-ssh': (_reason, { cause }) =>
-    `what answers there does not speak SSH as it should${cause instanceof Error ? ` (${extractErrorCause(cause.message)})` : ''}`,
+    `the server did not send a valid SSH response${cause instanceof Error ? ` (${extractErrorCause(cause.message)})` : ''}`,
   closed: (_reason, { phase }) =>
-    phase === 'connect' ? 'the connection was closed before the login was over' : 'the connection was lost',
-  'no-way': ({ through }) => `the jump host ${through} cannot reach it`,
+    phase === 'connect' ? 'the connection was closed before the SSH login finished' : 'the SSH connection was lost',
+  'no-way': ({ through }) => `cannot connect from jump host ${through}`,
   // Show the command's error output if there is any, otherwise the command itself.
   proxy: ({ command, stderr }) =>
     stderr
-      ? `its ProxyCommand finds no way: ${stripSocatPrefix(extractErrorCause(stderr))}`
-      : `its ProxyCommand ended without a connection (${command})`,
+      ? `cannot connect (via ProxyCommand): ${stripSocatPrefix(extractErrorCause(stderr))}`
+      : `cannot connect: the ProxyCommand exited without an error message (${command})`,
   algorithms: (_reason, { cause }) =>
-    `no common SSH algorithm${cause instanceof Error ? `: ${extractErrorCause(cause.message)}` : ''}`,
+    `no SSH algorithm is supported by both sides${cause instanceof Error ? `: ${extractErrorCause(cause.message)}` : ''}`,
   'hostkey-unknown': ({ type, fingerprint, lookup, files }) =>
-    `its host key is not known: ${type} ${fingerprint}, and no ${lookup} in ${files.join(', ') || 'any known_hosts file'}`,
+    `unknown host key ${type} ${fingerprint}: no entry for ${lookup} in ${files.join(', ') || 'any known_hosts file'}`,
   'hostkey-changed': ({ type, fingerprint, places }) =>
-    `its host key has changed: it shows ${type} ${fingerprint}, but another one stands in ${places.join(', ')}`,
-  'hostkey-revoked': ({ fingerprint, place }) => `its host key ${fingerprint} is revoked in ${place}`,
+    `the host key has changed: the host sent ${type} ${fingerprint}, but a different key is saved in ${places.join(', ')}`,
+  'hostkey-revoked': ({ fingerprint, place }) => `the host key ${fingerprint} is revoked in ${place}`,
   'auth-refused': ({ user, tried }) =>
     tried.length === 0
-      ? `there is nothing to log in with as ${user}: no usable key file, no agent, no password`
-      : `the login as ${user} was refused (tried ${tried.join(', ')})`,
+      ? `cannot log in as ${user}: no usable key file, SSH agent or password was found`
+      : `SSH login as ${user} was rejected (tried ${tried.join(', ')})`,
   'key-unusable': ({ file, why }) => `the key file ${file} ${why}`,
-  'become-password': (_reason, { become }) => `${become} asks for a password`,
-  'become-password-refused': (_reason, { become }) => `${become} refused the password`,
-  'become-forbidden': (_reason, { become }) => `the user may not become root by ${become}`,
-  'become-tty': (_reason, { become }) => `${become} wants a terminal (requiretty)`,
+  'become-password': (_reason, { become }) => `${become} requires a password`,
+  'become-password-refused': (_reason, { become }) => `${become} rejected the password`,
+  'become-forbidden': (_reason, { become }) => `the SSH user is not allowed to become root with ${become}`,
+  'become-tty': (_reason, { become }) => `${become} requires a terminal (requiretty)`,
   'become-missing': (_reason, { become }) => `${become} is not installed`,
   'shell-ended': ({ step, exitCode, stderr }) => {
-    const how = exitCode === null ? 'was killed' : `ended with ${exitCode}`;
-    const during = step === null ? '' : ` during "${step}"`;
-    return `the program on the host ${how}${during}${stderr ? `: ${extractErrorCause(stderr)}` : ''}`;
+    const how = exitCode === null ? 'was killed' : `exited with code ${exitCode}`;
+    const during = step === null ? '' : ` during step "${step}"`;
+    return `the remote program ${how}${during}${stderr ? `: ${extractErrorCause(stderr)}` : ''}`;
   },
   upload: ({ path, stderr }, { cause }) => {
     const why = stderr || (cause instanceof Error ? cause.message : '');
-    return `${path} could not be uploaded${why ? `: ${extractErrorCause(why)}` : ''}`;
+    return `cannot upload ${path}${why ? `: ${extractErrorCause(why)}` : ''}`;
   },
   settings: ({ why }) => why,
   file: ({ file, why }) => `${file}: ${why}`,
 };
 
 const TIMEOUT_HINTS: Partial<Record<FailureDetails['phase'], string>> = {
-  become: 'Try sudo there by hand: it may wait for a name server or a directory service.',
-  channel: 'See there what keeps it busy, and apply again.',
-  command: 'See there what hangs (ps, dmesg), and apply again.',
+  become: 'Run sudo manually on the host. It may be waiting for DNS or a directory service.',
+  channel: 'Check whether the host is overloaded, then run the command again.',
+  command: 'Look for a hung process on the host (ps, dmesg), then run the command again.',
 };
 
 function formatCause(facts: FailureDetails): string {
@@ -98,45 +98,48 @@ export function getFailureHints({ host, phase, reason, become }: FailureDetails)
   switch (reason.kind) {
     case 'hostkey-unknown':
       return [
-        `Log in once by ssh and compare the fingerprint; or trust first contact: StrictHostKeyChecking accept-new in ssh_config.`,
+        'Log in once with ssh and verify the fingerprint. To trust new hosts automatically, set StrictHostKeyChecking accept-new in ssh_config.',
       ];
     case 'hostkey-changed':
       return [
-        'If the host was set up anew, remove the old key; if not, somebody may stand between you and it.',
+        'If the host was reinstalled, remove the old key. Otherwise this may be a man-in-the-middle attack.',
         `ssh-keygen -R ${quoteForPaste(reason.lookup)} -f ${quoteForPaste(reason.places[0]?.replace(/:\d+$/, '') ?? '')}`,
       ];
     case 'auth-refused':
-      return [`Add your key to ${reason.user}'s authorized_keys on ${host}, or name another key (ssh.identity).`];
+      return [
+        `Add your public key to ${reason.user}'s authorized_keys on ${host}, or set ssh.identity to a different key.`,
+      ];
     case 'key-unusable':
-      return reason.needsPassphrase ? [`Load it into the agent: ssh-add ${quoteForPaste(reason.file)}`] : [];
+      return reason.needsPassphrase ? [`Add the key to your SSH agent: ssh-add ${quoteForPaste(reason.file)}`] : [];
     case 'become-password':
       return [
         become === 'doas'
-          ? 'Permit it without a password in doas.conf (nopass), or give ansible_become_password in the inventory; that needs script(1) of util-linux there.'
-          : 'Permit it without a password (NOPASSWD in sudoers), or give ansible_become_password in the inventory.',
+          ? 'Set nopass in doas.conf, or set ansible_become_password in the inventory. Using a password requires script(1) from util-linux on the host.'
+          : 'Set NOPASSWD in sudoers, or set ansible_become_password in the inventory.',
       ];
     case 'become-tty':
-      return ['Remove "Defaults requiretty" from its sudoers.'];
+      return ['Remove "Defaults requiretty" from sudoers on the host.'];
     case 'refused':
     case 'no-route':
     case 'unknown-name':
     case 'not-ssh':
-      return ['Check its address and port, and that sshd runs there.'];
+      return ['Check the address and port, and that sshd is running on the host.'];
     case 'timeout':
       return [
-        TIMEOUT_HINTS[phase] ?? 'Check that it is up and can be reached from here, its address, and its firewall.',
+        TIMEOUT_HINTS[phase] ??
+          'Check that the host is up, that its address is correct, and that no firewall blocks SSH.',
       ];
     case 'proxy':
-      return ['Check that it is up and can be reached from here, its address, and its firewall.'];
+      return ['Check that the host is up, that its address is correct, and that no firewall blocks SSH.'];
     case 'closed':
       return ['Check the network, and that the host is still up.'];
     case 'no-way':
-      return [`Check its address, and that ${reason.through} may forward to it.`];
+      return [`Check the address, and that ${reason.through} allows TCP forwarding to it.`];
     case 'become-password-refused':
       return ['Correct ansible_become_password in the inventory.'];
     case 'become-forbidden':
     case 'become-missing':
-      return [`Let the user become root there, or log in as root (ansible_user: root).`];
+      return ['Set up sudo or doas for this user on the host, or log in as root (ansible_user: root).'];
     case 'upload':
       return [suggestRemedy(extractErrorCause(reason.stderr)) ?? []].flat();
     default:

@@ -19,7 +19,10 @@ export function openLocalSession(host: HostConnection): Session {
     exec: async (command) =>
       createChildChannel(spawn('/bin/sh', ['-c', command], { stdio: 'pipe', detached: true }), markLost),
     forward: async () => {
-      throw createConnectionFailure(host, 'channel', { kind: 'settings', why: 'this machine is no jump host' });
+      throw createConnectionFailure(host, 'channel', {
+        kind: 'settings',
+        why: 'the local machine cannot be used as a jump host',
+      });
     },
     get lost() {
       return lost;

@@ -53,13 +53,13 @@ export async function createLogin(host: HostConnection, keys: Keyring): Promise<
   if (host.agentSocket !== null) {
     const allowedKeys = host.identitiesOnly ? await readPublicKeys(host.identities) : null;
     const agent = new FilteredAgent(host.agentSocket, allowedKeys);
-    offers.push({ label: 'the keys of the agent', method: { type: 'agent', username: host.user, agent } });
+    offers.push({ label: 'SSH agent keys', method: { type: 'agent', username: host.user, agent } });
   }
   if (host.password !== null) {
-    offers.push({ label: 'a password', method: { type: 'password', username: host.user, password: host.password } });
+    offers.push({ label: 'password', method: { type: 'password', username: host.user, password: host.password } });
   }
   if (host.password !== null) {
-    offers.push({ label: 'a password when asked', method: createKeyboardInteractiveMethod(host.user, host.password) });
+    offers.push({ label: 'keyboard-interactive', method: createKeyboardInteractiveMethod(host.user, host.password) });
   }
   const tried: string[] = [];
   const remaining = offers[Symbol.iterator]();
@@ -96,16 +96,17 @@ async function loadKey(file: string, askPassphrase: AskPassphrase): Promise<Pars
     return bytes.code === 'ENOENT' ? undefined : { file, why: `cannot be read (${bytes.code})` };
   const key = getFirstKey(ssh2.utils.parseKey(bytes));
   if (!(key instanceof Error)) return requirePrivateKey(key, file);
-  if (!/encrypted|passphrase/i.test(key.message)) return { file, why: 'is no private key that can be used' };
+  if (!/encrypted|passphrase/i.test(key.message)) return { file, why: 'is not a supported private key' };
   const passphrase = await askPassphrase(file);
   if (passphrase === null) return { file, why: 'needs a passphrase', needsPassphrase: true };
   const unlocked = getFirstKey(ssh2.utils.parseKey(bytes, passphrase));
-  if (unlocked instanceof Error) return { file, why: 'does not open with this passphrase', needsPassphrase: true };
+  if (unlocked instanceof Error)
+    return { file, why: 'cannot be decrypted with this passphrase', needsPassphrase: true };
   return requirePrivateKey(unlocked, file);
 }
 
 function requirePrivateKey(key: ParsedKey, file: string): ParsedKey | UnusableKey {
-  return key.isPrivateKey() ? key : { file, why: 'is a public key; the private one is needed' };
+  return key.isPrivateKey() ? key : { file, why: 'is a public key, but a private key is required' };
 }
 
 /**

@@ -76,7 +76,9 @@ function logIn(host: HostConnection, args: readonly string[], limits: WaitLimits
 }
 
 function describeSpawnError(error: NodeJS.ErrnoException): string {
-  return error.code === 'ENOENT' ? 'its transport is openssh, and there is no ssh here' : error.message;
+  return error.code === 'ENOENT'
+    ? 'the openssh transport requires the ssh command, which is not installed on this machine'
+    : error.message;
 }
 
 const SSH_ERROR_PATTERNS: readonly (readonly [
@@ -104,7 +106,7 @@ function classifyLoginError(host: HostConnection, stderr: string): ConnectionFai
   if (phase !== undefined && reason !== undefined) return createConnectionFailure(host, phase, reason(stderr, host));
   return createConnectionFailure(host, 'connect', {
     kind: 'settings',
-    why: getLastLine(stderr) || 'ssh ended without a word',
+    why: getLastLine(stderr) || 'ssh exited without an error message',
   });
 }
 
@@ -132,7 +134,7 @@ function createSession(host: HostConnection, args: readonly string[], close: () 
     forward: async () => {
       throw createConnectionFailure(host, 'channel', {
         kind: 'settings',
-        why: 'a jump host of ssh2 cannot have the transport openssh',
+        why: 'a jump host cannot use the openssh transport if the target host uses ssh2',
       });
     },
     get lost() {

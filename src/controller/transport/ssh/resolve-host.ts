@@ -123,9 +123,11 @@ function shouldUseSystemSsh({ transport }: HostSettings, getKeyword: KeywordLook
 
 /** Validates the address and user as OpenSSH does, because they are inserted into the ProxyCommand shell line. */
 function validateTarget(address: string, shellUser: string | null, depth: number): string | undefined {
-  if (!/^[\w.:%-]+$/.test(address) || address.startsWith('-')) return `"${address}" is no host name or address`;
-  if (shellUser !== null && !/^[\w.@+-]+$/.test(shellUser)) return `"${shellUser}" is no user name for a ProxyCommand`;
-  return depth > MAX_JUMP_DEPTH ? 'its jump hosts lead back to each other' : undefined;
+  if (!/^[\w.:%-]+$/.test(address) || address.startsWith('-'))
+    return `"${address}" is not a valid host name or address`;
+  if (shellUser !== null && !/^[\w.@+-]+$/.test(shellUser))
+    return `"${shellUser}" is not a valid user name for a ProxyCommand`;
+  return depth > MAX_JUMP_DEPTH ? 'the jump hosts form a loop; check ProxyJump in ssh_config' : undefined;
 }
 
 function createSettingsFailure(host: string, target: string, why: string): ConnectionFailure {

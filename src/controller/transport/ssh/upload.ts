@@ -25,7 +25,7 @@ exec 3>&-
 set -- "$@" $(wc -c <"$1")
 [ "$2" = "$4" ] && chmod "$3" "$1" && exit 0
 rm -f -- "$1"
-printf '%s of %s bytes came\\n' "$4" "$2" >&2
+printf 'received only %s of %s bytes\\n' "$4" "$2" >&2
 exit 1`;
 
 export async function upload(

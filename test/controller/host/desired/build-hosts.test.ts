@@ -144,8 +144,8 @@ describe('desired host state', () => {
     expect(lb1.director?.listeners).toEqual(['tcp [fd77:1::100]:80', 'tcp [fd77:1::101]:8080']);
     expect(lb1.inbound).toEqual([
       { family: 6, protocol: 'vrrp', port: null, purpose: 'VRRP' },
-      { family: 6, protocol: 'icmpv6', port: 135, purpose: 'neighbours of IPv6 VIPs' },
-      { family: 6, protocol: 'icmpv6', port: 136, purpose: 'neighbours of IPv6 VIPs' },
+      { family: 6, protocol: 'icmpv6', port: 135, purpose: 'IPv6 neighbour discovery' },
+      { family: 6, protocol: 'icmpv6', port: 136, purpose: 'IPv6 neighbour discovery' },
       { family: 6, protocol: 'tcp', port: 80, halfSeen: true, purpose: 'service http' },
       { family: 6, protocol: 'tcp', port: 8080, halfSeen: true, purpose: 'service app' },
       {
@@ -153,11 +153,11 @@ describe('desired host state', () => {
         protocol: 'tcp',
         port: 80,
         halfSeen: true,
-        purpose: 'answers of service app',
+        purpose: 'replies of service app',
         passing: { from: 'fd77:2::23', interfaces: ['eth1', 'eth2'] },
       },
       { family: 6, protocol: 'udp', port: 8848, purpose: 'connection sync' },
-      { family: 6, protocol: 'udp', port: 8112, purpose: 'exchange between directors' },
+      { family: 6, protocol: 'udp', port: 8112, purpose: 'peer state sync' },
     ]);
   });
 
@@ -176,7 +176,7 @@ services:
       family: 6,
       protocol: 'icmpv6',
       port: 135,
-      purpose: 'neighbours of IPv6 VIPs',
+      purpose: 'IPv6 neighbour discovery',
     });
     const web1 = host('web1', loaded.config);
     expect(web1.placed).toEqual({
@@ -268,7 +268,7 @@ services:
       { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' },
       { family: 4, protocol: 'tcp', port: 80, halfSeen: true, purpose: 'service http' },
       { family: 4, protocol: 'udp', port: 8848, purpose: 'connection sync' },
-      { family: 4, protocol: 'udp', port: 8112, purpose: 'exchange between directors' },
+      { family: 4, protocol: 'udp', port: 8112, purpose: 'peer state sync' },
     ]);
   });
 
@@ -288,9 +288,9 @@ services:
     expect(host('lb1', { ...dr, services: [], instances: [four!, six] }).inbound).toEqual([
       { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' },
       { family: 6, protocol: 'vrrp', port: null, purpose: 'VRRP' },
-      { family: 6, protocol: 'icmpv6', port: 135, purpose: 'neighbours of IPv6 VIPs' },
-      { family: 6, protocol: 'icmpv6', port: 136, purpose: 'neighbours of IPv6 VIPs' },
-      { family: 4, protocol: 'udp', port: 8112, purpose: 'exchange between directors' },
+      { family: 6, protocol: 'icmpv6', port: 135, purpose: 'IPv6 neighbour discovery' },
+      { family: 6, protocol: 'icmpv6', port: 136, purpose: 'IPv6 neighbour discovery' },
+      { family: 4, protocol: 'udp', port: 8112, purpose: 'peer state sync' },
     ]);
   });
 

@@ -63,7 +63,7 @@ describe('director settings for in-path probes', () => {
       {
         sign: '~',
         what: 'sysctl net.ipv4.conf.eth1.accept_local = 1',
-        why: "is 0; for answers to checks via: vip, which come from the VIP: packets that come in by eth1 may then name this host's own addresses as their source",
+        why: 'currently 0; replies to checks with via: vip come from the VIP, so eth1 must accept packets with a local source address',
       },
     ]);
   });
@@ -90,9 +90,9 @@ describe('director settings for in-path probes', () => {
       },
     };
     const { inbound } = lb1(`mode: dr, ${VIA}`);
-    const answers = inbound.filter(({ purpose }) => purpose.startsWith('answers to checks'));
+    const answers = inbound.filter(({ purpose }) => purpose.startsWith('replies to checks'));
     const blocked = findBlockedTraffic(filter, answers);
-    expect(describeBlockedTraffic(blocked)).toEqual(['tcp port 61000–65535 (answers to checks via: vip)']);
+    expect(describeBlockedTraffic(blocked)).toEqual(['tcp port 61000–65535 (replies to checks with via: vip)']);
     expect(buildAcceptCommands(filter, blocked)).toEqual([
       'nft insert rule inet filter input tcp dport 61000-65535 accept',
     ]);

@@ -106,9 +106,9 @@ describe('director kernel requirements', () => {
 
   it('depend on the tunnel type and checksum', () => {
     expect(needs(withTunnels(GUE, { ...GUE, checksum: false }, GRE, { ...GRE, type: 'ipip' }))).toEqual([
-      { what: 'service web0 is tunnelled by gue with a checksum', atLeast: [5, 3] },
-      { what: 'service web1 is tunnelled by gue', atLeast: [5, 2] },
-      { what: 'service web2 is tunnelled by gre', atLeast: [5, 3] },
+      { what: 'service web0 uses a gue tunnel with checksums', atLeast: [5, 3] },
+      { what: 'service web1 uses a gue tunnel', atLeast: [5, 2] },
+      { what: 'service web2 uses a gre tunnel', atLeast: [5, 3] },
     ]);
   });
 

@@ -163,10 +163,10 @@ describe('agent fact', () => {
 
   it.each([
     ['', 'it is not running'],
-    ['answer\nconnect: Connection refused\n', 'it did not answer (connect: Connection refused)'],
-    [response('503 Busy', '{}'), 'it answered with status 503'],
-    [response('200 OK', '{"schema":1'), 'its answer is no JSON'],
-    [response('200 OK', '{"schema":2}'), 'its state is not understood'],
+    ['answer\nconnect: Connection refused\n', 'the request failed (connect: Connection refused)'],
+    [response('503 Busy', '{}'), 'it returned HTTP status 503'],
+    [response('200 OK', '{"schema":1'), 'its response is not valid JSON'],
+    [response('200 OK', '{"schema":2}'), 'its state has an unexpected format'],
   ])('has no state for the output %j', (printed, silence) => {
     const facts = agentFact.parse(printed);
     expect(facts.state).toBeNull();

@@ -28,21 +28,21 @@ describe('conflict warnings', () => {
       'systemd-networkd',
       { networkd: { eth1: '/etc/systemd/network/eth1.network' } },
       { 'systemd-networkd.service': active },
-      'systemd-networkd takes the VIPs off eth1 whenever it configures that anew; they come back within 100 ms; with KeepConfiguration=yes in /etc/systemd/network/eth1.network they stay.',
+      'systemd-networkd removes the VIPs from eth1 whenever it reconfigures the interface. The agent restores them within 100 ms. To prevent this, set KeepConfiguration=yes in /etc/systemd/network/eth1.network.',
     ],
     [
       'NetworkManager',
       { networkManager: ['eth1'] },
       { 'NetworkManager.service': active },
-      'NetworkManager takes the VIPs off eth1 whenever',
+      'NetworkManager removes the VIPs from eth1 whenever',
     ],
-    ['dhcpcd', { dhcpcd: true }, {}, 'dhcpcd runs here'],
-    ['a cloud agent', {}, { 'google-guest-agent.service': active }, 'google-guest-agent.service runs here and may'],
+    ['dhcpcd', { dhcpcd: true }, {}, 'dhcpcd is running'],
+    ['a cloud agent', {}, { 'google-guest-agent.service': active }, 'google-guest-agent.service is running and may'],
     [
       'other IPVS services',
       { services: ['tcp 10.77.1.100:80', 'tcp 10.9.9.9:99', 'fwm 6', 'udp [2001:db8::1]:53', 'tcp 10.9.9.9:98'] },
       {},
-      'IPVS has services that the topology does not name (tcp 10.9.9.9:99, fwm 6, udp [2001:db8::1]:53 and 1 more); they stay',
+      'IPVS has services that are not in the topology (tcp 10.9.9.9:99, fwm 6, udp [2001:db8::1]:53 and 1 more). lvsctl does not change them',
     ],
   ])('warns about %s', (_who, rivals, units, expectedText) => {
     const warnings = listConflictWarnings(lb1!, fresh(rivals, units));

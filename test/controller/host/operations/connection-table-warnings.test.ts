@@ -26,8 +26,8 @@ describe('connection table size', () => {
   });
 
   it.each([
-    [{ bits: 12, builtIn: false }, /2\^12 buckets.*2\^20.*the next boot brings the new one: reboot this director/],
-    [{ bits: 12, builtIn: true }, /add ip_vs\.conn_tab_bits=20 there, and reboot this director/],
+    [{ bits: 12, builtIn: false }, /2\^12 buckets.*2\^20.*cannot change while ip_vs is loaded.*reboot this one/],
+    [{ bits: 12, builtIn: true }, /add ip_vs\.conn_tab_bits=20 to the kernel command line.*reboot this one/],
   ])('causes a warning if the running size differs: %j', (connectionTable, expected) => {
     expect(listConnectionTableWarnings(lb1(20), freshFacts({ connectionTable }))).toEqual([
       expect.stringMatching(expected),

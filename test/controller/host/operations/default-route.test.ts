@@ -18,17 +18,21 @@ describe('host-wide default route', () => {
   it('appears in the plan without commands, because apply sets and confirms it separately', () => {
     for (const facts of [freshFacts(), { ...confirmed, files: {} }, { ...confirmed, network: freshFacts().network }])
       expect(hostRouteOperation.decide(hostWide, facts, CONTEXT)).toMatchObject({
-        changes: [{ sign: '+', what: `default route of the host by ${route.via}` }],
+        changes: [{ sign: '+', what: `default route via ${route.via}` }],
         commands: [],
       });
   });
 
   it('is unchanged if present and confirmed, also during the add-only phase', () => {
-    expect(hostRouteOperation.decide(hostWide, confirmed, CONTEXT)).toEqual({ nothing: 'confirmed, and there' });
-    expect(hostRouteOperation.decide(buildAddOnlyState(web1, confirmed), confirmed, CONTEXT)).toEqual({
-      nothing: 'confirmed, and there',
+    expect(hostRouteOperation.decide(hostWide, confirmed, CONTEXT)).toEqual({
+      nothing: 'the route exists and is confirmed',
     });
-    expect(hostRouteOperation.decide(web1, convergedFacts(web1), CONTEXT)).toEqual({ nothing: 'stays as it is' });
+    expect(hostRouteOperation.decide(buildAddOnlyState(web1, confirmed), confirmed, CONTEXT)).toEqual({
+      nothing: 'the route exists and is confirmed',
+    });
+    expect(hostRouteOperation.decide(web1, convergedFacts(web1), CONTEXT)).toEqual({
+      nothing: 'the default route is not managed',
+    });
   });
 
   it('is removed when it is no longer needed', () => {

@@ -43,30 +43,34 @@ describe('iptables analysis', () => {
     ['both opened', [DROP, '-A INPUT -p tcp -m tcp --dport 80 -j ACCEPT', '-A INPUT -p vrrp -j ACCEPT'], []],
     ['both opened too late', [DROP, '-A INPUT -j DROP', '-A INPUT -j ACCEPT'], BOTH],
     ['VRRP by number', [DROP, '-A INPUT -p 112 -j ACCEPT'], BOTH.slice(0, 1)],
-    ['both opened, as for GRE', [DROP, '-A INPUT -p gre -j ACCEPT'], BOTH],
+    ['only GRE accepted', [DROP, '-A INPUT -p gre -j ACCEPT'], BOTH],
     ['VRRP alone dropped', ['-P INPUT ACCEPT', '-A INPUT -p vrrp -j DROP'], BOTH.slice(1)],
-    ['VRRP of some dropped', ['-P INPUT ACCEPT', '-A INPUT ! -s 10.77.1.0/24 -p vrrp -j DROP'], []],
+    ['VRRP dropped from some sources', ['-P INPUT ACCEPT', '-A INPUT ! -s 10.77.1.0/24 -p vrrp -j DROP'], []],
     [
       'a range and a list of ports',
       [DROP, '-A INPUT -p tcp -m multiport --dports 22,80:90 -j ACCEPT', '-A INPUT -p 112 -j ACCEPT'],
       [],
     ],
     ['another port', [DROP, '-A INPUT -p tcp -m tcp --dport 443 -j ACCEPT'], BOTH],
-    ['only answers', [DROP, '-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT'], BOTH],
+    ['only established connections', [DROP, '-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT'], BOTH],
     ['only loopback', [DROP, '-A INPUT -i lo -j ACCEPT'], BOTH],
     ['all but loopback', [DROP, '-A INPUT ! -i lo -j ACCEPT'], []],
     ['a rule for all protocols', [DROP, '-A INPUT -s 10.77.0.0/16 -j ACCEPT'], []],
-    ['a rate', [DROP, '-A INPUT -m limit --limit 5/min -j LOG --log-prefix "drop -j ACCEPT "'], BOTH],
-    ['a chain that is not told', [DROP, '-A INPUT -j elsewhere'], []],
+    ['a rate-limited LOG rule', [DROP, '-A INPUT -m limit --limit 5/min -j LOG --log-prefix "drop -j ACCEPT "'], BOTH],
+    ['a jump to an unknown chain', [DROP, '-A INPUT -j elsewhere'], []],
     [
-      'a chain that accepts one',
+      'a chain that accepts only HTTP',
       [DROP, '-N own', '-A INPUT -j own', '-A own -p tcp -m tcp --dport 80 -m comment --comment "a -j DROP" -j ACCEPT'],
       BOTH.slice(1),
     ],
     ['a chain that drops', ['-P INPUT ACCEPT', '-N own', '-A INPUT -j own', '-A own -j DROP'], BOTH],
-    ['a chain that drops some', ['-P INPUT ACCEPT', '-N own', '-A INPUT -s 1.2.3.4/32 -j own', '-A own -j DROP'], []],
-    ['a chain that does not come back', [DROP, '-N own', '-A INPUT -g own', '-A INPUT -j ACCEPT'], BOTH],
-    ['chains in a circle', [DROP, '-N own', '-A INPUT -j own', '-A own -j INPUT'], []],
+    [
+      'a chain that drops some sources',
+      ['-P INPUT ACCEPT', '-N own', '-A INPUT -s 1.2.3.4/32 -j own', '-A own -j DROP'],
+      [],
+    ],
+    ['a goto to an empty chain', [DROP, '-N own', '-A INPUT -g own', '-A INPUT -j ACCEPT'], BOTH],
+    ['a jump loop', [DROP, '-N own', '-A INPUT -j own', '-A own -j INPUT'], []],
   ])('with %s', (_title, rules, expected) => {
     expect(listBlocked(tables(...rules), http, vrrp)).toEqual(expected);
   });
@@ -74,7 +78,7 @@ describe('iptables analysis', () => {
   it('reports traffic on a virtual MAC interface as blocked if the rules name other interfaces', () => {
     const virtual: InboundTraffic = { ...http, interface: 'vrrp.51' };
     const rule = (on: string): PacketFilter => tables(DROP, `-A INPUT -i ${on} -p tcp -m tcp --dport 80 -j ACCEPT`);
-    expect(listBlocked(rule('eth1'), virtual)).toEqual(['tcp port 80 by vrrp.51 (service http)']);
+    expect(listBlocked(rule('eth1'), virtual)).toEqual(['tcp port 80 on vrrp.51 (service http)']);
     for (const on of ['vrrp.51', 'vrrp+']) expect(listBlocked(rule(on), virtual)).toEqual([]);
     expect(listBlocked(rule('eth1'), http)).toEqual([]);
     expect(listBlocked(tables(DROP, '-A INPUT ! -i eth0 -p tcp -m tcp --dport 80 -j ACCEPT'), virtual)).toEqual([]);
@@ -83,7 +87,7 @@ describe('iptables analysis', () => {
       { chain: { name: 'input', policy: 'drop' } },
       { rule: { chain: 'input', expr: [{ match: { op: '==', left: { meta: { key: 'iifname' } }, right: on } }, { accept: null }] } },
     ] }))!; // biome-ignore format: as nft prints it
-    expect(listBlocked(nft('eth1'), virtual)).toEqual(['tcp port 80 by vrrp.51 (service http)']);
+    expect(listBlocked(nft('eth1'), virtual)).toEqual(['tcp port 80 on vrrp.51 (service http)']);
     for (const on of ['vrrp.51', 'vrrp*', '@inside', { set: ['eth1', 'vrrp.51'] }])
       expect(listBlocked(nft(on), virtual)).toEqual([]);
   });
@@ -106,11 +110,11 @@ describe('iptables analysis', () => {
       protocol: 'tcp',
       port: 8080,
       halfSeen: true,
-      purpose: 'answers of service app',
+      purpose: 'replies of service app',
       passing: { from: '10.77.2.21' as Address, interfaces: ['eth1', 'eth2'] },
     };
     const through = (...lines: readonly string[]) => parseIptablesFilter('iptables', [DROP, ...lines], 'FORWARD')!;
-    const open = ['what 10.77.2.21 sends from tcp port 8080 through this host (answers of service app)'];
+    const open = ['forwarded traffic from 10.77.2.21 tcp port 8080 (replies of service app)'];
     // The rules that Docker creates.
     const closed = through(
       '-P FORWARD DROP',
@@ -204,14 +208,14 @@ describe('nftables analysis', () => {
     ],
     ['VRRP by number', nft('drop', [[match(payload('ip', 'protocol'), 112), accept]]), BOTH.slice(0, 1)],
     ['another port', nft('drop', [[match(payload('tcp', 'dport'), 443), accept]]), BOTH],
-    ['a port of UDP', nft('drop', [[match(payload('udp', 'dport'), 80), accept]]), BOTH],
+    ['a UDP port', nft('drop', [[match(payload('udp', 'dport'), 80), accept]]), BOTH],
     ['a named set of ports', nft('drop', [[match(payload('tcp', 'dport'), '@open'), accept]]), BOTH.slice(1)],
     ['ports by name', nft('drop', [[match(payload('tcp', 'dport'), 'http'), accept]]), BOTH.slice(1)],
     ['all ports but one', nft('accept', [[match(payload('tcp', 'dport'), 22, '!='), drop]]), []],
     ['only loopback', nft('drop', [[match(meta('iifname'), 'lo'), accept]]), BOTH],
-    ['only answers', nft('drop', [[match(state, ['established', 'related'], 'in'), accept]]), BOTH],
+    ['only established connections', nft('drop', [[match(state, ['established', 'related'], 'in'), accept]]), BOTH],
     [
-      'only answers, by a map',
+      'only established connections, by a map',
       nft('drop', [
         [
           {
@@ -230,18 +234,14 @@ describe('nftables analysis', () => {
       BOTH,
     ],
     ['ports by a map', nft('drop', [[{ vmap: { key: payload('tcp', 'dport'), data: '@ports' } }]]), []],
-    ['what iptables has put there', nft('drop', [[{ xt: { type: 'match', name: 'set' } }, accept]]), []],
-    ['a program that decides', nft('drop', [[{ queue: { num: 0 } }]]), []],
+    ['an iptables extension match', nft('drop', [[{ xt: { type: 'match', name: 'set' } }, accept]]), []],
+    ['a userspace queue', nft('drop', [[{ queue: { num: 0 } }]]), []],
     [
-      'a chain that accepts one',
+      'a chain that accepts only HTTP',
       nft('drop', [[{ jump: { target: 'own' } }]], { own: [match(payload('tcp', 'dport'), 80), accept] }),
       BOTH.slice(1),
     ],
-    [
-      'a chain that does not come back',
-      nft('drop', [[{ goto: { target: 'own' } }], [accept]], { own: [counter] }),
-      BOTH,
-    ],
+    ['a goto to an empty chain', nft('drop', [[{ goto: { target: 'own' } }], [accept]], { own: [counter] }), BOTH],
     ['IPv4 dropped', nft('accept', [[match(meta('nfproto'), 'ipv4'), drop]]), BOTH],
     ['IPv6 dropped', nft('accept', [[match(meta('nfproto'), 'ipv6'), drop]]), []],
   ])('with %s', (_title, filter, expected) => {

@@ -50,10 +50,10 @@ describe('firewall: manage', () => {
   it('adds rules for dropped traffic, but not for traffic accepted from some sources', () => {
     expect(planFirewall(lb1, closed)).toEqual({
       changes: [
-        '+ firewall iptables INPUT: -p 112 -j ACCEPT (dropped so far)',
-        '+ firewall iptables INPUT: -p tcp --dport 80 -j ACCEPT (dropped so far)',
-        '+ firewall iptables INPUT: -p udp --dport 8848 -j ACCEPT (dropped so far)',
-        '+ lvs-firewall.service enabled (would not run at boot)',
+        '+ firewall iptables INPUT: -p 112 -j ACCEPT (currently blocked)',
+        '+ firewall iptables INPUT: -p tcp --dport 80 -j ACCEPT (currently blocked)',
+        '+ firewall iptables INPUT: -p udp --dport 8848 -j ACCEPT (currently blocked)',
+        '+ lvs-firewall.service enabled (would not start at boot)',
       ],
       commands: ['systemctl enable --quiet lvs-firewall.service', 'systemctl start lvs-firewall.service'],
     });
@@ -62,9 +62,9 @@ describe('firewall: manage', () => {
 
   it('changes nothing if the rules exist, and restores them if they were removed', () => {
     const facts = factsAfterScript(lb1, closed);
-    expect(planFirewall(lb1, facts)).toBe('nothing that is needed is dropped');
+    expect(planFirewall(lb1, facts)).toBe('no required traffic is blocked');
     expect(planFirewall(lb1, { ...facts, firewall: closed.firewall })).toEqual({
-      changes: ['~ firewall (our rules are gone from it)'],
+      changes: ['~ firewall (the rules that lvsctl added are missing)'],
       commands: ['systemctl reload lvs-firewall.service'],
     });
   });
@@ -97,7 +97,7 @@ describe('firewall: manage', () => {
   it('keeps obsolete rules until the last rollout phase', () => {
     const facts = factsAfterScript(lb1, closed);
     const less = { ...lb1, inbound: lb1.inbound.filter(({ protocol }) => protocol === 'vrrp') };
-    expect(planFirewall(buildAddOnlyState(less, facts), facts)).toBe('nothing that is needed is dropped');
+    expect(planFirewall(buildAddOnlyState(less, facts), facts)).toBe('no required traffic is blocked');
     expect(planFirewall(less, facts)).toMatchObject({ commands: ['systemctl reload lvs-firewall.service'] });
   });
 

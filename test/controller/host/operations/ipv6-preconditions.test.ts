@@ -29,10 +29,10 @@ describe('IPv6 preconditions', () => {
   it('requires IPv6 to be enabled on lo for an IPv6 VIP', () => {
     expect(findIpv6Problems(web1!, freshFacts({ sysctls: { [ON_LO]: '0' } }))).toEqual([]);
     expect(findIpv6Problems(web1!, freshFacts({ sysctls: { [ON_LO]: '1' } }))).toEqual([
-      'it shall hold fd77:1::100 on lo, and IPv6 is switched off there; set net.ipv6.conf.lo.disable_ipv6=0.',
+      'cannot add VIP fd77:1::100: IPv6 is disabled on lo. Set net.ipv6.conf.lo.disable_ipv6=0.',
     ]);
     expect(findIpv6Problems(web1!, freshFacts())).toEqual([
-      'it shall hold fd77:1::100, and its kernel runs without IPv6; boot without ipv6.disable=1, or load the module ipv6.',
+      'cannot add VIP fd77:1::100: IPv6 is not available in the kernel. Boot without ipv6.disable=1, or load the ipv6 module.',
     ]);
     expect(findIpv6Problems(web3!, freshFacts())).toEqual([]);
   });
@@ -45,7 +45,7 @@ describe('IPv6 preconditions', () => {
       return freshFacts({ sysctls, network: { ...network, ways: { [address('2000::')]: route } }, ...change });
     };
     expect(findIpv6Problems(lb1!, facts({}))).toEqual([
-      'its IPv6 default route on eth1 comes by router advertisements, which the kernel ignores once it forwards, as NAT needs; give the director `sysctl: { net.ipv6.conf.eth1.accept_ra: 2 }` or a fixed route.',
+      'NAT requires IPv6 forwarding, which would remove the default route on eth1 because it comes from router advertisements. Set `sysctl: { net.ipv6.conf.eth1.accept_ra: 2 }` for this director, or add a static route.',
     ]);
     expect(findIpv6Problems(lb1!, facts({}, false))).toEqual([]);
     // No problem if forwarding is already on, the kernel does not handle the advertisements, or the topology sets

@@ -11,8 +11,8 @@ it.each([
     'install it: dnf install kernel-modules-5.14.0-503.el9.x86_64 kernel-modules-extra-5.14.0-503.el9.x86_64',
   ],
   [['opensuse-leap', 'suse', 'opensuse'], '6.4.0', 'install it: zypper install kernel-default and boot that kernel'],
-  [['alpine'], '6.6.1', "install the kernel's extra modules or another kernel"],
-  [[], '', "install the kernel's extra modules or another kernel"],
+  [['alpine'], '6.6.1', "install the kernel's extra modules or a different kernel"],
+  [[], '', "install the kernel's extra modules or a different kernel"],
 ])('%j with kernel %j: %s', (distribution, kernel, words) => {
   expect(suggestModulePackage({ distribution, kernel })).toBe(words);
 });

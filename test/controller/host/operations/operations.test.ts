@@ -57,39 +57,39 @@ const converged = convergedFacts(director);
 
 const CASES: readonly Case[] = [
   {
-    title: 'adds a VIP that is missing, of scope host',
+    title: 'adds a missing VIP with host scope',
     operation: addVips,
     wanted: dr,
     facts: freshFacts(),
     expected: ['ip addr add 10.77.1.100/32 dev lo scope host'],
   },
   {
-    title: 'adds no VIP that is there',
+    title: 'does not add an existing VIP',
     operation: addVips,
     wanted: dr,
     facts: network({ addresses: [vip] }),
-    expected: 'every VIP is there',
+    expected: 'all VIPs are present',
   },
   {
-    title: 'takes the same address on another interface for something else',
+    title: 'adds a VIP even if another interface has the same address',
     operation: addVips,
     wanted: dr,
     facts: network({ addresses: [{ ...vip, device: 'eth1' }] }),
     expected: ['ip addr add 10.77.1.100/32 dev lo scope host'],
   },
   {
-    title: 'removes a VIP that it placed and nobody wants',
+    title: 'removes an obsolete VIP that lvsctl added',
     operation: removeVips,
     wanted: nothing,
     facts: { ...network({ addresses: [vip] }), placed: { ...EMPTY_REALSERVER_NETWORK, vips: [vip] } },
     expected: ['ip addr del 10.77.1.100/32 dev lo'],
   },
   {
-    title: 'leaves an address on lo alone that others placed',
+    title: 'keeps an address on lo that lvsctl did not add',
     operation: removeVips,
     wanted: nothing,
     facts: network({ addresses: [vip] }),
-    expected: 'no former VIP is left',
+    expected: 'no obsolete VIPs',
   },
   {
     title: 'sets the sysctls that differ, in one call',
@@ -106,7 +106,7 @@ const CASES: readonly Case[] = [
     expected: ['sysctl -q -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.lo.arp_announce=2'],
   },
   {
-    title: 'lets packets in that claim to be from this host',
+    title: 'sets accept_local on an interface with a dot in its name',
     operation: setSysctls,
     wanted: { ...dr, sysctls: { 'net.ipv4.conf.eth1/5.accept_local': '1' } },
     facts: freshFacts({ sysctls: { 'net.ipv4.conf.eth1/5.accept_local': '0' } }),
@@ -114,8 +114,12 @@ const CASES: readonly Case[] = [
   },
   ...(
     [
-      ['leaves to the agent what that has changed for a hand-over and puts back', '2 50', 'every value is live'],
-      ['sets what the agent would put back otherwise', '1 10', ["sysctl -q -w 'net.ipv4.vs.sync_threshold=2 50'"]],
+      ['skips a sysctl that the agent has changed temporarily and will restore', '2 50', 'all values are correct'],
+      [
+        'sets a sysctl that the agent would restore to a different value',
+        '1 10',
+        ["sysctl -q -w 'net.ipv4.vs.sync_threshold=2 50'"],
+      ],
     ] as const
   ).map(([title, before, expected]) => ({
     title,
@@ -131,21 +135,21 @@ const CASES: readonly Case[] = [
     expected,
   })),
   {
-    title: 'sets no key that this kernel does not have',
+    title: 'skips a sysctl that this kernel does not have',
     operation: setSysctls,
     wanted: { ...dr, sysctls: { 'net.ipv4.no_such': '1' } },
     facts: freshFacts(),
-    expected: 'every value is live',
+    expected: 'all values are correct',
   },
   {
-    title: 'sets a key that a module brings which is being loaded',
+    title: 'sets a sysctl of a module that is loaded in the same run',
     operation: setSysctls,
     wanted: { ...tun, sysctls: { 'net.ipv4.conf.tunl0.rp_filter': '2' } },
     facts: freshFacts({ modules: { ipip: 'available' } }),
     expected: ['sysctl -q -w net.ipv4.conf.tunl0.rp_filter=2'],
   },
   {
-    title: 'sets what udev did not set of an interface that the agent has made',
+    title: 'corrects a sysctl that udev did not set on a virtual MAC interface',
     operation: setSysctls,
     wanted: virtual,
     facts: freshFacts({
@@ -154,14 +158,14 @@ const CASES: readonly Case[] = [
     expected: ['sysctl -q -w net.ipv4.conf.vrrp/51.rp_filter=2'],
   },
   {
-    title: 'sets nothing of an interface that the agent makes later, although its module is only now being loaded',
+    title: 'skips sysctls of a virtual MAC interface that does not exist yet, even while loading macvlan',
     operation: setSysctls,
     wanted: virtual,
     facts: freshFacts({ modules: { macvlan: 'available' }, sysctls: virtual.sysctls }),
-    expected: 'every value is live',
+    expected: 'all values are correct',
   },
   {
-    title: 'puts back what it once changed',
+    title: 'restores the original value of an obsolete sysctl',
     operation: restoreSysctls,
     wanted: nothing,
     facts: freshFacts({
@@ -171,14 +175,14 @@ const CASES: readonly Case[] = [
     expected: ['sysctl -q -w net.ipv4.conf.all.arp_ignore=0'],
   },
   {
-    title: 'does not put back what is still wanted',
+    title: 'does not restore a sysctl that is still needed',
     operation: restoreSysctls,
     wanted: dr,
     facts: freshFacts({
       originals: { 'net.ipv4.conf.all.arp_ignore': '0' },
       sysctls: { 'net.ipv4.conf.all.arp_ignore': '1' },
     }),
-    expected: 'nothing to put back',
+    expected: 'nothing to restore',
   },
   {
     title: 'loads modules in order, all in one call',
@@ -192,10 +196,10 @@ const CASES: readonly Case[] = [
     operation: kernelModulesOperation,
     wanted: director,
     facts: freshFacts({ modules: { ip_vs: 'loaded', ip_vs_wrr: 'absent' } }),
-    expected: 'every module is loaded',
+    expected: 'all modules are loaded',
   },
   {
-    title: 'routes answers from the RIP: route first, then the rules that use it, directors apart',
+    title: 'adds the return route before its rules, and exempts director addresses',
     operation: addReturnRoute,
     wanted: {
       ...nat,
@@ -209,42 +213,42 @@ const CASES: readonly Case[] = [
     ],
   },
   {
-    title: 'holds an IPv6 VIP as one that is never preferred, and asks nobody whether it is taken',
+    title: 'adds an IPv6 VIP as deprecated and without duplicate address detection',
     operation: addVips,
     wanted: host('ipv6', 'web1'),
     facts: freshFacts(),
     expected: ['ip addr add fd77:1::100/128 dev lo preferred_lft 0 nodad'],
   },
   {
-    title: 'has ip6tnl0 up for tunnels of IPv6',
+    title: 'brings ip6tnl0 up for IPv6 tunnels',
     operation: addTunnels,
     wanted: { ...dr, placed: { ...dr.placed, tunnel6: true } },
     facts: freshFacts(),
     expected: ['ip link set ip6tnl0 up'],
   },
   {
-    title: 'leaves ip6tnl0 alone that is up already',
+    title: 'does not change ip6tnl0 if it is already up',
     operation: addTunnels,
     wanted: { ...dr, placed: { ...dr.placed, tunnel6: true } },
     facts: network({ up: ['ip6tnl0'] }),
-    expected: 'every tunnel is there',
+    expected: 'all tunnels are present',
   },
   {
-    title: 'takes ip6tnl0 down that it had up',
+    title: 'takes ip6tnl0 down if lvsctl brought it up',
     operation: removeTunnels,
     wanted: nothing,
     facts: { ...network({ up: ['ip6tnl0'] }), placed: { ...nothing.placed, tunnel6: true } },
     expected: ['ip link set ip6tnl0 down'],
   },
   {
-    title: "leaves somebody else's ip6tnl0 up",
+    title: 'leaves ip6tnl0 up if lvsctl did not bring it up',
     operation: removeTunnels,
     wanted: nothing,
     facts: network({ up: ['ip6tnl0'] }),
-    expected: 'no former tunnel is left',
+    expected: 'no obsolete tunnels',
   },
   {
-    title: 'routes answers over IPv6 by the rules and the table of that family',
+    title: 'adds an IPv6 return route with IPv6 rules and table',
     operation: addReturnRoute,
     wanted: natOverIpv6,
     facts: network({ returnVias: [address('10.77.2.1')] }),
@@ -257,14 +261,14 @@ const CASES: readonly Case[] = [
     ],
   },
   {
-    title: 'has nothing to do where the return route over IPv6 is there',
+    title: 'changes nothing if the IPv6 return route exists',
     operation: addReturnRoute,
     wanted: natOverIpv6,
     facts: convergedFacts(natOverIpv6),
-    expected: 'rule and route are there',
+    expected: 'the rules and the route are present',
   },
   {
-    title: 'takes the return route of IPv4 away when the RIP has become one of IPv6',
+    title: 'removes the IPv4 return route when the RIP changes to IPv6',
     operation: removeReturnRoute,
     wanted: natOverIpv6,
     facts: {
@@ -277,7 +281,7 @@ const CASES: readonly Case[] = [
     expected: ['ip rule del from 10.77.2.21 lookup 19542 priority 19542', 'ip route flush table 19542'],
   },
   {
-    title: 'takes the return route of IPv6 away with the last NAT service',
+    title: 'removes the IPv6 return route with the last NAT service',
     operation: removeReturnRoute,
     wanted: nothing,
     facts: {
@@ -300,7 +304,7 @@ const CASES: readonly Case[] = [
     expected: ['ip route replace default via 10.77.2.9 table 19542'],
   },
   {
-    title: 'removes a return route that it placed: rules, then the table',
+    title: 'removes the rules of an obsolete return route, then its table',
     operation: removeReturnRoute,
     wanted: nothing,
     facts: {
@@ -313,11 +317,11 @@ const CASES: readonly Case[] = [
     expected: ['ip rule del from 10.77.2.21 lookup 19542 priority 19542', 'ip route flush table 19542'],
   },
   {
-    title: 'leaves rules of the same priority alone where it placed none',
+    title: 'keeps rules with the same priority if lvsctl added none',
     operation: removeReturnRoute,
     wanted: nothing,
     facts: network({ rules: [{ priority: 19_542, from: '10.0.0.1', to: null, table: '7' }] }),
-    expected: 'none was placed',
+    expected: 'no return route was configured',
   },
   {
     title: 'enables and starts the unit of a realserver',
@@ -327,14 +331,14 @@ const CASES: readonly Case[] = [
     expected: ['systemctl enable --quiet lvs-realserver.service', 'systemctl start lvs-realserver.service'],
   },
   {
-    title: 'needs no unit where nothing is placed',
+    title: 'needs no unit if the realserver has no VIP, tunnel or route',
     operation: realserverUnitOperation,
     wanted: nothing,
     facts: freshFacts(),
     expected: 'not needed',
   },
   {
-    title: 'removes its files when they are no longer wanted, the unit stopped first',
+    title: 'stops an obsolete unit before removing its file',
     operation: managedFilesOperation,
     wanted: nothing,
     facts: freshFacts({ files: { '/etc/systemd/system/lvs-realserver.service': { content: 'x', managed: 'y' } } }),
@@ -345,21 +349,21 @@ const CASES: readonly Case[] = [
     ],
   },
   {
-    title: 'leaves a file without its header alone',
+    title: 'keeps a file that has no lvsctl header',
     operation: managedFilesOperation,
     wanted: nothing,
     facts: freshFacts({ files: { '/etc/sysctl.d/99-zz-lvsctl.conf': { content: 'x', managed: null } } }),
-    expected: 'every file is as it should be',
+    expected: 'all files are up to date',
   },
   {
-    title: 'makes the user of scripts, without shell or home',
+    title: 'creates the script user without a shell or home',
     operation: scriptUserOperation,
     wanted: director,
     facts: freshFacts({ system: { ...freshFacts().system, scriptUser: false } }),
     expected: ['useradd --system --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin lvs-script'],
   },
   {
-    title: 'points current at a release that is there already, and drops all but one other',
+    title: 'switches to an installed release and keeps one older release',
     operation: agentReleaseOperation,
     wanted: director,
     facts: freshFacts({ agent: runningAgent({ current: 'aa', releases: ['99', 'aa', 'bb'] }) }),
@@ -370,8 +374,7 @@ const CASES: readonly Case[] = [
     ],
   },
   {
-    title:
-      'keeps the release that still runs, and drops what uploads that were cut off have left, but not what is coming',
+    title: 'keeps the running release and removes interrupted uploads, except for the desired release',
     operation: agentReleaseOperation,
     wanted: director,
     facts: freshFacts({
@@ -384,14 +387,14 @@ const CASES: readonly Case[] = [
     expected: ['rm -rf /opt/lvs-agent/releases/aa /opt/lvs-agent/releases/77 /opt/lvs-agent/incoming'],
   },
   {
-    title: 'keeps the release before this one, run after run',
+    title: 'keeps the previous release on repeated runs',
     operation: agentReleaseOperation,
     wanted: director,
     facts: freshFacts({ agent: runningAgent({ releases: ['aa', 'bb'] }) }),
-    expected: 'the release is in use',
+    expected: 'the release is up to date',
   },
   {
-    title: 'writes the configuration, then enables and starts an agent that does not run',
+    title: 'writes the configuration, then enables and starts a stopped agent',
     operation: agentOperation,
     wanted: director,
     facts: freshFacts({ agent: runningAgent({ state: null, silence: 'it is not running' }) }),
@@ -402,7 +405,7 @@ const CASES: readonly Case[] = [
     ],
   },
   {
-    title: 'tells a running agent through its socket, and restarts nothing',
+    title: 'configures a running agent through its socket, without a restart',
     operation: agentOperation,
     wanted: director,
     facts: {
@@ -412,14 +415,14 @@ const CASES: readonly Case[] = [
     expected: ['/opt/lvs-agent/current/stdio /run/lvs-agent/control.sock < ***'],
   },
   {
-    title: 'brings another release into both processes, VRRP first, and writes no configuration that is in force',
+    title: 'upgrades both processes, VRRP first, without rewriting an unchanged configuration',
     operation: agentOperation,
     wanted: director,
     facts: { ...converged, agent: runningAgent({ state: agentState({ release: 'aa' }) }) },
     expected: ['systemctl reload lvs-vrrp.service', 'systemctl restart lvs-agent.service'],
   },
   {
-    title: 'leaves the VRRP process alone for a release that has the same one',
+    title: 'does not reload the VRRP process if its files are unchanged in the new release',
     operation: agentOperation,
     wanted: director,
     facts: {
@@ -429,14 +432,14 @@ const CASES: readonly Case[] = [
     expected: ['systemctl restart lvs-agent.service'],
   },
   {
-    title: 'renews the VRRP process too where nothing is known of the one that runs',
+    title: 'reloads the VRRP process if the hash of the running one is unknown',
     operation: agentOperation,
     wanted: director,
     facts: { ...converged, agent: runningAgent({ state: agentState({ release: 'aa' }), vrrpParts: { bb: 'b0' } }) },
     expected: ['systemctl reload lvs-vrrp.service', 'systemctl restart lvs-agent.service'],
   },
   {
-    title: 'renews a VRRP process alone that has stayed behind its agent',
+    title: 'reloads only the VRRP process if it runs an older release than the agent',
     operation: agentOperation,
     wanted: director,
     facts: {
@@ -446,32 +449,32 @@ const CASES: readonly Case[] = [
     expected: ['systemctl reload lvs-vrrp.service'],
   },
   {
-    title: 'restarts an agent that does not answer, and not the VRRP process beside it',
+    title: 'restarts an unresponsive agent, but not the VRRP process',
     operation: agentOperation,
     wanted: director,
-    facts: { ...converged, agent: runningAgent({ state: null, silence: 'it did not answer' }) },
+    facts: { ...converged, agent: runningAgent({ state: null, silence: 'the request failed' }) },
     expected: ['write /var/lib/lvs-agent/config.json (mode 0600, ***)', 'systemctl restart lvs-agent.service'],
   },
   {
-    title: 'restarts what has a unit whose file is newer than what runs, and only that',
+    title: 'restarts only the unit whose file is newer than its process',
     operation: agentOperation,
     wanted: director,
     facts: { ...converged, units: { ...up, 'lvs-agent.service': { ...up['lvs-agent.service'], stale: true } } },
     expected: ['systemctl restart lvs-agent.service'],
   },
   {
-    title: 'restarts a VRRP process alone whose unit has changed, or that does not run',
+    title: 'restarts only the VRRP process if it is not running',
     operation: agentOperation,
     wanted: director,
     facts: { ...converged, units: { ...up, 'lvs-vrrp.service': { ...up['lvs-vrrp.service'], active: false } } },
     expected: ['systemctl restart lvs-vrrp.service'],
   },
   {
-    title: 'has nothing to say to an agent that runs with this configuration',
+    title: 'changes nothing if the agent already has this configuration',
     operation: agentOperation,
     wanted: director,
     facts: converged,
-    expected: 'runs with this configuration',
+    expected: 'already running with this configuration',
   },
 ];
 

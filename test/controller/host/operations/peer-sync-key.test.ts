@@ -21,25 +21,30 @@ function planKey(currentKey: string | null, exchange: OperationContext['exchange
 
 describe('peer sync key', () => {
   it.each<[string, string | null, OperationContext['exchange'], readonly string[] | string]>([
-    ['is planned where it is missing', null, { id: null, file: null }, ['+ exchange key (missing)']],
+    ['is planned if it is missing', null, { id: null, file: null }, ['+ peer sync key (missing)']],
     [
-      'is written where it is missing',
+      'is written if it is missing',
       null,
       { id: 'k1', file },
-      ['+ exchange key (missing)', 'write /var/lib/lvs-agent/exchange.key (mode 0600, ***)'],
+      ['+ peer sync key (missing)', 'write /var/lib/lvs-agent/exchange.key (mode 0600, ***)'],
     ],
     [
-      'takes the place of another, which counts a while longer',
+      'replaces a different key and keeps a copy of it',
       'k0',
       { id: 'k1', file },
       [
-        '~ exchange key (other directors have another)',
+        '~ peer sync key (differs from the key on the other directors)',
         'cp /var/lib/lvs-agent/exchange.key /var/lib/lvs-agent/exchange.key.former',
         'write /var/lib/lvs-agent/exchange.key (mode 0600, ***)',
       ],
     ],
-    ['is left alone where it is right', 'k1', { id: 'k1', file }, 'the same as on the other directors'],
-    ['is not made while directors cannot be read', null, null, 'made when all directors can be read'],
+    ['is unchanged if it is correct', 'k1', { id: 'k1', file }, 'the key matches the other directors'],
+    [
+      'is not created while a director is unreachable',
+      null,
+      null,
+      'the key cannot be created until all directors are reachable',
+    ],
   ])('%s', (_title, currentKey, exchange, expected) => {
     expect(planKey(currentKey, exchange)).toEqual(expected);
   });

@@ -43,7 +43,7 @@ describe('preconditions', () => {
     expect(buildHostQuery(lb1, null).rootPrograms).toEqual([]);
     expect(checkPreconditions(wanted, ready, 'check')).toEqual([]);
     expect(checkPreconditions(wanted, { ...ready, changeable: { '/opt/check.sh': 'opt' } }, 'check')).toEqual([
-      "script own would run /opt/check.sh as root, and others than root can change 'opt' on the way to it; make it root's alone, or name another user.",
+      "script own would run /opt/check.sh as root, but non-root users can modify 'opt' in its path. Make it owned and writable only by root, or set a different `user`.",
     ]);
   });
 
@@ -57,8 +57,8 @@ describe('preconditions', () => {
     });
     const wanted = buildDesiredHosts(config)[0]!;
     expect(wanted.director?.rootScripts).toEqual([
-      { name: 'notify of public', files: ['/opt/up.sh', '/bin/sh', '/opt/any.sh'] },
-      { name: 'notify of g', files: ['/bin/sh', '/opt/any.sh'] },
+      { name: 'a notify command of public', files: ['/opt/up.sh', '/bin/sh', '/opt/any.sh'] },
+      { name: 'a notify command of g', files: ['/bin/sh', '/opt/any.sh'] },
     ]);
   });
 
@@ -74,7 +74,7 @@ services:
     );
     if ('problems' in loaded) throw new Error(JSON.stringify(loaded.problems));
     expect(buildDesiredHosts(loaded.config)[0]?.director?.rootScripts).toEqual([
-      { name: 'script check of service web', files: ['/opt/check.sh'] },
+      { name: 'a script check of service web', files: ['/opt/check.sh'] },
     ]);
   });
 
@@ -83,22 +83,22 @@ services:
   });
 
   it.each<[string, HostFacts]>([
-    ['systemd does not run', system({ systemd: false })],
-    ['has the loader of neither', system({ architecture: null })],
+    ['systemd, which is not running', system({ systemd: false })],
+    ['has no glibc loader for either', system({ architecture: null })],
     ['this host is riscv64', system({ architecture: null, machine: 'riscv64' })],
-    ['glibc 2.28 and this is 2.27', system({ glibc: '2.27' })],
+    ['glibc 2.28 or later, but this host has 2.27', system({ glibc: '2.27' })],
     ['libstdc++', system({ libstdcxx: false })],
     [
-      'no module ip_vs_wrr; install it: apt-get install --reinstall linux-image-6.1.0.',
+      'kernel module ip_vs_wrr is missing; install it: apt-get install --reinstall linux-image-6.1.0.',
       { ...ready, modules: { ip_vs: 'loaded', ip_vs_wrr: 'absent' } },
     ],
     [
-      'keepalived runs here',
+      'keepalived is running',
       { ...ready, units: { 'keepalived.service': { active: true, enabled: false, stale: false } } },
     ],
     ['10.77.1.11 on eth1', { ...ready, network: { ...ready.network, addresses: [] } }],
     [
-      '10.77.1.22 cannot be reached',
+      'no route to realserver 10.77.1.22',
       { ...ready, network: { ...ready.network, ways: { [address('10.77.1.21')]: { device: 'eth1', via: null } } } },
     ],
     [
@@ -115,7 +115,7 @@ services:
       },
     ],
     [
-      'its firewall (iptables, chain INPUT) drops what it needs; open protocol 112 (VRRP), tcp port 80 (service http), udp port 8848',
+      'the firewall (iptables, chain INPUT) blocks required traffic. Allow protocol 112 (VRRP), tcp port 80 (service http), udp port 8848',
       { ...ready, firewall: closed },
     ],
   ])('report a single problem: %s', (expectedText, facts) => {
@@ -136,7 +136,7 @@ services:
     expect(checkPreconditions(wanted, has('eth1', 'fe80::1'), 'check')).toEqual([]);
     for (const facts of [ready, has('eth2', 'fe80::1'), has('eth1', 'fe80::100'), has('eth1', '2001:db8::1')])
       expect(checkPreconditions(wanted, facts, 'check')).toEqual([
-        expect.stringMatching(/^instance six speaks IPv6 from the link-local address of eth1, and it has none; /),
+        expect.stringMatching(/^VRRP instance six needs an IPv6 link-local address on eth1, but there is none\. /),
       ]);
   });
 

@@ -39,8 +39,8 @@ function planMss(
   );
 }
 
-const FITS = 'what clients send fits into the tunnel';
-const NONE = 'nothing is tunnelled';
+const FITS = 'the MSS already fits the tunnel';
+const NONE = 'no tunnels are used';
 
 describe('tunnel MSS', () => {
   it.each([
@@ -59,8 +59,8 @@ describe('tunnel MSS', () => {
   });
 
   it.each([
-    ['is there already', route(1440), FITS],
-    ["is smaller by the host's own choice", route(1200), FITS],
+    ['is already correct', route(1440), FITS],
+    ['the administrator has set lower', route(1200), FITS],
     ['is too large', route(1460), ['dev eth0 advmss 1440']],
   ])('handles an existing value that %s', (_title, routeFact, expected) => {
     expect(planMss(IPIP, EMPTY_REALSERVER_NETWORK, routeFact)).toEqual(expected);

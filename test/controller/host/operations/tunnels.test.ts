@@ -54,7 +54,7 @@ describe('tunnels', () => {
 
   it.each([ipip, gue, gre, greWithoutChecksum])('are unchanged if they already exist (%#)', (desired) => {
     const facts = convergedFacts(desired);
-    expect(planOperation(addTunnels, desired, facts)).toBe('every tunnel is there');
+    expect(planOperation(addTunnels, desired, facts)).toBe('all tunnels are present');
     expect(planHostChanges(desired, facts, CONTEXT)).toMatchObject({ changes: [], steps: [] });
   });
 
@@ -64,7 +64,7 @@ describe('tunnels', () => {
   });
 
   it.each([
-    ['takes another kind of packets', greWithoutChecksum],
+    ['has a different checksum setting', greWithoutChecksum],
     [
       'has another address',
       { ...gre, placed: { ...gre.placed, gre: { ...gre.placed.gre!, local: address('10.77.1.9') } } },
@@ -85,7 +85,7 @@ describe('tunnels', () => {
     const grown = buildAddOnlyState(gre, facts);
     expect(grown.placed).toMatchObject({ tunnel: true, guePorts: [6080], gre: gre.placed.gre });
     expect(grown.placed.vips.map(({ device }) => device)).toEqual(['lvs-gre', 'tunl0']);
-    expect(planOperation(removeTunnels, grown, facts)).toBe('no former tunnel is left');
+    expect(planOperation(removeTunnels, grown, facts)).toBe('no obsolete tunnels');
     expect(planOperation(removeTunnels, gre, facts)).toEqual(['ip link set tunl0 down', 'ip fou del port 6080']);
     expect(removesTunnel(gre.placed, gue.placed)).toBe(true);
     expect(removesTunnel(gue.placed, gue.placed)).toBe(false);
@@ -97,12 +97,12 @@ describe('tunnels', () => {
     for (const desired of [ipip, gue, gre])
       expect(
         planOperation(removeTunnels, nothing, { ...convergedFacts(desired), placed: EMPTY_REALSERVER_NETWORK }),
-      ).toBe('no former tunnel is left');
+      ).toBe('no obsolete tunnels');
   });
 });
 
 describe('kernel version check', () => {
-  const needs = [{ what: 'service web is tunnelled by gre', atLeast: [5, 3] }] as const;
+  const needs = [{ what: 'service web uses a gre tunnel', atLeast: [5, 3] }] as const;
   const problems = (kernel: string) => checkKernelVersion(needs, { ...freshFacts().system, kernel });
 
   it.each(['5.3.0', '5.10.0-28-amd64', '6.1.176', '10.0', ''])('accepts %j', (kernel) => {
@@ -111,7 +111,7 @@ describe('kernel version check', () => {
 
   it.each(['5.2.21', '4.19.0-26-amd64', '3.10.0'])('rejects %j as too old', (kernel) => {
     expect(problems(kernel)).toEqual([
-      `service web is tunnelled by gre, for which IPVS needs Linux 5.3, and this is ${kernel}; upgrade it, or use \`tunnel: { type: ipip }\`.`,
+      `service web uses a gre tunnel, which requires Linux 5.3, but this host runs ${kernel}. Upgrade the kernel, or use \`tunnel: { type: ipip }\`.`,
     ]);
   });
 });

@@ -49,9 +49,9 @@ const failing = {
 
 describe('an unreachable realserver', () => {
   it.each<[string, HostFacts]>([
-    ['directors that send it what they sent it before', known],
+    ['directors that already forward the same traffic to it', known],
     [
-      'a director that took it out of the table while its check fails',
+      'a director that has removed it from the table because its check fails',
       director({ ipvs: service({}), checks: [failing] }),
     ],
   ])('can be skipped with %s', (_what, facts) => {
@@ -61,7 +61,7 @@ describe('an unreachable realserver', () => {
   it.each<[string, HostFacts]>([
     ['on which no agent runs', freshFacts()],
     ['that has another VIP', director({ ipvs: service({ address: '10.77.1.99' }, 'dr') })],
-    ['that forwards by another method', director({ ipvs: service({}, 'tun') })],
+    ['that uses a different forwarding method', director({ ipvs: service({}, 'tun') })],
     ['that does not know it', director({ ipvs: service({}) })],
     ['that knows it for another service', director({ ipvs: service({ name: 'other' }, 'dr') })],
   ])('would receive new traffic from a director %s', (_what, facts) => {

@@ -62,7 +62,7 @@ describe('frames', () => {
     ['a negative status', `${RS}${NONCE} E 0 -1 -\n`],
     ['a long status', `${RS}${NONCE} E 0 1000 -\n`],
     ['a missing field', `${RS}${NONCE} E 0 0\n`],
-    ['a field too many', `${RS}${NONCE} B 0 - - -\n`],
+    ['an extra field', `${RS}${NONCE} B 0 - - -\n`],
     ['a carriage return', `${RS}${NONCE} B 0 - -\r\n`],
     ['a line that never ends', `${RS}${NONCE} B ${'0'.repeat(500)}`],
     ['separators only', RS.repeat(100)],

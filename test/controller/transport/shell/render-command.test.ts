@@ -15,7 +15,7 @@ const CASES: readonly (readonly [string, Command, string, string])[] = [
     'ip addr add 10.0.0.1/32',
   ],
   [
-    'exit codes that are no failure',
+    'additional successful exit codes',
     { kind: 'run', argv: ['grep', 'x y'], ok: [0, 1] },
     "grep 'x y' || lvs_ok 0 1 || return\n",
     "grep 'x y'",

@@ -17,19 +17,24 @@ const failure = (phase: ConnectionPhase, reason: FailureReason, cause?: unknown)
 
 /** Every reason, with its exit code and complete message. */
 const CASES: readonly (readonly [ConnectionPhase, FailureReason, number, string])[] = [
-  ['connect', { kind: 'refused' }, 4, 'connection refused: nothing listens on this port'],
-  ['connect', { kind: 'no-route' }, 4, 'no route to it'],
-  ['connect', { kind: 'unknown-name' }, 4, 'its name cannot be resolved'],
-  ['connect', { kind: 'not-ssh' }, 4, 'what answers there does not speak SSH as it should'],
-  ['connect', { kind: 'closed' }, 4, 'the connection was closed before the login was over'],
-  ['connect', { kind: 'timeout', afterMs: 20_000 }, 4, 'no answer within 20 s while waiting for the login'],
-  ['connect', { kind: 'no-way', through: 'bastion' }, 4, 'the jump host bastion cannot reach it'],
-  ['connect', { kind: 'proxy', command: 'nc x 22', stderr: 'a\nno way\n' }, 4, 'its ProxyCommand finds no way: no way'],
+  ['connect', { kind: 'refused' }, 4, 'connection refused: nothing is listening on this port'],
+  ['connect', { kind: 'no-route' }, 4, 'no route to host'],
+  ['connect', { kind: 'unknown-name' }, 4, 'cannot resolve the host name'],
+  ['connect', { kind: 'not-ssh' }, 4, 'the server did not send a valid SSH response'],
+  ['connect', { kind: 'closed' }, 4, 'the connection was closed before the SSH login finished'],
+  ['connect', { kind: 'timeout', afterMs: 20_000 }, 4, 'timed out after 20 s waiting for the SSH login'],
+  ['connect', { kind: 'no-way', through: 'bastion' }, 4, 'cannot connect from jump host bastion'],
+  [
+    'connect',
+    { kind: 'proxy', command: 'nc x 22', stderr: 'a\nno route\n' },
+    4,
+    'cannot connect (via ProxyCommand): no route',
+  ],
   [
     'connect',
     { kind: 'proxy', command: 'nc x 22', stderr: '' },
     4,
-    'its ProxyCommand ended without a connection (nc x 22)',
+    'cannot connect: the ProxyCommand exited without an error message (nc x 22)',
   ],
   [
     'connect',
@@ -39,7 +44,7 @@ const CASES: readonly (readonly [ConnectionPhase, FailureReason, number, string]
       stderr: '2026/11/21 10:52:23 socat[4711] E connect(5, AF=2 10.77.0.12:22, 16): No route to host\n',
     },
     4,
-    'its ProxyCommand finds no way: No route to host',
+    'cannot connect (via ProxyCommand): No route to host',
   ],
   [
     'connect',
@@ -49,42 +54,47 @@ const CASES: readonly (readonly [ConnectionPhase, FailureReason, number, string]
       stderr: '2026/11/21 11:06:23 socat[47] E connecting to AF=2 10.77.0.12:22: Connection timed out\n',
     },
     4,
-    'its ProxyCommand finds no way: Connection timed out',
+    'cannot connect (via ProxyCommand): Connection timed out',
   ],
-  ['connect', { kind: 'algorithms' }, 4, 'no common SSH algorithm'],
-  ['connect', { kind: 'other' }, 4, 'cannot be reached'],
+  ['connect', { kind: 'algorithms' }, 4, 'no SSH algorithm is supported by both sides'],
+  ['connect', { kind: 'other' }, 4, 'cannot connect'],
   ['connect', { kind: 'aborted' }, 130, 'interrupted'],
-  ['resolve', { kind: 'settings', why: '"a;b" is no host name or address' }, 4, '"a;b" is no host name or address'],
+  [
+    'resolve',
+    { kind: 'settings', why: '"a;b" is not a valid host name or address' },
+    4,
+    '"a;b" is not a valid host name or address',
+  ],
   [
     'hostkey',
     { kind: 'hostkey-unknown', fingerprint: 'SHA256:x', type: 'ssh-ed25519', lookup: 'lb1', files: ['/a', '/b'] },
     7,
-    'its host key is not known: ssh-ed25519 SHA256:x, and no lb1 in /a, /b',
+    'unknown host key ssh-ed25519 SHA256:x: no entry for lb1 in /a, /b',
   ],
   [
     'hostkey',
     { kind: 'hostkey-changed', fingerprint: 'SHA256:x', type: 'ssh-ed25519', lookup: 'lb1', places: ['/a:3'] },
     7,
-    'its host key has changed: it shows ssh-ed25519 SHA256:x, but another one stands in /a:3',
+    'the host key has changed: the host sent ssh-ed25519 SHA256:x, but a different key is saved in /a:3',
   ],
   [
     'hostkey',
     { kind: 'hostkey-revoked', fingerprint: 'SHA256:x', place: '/a:3' },
     7,
-    'its host key SHA256:x is revoked in /a:3',
+    'the host key SHA256:x is revoked in /a:3',
   ],
   ['hostkey', { kind: 'file', file: '/a', why: 'EACCES' }, 7, '/a: EACCES'],
   [
     'auth',
-    { kind: 'auth-refused', user: 'ops', tried: ['key /k', 'a password'] },
+    { kind: 'auth-refused', user: 'ops', tried: ['key /k', 'password'] },
     7,
-    'the login as ops was refused (tried key /k, a password)',
+    'SSH login as ops was rejected (tried key /k, password)',
   ],
   [
     'auth',
     { kind: 'auth-refused', user: 'ops', tried: [] },
     7,
-    'there is nothing to log in with as ops: no usable key file, no agent, no password',
+    'cannot log in as ops: no usable key file, SSH agent or password was found',
   ],
   [
     'auth',
@@ -92,32 +102,27 @@ const CASES: readonly (readonly [ConnectionPhase, FailureReason, number, string]
     7,
     'the key file /k needs a passphrase',
   ],
-  ['become', { kind: 'become-password' }, 7, 'sudo asks for a password'],
-  ['become', { kind: 'become-password-refused' }, 7, 'sudo refused the password'],
-  ['become', { kind: 'become-forbidden' }, 7, 'the user may not become root by sudo'],
-  ['become', { kind: 'become-tty' }, 7, 'sudo wants a terminal (requiretty)'],
+  ['become', { kind: 'become-password' }, 7, 'sudo requires a password'],
+  ['become', { kind: 'become-password-refused' }, 7, 'sudo rejected the password'],
+  ['become', { kind: 'become-forbidden' }, 7, 'the SSH user is not allowed to become root with sudo'],
+  ['become', { kind: 'become-tty' }, 7, 'sudo requires a terminal (requiretty)'],
   ['become', { kind: 'become-missing' }, 7, 'sudo is not installed'],
-  [
-    'become',
-    { kind: 'timeout', afterMs: 1500 },
-    7,
-    'no answer within 1.5 s while waiting for the root shell (does sudo hang?)',
-  ],
-  ['channel', { kind: 'timeout', afterMs: 1000 }, 2, 'no answer within 1 s while waiting for a channel'],
+  ['become', { kind: 'timeout', afterMs: 1500 }, 7, 'timed out after 1.5 s waiting for the root shell to start'],
+  ['channel', { kind: 'timeout', afterMs: 1000 }, 2, 'timed out after 1 s waiting for an SSH channel'],
   [
     'command',
     { kind: 'shell-ended', step: 'sysctls', exitCode: 2, stderr: 'x\nsh: syntax error' },
     2,
-    'the program on the host ended with 2 during "sysctls": sh: syntax error',
+    'the remote program exited with code 2 during step "sysctls": sh: syntax error',
   ],
-  ['command', { kind: 'shell-ended', step: null, exitCode: null, stderr: '' }, 2, 'the program on the host was killed'],
+  ['command', { kind: 'shell-ended', step: null, exitCode: null, stderr: '' }, 2, 'the remote program was killed'],
   [
     'command',
     { kind: 'upload', path: '/opt/x', stderr: 'cat: No space left on device' },
     2,
-    '/opt/x could not be uploaded: cat: No space left on device',
+    'cannot upload /opt/x: cat: No space left on device',
   ],
-  ['lost', { kind: 'closed' }, 2, 'the connection was lost'],
+  ['lost', { kind: 'closed' }, 2, 'the SSH connection was lost'],
 ];
 
 describe('ConnectionFailure', () => {
@@ -130,7 +135,7 @@ describe('ConnectionFailure', () => {
 
   it('uses only the last line of its cause in the message', () => {
     const cause = new Error('first\nsecond');
-    expect(failure('connect', { kind: 'other' }, cause).message).toBe('lb1 (10.0.0.1:22): cannot be reached: second');
+    expect(failure('connect', { kind: 'other' }, cause).message).toBe('lb1 (10.0.0.1:22): cannot connect: second');
     expect(failure('connect', { kind: 'other' }, cause).cause).toBe(cause);
   });
 });

@@ -98,7 +98,7 @@ describe('handles a server that', () => {
   it('rejects the login', async () => {
     const host = await serve({ login: (context) => context.reject() });
     const error = await expectFailure(createConnect()(host));
-    expect(error.message).toMatch(/the login as u was refused \(tried a password, a password when asked\)$/);
+    expect(error.message).toMatch(/SSH login as u was rejected \(tried password, keyboard-interactive\)$/);
   });
 
   it('uses keyboard-interactive authentication', async () => {
@@ -122,7 +122,7 @@ describe('handles a server that', () => {
   it('never responds to the login', async () => {
     const host = await serve({ login: () => {} });
     expect((await expectFailure(createConnect()(host, { connectTimeoutMs: 200 }))).message).toContain(
-      'no answer within 0.2 s',
+      'timed out after 0.2 s',
     );
   });
 
@@ -152,7 +152,7 @@ describe('handles a server that', () => {
         channel.end();
       },
     });
-    expect((await expectFailure(exits.runScript(NOTHING))).message).toMatch(/ended with 3: not today$/);
+    expect((await expectFailure(exits.runScript(NOTHING))).message).toMatch(/exited with code 3: not today$/);
     const killed = await connectTo({
       exec: (accept) => {
         const channel = accept();

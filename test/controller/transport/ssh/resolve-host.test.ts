@@ -140,7 +140,7 @@ describe('resolveHost', () => {
 
   it('detects jump host loops', () => {
     expect(resolve({ name: 'round' }).jumps).toEqual([]);
-    expect(() => resolve({ name: 'ping' })).toThrow('its jump hosts lead back to each other');
+    expect(() => resolve({ name: 'ping' })).toThrow('the jump hosts form a loop');
   });
 
   it('reads the host key policy and treats "ask" as strict', () => {
@@ -163,7 +163,7 @@ describe('resolveHost', () => {
     [{ name: 'a', address: '' }],
     [{ name: 'a', user: '$(reboot)', proxyCommand: 'nc %r@%h' }],
   ])('rejects names that could inject shell syntax or options: %j', (settings) => {
-    expect(() => resolve(settings)).toThrow(/is no (host name or address|user name)/);
+    expect(() => resolve(settings)).toThrow(/is not a valid (host name or address|user name)/);
   });
 
   it('does not run Match exec commands', () => {
