@@ -110,7 +110,7 @@ export interface InboundTraffic {
    * Set for traffic forwarded through this host: replies that realserver `from` sends from `port` and that arrive on
    * one of `interfaces`.
    */
-  readonly passing?: { readonly from: Address; readonly interfaces: readonly string[] };
+  readonly forwarded?: { readonly from: Address; readonly interfaces: readonly string[] };
   /** Human-readable reason for the traffic. */
   readonly purpose: string;
 }
@@ -135,7 +135,7 @@ export interface DesiredInstance {
 
 export interface DesiredDirector {
   readonly usesIpvs: boolean;
-  readonly kernelNeeds: readonly KernelRequirement[];
+  readonly kernelRequirements: readonly KernelRequirement[];
   /** log2 of the number of buckets in the IPVS connection table. null keeps the kernel default. */
   readonly connectionTableBits: number | null;
   /** Whether there are other directors to synchronize state with. */

@@ -98,12 +98,12 @@ function listNatReplyTraffic(
           family: getFamily(from),
           protocol,
           port: (port ?? listenPort) || null,
-          passing: { from, interfaces },
+          forwarded: { from, interfaces },
           halfSeen: true,
           purpose: `replies of service ${name}`,
         }),
       ),
     );
   });
-  return [...new Map(replies.map((answer) => [JSON.stringify(answer), answer])).values()];
+  return [...new Map(replies.map((reply) => [JSON.stringify(reply), reply])).values()];
 }

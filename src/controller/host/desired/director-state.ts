@@ -45,7 +45,7 @@ export function buildDirectorRequirements(config: Config, director: DirectorConf
     inbound: listDirectorInboundTraffic(config, instances, director),
     director: {
       usesIpvs,
-      kernelNeeds: listKernelRequirements(config.services),
+      kernelRequirements: listKernelRequirements(config.services),
       connectionTableBits: usesIpvs ? config.ipvs.connectionTableBits : null,
       exchanges: listPeerSyncEndpoints(config).length > 1,
       listeners: config.services.flatMap(formatListeners),

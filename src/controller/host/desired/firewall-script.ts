@@ -25,7 +25,7 @@ ${filters.map(renderOpenCall).join('\n')}
 }
 
 stop() {
-${filters.map(([one]) => (one === undefined ? '' : `  close_${formatFunctionCall(one)}`)).join('\n')}
+${filters.map(([first]) => (first === undefined ? '' : `  close_${formatFunctionCall(first)}`)).join('\n')}
   return 0
 }
 

@@ -29,8 +29,9 @@ export function listInPathReplyTraffic({ services }: Config): InboundTraffic[] {
     protocol,
   }));
   const { first: port, last: lastPort } = PROBE_PORTS;
-  return [...new Map(protocols.map((item) => [`${item.family} ${item.protocol}`, item])).values()].map((item) => ({
-    ...item,
+  const distinct = new Map(protocols.map((entry) => [`${entry.family} ${entry.protocol}`, entry]));
+  return [...distinct.values()].map((entry) => ({
+    ...entry,
     port,
     lastPort,
     halfSeen: true as const,

@@ -47,7 +47,7 @@ export interface NetworkQuery {
   readonly destinations: readonly Address[];
   readonly interfaces: readonly string[];
   /** Whether to read IPv6 rules and routes, or a file whose existence decides this on the host. */
-  readonly ipv6: boolean | { readonly ifThereIs: string };
+  readonly ipv6: boolean | { readonly ifFileExists: string };
 }
 
 /**
@@ -75,7 +75,7 @@ ASKED
 else
 ${commands.map((command) => `ip -o ${command} 2>/dev/null`).join('\n')}
 fi
-if ${typeof ipv6 === 'boolean' ? ipv6 : `[ -e ${quote(ipv6.ifThereIs)} ]`}; then
+if ${typeof ipv6 === 'boolean' ? ipv6 : `[ -e ${quote(ipv6.ifFileExists)} ]`}; then
 if [ -z "$alone" ]; then ip -6 -o -force -batch - 2>/dev/null <<ASKED
 ${familyCommands('::/1').join('\n')}
 ASKED

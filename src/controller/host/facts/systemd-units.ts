@@ -30,7 +30,7 @@ export const unitsFact: Fact<readonly UnitQuery[], Readonly<Record<string, UnitF
   parse(printed) {
     const rows = splitNonEmptyLines(printed).map((line) => line.split(' '));
     const names = new Set(rows.flatMap(([, name]) => (name === undefined ? [] : [name])));
-    const has = (word: string, name: string) => rows.some(([one, other]) => one === word && other === name);
+    const has = (flag: string, name: string) => rows.some(([rowFlag, unit]) => rowFlag === flag && unit === name);
     return Object.fromEntries(
       [...names].map((name) => [
         name,

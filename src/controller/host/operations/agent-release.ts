@@ -1,3 +1,4 @@
+/** Installs, activates and cleans up agent releases on a director. */
 import type { Command } from '../../transport/shell/command.ts';
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import type { AgentFacts } from '../facts/agent-status.ts';
@@ -87,12 +88,12 @@ export const agentReleaseOperation: Operation = {
     }
     const older = listObsoleteReleases(agent, desired);
     if (older.length > 0) {
-      const names = older.map((item) => item.slice(0, 12)).join(', ');
+      const names = older.map((release) => release.slice(0, 12)).join(', ');
       changes.push({ sign: '-', what: `release ${names}`, why: 'only two releases are kept' });
     }
     const partialUploads = agent.leftovers.filter((path) => path !== `${AGENT_PATHS.releases}/${desired}`);
     changes.push(...partialUploads.map((what) => ({ sign: '-', what, why: 'left by an interrupted upload' }) as const));
-    const obsolete = [...older.map((item) => `${AGENT_PATHS.releases}/${item}`), ...partialUploads];
+    const obsolete = [...older.map((release) => `${AGENT_PATHS.releases}/${release}`), ...partialUploads];
     if (obsolete.length > 0) commands.push(runCommand('rm', '-rf', ...obsolete));
     return toOperationResult(changes, commands, 'the release is up to date');
   },

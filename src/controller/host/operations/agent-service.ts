@@ -1,3 +1,4 @@
+/** Configures, starts and restarts the lvs-agent and lvs-vrrp units on a director. */
 import type { Command } from '../../transport/shell/command.ts';
 import { renderAgentConfigFile } from '../desired/agent-config.ts';
 import { AGENT_PATHS, AGENT_UNIT, VRRP_UNIT } from '../desired/agent-units.ts';

@@ -63,7 +63,7 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
     ipv6:
       desired.placed.returnRoute && getFamily(desired.placed.returnRoute.rip) === 6
         ? true
-        : { ifThereIs: MANAGED_PATHS.realserverScript },
+        : { ifFileExists: MANAGED_PATHS.realserverScript },
     interfaces: ['tunl0', IPV6_DEVICE, ...(desired.director?.interfaces.map(({ name }) => name) ?? [])],
     greDevice: GRE_DEVICE,
     tunnelled: getTunnelOverhead(desired.placed) > 0,

@@ -17,11 +17,11 @@ export function listAcceptRules(
         return rules.map((rule): FirewallAcceptRule => ({ program, table, base, rule }));
       })
     : [];
-  return [...needed, ...stillOpen.filter((opening) => !needed.some((other) => isSameAcceptRule(opening, other)))];
+  return [...needed, ...stillOpen.filter((acceptRule) => !needed.some((other) => isSameAcceptRule(acceptRule, other)))];
 }
 
-export function isSameAcceptRule(opening: FirewallAcceptRule, other: FirewallAcceptRule): boolean {
-  return (['program', 'table', 'base', 'rule'] as const).every((key) => opening[key] === other[key]);
+export function isSameAcceptRule(acceptRule: FirewallAcceptRule, other: FirewallAcceptRule): boolean {
+  return (['program', 'table', 'base', 'rule'] as const).every((key) => acceptRule[key] === other[key]);
 }
 
 /** Returns the filter without the jump to the lvsctl chain. */

@@ -8,7 +8,7 @@ const MAX_JUMP_DEPTH = 16;
 const PROTOCOL_NUMBERS: Readonly<Record<string, string>> = { vrrp: '112', ipip: '4', ipv6: '41', gre: '47' };
 
 export interface BlockedTraffic {
-  readonly need: InboundTraffic;
+  readonly traffic: InboundTraffic;
   /** True if the traffic is dropped by a rule for the conntrack state INVALID. */
   readonly asInvalid: boolean;
 }
@@ -21,14 +21,14 @@ export interface BlockedTraffic {
 export function findBlockedTraffic(filter: PacketFilter, inbound: readonly InboundTraffic[]): BlockedTraffic[] {
   return inbound
     .filter(
-      ({ family, passing }) =>
-        filter.families.includes(family) && (filter.hook === 'forward') === (passing !== undefined),
+      ({ family, forwarded }) =>
+        filter.families.includes(family) && (filter.hook === 'forward') === (forwarded !== undefined),
     )
-    .flatMap((need): BlockedTraffic[] => {
-      if (need.halfSeen && evaluateChain(filter, filter.base, need, 'invalid') === 'dropped')
-        return [{ need, asInvalid: true }];
-      const result = evaluateChain(filter, filter.base, need, 'new') ?? (filter.drops ? 'dropped' : 'accepted');
-      return result === 'dropped' ? [{ need, asInvalid: false }] : [];
+    .flatMap((traffic): BlockedTraffic[] => {
+      if (traffic.halfSeen && evaluateChain(filter, filter.base, traffic, 'invalid') === 'dropped')
+        return [{ traffic, asInvalid: true }];
+      const result = evaluateChain(filter, filter.base, traffic, 'new') ?? (filter.drops ? 'dropped' : 'accepted');
+      return result === 'dropped' ? [{ traffic, asInvalid: false }] : [];
     });
 }
 
@@ -39,17 +39,19 @@ const VERDICT_RESULTS = { accept: 'accepted', drop: 'dropped', return: null } as
 function evaluateChain(
   filter: PacketFilter,
   chain: string,
-  need: InboundTraffic,
+  traffic: InboundTraffic,
   state: 'new' | 'invalid',
   depth = 0,
 ): PacketResult | null {
   const rules = filter.chains[chain];
   if (rules === undefined || depth > MAX_JUMP_DEPTH) return 'accepted';
   const evaluateRule = ({ verdict }: FilterRule): PacketResult | null =>
-    typeof verdict === 'string' ? VERDICT_RESULTS[verdict] : evaluateChain(filter, verdict.to, need, state, depth + 1);
+    typeof verdict === 'string'
+      ? VERDICT_RESULTS[verdict]
+      : evaluateChain(filter, verdict.to, traffic, state, depth + 1);
   // After a conditional RETURN, a later drop affects only some packets, so it does not count.
   let resultOnDrop: PacketResult | null = 'dropped';
-  for (const rule of rules.filter((ingress) => matchesTraffic(ingress, need, state))) {
+  for (const rule of rules.filter((candidate) => matchesTraffic(candidate, traffic, state))) {
     const result = evaluateRule(rule);
     if (result === 'accepted') return result;
     if (result === 'dropped' && !rule.isNarrow && dropAppliesToState(rule, state)) return resultOnDrop;
@@ -71,25 +73,25 @@ function dropAppliesToState({ verdict, states }: FilterRule, state: 'new' | 'inv
   return state === 'new' || states !== null || verdict !== 'drop';
 }
 
-function matchesTraffic(rule: FilterRule, need: InboundTraffic, state: string): boolean {
+function matchesTraffic(rule: FilterRule, traffic: InboundTraffic, state: string): boolean {
   const { families, protocols, ports, states } = rule;
-  const { family, protocol, port, passing } = need;
+  const { family, protocol, port, forwarded } = traffic;
   return (
-    matchesInterface(rule, need) &&
+    matchesInterface(rule, traffic) &&
     (families === null || families.includes(family)) &&
     (states === null || states.includes(state)) &&
     (protocols === null || protocols.includes(protocol)) &&
     (ports === null ||
-      (passing === undefined && (port === null || ports.some(([first, last]) => first <= port && port <= last))))
+      (forwarded === undefined && (port === null || ports.some(([first, last]) => first <= port && port <= last))))
   );
 }
 
 /** A rule does not match if it names an interface other than the traffic's ingress interface. */
 function matchesInterface(
   { interface: pattern }: FilterRule,
-  { interface: ingress, passing }: InboundTraffic,
+  { interface: ingress, forwarded }: InboundTraffic,
 ): boolean {
-  const interfaces = passing?.interfaces ?? (ingress === undefined ? [] : [ingress]);
+  const interfaces = forwarded?.interfaces ?? (ingress === undefined ? [] : [ingress]);
   if (pattern === null || interfaces.length === 0) return true;
   return interfaces.some((name) => (/[+*]$/.test(pattern) ? name.startsWith(pattern.slice(0, -1)) : name === pattern));
 }
@@ -97,8 +99,8 @@ function matchesInterface(
 /** Describes the blocked traffic for an error message. */
 export function describeBlockedTraffic(blocked: readonly BlockedTraffic[]): string[] {
   return unique(
-    blocked.map(({ need, asInvalid }) =>
-      asInvalid ? `${describeTraffic(need)} before the rule that drops INVALID` : describeTraffic(need),
+    blocked.map(({ traffic, asInvalid }) =>
+      asInvalid ? `${describeTraffic(traffic)} before the rule that drops INVALID` : describeTraffic(traffic),
     ),
   );
 }
@@ -113,22 +115,24 @@ export function buildAcceptCommands(filter: PacketFilter, blocked: readonly Bloc
 /** Returns rules that accept the blocked traffic, in the syntax of the filter's program. */
 export function buildAcceptRules({ program }: PacketFilter, blocked: readonly BlockedTraffic[]): string[] {
   return unique(
-    blocked.map(({ need }) =>
-      program === 'nft' ? `${formatNftMatch(need)} accept` : `${formatIptablesMatch(need)} -j ACCEPT`,
+    blocked.map(({ traffic }) =>
+      program === 'nft' ? `${formatNftMatch(traffic)} accept` : `${formatIptablesMatch(traffic)} -j ACCEPT`,
     ),
   );
 }
 
-function formatIptablesMatch({ protocol, port, lastPort, passing }: InboundTraffic): string {
+function formatIptablesMatch({ protocol, port, lastPort, forwarded }: InboundTraffic): string {
   if (protocol === 'icmpv6') return `-p ipv6-icmp --icmpv6-type ${port}`;
-  const [source, option] = passing ? [`-s ${passing.from} `, '--sport'] : ['', '--dport'];
+  const [source, option] = forwarded ? [`-s ${forwarded.from} `, '--sport'] : ['', '--dport'];
   const ports = port === null ? '' : ` ${option} ${formatRange(port, lastPort, ':')}`;
   return `${source}-p ${PROTOCOL_NUMBERS[protocol] ?? protocol}${ports}`;
 }
 
-function formatNftMatch({ family, protocol, port, lastPort, passing }: InboundTraffic): string {
+function formatNftMatch({ family, protocol, port, lastPort, forwarded }: InboundTraffic): string {
   if (protocol === 'icmpv6') return `icmpv6 type ${port}`;
-  const [source, field] = passing ? [`${family === 6 ? 'ip6' : 'ip'} saddr ${passing.from} `, 'sport'] : ['', 'dport'];
+  const [source, field] = forwarded
+    ? [`${family === 6 ? 'ip6' : 'ip'} saddr ${forwarded.from} `, 'sport']
+    : ['', 'dport'];
   const what =
     port === null
       ? `meta l4proto ${PROTOCOL_NUMBERS[protocol] ?? protocol}`
@@ -144,18 +148,11 @@ function unique(lines: readonly string[]): string[] {
   return [...new Set(lines)];
 }
 
-function describeTraffic({
-  protocol,
-  port,
-  lastPort,
-  interface: interfaces,
-  passing,
-  purpose,
-}: InboundTraffic): string {
+function describeTraffic({ protocol, port, lastPort, interface: ingress, forwarded, purpose }: InboundTraffic): string {
   if (protocol === 'icmpv6') return `ICMPv6 type ${port} (${purpose})`;
   const number = PROTOCOL_NUMBERS[protocol];
   if (number !== undefined) return `protocol ${number} (${purpose})`;
   const what = port === null ? protocol : `${protocol} port ${formatRange(port, lastPort, '–')}`;
-  if (passing) return `forwarded traffic from ${passing.from} ${what} (${purpose})`;
-  return `${what}${interfaces === undefined ? '' : ` on ${interfaces}`} (${purpose})`;
+  if (forwarded) return `forwarded traffic from ${forwarded.from} ${what} (${purpose})`;
+  return `${what}${ingress === undefined ? '' : ` on ${ingress}`} (${purpose})`;
 }

@@ -19,11 +19,11 @@ export const firewallOperation: Operation = {
   decide(desired, facts) {
     const { opened } = facts;
     const acceptRules = listAcceptRules(desired, facts);
-    const missing = acceptRules.filter((opening) => !opened.some((other) => isSameAcceptRule(opening, other)));
-    const obsolete = opened.filter((openedFacts) => !acceptRules.some((other) => isSameAcceptRule(openedFacts, other)));
+    const missing = acceptRules.filter((acceptRule) => !opened.some((other) => isSameAcceptRule(acceptRule, other)));
+    const obsolete = opened.filter((acceptRule) => !acceptRules.some((other) => isSameAcceptRule(acceptRule, other)));
     const changes = [
-      ...missing.map((opening) => describeRuleChange('+', opening, 'currently blocked')),
-      ...obsolete.map((openedFacts) => describeRuleChange('-', openedFacts, 'no longer needed')),
+      ...missing.map((acceptRule) => describeRuleChange('+', acceptRule, 'currently blocked')),
+      ...obsolete.map((acceptRule) => describeRuleChange('-', acceptRule, 'no longer needed')),
       ...(acceptRules.length > 0 && !facts.units[FIREWALL_UNIT]?.enabled
         ? [{ sign: '+', what: `${FIREWALL_UNIT} enabled`, why: 'would not start at boot' } satisfies Change]
         : []),
@@ -46,13 +46,15 @@ function buildCloseCommands(
   obsolete: readonly FirewallAcceptRule[],
   acceptRules: readonly FirewallAcceptRule[],
 ): Command[] {
-  const chainKey = (opening: FirewallAcceptRule): string => buildCloseArguments(opening).join(' ');
+  const chainKey = (acceptRule: FirewallAcceptRule): string => buildCloseArguments(acceptRule).join(' ');
   const open = new Set(acceptRules.map(chainKey));
   const left = new Map(
-    obsolete.filter((opening) => !open.has(chainKey(opening))).map((opening) => [chainKey(opening), opening]),
+    obsolete
+      .filter((acceptRule) => !open.has(chainKey(acceptRule)))
+      .map((acceptRule) => [chainKey(acceptRule), acceptRule]),
   );
-  return [...left.values()].map((opening) =>
-    runCommand(MANAGED_PATHS.firewallScript, 'close', ...buildCloseArguments(opening)),
+  return [...left.values()].map((acceptRule) =>
+    runCommand(MANAGED_PATHS.firewallScript, 'close', ...buildCloseArguments(acceptRule)),
   );
 }
 

@@ -1,3 +1,4 @@
+/** The operation that loads the kernel modules a host needs. */
 import { type Operation, runCommand, toOperationResult } from './operation.ts';
 
 /**

@@ -1,3 +1,4 @@
+/** Compares the files that lvsctl manages with their desired content, and writes or removes them. */
 import type { Command } from '../../transport/shell/command.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
 import { MANAGED_PATHS, type ManagedFile } from '../desired/managed-file.ts';

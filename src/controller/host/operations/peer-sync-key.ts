@@ -1,3 +1,4 @@
+/** The operation that gives all directors the same peer sync key (the file exchange.key). */
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 

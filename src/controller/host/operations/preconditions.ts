@@ -20,7 +20,7 @@ export function checkPreconditions(
 ): string[] {
   return [
     ...(desired.director ? checkDirector(desired, facts) : []),
-    ...(desired.director ? checkKernelVersion(desired.director.kernelNeeds, facts.system) : []),
+    ...(desired.director ? checkKernelVersion(desired.director.kernelRequirements, facts.system) : []),
     ...(desired.director ? checkLinkLocalAddresses(desired.director, facts.network) : []),
     ...(desired.placed.vips.length > 0 || desired.placed.returnRoute || listAcceptRules(desired, facts).length > 0
       ? checkSystemd(facts)

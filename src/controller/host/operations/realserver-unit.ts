@@ -1,3 +1,4 @@
+/** The operation that enables and starts lvs-realserver.service. */
 import type { Command } from '../../transport/shell/command.ts';
 import { needsRealserverUnit } from '../desired/realserver-boot-script.ts';
 import { REALSERVER_UNIT } from '../desired/realserver-unit.ts';

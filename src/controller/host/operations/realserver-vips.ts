@@ -1,3 +1,4 @@
+/** Adds and removes the VIPs of DR and TUN realservers. */
 import type { DesiredHost } from '../desired/desired-host.ts';
 import { GRE_DEVICE } from '../desired/tunnels.ts';
 import { getVipAddressOptions } from '../desired/vip-address-options.ts';

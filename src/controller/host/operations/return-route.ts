@@ -1,3 +1,4 @@
+/** Adds and removes the policy rules and routing table that send NAT replies through the director. */
 import { type Address, type Family, getFamily } from '../../../model/address.ts';
 import type { Command } from '../../transport/shell/command.ts';
 import { RETURN_TABLE, type ReturnRoute } from '../desired/desired-host.ts';

@@ -1,3 +1,4 @@
+/** The operation that creates the lvs-script system user on a director. */
 import { SCRIPT_USER } from '../desired/agent-units.ts';
 import { type Operation, runCommand, toOperationResult } from './operation.ts';
 

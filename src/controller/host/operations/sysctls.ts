@@ -1,3 +1,4 @@
+/** Sets the live sysctl values of a host, and restores those that are no longer needed. */
 import type { DesiredHost } from '../desired/desired-host.ts';
 import { GRE_DEVICE } from '../desired/tunnels.ts';
 import type { HostFacts } from '../facts/host-facts.ts';

@@ -1,3 +1,4 @@
+/** The operation that sets `advmss` on the routes of TUN realservers. */
 import type { Command } from '../../transport/shell/command.ts';
 import { getTunnelMss, getTunnelOverhead } from '../desired/tunnels.ts';
 import type { HostFacts } from '../facts/host-facts.ts';

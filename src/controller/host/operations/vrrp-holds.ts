@@ -1,3 +1,4 @@
+/** Places and releases holds, which stop a director from becoming MASTER while an apply changes VRRP settings. */
 import type { Command } from '../../transport/shell/command.ts';
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import type { AgentFacts } from '../facts/agent-status.ts';

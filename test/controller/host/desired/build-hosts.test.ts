@@ -8,7 +8,7 @@ import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 import { loadExampleTopology } from './example-topologies.ts';
 
 function host(name: string, config: Config): DesiredHost {
-  return buildDesiredHosts(config).find((wanted) => wanted.host === name)!;
+  return buildDesiredHosts(config).find((desired) => desired.host === name)!;
 }
 
 const ARP = {
@@ -154,7 +154,7 @@ describe('desired host state', () => {
         port: 80,
         halfSeen: true,
         purpose: 'replies of service app',
-        passing: { from: 'fd77:2::23', interfaces: ['eth1', 'eth2'] },
+        forwarded: { from: 'fd77:2::23', interfaces: ['eth1', 'eth2'] },
       },
       { family: 6, protocol: 'udp', port: 8848, purpose: 'connection sync' },
       { family: 6, protocol: 'udp', port: 8112, purpose: 'peer state sync' },
@@ -274,11 +274,11 @@ services:
 
   it('lists replies from NAT realservers as forwarded traffic', () => {
     const { inbound } = host('lb1', loadExampleTopology('one-director'));
-    expect(inbound.filter(({ passing }) => passing === undefined).map(({ protocol }) => protocol)).toEqual(['tcp']);
-    const passing = inbound.flatMap((item) =>
-      item.passing ? [`${item.passing.from} ${item.protocol} ${item.port}`] : [],
+    expect(inbound.filter(({ forwarded }) => forwarded === undefined).map(({ protocol }) => protocol)).toEqual(['tcp']);
+    const forwarded = inbound.flatMap((item) =>
+      item.forwarded ? [`${item.forwarded.from} ${item.protocol} ${item.port}`] : [],
     );
-    expect(passing).toEqual(['10.77.2.21 tcp 80', '10.77.2.22 tcp 80']);
+    expect(forwarded).toEqual(['10.77.2.21 tcp 80', '10.77.2.22 tcp 80']);
   });
 
   it('lists neighbour discovery for IPv6 VIPs, and VRRP for both families', () => {
@@ -315,7 +315,7 @@ services:
     'lists every host of %s once, directors first',
     (name) => {
       const config = loadExampleTopology(name);
-      const hosts = buildDesiredHosts(config).map((wanted) => wanted.host);
+      const hosts = buildDesiredHosts(config).map((desired) => desired.host);
       expect(hosts).toEqual([...config.directors, ...config.realservers].map((item) => item.name));
     },
   );

@@ -90,8 +90,8 @@ describe('director settings for in-path probes', () => {
       },
     };
     const { inbound } = lb1(`mode: dr, ${VIA}`);
-    const answers = inbound.filter(({ purpose }) => purpose.startsWith('replies to checks'));
-    const blocked = findBlockedTraffic(filter, answers);
+    const replies = inbound.filter(({ purpose }) => purpose.startsWith('replies to checks'));
+    const blocked = findBlockedTraffic(filter, replies);
     expect(describeBlockedTraffic(blocked)).toEqual(['tcp port 61000–65535 (replies to checks with via: vip)']);
     expect(buildAcceptCommands(filter, blocked)).toEqual([
       'nft insert rule inet filter input tcp dport 61000-65535 accept',

@@ -18,11 +18,11 @@ function withTunnels(...tunnels: readonly ServiceConfig['tunnel'][]): Config {
 }
 
 function host(name: string, config: Config): DesiredHost {
-  return buildDesiredHosts(config).find((wanted) => wanted.host === name)!;
+  return buildDesiredHosts(config).find((desired) => desired.host === name)!;
 }
 
-function script(wanted: DesiredHost): string {
-  const files = buildManagedFiles(wanted, {}, { networkd: false, networkManager: true }, () => 'x');
+function script(desired: DesiredHost): string {
+  const files = buildManagedFiles(desired, {}, { networkd: false, networkManager: true }, () => 'x');
   return files.find(({ path }) => path === MANAGED_PATHS.realserverScript)?.content ?? '';
 }
 
@@ -102,7 +102,7 @@ describe('realserver tunnels', () => {
 });
 
 describe('director kernel requirements', () => {
-  const needs = (config: Config) => host('lb1', config).director?.kernelNeeds;
+  const needs = (config: Config) => host('lb1', config).director?.kernelRequirements;
 
   it('depend on the tunnel type and checksum', () => {
     expect(needs(withTunnels(GUE, { ...GUE, checksum: false }, GRE, { ...GRE, type: 'ipip' }))).toEqual([

@@ -78,7 +78,7 @@ describe.each(SHELLS)('%s', (shell, options) => {
       ['/', both.rules.length],
       ['/nothing here', facts.rules.length],
     ] as const) {
-      const query = networkFact.script({ ...baseQuery, ipv6: { ifThereIs: path } });
+      const query = networkFact.script({ ...baseQuery, ipv6: { ifFileExists: path } });
       expect(networkFact.parse(run(query)).rules).toHaveLength(count);
     }
   });

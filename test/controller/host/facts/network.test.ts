@@ -81,7 +81,7 @@ default via fd77:2::1 dev eth2 metric 1024 pref medium
     const script = (ipv6: NetworkQuery['ipv6']) =>
       networkFact.script({ table: 7, destinations: [], interfaces: [], ipv6 });
     expect(script(true)).toMatch(/if true; then\n.*ip -6 -o -force -batch/s);
-    expect(script({ ifThereIs: '/a b' })).toMatch(/if \[ -e '\/a b' \]; then\n.*ip -6 -o -force -batch/s);
+    expect(script({ ifFileExists: '/a b' })).toMatch(/if \[ -e '\/a b' \]; then\n.*ip -6 -o -force -batch/s);
     expect(script(false)).toMatch(/if false; then/);
   });
 

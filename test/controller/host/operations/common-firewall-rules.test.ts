@@ -7,7 +7,8 @@ import type { PacketFilter } from '../../../../src/controller/host/facts/packet-
 import { findBlockedTraffic } from '../../../../src/controller/host/operations/firewall-analysis.ts';
 
 const WEB = ([4, 6] as const).map((family): InboundTraffic => ({ family, protocol: 'tcp', port: 80, purpose: 'web' }));
-const dropped = (filter: PacketFilter | undefined) => findBlockedTraffic(filter!, WEB).map(({ need }) => need.family);
+const dropped = (filter: PacketFilter | undefined) =>
+  findBlockedTraffic(filter!, WEB).map(({ traffic }) => traffic.family);
 const match = (protocol: string, field: string, right: unknown) => ({
   match: { op: '==', left: { payload: { protocol, field } }, right },
 });

@@ -13,8 +13,8 @@ function lb1(connectionTableBits: number | null, name = 'dr') {
   )!;
 }
 
-function options(wanted: ReturnType<typeof lb1>): string | undefined {
-  const files = buildManagedFiles(wanted, {}, { networkd: false, networkManager: false }, () => 'x');
+function options(desired: ReturnType<typeof lb1>): string | undefined {
+  const files = buildManagedFiles(desired, {}, { networkd: false, networkManager: false }, () => 'x');
   return files.find(({ path }) => path === '/etc/modprobe.d/lvsctl.conf')?.content;
 }
 

@@ -15,7 +15,7 @@ const http: InboundTraffic = { family: 4, protocol: 'tcp', port: 80, purpose: 's
 const vrrp: InboundTraffic = { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' };
 const vrrp6: InboundTraffic = { ...vrrp, family: 6 };
 const neighbours: InboundTraffic = { family: 6, protocol: 'icmpv6', port: 135, purpose: 'neighbours' };
-const forwarded: InboundTraffic = { ...http, halfSeen: true };
+const halfSeenHttp: InboundTraffic = { ...http, halfSeen: true };
 const DROP = '-P INPUT DROP';
 const BOTH = ['tcp port 80 (service http)', 'protocol 112 (VRRP)'];
 
@@ -96,12 +96,12 @@ describe('iptables analysis', () => {
     const invalid = '-A INPUT -m conntrack --ctstate INVALID -j DROP';
     const open = '-A INPUT -p tcp -m tcp --dport 80 -j ACCEPT';
     const early = ['tcp port 80 (service http) before the rule that drops INVALID'];
-    expect(listBlocked(tables('-P INPUT ACCEPT', invalid), forwarded)).toEqual(early);
-    expect(listBlocked(tables(DROP, invalid, open), forwarded)).toEqual(early);
-    expect(listBlocked(tables(DROP, open, invalid), forwarded)).toEqual([]);
+    expect(listBlocked(tables('-P INPUT ACCEPT', invalid), halfSeenHttp)).toEqual(early);
+    expect(listBlocked(tables(DROP, invalid, open), halfSeenHttp)).toEqual(early);
+    expect(listBlocked(tables(DROP, open, invalid), halfSeenHttp)).toEqual([]);
     expect(listBlocked(tables(DROP, invalid, open), http)).toEqual([]);
     const onlyNew = '-A INPUT -p tcp -m tcp --dport 80 -m conntrack --ctstate NEW -j ACCEPT';
-    expect(listBlocked(tables(DROP, onlyNew, invalid), forwarded)).toEqual(early);
+    expect(listBlocked(tables(DROP, onlyNew, invalid), halfSeenHttp)).toEqual(early);
   });
 
   it('checks the FORWARD chain for replies from NAT realservers', () => {
@@ -111,7 +111,7 @@ describe('iptables analysis', () => {
       port: 8080,
       halfSeen: true,
       purpose: 'replies of service app',
-      passing: { from: '10.77.2.21' as Address, interfaces: ['eth1', 'eth2'] },
+      forwarded: { from: '10.77.2.21' as Address, interfaces: ['eth1', 'eth2'] },
     };
     const through = (...lines: readonly string[]) => parseIptablesFilter('iptables', [DROP, ...lines], 'FORWARD')!;
     const open = ['forwarded traffic from 10.77.2.21 tcp port 8080 (replies of service app)'];
@@ -147,7 +147,12 @@ describe('iptables analysis', () => {
   });
 
   it('suggests commands that insert rules at the start of the chain and unblock all traffic', () => {
-    const needs: InboundTraffic[] = [forwarded, vrrp, { family: 4, protocol: 'ipip', port: null, purpose: 'x' }, http];
+    const needs: InboundTraffic[] = [
+      halfSeenHttp,
+      vrrp,
+      { family: 4, protocol: 'ipip', port: null, purpose: 'x' },
+      http,
+    ];
     const rules = ['-A INPUT -m conntrack --ctstate INVALID -j DROP'];
     const filter = parseIptablesFilter('iptables-legacy', [DROP, ...rules])!;
     const commands = buildAcceptCommands(filter, findBlockedTraffic(filter, needs));
@@ -173,15 +178,15 @@ function nft(
   rules: readonly (readonly Statement[])[],
   more: Record<string, readonly Statement[]> = {},
 ) {
-  const ruleOf = (chain: string, expr: readonly Statement[]) => ({
+  const toRule = (chain: string, expr: readonly Statement[]) => ({
     rule: { family: 'inet', table: 'filter', chain, expr },
   });
   const nftables = [
     { metainfo: { json_schema_version: 1 } },
     { chain: { ...CHAIN, policy } },
     ...Object.keys(more).map((name) => ({ chain: { family: 'inet', table: 'filter', name } })),
-    ...rules.map((expr) => ruleOf('input', expr)),
-    ...Object.entries(more).map(([name, expr]) => ruleOf(name, expr)),
+    ...rules.map((expr) => toRule('input', expr)),
+    ...Object.entries(more).map(([name, expr]) => toRule(name, expr)),
   ];
   return parseNftablesFilter('inet', 'filter', 'input', JSON.stringify({ nftables }))!;
 }
@@ -260,8 +265,8 @@ describe('nftables analysis', () => {
   it('requires IPVS traffic to be accepted before a rule that drops INVALID', () => {
     const invalid = [match(state, 'invalid', 'in'), drop];
     const open = [match(payload('tcp', 'dport'), 80), accept];
-    expect(listBlocked(nft('drop', [invalid, open]), forwarded)).toHaveLength(1);
-    expect(listBlocked(nft('drop', [open, invalid]), forwarded)).toEqual([]);
+    expect(listBlocked(nft('drop', [invalid, open]), halfSeenHttp)).toHaveLength(1);
+    expect(listBlocked(nft('drop', [open, invalid]), halfSeenHttp)).toEqual([]);
   });
 
   it('suggests commands that insert rules at the start of the chain', () => {

@@ -18,11 +18,11 @@ describe('IPv6 preconditions', () => {
     expect(buildHostQuery(web3!, null).sysctls).not.toContain(ON_LO);
     expect(buildHostQuery(lb1!, null).sysctls).toContain('net.ipv6.conf.eth2.accept_ra');
     expect(buildHostQuery(lb1!, null).destinations).toContain('2000::');
-    for (const wanted of buildDesiredHosts(loadExampleTopology('nat'))) {
-      const { sysctls, destinations, ipv6 } = buildHostQuery(wanted, null);
+    for (const desired of buildDesiredHosts(loadExampleTopology('nat'))) {
+      const { sysctls, destinations, ipv6 } = buildHostQuery(desired, null);
       const queried = sysctls.filter((key) => key.includes('ipv6') && key !== FORWARDING_SYSCTLS[6]); // The forwarding sysctl is always read, because it may need to be restored.
       expect([...queried, ...destinations]).toEqual([]);
-      expect(ipv6).toEqual({ ifThereIs: '/usr/local/lib/lvsctl/realserver' });
+      expect(ipv6).toEqual({ ifFileExists: '/usr/local/lib/lvsctl/realserver' });
     }
   });
 

@@ -25,7 +25,7 @@ import { agentState } from '../facts/agent-state-fixture.ts';
 import { address, CONTEXT, convergedFacts, freshFacts, runningAgent } from './host-facts-fixture.ts';
 
 const host = (cluster: string, name: string): DesiredHost =>
-  buildDesiredHosts(loadExampleTopology(cluster)).find((wanted) => wanted.host === name)!;
+  buildDesiredHosts(loadExampleTopology(cluster)).find((desired) => desired.host === name)!;
 const dr = host('dr', 'web1');
 const nat = host('nat', 'web1');
 const natOverIpv6 = host('ipv6', 'web3');
@@ -35,7 +35,7 @@ const director = host('dr', 'lb1');
 const virtual = ((config): DesiredHost => {
   const virtualMac = { enabled: true, transmitFrom: 'base' } as const;
   const instances = config.instances.map((instance) => ({ ...instance, virtualMac }));
-  return buildDesiredHosts({ ...config, instances }).find((wanted) => wanted.host === 'lb1')!;
+  return buildDesiredHosts({ ...config, instances }).find((desired) => desired.host === 'lb1')!;
 })(loadExampleTopology('dr'));
 const nothing: DesiredHost = { ...dr, sysctls: {}, placed: EMPTY_REALSERVER_NETWORK };
 const vip = { device: 'lo', address: address('10.77.1.100'), prefixLength: 32 } as const;
@@ -43,7 +43,7 @@ const vip = { device: 'lo', address: address('10.77.1.100'), prefixLength: 32 } 
 interface Case {
   readonly title: string;
   readonly operation: Operation;
-  readonly wanted: DesiredHost;
+  readonly desired: DesiredHost;
   readonly facts: HostFacts;
   /** The commands as displayed, or the reason why there are none. */
   readonly expected: readonly string[] | string;
@@ -59,42 +59,42 @@ const CASES: readonly Case[] = [
   {
     title: 'adds a missing VIP with host scope',
     operation: addVips,
-    wanted: dr,
+    desired: dr,
     facts: freshFacts(),
     expected: ['ip addr add 10.77.1.100/32 dev lo scope host'],
   },
   {
     title: 'does not add an existing VIP',
     operation: addVips,
-    wanted: dr,
+    desired: dr,
     facts: network({ addresses: [vip] }),
     expected: 'all VIPs are present',
   },
   {
     title: 'adds a VIP even if another interface has the same address',
     operation: addVips,
-    wanted: dr,
+    desired: dr,
     facts: network({ addresses: [{ ...vip, device: 'eth1' }] }),
     expected: ['ip addr add 10.77.1.100/32 dev lo scope host'],
   },
   {
     title: 'removes an obsolete VIP that lvsctl added',
     operation: removeVips,
-    wanted: nothing,
+    desired: nothing,
     facts: { ...network({ addresses: [vip] }), placed: { ...EMPTY_REALSERVER_NETWORK, vips: [vip] } },
     expected: ['ip addr del 10.77.1.100/32 dev lo'],
   },
   {
     title: 'keeps an address on lo that lvsctl did not add',
     operation: removeVips,
-    wanted: nothing,
+    desired: nothing,
     facts: network({ addresses: [vip] }),
     expected: 'no obsolete VIPs',
   },
   {
     title: 'sets the sysctls that differ, in one call',
     operation: setSysctls,
-    wanted: dr,
+    desired: dr,
     facts: freshFacts({
       sysctls: {
         'net.ipv4.conf.all.arp_ignore': '0',
@@ -108,7 +108,7 @@ const CASES: readonly Case[] = [
   {
     title: 'sets accept_local on an interface with a dot in its name',
     operation: setSysctls,
-    wanted: { ...dr, sysctls: { 'net.ipv4.conf.eth1/5.accept_local': '1' } },
+    desired: { ...dr, sysctls: { 'net.ipv4.conf.eth1/5.accept_local': '1' } },
     facts: freshFacts({ sysctls: { 'net.ipv4.conf.eth1/5.accept_local': '0' } }),
     expected: ['sysctl -q -w net.ipv4.conf.eth1/5.accept_local=1'],
   },
@@ -124,7 +124,7 @@ const CASES: readonly Case[] = [
   ).map(([title, before, expected]) => ({
     title,
     operation: setSysctls,
-    wanted: { ...dr, sysctls: { 'net.ipv4.vs.sync_threshold': '2 50' } },
+    desired: { ...dr, sysctls: { 'net.ipv4.vs.sync_threshold': '2 50' } },
     facts: freshFacts({
       sysctls: { 'net.ipv4.vs.sync_threshold': '0 1' },
       agent: {
@@ -137,21 +137,21 @@ const CASES: readonly Case[] = [
   {
     title: 'skips a sysctl that this kernel does not have',
     operation: setSysctls,
-    wanted: { ...dr, sysctls: { 'net.ipv4.no_such': '1' } },
+    desired: { ...dr, sysctls: { 'net.ipv4.no_such': '1' } },
     facts: freshFacts(),
     expected: 'all values are correct',
   },
   {
     title: 'sets a sysctl of a module that is loaded in the same run',
     operation: setSysctls,
-    wanted: { ...tun, sysctls: { 'net.ipv4.conf.tunl0.rp_filter': '2' } },
+    desired: { ...tun, sysctls: { 'net.ipv4.conf.tunl0.rp_filter': '2' } },
     facts: freshFacts({ modules: { ipip: 'available' } }),
     expected: ['sysctl -q -w net.ipv4.conf.tunl0.rp_filter=2'],
   },
   {
     title: 'corrects a sysctl that udev did not set on a virtual MAC interface',
     operation: setSysctls,
-    wanted: virtual,
+    desired: virtual,
     facts: freshFacts({
       sysctls: { ...virtual.sysctls, 'net.ipv4.conf.vrrp/51.rp_filter': '1', 'net.ipv6.conf.vrrp/51.accept_ra': '0' },
     }),
@@ -160,14 +160,14 @@ const CASES: readonly Case[] = [
   {
     title: 'skips sysctls of a virtual MAC interface that does not exist yet, even while loading macvlan',
     operation: setSysctls,
-    wanted: virtual,
+    desired: virtual,
     facts: freshFacts({ modules: { macvlan: 'available' }, sysctls: virtual.sysctls }),
     expected: 'all values are correct',
   },
   {
     title: 'restores the original value of an obsolete sysctl',
     operation: restoreSysctls,
-    wanted: nothing,
+    desired: nothing,
     facts: freshFacts({
       originals: { 'net.ipv4.conf.all.arp_ignore': '0', 'net.ipv4.vs.backup_only': null },
       sysctls: { 'net.ipv4.conf.all.arp_ignore': '1', 'net.ipv4.vs.backup_only': '0' },
@@ -177,7 +177,7 @@ const CASES: readonly Case[] = [
   {
     title: 'does not restore a sysctl that is still needed',
     operation: restoreSysctls,
-    wanted: dr,
+    desired: dr,
     facts: freshFacts({
       originals: { 'net.ipv4.conf.all.arp_ignore': '0' },
       sysctls: { 'net.ipv4.conf.all.arp_ignore': '1' },
@@ -187,21 +187,21 @@ const CASES: readonly Case[] = [
   {
     title: 'loads modules in order, all in one call',
     operation: kernelModulesOperation,
-    wanted: director,
+    desired: director,
     facts: freshFacts({ modules: { ip_vs: 'available', ip_vs_wrr: 'available' } }),
     expected: ['modprobe -a ip_vs ip_vs_wrr'],
   },
   {
     title: 'leaves a module that does not exist to the preconditions',
     operation: kernelModulesOperation,
-    wanted: director,
+    desired: director,
     facts: freshFacts({ modules: { ip_vs: 'loaded', ip_vs_wrr: 'absent' } }),
     expected: 'all modules are loaded',
   },
   {
     title: 'adds the return route before its rules, and exempts director addresses',
     operation: addReturnRoute,
-    wanted: {
+    desired: {
       ...nat,
       placed: { ...nat.placed, returnRoute: { ...nat.placed.returnRoute!, direct: [address('10.77.2.11')] } },
     },
@@ -215,42 +215,42 @@ const CASES: readonly Case[] = [
   {
     title: 'adds an IPv6 VIP as deprecated and without duplicate address detection',
     operation: addVips,
-    wanted: host('ipv6', 'web1'),
+    desired: host('ipv6', 'web1'),
     facts: freshFacts(),
     expected: ['ip addr add fd77:1::100/128 dev lo preferred_lft 0 nodad'],
   },
   {
     title: 'brings ip6tnl0 up for IPv6 tunnels',
     operation: addTunnels,
-    wanted: { ...dr, placed: { ...dr.placed, tunnel6: true } },
+    desired: { ...dr, placed: { ...dr.placed, tunnel6: true } },
     facts: freshFacts(),
     expected: ['ip link set ip6tnl0 up'],
   },
   {
     title: 'does not change ip6tnl0 if it is already up',
     operation: addTunnels,
-    wanted: { ...dr, placed: { ...dr.placed, tunnel6: true } },
+    desired: { ...dr, placed: { ...dr.placed, tunnel6: true } },
     facts: network({ up: ['ip6tnl0'] }),
     expected: 'all tunnels are present',
   },
   {
     title: 'takes ip6tnl0 down if lvsctl brought it up',
     operation: removeTunnels,
-    wanted: nothing,
+    desired: nothing,
     facts: { ...network({ up: ['ip6tnl0'] }), placed: { ...nothing.placed, tunnel6: true } },
     expected: ['ip link set ip6tnl0 down'],
   },
   {
     title: 'leaves ip6tnl0 up if lvsctl did not bring it up',
     operation: removeTunnels,
-    wanted: nothing,
+    desired: nothing,
     facts: network({ up: ['ip6tnl0'] }),
     expected: 'no obsolete tunnels',
   },
   {
     title: 'adds an IPv6 return route with IPv6 rules and table',
     operation: addReturnRoute,
-    wanted: natOverIpv6,
+    desired: natOverIpv6,
     facts: network({ returnVias: [address('10.77.2.1')] }),
     expected: [
       'ip -6 route replace default via fd77:2::1 table 19542',
@@ -263,14 +263,14 @@ const CASES: readonly Case[] = [
   {
     title: 'changes nothing if the IPv6 return route exists',
     operation: addReturnRoute,
-    wanted: natOverIpv6,
+    desired: natOverIpv6,
     facts: convergedFacts(natOverIpv6),
     expected: 'the rules and the route are present',
   },
   {
     title: 'removes the IPv4 return route when the RIP changes to IPv6',
     operation: removeReturnRoute,
-    wanted: natOverIpv6,
+    desired: natOverIpv6,
     facts: {
       ...network({
         rules: [{ priority: 19_542, from: '10.77.2.21', to: null, table: '19542' }],
@@ -283,7 +283,7 @@ const CASES: readonly Case[] = [
   {
     title: 'removes the IPv6 return route with the last NAT service',
     operation: removeReturnRoute,
-    wanted: nothing,
+    desired: nothing,
     facts: {
       ...network({
         rules: [{ priority: 19_542, from: 'fd77:2::23', to: null, table: '19542' }],
@@ -296,7 +296,7 @@ const CASES: readonly Case[] = [
   {
     title: 'moves a return route to another gateway without touching the rules',
     operation: addReturnRoute,
-    wanted: {
+    desired: {
       ...nat,
       placed: { ...nat.placed, returnRoute: { ...nat.placed.returnRoute!, via: address('10.77.2.9') } },
     },
@@ -306,7 +306,7 @@ const CASES: readonly Case[] = [
   {
     title: 'removes the rules of an obsolete return route, then its table',
     operation: removeReturnRoute,
-    wanted: nothing,
+    desired: nothing,
     facts: {
       ...network({
         rules: [{ priority: 19_542, from: '10.77.2.21', to: null, table: '19542' }],
@@ -319,28 +319,28 @@ const CASES: readonly Case[] = [
   {
     title: 'keeps rules with the same priority if lvsctl added none',
     operation: removeReturnRoute,
-    wanted: nothing,
+    desired: nothing,
     facts: network({ rules: [{ priority: 19_542, from: '10.0.0.1', to: null, table: '7' }] }),
     expected: 'no return route was configured',
   },
   {
     title: 'enables and starts the unit of a realserver',
     operation: realserverUnitOperation,
-    wanted: dr,
+    desired: dr,
     facts: freshFacts(),
     expected: ['systemctl enable --quiet lvs-realserver.service', 'systemctl start lvs-realserver.service'],
   },
   {
     title: 'needs no unit if the realserver has no VIP, tunnel or route',
     operation: realserverUnitOperation,
-    wanted: nothing,
+    desired: nothing,
     facts: freshFacts(),
     expected: 'not needed',
   },
   {
     title: 'stops an obsolete unit before removing its file',
     operation: managedFilesOperation,
-    wanted: nothing,
+    desired: nothing,
     facts: freshFacts({ files: { '/etc/systemd/system/lvs-realserver.service': { content: 'x', managed: 'y' } } }),
     expected: [
       'systemctl disable --now --quiet lvs-realserver.service',
@@ -351,21 +351,21 @@ const CASES: readonly Case[] = [
   {
     title: 'keeps a file that has no lvsctl header',
     operation: managedFilesOperation,
-    wanted: nothing,
+    desired: nothing,
     facts: freshFacts({ files: { '/etc/sysctl.d/99-zz-lvsctl.conf': { content: 'x', managed: null } } }),
     expected: 'all files are up to date',
   },
   {
     title: 'creates the script user without a shell or home',
     operation: scriptUserOperation,
-    wanted: director,
+    desired: director,
     facts: freshFacts({ system: { ...freshFacts().system, scriptUser: false } }),
     expected: ['useradd --system --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin lvs-script'],
   },
   {
     title: 'switches to an installed release and keeps one older release',
     operation: agentReleaseOperation,
-    wanted: director,
+    desired: director,
     facts: freshFacts({ agent: runningAgent({ current: 'aa', releases: ['99', 'aa', 'bb'] }) }),
     expected: [
       'ln -s /opt/lvs-agent/releases/bb /opt/lvs-agent/current',
@@ -376,7 +376,7 @@ const CASES: readonly Case[] = [
   {
     title: 'keeps the running release and removes interrupted uploads, except for the desired release',
     operation: agentReleaseOperation,
-    wanted: director,
+    desired: director,
     facts: freshFacts({
       agent: runningAgent({
         releases: ['99', 'aa', 'bb'],
@@ -389,14 +389,14 @@ const CASES: readonly Case[] = [
   {
     title: 'keeps the previous release on repeated runs',
     operation: agentReleaseOperation,
-    wanted: director,
+    desired: director,
     facts: freshFacts({ agent: runningAgent({ releases: ['aa', 'bb'] }) }),
     expected: 'the release is up to date',
   },
   {
     title: 'writes the configuration, then enables and starts a stopped agent',
     operation: agentOperation,
-    wanted: director,
+    desired: director,
     facts: freshFacts({ agent: runningAgent({ state: null, silence: 'it is not running' }) }),
     expected: [
       'write /var/lib/lvs-agent/config.json (mode 0600, ***)',
@@ -407,7 +407,7 @@ const CASES: readonly Case[] = [
   {
     title: 'configures a running agent through its socket, without a restart',
     operation: agentOperation,
-    wanted: director,
+    desired: director,
     facts: {
       ...converged,
       agent: runningAgent({ state: agentState({ config: { hash: '0', generation: 2, error: null } }) }),
@@ -417,14 +417,14 @@ const CASES: readonly Case[] = [
   {
     title: 'upgrades both processes, VRRP first, without rewriting an unchanged configuration',
     operation: agentOperation,
-    wanted: director,
+    desired: director,
     facts: { ...converged, agent: runningAgent({ state: agentState({ release: 'aa' }) }) },
     expected: ['systemctl reload lvs-vrrp.service', 'systemctl restart lvs-agent.service'],
   },
   {
     title: 'does not reload the VRRP process if its files are unchanged in the new release',
     operation: agentOperation,
-    wanted: director,
+    desired: director,
     facts: {
       ...converged,
       agent: runningAgent({ state: agentState({ release: 'aa' }), vrrpParts: { aa: 'b0', bb: 'b0' } }),
@@ -434,14 +434,14 @@ const CASES: readonly Case[] = [
   {
     title: 'reloads the VRRP process if the hash of the running one is unknown',
     operation: agentOperation,
-    wanted: director,
+    desired: director,
     facts: { ...converged, agent: runningAgent({ state: agentState({ release: 'aa' }), vrrpParts: { bb: 'b0' } }) },
     expected: ['systemctl reload lvs-vrrp.service', 'systemctl restart lvs-agent.service'],
   },
   {
     title: 'reloads only the VRRP process if it runs an older release than the agent',
     operation: agentOperation,
-    wanted: director,
+    desired: director,
     facts: {
       ...converged,
       agent: runningAgent({ state: agentState({ vrrp: { ...agentState().vrrp, release: 'aa' } }) }),
@@ -451,36 +451,36 @@ const CASES: readonly Case[] = [
   {
     title: 'restarts an unresponsive agent, but not the VRRP process',
     operation: agentOperation,
-    wanted: director,
+    desired: director,
     facts: { ...converged, agent: runningAgent({ state: null, silence: 'the request failed' }) },
     expected: ['write /var/lib/lvs-agent/config.json (mode 0600, ***)', 'systemctl restart lvs-agent.service'],
   },
   {
     title: 'restarts only the unit whose file is newer than its process',
     operation: agentOperation,
-    wanted: director,
+    desired: director,
     facts: { ...converged, units: { ...up, 'lvs-agent.service': { ...up['lvs-agent.service'], stale: true } } },
     expected: ['systemctl restart lvs-agent.service'],
   },
   {
     title: 'restarts only the VRRP process if it is not running',
     operation: agentOperation,
-    wanted: director,
+    desired: director,
     facts: { ...converged, units: { ...up, 'lvs-vrrp.service': { ...up['lvs-vrrp.service'], active: false } } },
     expected: ['systemctl restart lvs-vrrp.service'],
   },
   {
     title: 'changes nothing if the agent already has this configuration',
     operation: agentOperation,
-    wanted: director,
+    desired: director,
     facts: converged,
     expected: 'already running with this configuration',
   },
 ];
 
 describe('operations', () => {
-  it.each(CASES)('$title', ({ operation, wanted, facts, expected }) => {
-    const outcome = operation.decide(wanted, facts, CONTEXT);
+  it.each(CASES)('$title', ({ operation, desired, facts, expected }) => {
+    const outcome = operation.decide(desired, facts, CONTEXT);
     if ('nothing' in outcome) expect(outcome.nothing).toBe(expected);
     else {
       expect(outcome.commands.map(renderForDisplay)).toEqual(expected);
@@ -491,9 +491,9 @@ describe('operations', () => {
   it.each(['dr', 'nat', 'tun', 'fwmark', 'dual-master', 'one-director', 'vrrp-only'])(
     'change nothing on any converged host of %s',
     (name) => {
-      for (const wanted of buildDesiredHosts(loadExampleTopology(name))) {
-        const { changes, steps, reasons } = planHostChanges(wanted, convergedFacts(wanted), CONTEXT);
-        expect({ host: wanted.host, changes, steps }).toEqual({ host: wanted.host, changes: [], steps: [] });
+      for (const desired of buildDesiredHosts(loadExampleTopology(name))) {
+        const { changes, steps, reasons } = planHostChanges(desired, convergedFacts(desired), CONTEXT);
+        expect({ host: desired.host, changes, steps }).toEqual({ host: desired.host, changes: [], steps: [] });
         expect(Object.values(reasons).every((reason) => reason !== '')).toBe(true);
       }
     },
@@ -532,11 +532,11 @@ const NAMES = { hash: 'bb', node: '22', vrrpParts: 'b0' };
 
 describe('agent release', () => {
   it('is uploaded without Node if another release has the same binary', () => {
-    const there = runningAgent({ current: 'aa', releases: ['aa'], nodes: { '22': 'aa' } });
-    expect(findMissingReleaseParts(there, 'bb', '22')).toBe('all but node');
-    expect(findMissingReleaseParts(there, 'bb', '33')).toBe('all');
-    expect(findMissingReleaseParts(there, 'aa', '22')).toBe('nothing');
-    expect(buildUnpackCommands(there, NAMES).map(renderForDisplay)).toEqual(
+    const installed = runningAgent({ current: 'aa', releases: ['aa'], nodes: { '22': 'aa' } });
+    expect(findMissingReleaseParts(installed, 'bb', '22')).toBe('all but node');
+    expect(findMissingReleaseParts(installed, 'bb', '33')).toBe('all');
+    expect(findMissingReleaseParts(installed, 'aa', '22')).toBe('nothing');
+    expect(buildUnpackCommands(installed, NAMES).map(renderForDisplay)).toEqual(
       expect.arrayContaining([
         'ln -f /opt/lvs-agent/releases/aa/node /opt/lvs-agent/incoming/node',
         expect.stringContaining('grep -vx ".*  node" manifest | sha256sum -c'),

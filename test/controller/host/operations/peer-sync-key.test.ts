@@ -11,9 +11,9 @@ const [alone] = buildDesiredHosts(loadExampleTopology('one-director'));
 const SECRET = 'k1\nsecret\n';
 const file = { secret: SECRET };
 
-function planKey(currentKey: string | null, exchange: OperationContext['exchange'], wanted = director) {
+function planKey(currentKey: string | null, exchange: OperationContext['exchange'], desired = director) {
   const facts = freshFacts({ agent: runningAgent({ exchangeKey: currentKey }) });
-  const outcome = peerSyncKeyOperation.decide(wanted!, facts, { ...CONTEXT, exchange });
+  const outcome = peerSyncKeyOperation.decide(desired!, facts, { ...CONTEXT, exchange });
   if ('nothing' in outcome) return outcome.nothing;
   const changes = outcome.changes.map(({ sign, what, why }) => `${sign} ${what} (${why})`);
   return [...changes, ...outcome.commands.map(renderForDisplay)];

@@ -38,11 +38,11 @@ vrrp: { public: { vrid: 51, vips: [10.77.1.100], prefer: [lb1], track: { scripts
 
 describe('preconditions', () => {
   it('check path permissions only for scripts that run as root', () => {
-    const wanted = withRootScript();
-    expect(buildHostQuery(wanted, null).rootPrograms).toEqual(['/bin/sh', '/opt/check.sh']);
+    const desired = withRootScript();
+    expect(buildHostQuery(desired, null).rootPrograms).toEqual(['/bin/sh', '/opt/check.sh']);
     expect(buildHostQuery(lb1, null).rootPrograms).toEqual([]);
-    expect(checkPreconditions(wanted, ready, 'check')).toEqual([]);
-    expect(checkPreconditions(wanted, { ...ready, changeable: { '/opt/check.sh': 'opt' } }, 'check')).toEqual([
+    expect(checkPreconditions(desired, ready, 'check')).toEqual([]);
+    expect(checkPreconditions(desired, { ...ready, changeable: { '/opt/check.sh': 'opt' } }, 'check')).toEqual([
       "script own would run /opt/check.sh as root, but non-root users can modify 'opt' in its path. Make it owned and writable only by root, or set a different `user`.",
     ]);
   });
@@ -55,8 +55,8 @@ describe('preconditions', () => {
         { name: 'h', members: ['public'], notify: { ...notify, user: 'nobody' }, alert: true },
       ],
     });
-    const wanted = buildDesiredHosts(config)[0]!;
-    expect(wanted.director?.rootScripts).toEqual([
+    const desired = buildDesiredHosts(config)[0]!;
+    expect(desired.director?.rootScripts).toEqual([
       { name: 'a notify command of public', files: ['/opt/up.sh', '/bin/sh', '/opt/any.sh'] },
       { name: 'a notify command of g', files: ['/bin/sh', '/opt/any.sh'] },
     ]);
@@ -128,14 +128,14 @@ services:
   it('require a link-local address other than a VIP for IPv6 multicast VRRP', () => {
     const speaker = { ...lb1.director!.instances[0]!, name: 'six', family: 6 as const, source: null };
     const vip = { address: address('fe80::100'), interface: 'eth1' };
-    const wanted = { ...lb1, director: { ...lb1.director!, instances: [speaker], vips: [vip] } };
+    const desired = { ...lb1, director: { ...lb1.director!, instances: [speaker], vips: [vip] } };
     const has = (device: string, text: string): HostFacts => {
       const more = { device, address: address(text), prefixLength: 64 };
       return { ...ready, network: { ...ready.network, addresses: [...ready.network.addresses, more] } };
     };
-    expect(checkPreconditions(wanted, has('eth1', 'fe80::1'), 'check')).toEqual([]);
+    expect(checkPreconditions(desired, has('eth1', 'fe80::1'), 'check')).toEqual([]);
     for (const facts of [ready, has('eth2', 'fe80::1'), has('eth1', 'fe80::100'), has('eth1', '2001:db8::1')])
-      expect(checkPreconditions(wanted, facts, 'check')).toEqual([
+      expect(checkPreconditions(desired, facts, 'check')).toEqual([
         expect.stringMatching(/^VRRP instance six needs an IPv6 link-local address on eth1, but there is none\. /),
       ]);
   });

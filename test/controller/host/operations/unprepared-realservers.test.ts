@@ -79,7 +79,7 @@ describe('an unreachable realserver', () => {
     const config = loadExampleTopology('dr');
     const off = config.services.map((item) => ({
       ...item,
-      realservers: item.realservers.map((two) => ({ ...two, weight: 0 })),
+      realservers: item.realservers.map((member) => ({ ...member, weight: 0 })),
     }));
     expect(buildDesiredHosts({ ...config, services: off }).flatMap(({ serves }) => serves)).toEqual([]);
     expect(web2('nat').serves).toHaveLength(1);
