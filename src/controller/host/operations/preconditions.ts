@@ -2,6 +2,7 @@
 
 import { isLinkLocal } from '../../../model/address.ts';
 import type { DesiredDirector, DesiredHost, InboundTraffic } from '../desired/desired-host.ts';
+import type { KernelRequirement } from '../desired/kernel-requirements.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import type { HostAddress } from '../facts/network.ts';
 import type { PacketFilter } from '../facts/packet-filter.ts';
@@ -9,7 +10,6 @@ import { listAcceptRules, removeManagedRules } from './firewall-accept-rules.ts'
 import { buildAcceptCommands, describeBlockedTraffic, findBlockedTraffic } from './firewall-analysis.ts';
 import { findIpv6Problems } from './ipv6-preconditions.ts';
 import { KEEPALIVED_UNIT } from './keepalived-service.ts';
-import { checkKernelVersion } from './kernel-version.ts';
 import { suggestModulePackage } from './module-package.ts';
 
 /** Returns the problems found, without the host name. A message may be followed by lines of commands that fix it. */
@@ -67,6 +67,25 @@ function checkDirector(desired: DesiredHost, { system, units, network, agent, ch
       }),
     ),
   ];
+}
+
+/** Returns a message for each requirement that the kernel is too old for. An unknown kernel version is accepted. */
+export function checkKernelVersion(
+  requirements: readonly KernelRequirement[],
+  { kernel }: HostFacts['system'],
+): string[] {
+  const [, major = '', minor = ''] = /^(\d+)\.(\d+)/.exec(kernel ?? '') ?? [];
+  if (major === '') return [];
+  const [hostMajor, hostMinor] = [Number(major), Number(minor)];
+  return requirements
+    .filter(
+      ({ atLeast: [requiredMajor, requiredMinor] }) =>
+        hostMajor < requiredMajor || (hostMajor === requiredMajor && hostMinor < requiredMinor),
+    )
+    .map(
+      ({ what, atLeast }) =>
+        `${what}, which requires Linux ${atLeast.join('.')}, but this host runs ${kernel}. Upgrade the kernel, or use \`tunnel: { type: ipip }\`.`,
+    );
 }
 
 function checkConflictingServices({ host }: DesiredHost, units: HostFacts['units']): string[] {

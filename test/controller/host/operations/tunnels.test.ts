@@ -4,7 +4,7 @@ import { buildDesiredHosts } from '../../../../src/controller/host/desired/build
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/controller/host/desired/desired-host.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { planHostChanges } from '../../../../src/controller/host/operations/host-changes.ts';
-import { checkKernelVersion } from '../../../../src/controller/host/operations/kernel-version.ts';
+import { checkKernelVersion } from '../../../../src/controller/host/operations/preconditions.ts';
 import { buildAddOnlyState } from '../../../../src/controller/host/operations/rollout-phases.ts';
 import { addTunnels, removesTunnel, removeTunnels } from '../../../../src/controller/host/operations/tunnels.ts';
 import { renderForDisplay } from '../../../../src/controller/transport/shell/render-command.ts';
