@@ -1,4 +1,7 @@
-/** The hosts of a topology as an Ansible YAML inventory: groups `directors`, `realservers` and the topology's own. Pure. */
+/**
+ * Exports the hosts of a topology as an Ansible YAML inventory, with the groups `directors`, `realservers` and those of
+ * the topology.
+ */
 
 import type { Address } from '../../model/address.ts';
 import type { Config, SshConfig } from '../../model/config/config.ts';
@@ -16,7 +19,7 @@ export function formatAnsibleInventory(config: Config): string {
     ),
     buildGroup(
       'realservers',
-      // One that is a director too has its variables there.
+      // A realserver that is also a director already has its variables in the `directors` group.
       realservers.map(({ name, rips, ssh: hostSsh }) =>
         directorNames.has(name) ? entry(name, map()) : buildHostEntry(name, hostSsh, rips[0]),
       ),
@@ -39,7 +42,7 @@ function buildGroup(name: string, hosts: readonly Entry[]): Entry | null {
   return hosts.length === 0 ? null : entry(name, map(entry('hosts', map(...hosts))));
 }
 
-/** Ansible has no other way to find it than its name. */
+/** Sets `ansible_host`, because Ansible would otherwise have to resolve the host's name. */
 function buildHostEntry(name: string, ssh: SshConfig, address: Address | undefined): Entry {
   const host = ssh.host ?? address;
   return entry(name, map(host === undefined ? null : entry('ansible_host', host), ...buildSshVariables(ssh)));

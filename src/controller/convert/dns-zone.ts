@@ -1,9 +1,12 @@
-/** `dns` of a topology as lines of a zone file (RFC 1035 section 5.1): several addresses of a name are taken in turn. Pure. */
+/**
+ * Exports the `dns` section as zone file records (RFC 1035 section 5.1). Several addresses for one name give
+ * round-robin DNS.
+ */
 
 import { getFamily } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
 
-/** @param ttlSeconds how long a resolver may keep them */
+/** @param ttlSeconds how long resolvers may cache the records */
 export function formatDnsZone({ dns }: Pick<Config, 'dns'>, ttlSeconds: number): string {
   return Object.entries(dns)
     .flatMap(([name, addresses]) =>

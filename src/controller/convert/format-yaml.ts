@@ -1,4 +1,7 @@
-/** A draft as YAML in the style of the topologies that ship: sections and names on lines of their own, the rest in a line. */
+/**
+ * Formats a draft as YAML in the style of the example topologies: block style for sections, and flow style for values
+ * that fit on one line.
+ */
 import { stringify } from 'yaml';
 import type { Draft, Entry } from './topology-draft.ts';
 
@@ -22,7 +25,7 @@ function formatEntry({ key, draft, comment }: Entry, indent: string, depth: numb
   return [...commentLines, name, ...childLines, ...items];
 }
 
-/** A long mapping goes over several lines, the first of them with the dash. */
+/** Formats a list item. A mapping that is too long for one line uses block style. */
 function formatListItem(draft: Draft, indent: string, depth: number): string[] {
   const inline = `${indent}- ${formatInline(draft)}`;
   if (draft.kind !== 'map' || inline.length <= MAX_LINE_WIDTH) return [inline];
@@ -38,7 +41,7 @@ function hasComments(draft: Draft): boolean {
   return draft.kind === 'map' && draft.entries.some((entry) => entry.comment !== null || hasComments(entry.draft));
 }
 
-/** In one line. */
+/** Formats a value in YAML flow style. */
 function formatInline(draft: Draft): string {
   if (draft.kind === 'value') return formatScalar(draft.value);
   if (draft.kind === 'list') return `[${draft.items.map((item) => formatInline(item.draft)).join(', ')}]`;
@@ -46,7 +49,7 @@ function formatInline(draft: Draft): string {
   return `{ ${draft.entries.map((entry) => `${formatScalar(entry.key)}: ${formatInline(entry.draft)}`).join(', ')} }`;
 }
 
-/** Safe within brackets too; `listen: 10.0.0.1:80` and paths need no quotes. */
+/** Quotes a scalar if needed. The result is also valid in flow style; `10.0.0.1:80` and paths stay unquoted. */
 function formatScalar(value: string | number | boolean): string {
   if (typeof value !== 'string') return String(value);
   if (/^[A-Za-z0-9/_][A-Za-z0-9._/+-]*(:\d+[A-Za-z0-9._/+-]*)?$/.test(value) && parsesAsString(value)) return value;
@@ -57,7 +60,7 @@ function escapeCharacter(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 }
 
-/** YAML reads it as the text that it is: no number, no date, no `no`. */
+/** Whether YAML parses the unquoted word as a string, and not as a number, date or boolean. */
 function parsesAsString(word: string): boolean {
   return stringify(word) === `${word}\n` && !/^\d+:\d+$/.test(word);
 }

@@ -1,4 +1,6 @@
-/** The table that a topology asks for, as `ipvsadm -R` reads it and `ipvsadm -Sn` writes it: every realserver alive. Pure. */
+/**
+ * Exports the IPVS table in the format of `ipvsadm -R` and `ipvsadm -Sn`, assuming that all realservers are healthy.
+ */
 
 import { type Address, getFamily, getHostPrefix } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
@@ -14,12 +16,12 @@ export function formatIpvsadmRules({ services }: Pick<Config, 'services'>): stri
 }
 
 interface KernelService {
-  /** `-t 10.0.0.1:80` */
+  /** The arguments that identify the service, such as `-t 10.0.0.1:80`. */
   readonly words: string;
   readonly port: number;
 }
 
-/** One service of the kernel each. */
+/** Returns one IPVS service per listener, or a single one for a firewall mark. */
 function listKernelServices({ listen, mark }: ServiceConfig): KernelService[] {
   const isV6 = listen.some(({ address }) => getFamily(address) === 6);
   if (mark !== null) return [{ words: `-f ${mark}${isV6 ? ' -6' : ''}`, port: 0 }];
@@ -81,7 +83,7 @@ function endpoint(address: Address, port: number): string {
   return getFamily(address) === 6 ? `[${address}]:${port}` : `${address}:${port}`;
 }
 
-/** A prefix length as a mask of IPv4: 24 → 255.255.255.0. */
+/** Formats a prefix length as an IPv4 netmask: 24 → 255.255.255.0. */
 export function formatNetmask(bits: number): string {
   return [0, 8, 16, 24].map((before) => 256 - 2 ** (8 - Math.min(8, Math.max(0, bits - before)))).join('.');
 }

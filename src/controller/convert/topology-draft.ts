@@ -1,9 +1,9 @@
-/** A topology on its way: the tree that becomes YAML, with where each part of it came from and what a person has to decide. */
+/** An editable tree for generating YAML. Each node records its source line and may carry a comment for the user. */
 
-/** Where a part came from. */
+/** The source file and line of a node. */
 export interface Origin {
   readonly file: string;
-  /** Counts from 1. */
+  /** Starts at 1. */
   readonly line: number;
 }
 
@@ -19,7 +19,7 @@ export interface Item {
 
 export interface Entry extends Item {
   readonly key: string;
-  /** Stands above it in the file; several lines are several comments. */
+  /** A YAML comment written above the entry. It may have several lines. */
   readonly comment: string | null;
 }
 
@@ -27,7 +27,7 @@ export function value(content: string | number | boolean): Draft {
   return { kind: 'value', value: content };
 }
 
-/** Values one after the other, from one place. */
+/** Creates a list of scalars that share one origin. */
 export function values(content: readonly (string | number)[], at: Origin | null): Draft {
   return { kind: 'list', items: content.map((item) => ({ draft: value(item), at })) };
 }
@@ -45,7 +45,7 @@ export function entry(
   return { key, draft: typeof content === 'object' ? content : value(content), at, comment };
 }
 
-/** As JSON has it: what two drafts are compared by. */
+/** Converts a draft to plain JSON values, without origins and comments, for comparison. */
 export function toPlainValue(draft: Draft): unknown {
   if (draft.kind === 'value') return draft.value;
   if (draft.kind === 'list') return draft.items.map((item) => toPlainValue(item.draft));
@@ -57,8 +57,8 @@ export function areDraftsEqual(draft: Draft, other: Draft): boolean {
 }
 
 /**
- * What stands at a path such as `services.http.checks[0]`, or the deepest part of it that is there. Names may hold dots.
- * @returns the parts from the outermost to what stands there
+ * Follows a path such as `services.http.checks[0]` as far as it exists. Keys may contain dots.
+ * @returns the items along the path, outermost first
  */
 export function findItemsOnPath(root: Draft, path: string): Item[] {
   if (root.kind === 'list') {
@@ -73,7 +73,7 @@ export function findItemsOnPath(root: Draft, path: string): Item[] {
   return [found, ...findItemsOnPath(found.draft, path.slice(found.key.length).replace(/^\./, ''))];
 }
 
-/** Without these parts (compared by identity). Lists and maps that become empty by it go, too. */
+/** Returns a copy without the given items (compared by identity). Lists and maps that become empty are removed too. */
 export function removeItems(root: Draft, removed: ReadonlySet<Item>): Draft {
   if (root.kind === 'value') return root;
   if (root.kind === 'list') return { kind: 'list', items: filterItems(root.items, removed) };

@@ -1,6 +1,9 @@
-/** JSON with one spelling for one value, so that two configurations can be compared by text or by hash. */
+/** Serializes JSON deterministically, so that two configurations can be compared as text or by hash. */
 
-/** Keys sorted by code unit, no white space, `undefined` left out as JSON.stringify does. Takes plain JSON values. */
+/**
+ * Sorts keys by code unit, adds no whitespace, and omits `undefined` as JSON.stringify does. Accepts only plain JSON
+ * values.
+ */
 export function toCanonicalJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map((item) => toCanonicalJson(item ?? null)).join(',')}]`;
   if (typeof value !== 'object' || value === null) return JSON.stringify(value) ?? 'null';

@@ -1,6 +1,7 @@
 /**
- * The topology after validation: everything defaulted, ranged, resolved and in one unit (milliseconds, whole numbers).
- * Raw YAML is another type; nothing beyond src/model/config sees it. A Config is plain JSON: lvsctl sends it to the agents as it is.
+ * The validated topology: defaults applied, ranges checked, references resolved, and durations in integer milliseconds.
+ * Code outside this folder never sees the raw topology. A Config is plain JSON, and lvsctl sends it to the agents
+ * unchanged.
  */
 import type { Address } from '../address.ts';
 import type { ServiceConfig } from './virtual-service.ts';
@@ -8,9 +9,9 @@ import type { InstanceConfig, SyncGroupConfig, TrackScriptConfig } from './vrrp-
 
 export interface Config {
   readonly cluster: string;
-  /** Defaults for connections to all hosts; a host's own `ssh` and the inventory override. */
+  /** SSH defaults for all hosts. A host's own `ssh` settings and the inventory override them. */
   readonly ssh: SshConfig;
-  /** Path of an inventory file, absolute, or null. */
+  /** Absolute path of an inventory file, or null. */
   readonly inventory: string | null;
   readonly firewall: 'manage' | 'check' | 'ignore';
   readonly directors: readonly DirectorConfig[];
@@ -27,7 +28,7 @@ export interface Config {
   readonly services: readonly ServiceConfig[];
 }
 
-/** A value that must never be shown: how to get it, as written (`${env:X}` …), or the text itself. */
+/** A secret, which must never be printed: either a reference to it (such as `${env:X}`) or its literal value. */
 export interface SecretSource {
   readonly source: 'env' | 'file' | 'cmd' | 'literal';
   /** Variable name, absolute path, command line, or the literal. */
@@ -38,7 +39,7 @@ export interface SshConfig {
   readonly host?: string;
   readonly user?: string;
   readonly port?: number;
-  /** Path of a private key, with ~ expanded by the transport. */
+  /** Path of a private key. The SSH transport expands `~`. */
   readonly identity?: string;
   readonly jump?: string;
   readonly transport?: 'ssh2' | 'openssh';
@@ -47,21 +48,26 @@ export interface SshConfig {
 
 export interface DirectorConfig {
   readonly name: string;
-  /** Its own addresses, in the order written: the first is where VRRP speaks unless an instance says otherwise. */
+  /** The director's own IP addresses, in topology order. VRRP uses the first one unless an instance overrides it. */
   readonly dips: readonly { readonly interface: string; readonly address: Address }[];
-  /** Addresses that it holds by itself, without VRRP. */
+  /** Static VIPs, which this director holds without VRRP. */
   readonly vips: readonly VipConfig[];
   readonly ssh: SshConfig;
-  /** Extra sysctls, as written. */
+  /** Additional sysctls from the topology. */
   readonly sysctl: Readonly<Record<string, string>>;
 }
 
 export interface RealserverConfig {
   readonly name: string;
-  /** Its own addresses, one a family; the first is where SSH finds it if nothing else is said. */
+  /**
+   * The realserver's own IP addresses, one per family. SSH connects to the first one unless another host is configured.
+   */
   readonly rips: readonly Address[];
   readonly weight: number;
-  /** For NAT: where answers from the RIP go. `rip` = a policy rule for packets from the RIP; `host` moves the default route too. */
+  /**
+   * The gateway for NAT replies. Scope `rip` adds a policy rule for packets from the RIP; `host` also changes the
+   * default route.
+   */
   readonly gateway: { readonly via: Address; readonly scope: 'rip' | 'host' } | null;
   readonly groups: readonly string[];
   readonly ssh: SshConfig;
@@ -70,24 +76,26 @@ export interface RealserverConfig {
 
 export interface VipConfig {
   readonly address: Address;
-  /** 32 or 128 unless written otherwise. */
+  /** Defaults to 32 (IPv4) or 128 (IPv6). */
   readonly prefixLength: number;
-  /** null: the interface whose network contains it, else the instance's interface; found out on the director. */
+  /** If null, the director uses the interface whose network contains the address, or else the instance's interface. */
   readonly interface: string | null;
   readonly label: string | null;
   readonly scope: 'global' | 'link' | 'host';
   readonly broadcast: Address | null;
 }
 
-/** The kernel's connection sync (ipvsadm --start-daemon); both daemons run on every director. */
+/** Kernel connection sync (ipvsadm --start-daemon). Every director runs both the master and the backup daemon. */
 export interface ConnectionSyncConfig {
   readonly enabled: boolean;
-  /** null: the interface of each director's last dip. */
+  /** If null, each director uses the interface of its last `dip`. */
   readonly interface: string | null;
   readonly id: number;
-  /** net.ipv4.vs.sync_threshold: first packet, then every n-th. */
+  /**
+   * net.ipv4.vs.sync_threshold: the packet number that triggers the first sync, and the period in packets after that.
+   */
   readonly threshold: readonly [number, number];
-  /** Bytes of a sync message. */
+  /** Maximum size of a sync message, in bytes. */
   readonly maxlen: number;
   readonly port: number;
   readonly ttl: number;
@@ -95,20 +103,22 @@ export interface ConnectionSyncConfig {
 }
 
 export interface IpvsConfig {
-  /** Kernel timeouts, ms; null leaves the kernel's. */
+  /** Connection timeouts in milliseconds; null keeps the kernel's value. */
   readonly timeoutsMs: { readonly tcp: number | null; readonly tcpFin: number | null; readonly udp: number | null };
   readonly connectionTableBits: number | null;
   readonly onStart: 'adopt' | 'flush';
   readonly onStop: 'keep' | 'flush';
-  /** Marks reserved for in-path probes: base and prefix length of the 32-bit mark. */
+  /** The range of firewall marks reserved for in-path probes, as a base and a prefix length of the 32-bit mark. */
   readonly probeMarks: { readonly base: number; readonly prefixLength: number };
-  /** net.ipv4.vs.* by last word; defaults and the topology's own merged. */
+  /**
+   * The net.ipv4.vs.* sysctls, keyed by name without that prefix. Includes both defaults and values from the topology.
+   */
   readonly sysctl: Readonly<Record<string, string>>;
 }
 
-/** Where metrics go besides the control socket; null: nowhere. */
+/** Metrics outputs in addition to the control socket. An output is disabled when its port or path is null. */
 export interface MetricsConfig {
-  /** TCP, on the dip of `interface`; null there: the last dip. */
+  /** TCP port. The agent listens on the `dip` of `interface`, or on its last `dip` if `interface` is null. */
   readonly port: number | null;
   readonly interface: string | null;
   /** Absolute path on the directors. */

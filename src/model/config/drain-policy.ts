@@ -1,21 +1,27 @@
-/** What speaks against taking realservers of a service to weight 0. Pure; sources: the kernel's schedulers (ip_vs_sh.c, ip_vs_mh.c, ip_vs_dh.c), measured. */
+/**
+ * Finds reasons why draining realservers (setting weight 0) would harm a service. Based on the kernel's schedulers
+ * (ip_vs_sh.c, ip_vs_mh.c, ip_vs_dh.c) and confirmed by measurement.
+ */
 import type { ServiceConfig } from './virtual-service.ts';
 
-/** Whether persistent clients stay with a realserver at weight 0 until their time is over (`drain.persistent: wait`). */
+/**
+ * Whether persistent clients stay on a realserver with weight 0 until their persistence expires (`drain.persistent:
+ * wait`).
+ */
 export function waitsForPersistentClients({ persistence, drain }: PersistenceSettings): boolean {
   return persistence != null && drain.persistent === 'wait';
 }
 
-/** A service, of a topology or of a configuration. */
+/** The fields that a raw service and a resolved service have in common. */
 interface PersistenceSettings {
   readonly persistence?: object | null | undefined;
   readonly drain: Pick<ServiceConfig['drain'], 'persistent'>;
 }
 
 /**
- * One sentence each; none: it may be drained.
- * @param leaving - names of realservers that get weight 0
- * @param serving - names of those that have a weight now, also of the leaving ones
+ * Returns one message per objection. An empty list means that the drain is safe.
+ * @param draining - names of the realservers that will get weight 0
+ * @param serving - names of the realservers whose weight is now above 0, including those to be drained
  */
 export function findDrainObjections(
   service: ServiceConfig,
@@ -35,7 +41,7 @@ function findSchedulerObjections({ name, scheduler, schedulerFallback }: Service
   ];
 }
 
-/** By configured weights: one that its slow start has not brought there yet will be there soon. */
+/** Uses configured weights, because a realserver in slow start will reach its configured weight soon. */
 function findQuorumObjections(
   { name, realservers, quorum }: ServiceConfig,
   draining: ReadonlySet<string>,

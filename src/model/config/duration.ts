@@ -1,9 +1,9 @@
-/** Durations as people write them. A file of its own, since the agent reads them, too, and no YAML. */
+/** Parses durations such as `5s`. Separate from the YAML parser, because the agent needs it but does not load YAML. */
 
 const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 export const DURATION_PATTERN = /^(\d{1,12}(?:\.\d{1,3})?)(ms|s|m|h|d)$/;
 
-/** `250ms`, `1s`, `1.5s`, `5m`, `2h`, `14d` → milliseconds, or undefined. */
+/** Converts `250ms`, `1s`, `1.5s`, `5m`, `2h` or `14d` to milliseconds. Returns undefined for invalid input. */
 export function parseDuration(text: string): number | undefined {
   const [, amount, unit] = DURATION_PATTERN.exec(text) ?? [];
   const factor = unit === undefined ? undefined : MS_PER_UNIT[unit];

@@ -1,11 +1,11 @@
-/** Every key of the format with its documentation, found by any reasonable spelling of its path. */
+/** Lists the documentation of all topology keys and looks up a key by full or partial path. */
 
 import type { Field, ValueParser } from './parser/combinators.ts';
 import { topology } from './schema/topology.ts';
 import { suggestName } from './suggest-name.ts';
 
 export interface KeyDoc {
-  /** Where the key may stand; `*` is a name that you give. One key may stand at several places. */
+  /** The paths at which the key may appear. `*` stands for a user-defined name. */
   readonly paths: readonly string[];
   readonly meaning: string;
   readonly required: boolean;
@@ -13,11 +13,11 @@ export interface KeyDoc {
   readonly default: string | null;
   readonly reason: string | null;
   readonly example: string;
-  /** Keys one level below. */
+  /** The direct child keys. */
   readonly keys: readonly string[];
 }
 
-/** All keys, in the order of the schema. */
+/** Lists all keys in schema order. */
 export function listKeyDocs(): KeyDoc[] {
   const paths = new Map<Field<unknown>, string[]>();
   collectFieldPaths(topology, [], paths);
@@ -58,8 +58,8 @@ function listChildKeys(shape: ValueParser<unknown>): string[] {
 }
 
 /**
- * `vrrp.public.garp.count`, `vrrp.*.garp.count`, `vrrp.garp.count`, `garp.count` and `count` all find it; what is short
- * may find several.
+ * Looks up a key. `vrrp.public.garp.count`, `vrrp.*.garp.count`, `vrrp.garp.count`, `garp.count` and `count` all match
+ * the same key. A partial path may match several keys.
  */
 export function explainKey(key: string): { readonly found: readonly KeyDoc[]; readonly suggestion: string | null } {
   const wanted = key

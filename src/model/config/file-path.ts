@@ -1,12 +1,12 @@
-/** Paths of the topology, by string operations alone: the same on every system, and pure. */
+/** Resolves file paths in the topology with string operations only, so that the result is the same on every system. */
 
-/** `path` as seen from `base`; `~` and absolute paths stay as they are. `..` climbs no higher than the root. */
+/** Resolves `path` relative to `base`. Absolute paths and `~` paths are returned unchanged; `..` stops at the root. */
 export function resolveFilePath(base: string, path: string): string {
   if (path.startsWith('/') || path === '~' || path.startsWith('~/')) return path;
   return normalizePath(`${base}/${path}`);
 }
 
-/** The folder of a file: `a/b.yaml` → `a`, `b.yaml` → `.` */
+/** Returns the folder of a file: `a/b.yaml` → `a`, `b.yaml` → `.` */
 export function getParentFolder(file: string): string {
   const end = file.lastIndexOf('/');
   return end === -1 ? '.' : end === 0 ? '/' : file.slice(0, end);

@@ -1,24 +1,24 @@
 /**
- * The shared key of signed advertisements, as it stands in a topology or the file it names: what follows `key` in keepalived.conf.
- * `hex:` and digits, with the key's number before it (`2 hex:00…`) or without, or a passphrase. Pure.
+ * Parses the shared key for signed VRRP advertisements. The format follows `key` in keepalived.conf: either `hex:` and
+ * hex digits, optionally preceded by the key ID (`2 hex:00…`), or a passphrase.
  */
 
 export interface HmacKey {
-  /** 1–255, in each advertisement: tells receivers which of their keys to look with. */
+  /** Key ID, 1–255. Every advertisement carries it, so that the receiver knows which key to verify with. */
   readonly id: number;
   readonly bytes: Uint8Array;
 }
 
-/** As keepalived has it: half of a key's strength is left against a quantum computer, hence no fewer. */
+/** The same limits as keepalived. The minimum allows for quantum attacks, which halve the strength of a key. */
 const [MIN_KEY_BYTES, MAX_KEY_BYTES] = [32, 64] as const;
 
 const HEX = /^(?:(\d{1,3})[ \t]+)?hex:([0-9a-f]*)$/i;
 
-/** What can be a key, in words. */
+/** Describes the valid key formats in error messages. */
 export const HMAC_KEY_FORMAT =
   '32 to 64 bytes: hex:… with or without a number from 1 to 255 before it, or a passphrase';
 
-/** @returns the key, or what is wrong with it: a sentence's end that tells nothing of it */
+/** @returns the key, or a problem text that completes the sentence "the key …" without revealing the key */
 export function parseHmacKey(text: string): HmacKey | { readonly problem: string } {
   const [, number, digits] = HEX.exec(text.trim()) ?? [];
   if (digits !== undefined && digits.length % 2 === 1) return { problem: 'has half a byte' };
@@ -33,7 +33,9 @@ function decodeHex(digits: string): Uint8Array {
   return Uint8Array.from(digits.match(/../g) ?? [], (byte) => Number.parseInt(byte, 16));
 }
 
-/** Another key mostly has another number without anybody counting: FNV-1a (draft-eastlake-fnv), folded. */
+/**
+ * Derives the ID from the key with FNV-1a (draft-eastlake-fnv), so that a new key usually gets a new ID automatically.
+ */
 function deriveKeyId(bytes: Uint8Array): number {
   let hash = 0x811c_9dc5;
   for (const byte of bytes) hash = Math.imul(hash ^ byte, 0x0100_0193);

@@ -1,32 +1,35 @@
 /**
- * In-path probes (`via: vip`): they go to a VIP as clients do, and by a firewall mark of their own through IPVS on this director
- * to one realserver. Which there are, and where they are sent from. Pure.
+ * Lists the in-path probes (`via: vip`) and selects their source addresses. An in-path probe connects to the VIP like a
+ * client. A dedicated firewall mark steers it through IPVS on this director to one specific realserver.
  */
 import { type Address, commonPrefixLength, type Family, getFamily } from '../address.ts';
 import type { Config, DirectorConfig } from './config.ts';
 import type { CheckConfig, CheckKind, Listener, Mode, ServiceConfig } from './virtual-service.ts';
 
-/** How IPVS forwards to one realserver: each needs a mark, whatever services and listeners it serves. */
+/**
+ * How IPVS forwards to one realserver. Each path needs one firewall mark, shared by all services and listeners that use
+ * it.
+ */
 export interface ProbePath {
-  /** Of the VIP. */
+  /** Address family of the VIP. */
   readonly family: Family;
-  /** The realserver's. */
+  /** Address of the realserver. */
   readonly address: Address;
-  /** What NAT makes of the port; 0: it stays. */
+  /** The port that NAT translates to; 0 leaves the port unchanged. */
   readonly port: number;
   readonly mode: Mode;
-  /** Of mode tun, else null. */
+  /** Tunnel settings in mode `tun`, otherwise null. */
   readonly tunnel: ServiceConfig['tunnel'] | null;
 }
 
-/** What a service or its sorry server may be asked by. */
+/** A realserver or sorry server, with its health checks. */
 export interface CheckedServer {
   readonly address: Address;
   readonly port: number | null;
   readonly checks: readonly CheckConfig[];
 }
 
-/** What goes through IPVS is a connection or a datagram to the listener. */
+/** The transport protocol that each kind of check uses to reach a listener through IPVS. */
 const PROTOCOLS = {
   tcp: 'tcp',
   http: 'tcp',
@@ -39,7 +42,7 @@ const PROTOCOLS = {
   file: null,
 } as const satisfies Record<CheckKind['kind'], Listener['protocol'] | null>;
 
-/** Of the probes of a kind; null: they cannot take the way of clients. */
+/** Returns the protocol of a check kind, or null if the kind cannot be sent through the VIP. */
 export function getInPathProtocol(kind: CheckKind['kind']): 'tcp' | 'udp' | null {
   return PROTOCOLS[kind];
 }
@@ -50,7 +53,9 @@ export interface ProbeEndpoint {
   readonly port: number;
 }
 
-/** What an in-path check asks of a service: every listener of its protocol, and of its port where it names one. */
+/**
+ * Returns the listeners that an in-path check probes: all that match its protocol, and its port if it specifies one.
+ */
 export function listProbeEndpoints({ kind, target }: CheckConfig, listen: readonly Listener[]): ProbeEndpoint[] {
   const protocol = getInPathProtocol(kind);
   if (protocol === null) return [];
@@ -76,20 +81,20 @@ export function buildProbePath(
   };
 }
 
-/** One text for one path, and the same on every director: `dr 10.77.1.21`. */
+/** Returns a unique key for the path, such as `dr 10.77.1.21`. It is the same on every director. */
 export function formatPathKey({ family, address, port, mode, tunnel }: ProbePath): string {
   const via = tunnel === null ? mode : `${mode} ${tunnel.type} ${tunnel.port} ${tunnel.checksum}`;
   const familySuffix = getFamily(address) === family ? '' : ` of IPv${family}`;
   return `${via} ${address}${port === 0 ? '' : ` ${port}`}${familySuffix}`;
 }
 
-/** With its listener: entries of the connection table differ by both. */
+/** A probe path and the listener that is probed through it. IPVS connection entries depend on both. */
 export interface InPathProbe {
   readonly path: ProbePath;
   readonly endpoint: ProbeEndpoint;
 }
 
-/** All that services are asked so, each once. */
+/** Lists the in-path probes of all services, without duplicates. */
 export function listInPathProbes(services: readonly ServiceConfig[]): InPathProbe[] {
   const found = new Map<string, InPathProbe>();
   for (const { listen, mode, tunnel, realservers, sorry } of services) {
@@ -112,8 +117,9 @@ export function listInPathProbes(services: readonly ServiceConfig[]): InPathProb
 type Dip = DirectorConfig['dips'][number];
 
 /**
- * A director's own address that a realserver answers to: of those of the VIP's family the nearest to the realserver, as far as
- * addresses tell. Without one the kernel would take the VIP itself on the MASTER, and the answers would stay on the realserver.
+ * Selects the source address of a probe: the director's `dip` in the VIP's family that shares the longest prefix with
+ * the realserver. Without an explicit source, the kernel on the MASTER would use the VIP, and the replies would never
+ * leave the realserver.
  */
 export function selectProbeSource(
   { dips }: Pick<DirectorConfig, 'dips'>,
@@ -123,7 +129,7 @@ export function selectProbeSource(
   return dips.filter((dip) => getFamily(dip.address) === family).toSorted((a, b) => sharedBits(b) - sharedBits(a))[0];
 }
 
-/** Marks that are nobody's but the agent's: the range without 0, which is no mark. */
+/** Returns the range of marks reserved for the agent. It excludes 0, which means "no mark". */
 export function getReservedMarks({ probeMarks: { base, prefixLength } }: Config['ipvs']): {
   first: number;
   last: number;
@@ -131,20 +137,26 @@ export function getReservedMarks({ probeMarks: { base, prefixLength } }: Config[
   return { first: Math.max(1, base), last: base + 2 ** (32 - prefixLength) - 1 };
 }
 
-/** Of these the last ones, one an instance, are for relays of planned hand-overs. */
+/**
+ * Counts the marks available for probes. The last marks of the range, one per instance, are used to relay traffic
+ * during planned failovers.
+ */
 export function countProbeMarks({ ipvs, instances }: Pick<Config, 'ipvs' | 'instances'>): number {
   const { first, last } = getReservedMarks(ipvs);
   return Math.max(0, last - first + 1 - instances.length);
 }
 
 /**
- * Source ports of in-path probes: beyond those that Linux gives out by itself (ip_local_port_range ends at 60999), so that no
- * entry of the connection table that another program has left can take a probe to another realserver.
+ * Source ports of in-path probes. They are above Linux's ephemeral range (ip_local_port_range ends at 60999), so that
+ * an IPVS connection entry left by another program cannot send a probe to the wrong realserver.
  */
 export const PROBE_PORTS = { first: 61_000, last: 65_535 } as const;
 
-/** Each path has so many of its own at each listener: what is left of one probe is the next one's way, too. */
+/**
+ * Each path has this many dedicated source ports per listener, so a leftover connection entry always leads to the same
+ * realserver.
+ */
 export const PORTS_PER_PATH = 4;
 
-/** How many realservers one listener can be asked for. */
+/** The maximum number of realservers that can be probed through one listener. */
 export const MAX_PATHS_PER_LISTENER = Math.floor((PROBE_PORTS.last - PROBE_PORTS.first + 1) / PORTS_PER_PATH);

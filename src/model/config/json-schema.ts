@@ -1,9 +1,12 @@
-/** The JSON Schema of topologies, for editors; from the same shapes that validate. */
+/** Generates the JSON Schema of the topology for editors, from the same definitions that `lvsctl validate` uses. */
 
 import type { Json } from './parser/combinators.ts';
 import { topology } from './schema/topology.ts';
 
-/** Draft 2020-12. It describes the form; references and contradictions are for `lvsctl validate`. */
+/**
+ * Uses draft 2020-12. The schema covers structure only; `lvsctl validate` also checks references and conflicting
+ * settings.
+ */
 export function buildTopologyJsonSchema(): Json {
   return {
     $schema: 'https://json-schema.org/draft/2020-12/schema',

@@ -1,6 +1,7 @@
 /**
- * The way in: topology text → Config, or every problem at once. Pure: reading the file, `~` and the secrets belong to the
- * caller. Three passes, each adding to one list: YAML, shapes, then references and contradictions.
+ * Turns topology text into a Config, or returns all problems at once. The caller reads the file, expands `~` and
+ * fetches secrets. Three passes add to one list of findings: YAML syntax, value parsing, then references and validation
+ * rules.
  */
 import type { Config } from './config.ts';
 import { getParentFolder } from './file-path.ts';
@@ -18,8 +19,8 @@ export interface LoadedTopology {
 }
 
 /**
- * @param file The name shown in problems.
- * @param base Folder for relative paths; the file's own unless given.
+ * @param file The file name shown in problems.
+ * @param base The folder that relative paths are resolved against; defaults to the folder of the file.
  */
 export function loadTopology(
   text: string,
@@ -30,7 +31,7 @@ export function loadTopology(
   const findings: Finding[] = [...syntaxErrors];
   const toProblems = (found: readonly Finding[]): Problem[] =>
     sortFindings(found).map((finding) => ({ file, ...finding }));
-  // After a syntax error the tree is a guess: what else would be said of it could be wrong.
+  // Stop after a syntax error: the tree is unreliable, so further messages could be misleading.
   if (root === null || syntaxErrors.length > 0) return { problems: toProblems(findings) };
   const nameErrors = findNameErrors(root);
   const top = topology.parse(root, findings);

@@ -1,4 +1,7 @@
-/** Where an agent answers Prometheus: on the director's own address, never on a VIP, never on all of them. */
+/**
+ * Selects the address on which an agent serves Prometheus metrics. It is always a `dip`, never a VIP or the wildcard
+ * address.
+ */
 import type { Address } from '../address.ts';
 import type { Config } from './config.ts';
 
@@ -7,12 +10,12 @@ export interface MetricsEndpoint {
   readonly port: number;
 }
 
-/** null: nothing listens. */
+/** Returns null if the agent should not listen. */
 export function getMetricsEndpoint(
   { metrics, directors }: Pick<Config, 'metrics' | 'directors'>,
   self: string,
 ): MetricsEndpoint | null {
-  // an agent may have been given its configuration by an lvsctl that did not know of metrics
+  // `metrics` is missing if an older lvsctl without metrics support wrote the configuration.
   const { port = null, interface: interfaceName = null } = metrics ?? {};
   const dips = directors.find(({ name }) => name === self)?.dips ?? [];
   const dip = interfaceName === null ? dips.at(-1) : dips.find((candidate) => candidate.interface === interfaceName);

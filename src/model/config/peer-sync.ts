@@ -1,11 +1,14 @@
-/** Where the agents of a cluster's directors tell each other which configuration and which drains they know. */
+/**
+ * Endpoints and key file format for peer state sync, which the agents use to share their configuration version and
+ * drains.
+ */
 import type { Address } from '../address.ts';
 import type { Config } from './config.ts';
 
-/** UDP, on each director's first own address. 8112: VRRP is IP protocol 112. */
+/** UDP port on each director's first `dip`. The number 8112 echoes IP protocol 112 (VRRP). */
 export const PEER_SYNC_PORT = 8112;
 
-/** How long an agent that starts waits for a word of another one, once, before it may become MASTER. */
+/** How long a starting agent waits for a message from a peer before it may become MASTER. It waits only once. */
 export const WAIT_FOR_PEERS_MS = 2_000;
 
 export interface PeerSyncEndpoint {
@@ -13,7 +16,7 @@ export interface PeerSyncEndpoint {
   readonly address: Address;
 }
 
-/** Every director with an address of its own: where it speaks from and is spoken to. */
+/** Returns the address on which each director sends and receives. Directors without a `dip` are skipped. */
 export function listPeerSyncEndpoints({ directors }: Config): PeerSyncEndpoint[] {
   return directors.flatMap(({ name, dips }) =>
     dips.slice(0, 1).map(({ address }): PeerSyncEndpoint => ({ director: name, address })),
@@ -21,15 +24,15 @@ export function listPeerSyncEndpoints({ directors }: Config): PeerSyncEndpoint[]
 }
 
 /**
- * The file of the key that all directors of a cluster share: its fingerprint, which may be shown and read alone, and 32 bytes
- * in hex, which may not.
- * @param digest SHA-256 in hex; handed in, because this folder is pure
+ * Formats the file for the key that all directors of a cluster share. The first line is the fingerprint, which is safe
+ * to show. The second line is the secret key, 32 bytes in hex.
+ * @param digest computes SHA-256 in hex; injected because this folder may not import node:crypto
  */
 export function formatKeyFile(hex: string, digest: (text: string) => string): string {
   return `${computeFingerprint(hex, digest)}\n${hex}\n`;
 }
 
-/** The key in a file's text, or undefined where it is damaged. */
+/** Returns the key, or undefined if the file is corrupt. */
 export function parseKeyFile(text: string, digest: (text: string) => string): { id: string; hex: string } | undefined {
   const [id, hex = ''] = text.split('\n');
   return /^[0-9a-f]{64}$/.test(hex) && id === computeFingerprint(hex, digest) ? { id, hex } : undefined;

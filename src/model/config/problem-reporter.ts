@@ -1,4 +1,7 @@
-/** How rules and resolvers report: by the path of what is wrong, as far down as the document goes. */
+/**
+ * Lets validation rules and resolvers report a problem by key path. The position is that of the deepest key that
+ * exists.
+ */
 
 import { findClosestNode, type PathStep, type Raw } from './parser/raw-tree.ts';
 import type { Finding } from './problem.ts';
@@ -32,7 +35,7 @@ export function formatKeyPath(steps: readonly PathStep[]): string {
     .join('');
 }
 
-/** `listen: X` is `[X]`, but its path is `listen`. */
+/** Whether a single value stands for a list. `listen: X` means `[X]`, but is reported as `listen`, not `listen[0]`. */
 function isImplicitList(raw: Raw, steps: readonly PathStep[]): boolean {
   return raw.kind !== 'list' && steps.at(-1) === 0 && raw.path === formatKeyPath(steps.slice(0, -1));
 }

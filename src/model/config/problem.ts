@@ -1,25 +1,25 @@
-/** What is wrong with a file, where, and what would be right. One place turns it into words: {@link problemLine}. */
+/** Errors and warnings about an input file, with their position. {@link formatProblem} formats them for display. */
 
 export interface Position {
-  /** Both count from 1. */
+  /** Line and column start at 1. */
   readonly line: number;
   readonly column: number;
 }
 
 export interface Problem extends Position {
   readonly file: string;
-  /** Where in the document: `services.http.checks[0].status`; empty for the document as a whole. */
+  /** The key path, such as `services.http.checks[0].status`; empty for the whole document. */
   readonly path: string;
-  /** What was wrong, with the offending value. */
+  /** What is wrong, including the invalid value. */
   readonly message: string;
-  /** What would have been right, or null where the message says it all. */
+  /** What would be valid, or null if the message is enough. */
   readonly expected: string | null;
-  /** A name close to the one written. */
+  /** A known name that is similar to the one in the file. */
   readonly suggestion: string | null;
   readonly severity: 'error' | 'warning';
 }
 
-/** A problem before the file's name is known: what the parsers and rules produce. */
+/** A problem without a file name, as the parsers and validation rules produce it. */
 export type Finding = Omit<Problem, 'file'>;
 
 /** `file:line:col: path: message (expected …; did you mean …?)` */
@@ -34,7 +34,7 @@ export function formatProblem(problem: Problem): string {
   return `${where}: ${label}${path}${problem.message}${hints.length === 0 ? '' : ` (${hints.join('; ')})`}`;
 }
 
-/** Findings in the order of the file, each once; those at one place keep the order in which they were found. */
+/** Removes duplicates and sorts by line and column. Findings at the same position keep their order. */
 export function sortFindings(findings: readonly Finding[]): Finding[] {
   const unique = new Map(
     findings.map((finding) => [`${finding.line}:${finding.column}:${finding.path}:${finding.message}`, finding]),

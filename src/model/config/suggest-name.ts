@@ -1,4 +1,4 @@
-/** Did-you-mean: the known name closest to what was written. */
+/** Suggests the closest known name for a misspelled one ("did you mean"). */
 
 /** Edit distance with transpositions (optimal string alignment), the usual measure for typing errors. */
 export function editDistance(left: string, right: string): number {
@@ -22,10 +22,13 @@ export function editDistance(left: string, right: string): number {
   return previous[right.length] ?? 0;
 }
 
-/** Names longer than this are never compared: the table above grows with the product of both lengths. */
+/** Longer names are not compared, because the cost grows with the product of both lengths. */
 const MAX_NAME_LENGTH = 64;
 
-/** The closest of `known`, or null when none is within a third of the length (at least one edit, two from four letters on). */
+/**
+ * Returns the closest known name within an edit distance of a third of the length (at least 1, or 2 from four letters
+ * on), or null.
+ */
 export function suggestName(input: string, known: Iterable<string>): string | null {
   if (input.length > MAX_NAME_LENGTH) return null;
   const normalize = (text: string): string => text.toLowerCase().replaceAll(/[-_]/g, '');

@@ -1,13 +1,14 @@
 /**
- * A sync group moves as a whole, so what moves one of its members moves all: weights that one member tracks count for the
- * others too, and the group pre-empts as soon as one member shall. A fault needs no such rule: of one it is of all anyway.
+ * Applies sync group semantics to a VRRP instance. All members fail over together, so the tracker weights of one member
+ * apply to all, and the group preempts if any member does. FAULT needs no handling here, because it already spreads to
+ * all members.
  */
 import type { Config } from './config.ts';
 import type { InstanceConfig } from './vrrp-instance.ts';
 
 type SyncGroupsConfig = Pick<Config, 'instances' | 'syncGroups'>;
 
-/** The other members of its sync group; none if it is in none. */
+/** Returns the other members of the instance's sync group, or an empty list if it is not in a group. */
 export function findOtherGroupMembers(
   { instances, syncGroups }: SyncGroupsConfig,
   { name }: InstanceConfig,
@@ -16,7 +17,7 @@ export function findOtherGroupMembers(
   return instances.filter((instance) => instance.name !== name && members.includes(instance.name));
 }
 
-/** The instance as it acts within its group. */
+/** Returns the instance with the trackers and preemption settings that it inherits from its sync group. */
 export function applySyncGroupSettings(config: SyncGroupsConfig, instance: InstanceConfig): InstanceConfig {
   const otherMembers = findOtherGroupMembers(config, instance);
   if (otherMembers.length === 0) return instance;
@@ -26,7 +27,7 @@ export function applySyncGroupSettings(config: SyncGroupsConfig, instance: Insta
   return {
     ...instance,
     preempt: preempting.length > 0,
-    // whoever wants to wait longest is waited for
+    // The longest delay among the preempting members applies.
     preemptDelayMs: Math.max(
       0,
       ...(preempting.length > 0 ? preempting : [instance]).map((item) => item.preemptDelayMs),
@@ -56,7 +57,10 @@ export function applySyncGroupSettings(config: SyncGroupsConfig, instance: Insta
   };
 }
 
-/** Its own first; of the others those with a weight that it does not have itself, each once. */
+/**
+ * Returns the instance's own trackers, followed by the other members' trackers with a non-zero weight, without
+ * duplicates.
+ */
 function mergeTrackers<T extends { readonly weight: number }>(
   own: readonly T[],
   others: readonly T[],

@@ -1,4 +1,4 @@
-/** What the instances of one director track outside of VRRP. */
+/** Lists the scripts, services and files that the VRRP instances of one director track. */
 import type { Config } from './config.ts';
 import type { ServiceConfig } from './virtual-service.ts';
 import type { TrackScriptConfig } from './vrrp-instance.ts';
@@ -6,7 +6,7 @@ import type { TrackScriptConfig } from './vrrp-instance.ts';
 export interface TrackedObjects {
   readonly scripts: readonly TrackScriptConfig[];
   readonly services: readonly ServiceConfig[];
-  /** Paths. */
+  /** Absolute paths. */
   readonly files: readonly string[];
 }
 

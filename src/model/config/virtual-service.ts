@@ -17,14 +17,14 @@ export interface Listener {
 export interface ServiceConfig {
   readonly name: string;
   readonly listen: readonly Listener[];
-  /** Not null: the listeners are one kernel service on this mark. `auto` has been resolved. */
+  /** If set, all listeners form one IPVS service on this firewall mark. `auto` is already resolved to a number. */
   readonly mark: number | null;
   readonly mode: Mode;
   readonly tunnel: { readonly type: 'ipip' | 'gue' | 'gre'; readonly port: number; readonly checksum: boolean };
   readonly scheduler: SchedulerName;
   /** The `port` flag of sh and mh. */
   readonly schedulerPort: boolean;
-  /** The fallback flag of sh and mh: on unless the topology says `fallback: false`. */
+  /** The fallback flag of sh and mh. Enabled unless the topology sets `fallback: false`. */
   readonly schedulerFallback: boolean;
   readonly onePacket: boolean;
   readonly persistence: { readonly timeoutMs: number; readonly netmask: number } | null;
@@ -40,25 +40,31 @@ export interface ServiceConfig {
     readonly down: Argv | null;
     readonly onStop: 'down' | 'none';
   };
-  /** Share (0–1) of a service's realservers failing within one interval from which the last set is kept; 1 or more: off. */
+  /**
+   * Fail-open threshold (0–1): if this share of realservers fails within one interval, the last healthy set keeps
+   * serving. 1 disables it.
+   */
   readonly failOpenShare: number;
   readonly sorry: SorryConfig | null;
   readonly notify: { readonly up: Argv | null; readonly down: Argv | null; readonly user: string };
   readonly onlyWhenMaster: boolean;
 }
 
-/** A realserver as one service uses it. */
+/** A realserver with its settings in one service. */
 export interface DestinationConfig {
   /** The realserver's name. */
   readonly name: string;
   readonly address: Address;
-  /** The listener's port for DR and TUN (0 with a mark); for NAT it may differ. null: each listener's own port. */
+  /**
+   * The destination port; null uses each listener's port. Only NAT can change it. With a firewall mark it defaults to 0
+   * (unchanged).
+   */
   readonly port: number | null;
   readonly weight: number;
-  /** Connections; 0: none. */
+  /** Connection limits; 0 means no limit. */
   readonly upperThreshold: number;
   readonly lowerThreshold: number;
-  /** The service's checks and the realserver's own: all must pass. */
+  /** The service's checks followed by the realserver's own. All must pass. */
   readonly checks: readonly CheckConfig[];
 }
 
@@ -73,20 +79,20 @@ export type SorryConfig =
       readonly checks: readonly CheckConfig[];
     };
 
-/** When a check runs and what its results mean. */
+/** The schedule of a check and its rise and retry counts. */
 export interface CheckTiming {
   readonly intervalMs: number;
   readonly timeoutMs: number;
-  /** Further tries after a failure before the verdict is down. */
+  /** Retries after a failed probe before the realserver is marked down. */
   readonly retries: number;
   readonly retryDelayMs: number;
-  /** Successes in a row before a failed one is up again. */
+  /** Consecutive successes before a failed realserver is marked up. */
   readonly rise: number;
-  /** The first probe comes after a random part of this. */
+  /** The first probe is delayed by a random time up to this value. */
   readonly warmupMs: number;
 }
 
-/** Where a probe goes: null means the destination's own address or port. */
+/** The target and source of a probe. A null address or port means that of the realserver. */
 export interface CheckTarget {
   readonly address: Address | null;
   readonly port: number | null;
@@ -104,7 +110,7 @@ export interface HttpExpectation {
   readonly status: readonly (readonly [number, number])[];
   readonly md5: string | null;
   readonly sha256: string | null;
-  /** A regular expression on the body. */
+  /** A regular expression that the body must match. */
   readonly body: string | null;
 }
 

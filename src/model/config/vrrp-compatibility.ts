@@ -1,6 +1,6 @@
 /**
- * What the directors of an instance must agree on to understand each other's VRRP: one that speaks otherwise than the MASTER
- * does not hear it, and becomes MASTER beside it. Pure.
+ * Compares the VRRP protocol parameters that all directors of an instance must share. A director with different
+ * parameters ignores the MASTER's advertisements and becomes a second MASTER (split brain).
  */
 import type { InstanceConfig } from './vrrp-instance.ts';
 
@@ -9,22 +9,25 @@ export interface VrrpParameters {
   readonly version: 2 | 3;
   readonly family: 4 | 6;
   readonly transport: 'unicast' | 'multicast';
-  /** Where adverts go; null: to each speaker. */
+  /** The multicast group; null for unicast. */
   readonly group: string | null;
-  /** Version 2 refuses another interval (RFC 3768 section 7.1), version 3 learns it; null: learnt. */
+  /**
+   * Set only for version 2, which rejects a different interval (RFC 3768 section 7.1). Version 3 learns the MASTER's
+   * interval.
+   */
   readonly advertIntervalMs: number | null;
-  /** Four hex digits of a version 2 password: enough to notice another one, too few to find out which. */
+  /** A 16-bit hash of the version 2 password: enough to detect a change, too short to reveal the password. */
   readonly secret: string | null;
   /**
-   * The same of the key of signed adverts and how it is used. A director understands the former key for a while when it gets
-   * another (src/agent/vrrp/protocol/key-rotation.ts), but one that joins has never had it. Agents of an earlier release do not tell.
+   * A 16-bit hash of the HMAC key and mode. During key rotation a director still accepts the previous key, but a newly
+   * added director never had it. Agents of older releases omit this field.
    */
   readonly hmac?: string | null | undefined;
-  /** Director → source of its adverts; null: its link-local address. */
+  /** The VRRP routers: director name → source address of its advertisements, or null for its link-local address. */
   readonly speakers: Readonly<Record<string, string | null>>;
 }
 
-/** Secrets must be resolved. */
+/** The secrets of the instance must already be resolved. */
 export function getVrrpParameters(instance: InstanceConfig): VrrpParameters {
   const { vrid, version, family, transport, multicastGroup, advertIntervalMs, speakers } = instance;
   return {
@@ -40,7 +43,10 @@ export function getVrrpParameters(instance: InstanceConfig): VrrpParameters {
   };
 }
 
-/** What keeps one that speaks like `after` from understanding one that speaks like `before`, in words; empty: they do. */
+/**
+ * Describes each difference that stops routers with `before` and `after` from accepting each other. Empty if they are
+ * compatible.
+ */
 export function findVrrpIncompatibilities(before: VrrpParameters, after: VrrpParameters): string[] {
   const describeChange = (what: string, item: unknown, other: unknown): string[] =>
     item === other ? [] : [`${what} ${item} → ${other}`];
@@ -59,8 +65,8 @@ export function findVrrpIncompatibilities(before: VrrpParameters, after: VrrpPar
 }
 
 /**
- * A source that is not known is not believed by unicast; by multicast a director that comes or goes concerns nobody, unless it
- * comes with a key that the others are only given.
+ * With unicast, advertisements from an unknown source are rejected, so adding or removing a director is incompatible.
+ * With multicast it is compatible, unless a director is added while the HMAC key changes.
  */
 function findRouterChanges(before: VrrpParameters, after: VrrpParameters): string[] {
   const names = [...new Set([...Object.keys(before.speakers), ...Object.keys(after.speakers)])];

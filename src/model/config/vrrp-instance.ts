@@ -2,7 +2,7 @@
 import type { Address, Family } from '../address.ts';
 import type { SecretSource, VipConfig } from './config.ts';
 
-/** A command: the program and its arguments, never a shell line. */
+/** A program and its arguments. It is never run through a shell. */
 export type Argv = readonly string[];
 
 export interface InstanceConfig {
@@ -13,15 +13,15 @@ export interface InstanceConfig {
   /** Family of the advertised VIPs. */
   readonly family: Family;
   readonly vips: readonly VipConfig[];
-  /** Moved with the instance, not advertised. */
+  /** Addresses that move with the instance but are not listed in advertisements. */
   readonly extraVips: readonly VipConfig[];
-  /** The directors that take part, highest priority first. */
+  /** The directors that run this instance as VRRP routers, highest priority first. */
   readonly speakers: readonly VrrpRouterConfig[];
-  /** Speakers that lvsctl does not manage (a keepalived during a migration). */
+  /** VRRP routers that lvsctl does not manage, such as keepalived during a migration. */
   readonly foreignPeers: readonly Address[];
   readonly transport: 'unicast' | 'multicast';
   readonly multicastGroup: Address;
-  /** Version 2 sends whole seconds, version 3 centiseconds: a multiple of 1000 or of 10. */
+  /** A multiple of 1000 for version 2 (whole seconds) or of 10 for version 3 (centiseconds). */
   readonly advertIntervalMs: number;
   readonly checksum: 'pseudo-header' | 'plain';
   /** Version 2 simple password, at most 8 bytes. */
@@ -45,23 +45,29 @@ export interface InstanceConfig {
 export interface VrrpRouterConfig {
   readonly director: string;
   readonly interface: string;
-  /** Source address of its adverts: the dip of the interface. null: its link-local IPv6 address, found out on the director. */
+  /**
+   * Source address of advertisements: the `dip` of the interface. If null, the director uses its IPv6 link-local
+   * address.
+   */
   readonly source: Address | null;
   /** 1–255; 255 is the address owner. */
   readonly priority: number;
 }
 
 export interface GarpConfig {
-  /** Announcements at once, then again after a while, then one round every refresh. */
+  /**
+   * Gratuitous ARP is sent in rounds: `count` packets immediately, `again` packets after `againAfterMs`, then
+   * `refreshCount` packets every `refreshMs`.
+   */
   readonly count: number;
   readonly againAfterMs: number;
   readonly again: number;
-  /** 0: never. */
+  /** 0 disables the periodic refresh. */
   readonly refreshMs: number;
   readonly refreshCount: number;
-  /** When a lower-priority MASTER was heard. */
+  /** Gratuitous ARP sent after receiving an advertisement from a lower-priority MASTER. */
   readonly lowerPriority: { readonly count: number; readonly afterMs: number };
-  /** Least time between two announcements. */
+  /** Minimum time between two announcements. */
   readonly intervalMs: number;
 }
 
@@ -79,13 +85,16 @@ export interface TrackScriptConfig {
   readonly run: Argv;
   readonly intervalMs: number;
   readonly timeoutMs: number;
-  /** 0: down means FAULT; else added while up (positive) or while down (negative). */
+  /**
+   * With weight 0, a failure causes FAULT. A positive weight is added to the priority while up, a negative one while
+   * down.
+   */
   readonly weight: number;
   readonly reverse: boolean;
   readonly rise: number;
   readonly fall: number;
   readonly user: string;
-  /** The state before the first run ends. */
+  /** The state until the first run finishes. */
   readonly start: 'up' | 'down' | 'unknown';
 }
 

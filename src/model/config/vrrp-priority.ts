@@ -1,6 +1,6 @@
 /**
- * What trackers make of a priority: one rule for the VRRP process, which lives by it, and for the simulation at plan time.
- * A tracker of weight 0 has no part in it: when it is down the instance is in FAULT.
+ * Computes the VRRP priority from tracker weights. The VRRP process and the validation-time simulation share this rule.
+ * A tracker with weight 0 does not affect the priority: when it is down, the instance goes to FAULT.
  */
 
 export interface WeightedTracker {
@@ -9,17 +9,20 @@ export interface WeightedTracker {
   readonly isDown: boolean;
 }
 
-/** The address owner's (RFC 9568 section 5.2.4): no tracker moves it. */
+/** The priority of the address owner (RFC 9568 section 5.2.4). Trackers never change it. */
 export const OWNER_PRIORITY = 255;
-/** 0 and 255 say something else than a priority. */
+/** 0 and 255 are reserved: 0 means that the MASTER is shutting down, and 255 marks the address owner. */
 const [MIN_PRIORITY, MAX_PRIORITY] = [1, 254];
 
-/** keepalived's rule: a positive weight is added while up, a negative one while down; what comes of it stays within 1–254. */
+/**
+ * Follows keepalived: a positive weight is added while up, a negative one while down, and the result is clamped to
+ * 1–254.
+ */
 export function computeEffectivePriority(base: number, trackers: readonly WeightedTracker[]): number {
   return base === OWNER_PRIORITY ? base : clampPriority(addTrackerWeights(base, trackers));
 }
 
-/** Before it is brought into range. */
+/** Returns the priority before clamping. */
 export function addTrackerWeights(base: number, trackers: readonly WeightedTracker[]): number {
   return trackers.reduce((sum, { weight, isDown }) => sum + (isDown === weight < 0 ? weight : 0), base);
 }

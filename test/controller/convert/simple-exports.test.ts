@@ -1,4 +1,4 @@
-/** ipvsadm, DNS and Ansible: one text each. */
+/** Tests the exports that produce a single text: ipvsadm rules, DNS zone and Ansible inventory. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -18,8 +18,8 @@ function loadExample(name: string): Config {
   return loaded.config;
 }
 
-describe('ipvsadm', () => {
-  it('gets persistence, masks, flags, tunnels and thresholds', () => {
+describe('the ipvsadm export', () => {
+  it('includes persistence, netmasks, flags, tunnels and thresholds', () => {
     expect(formatIpvsadmRules(loadExample('full')).split('\n')).toEqual(
       expect.arrayContaining([
         '-A -t 192.0.2.101:80 -s mh -b mh-fallback,mh-port',
@@ -32,7 +32,7 @@ describe('ipvsadm', () => {
     );
   });
 
-  it('gets IPv6 in brackets', () => {
+  it('writes IPv6 addresses in brackets', () => {
     expect(formatIpvsadmRules(loadExample('ipv6'))).toContain('-a -t [fd77:1::101]:8080 -r [fd77:2::23]:80 -m -w 1\n');
   });
 });
@@ -44,13 +44,13 @@ it.each([
   [32, '255.255.255.255'],
 ])('/%d is the mask %s', (bits, mask) => expect(formatNetmask(bits)).toBe(mask));
 
-it('a zone has a line for each address of a name', () => {
+it('the DNS export has one record for each address of a name', () => {
   expect(formatDnsZone({ dns: { 'a.example': ['192.0.2.1', '2001:db8::1'] as never } }, 60)).toBe(
     'a.example. 60 IN A 192.0.2.1\na.example. 60 IN AAAA 2001:db8::1\n',
   );
 });
 
-it('an inventory reaches the hosts as the topology does, with its own addresses where it names none', () => {
+it("the Ansible export keeps the SSH settings, and uses a host's own address if `ssh.host` is not set", () => {
   const config = loadExample('full');
   const loaded = loadInventory(formatAnsibleInventory(config), 'inventory.yaml');
   if ('problems' in loaded) throw new Error(JSON.stringify(loaded.problems));

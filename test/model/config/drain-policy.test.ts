@@ -3,14 +3,14 @@ import { findDrainObjections } from '../../../src/model/config/drain-policy.ts';
 import type { ServiceConfig } from '../../../src/model/config/virtual-service.ts';
 import { storedConfig, webTopology } from '../../agent/stored-config-fixture.ts';
 
-/** web1 of weight 1, web2 of 2, web3 of 3. */
+/** web1, web2 and web3 have the weights 1, 2 and 3. */
 const { services } = storedConfig(webTopology({ ports: [1, 2, 3] })).config;
 const web = (change: Partial<ServiceConfig> = {}): ServiceConfig => ({ ...services[0]!, ...change });
 const quorum = (weight: number) => ({ quorum: { ...services[0]!.quorum, weight } });
 const set = (...names: number[]) => new Set(names.map((name) => `web${name}`));
 const ALL = set(1, 2, 3);
 
-describe('the quorum', () => {
+describe('draining and the quorum', () => {
   it.each<[string, number, Set<string>, Set<string>, string[]]>([
     ['holds', 5, set(1), ALL, []],
     ['is missed by one', 6, set(1), ALL, ['http would keep weight 5 of 6, and its quorum is 6']],
@@ -24,7 +24,7 @@ describe('the quorum', () => {
   });
 });
 
-describe('the scheduler', () => {
+describe('draining and the scheduler', () => {
   it.each<[Partial<ServiceConfig>, RegExp | null]>([
     [{ scheduler: 'wlc', schedulerFallback: false }, null],
     [{ scheduler: 'sh', schedulerFallback: true }, null],
@@ -37,7 +37,7 @@ describe('the scheduler', () => {
     expect(found).toEqual(objection === null ? [] : [expect.stringMatching(objection)]);
   });
 
-  it('objects to one that serves nobody just now, too: it will not when its check passes', () => {
+  it('objects even if the realserver is currently down, because it will have weight 0 when it recovers', () => {
     expect(findDrainObjections(web({ scheduler: 'dh' }), set(1), set(2, 3))).toHaveLength(1);
     expect(findDrainObjections(web({ scheduler: 'dh' }), new Set(['db1']), ALL)).toEqual([]);
   });

@@ -29,7 +29,7 @@ const describeProbes = (services: string): string[] =>
   );
 
 describe('in-path probes', () => {
-  it('ask each realserver by every listener, whatever weight it has', () => {
+  it('probe each realserver through every listener, regardless of its weight', () => {
     expect(
       describeProbes(
         `  a: { listen: ['10.77.1.100:80', '10.77.1.101:80'], mode: dr, checks: [{ tcp: true, via: vip }, { http: /, via: vip }, ping] }`,
@@ -42,7 +42,7 @@ describe('in-path probes', () => {
     ]);
   });
 
-  it('ask by the listeners of their protocol and port only', () => {
+  it('use only the listeners that match their protocol and port', () => {
     const listen = "['10.77.1.100:53', '10.77.1.100:53/udp', '10.77.1.100:853']";
     const service = (check: string) =>
       describeProbes(`  a: { listen: ${listen}, mode: dr, realservers: [web2], checks: [${check}] }`);
@@ -51,7 +51,7 @@ describe('in-path probes', () => {
     expect(service('{ tcp: true, via: vip }')).toHaveLength(2);
   });
 
-  it('go where the service forwards: with the port of NAT, by the tunnel, to the sorry server in its own mode', () => {
+  it("follow the forwarding of the service: NAT port, tunnel, and the sorry server's own mode", () => {
     expect(
       describeProbes(`  a: { listen: '10.77.1.100:80', mode: nat, realservers: [{ name: web1, port: 8080 }], checks: [{ tcp: true, via: vip }] }
   b: { listen: '10.77.1.100:81', mode: tun, realservers: [web1], checks: [{ tcp: true, via: vip }], sorry: { address: 10.77.2.99, mode: dr, checks: [{ tcp: true, via: vip }] } }`),
@@ -62,7 +62,7 @@ describe('in-path probes', () => {
     ]);
   });
 
-  it('come from the address of the director that is nearest to the realserver', () => {
+  it('use the director address that is closest to the realserver as their source', () => {
     const { directors, services } = buildConfig(
       "  a: { listen: '10.77.1.100:80', mode: dr, checks: [{ tcp: true, via: vip }] }",
     );
@@ -75,7 +75,7 @@ describe('in-path probes', () => {
     expect(selectProbeSource({ dips: [] }, listInPathProbes(services)[0]?.path as never)).toBeUndefined();
   });
 
-  it('have marks without 0 and without those of relays', () => {
+  it('use neither mark 0 nor the marks reserved for failover relays', () => {
     const config = buildConfig("  a: { listen: '10.77.1.100:80', mode: dr }");
     const withMarks = (base: number, prefixLength: number) => ({
       ...config,

@@ -1,4 +1,7 @@
-/** A validator for the keywords that our JSON Schema uses, written from the specification; an unknown keyword is an error. */
+/**
+ * A minimal JSON Schema validator for the keywords that our schema uses, written from the specification. An unknown
+ * keyword is an error.
+ */
 
 type Json = Readonly<Record<string, unknown>>;
 

@@ -25,24 +25,24 @@ function listProblemLines(text: string): string[] {
   return problems.map((problem) => formatProblem(problem).replace(/^t:/, ''));
 }
 
-describe('loadTopology says all that is wrong, at its line and column', () => {
+describe('loadTopology reports every problem with its line and column', () => {
   const cases = loadCases('cases/*.yaml', import.meta.dirname);
 
-  it('has cases', () => expect(cases.length).toBeGreaterThan(50));
+  it('finds the test cases', () => expect(cases.length).toBeGreaterThan(50));
 
   it.each(cases.map((item) => [item.title, item] as const))('%s', (_title, { text, expected }) => {
     expect(listProblemLines(text)).toEqual(expected);
   });
 });
 
-describe('the topologies that ship', () => {
-  it('are nine', () => expect(TOPOLOGIES.length).toBe(9));
+describe('the example topologies', () => {
+  it('are all found', () => expect(TOPOLOGIES.length).toBe(9));
 
   it.each(TOPOLOGIES)('%s is valid', (path) => {
     expect(loadOrThrow(read(path), path).config.cluster).not.toBe('');
   });
 
-  it.each(TOPOLOGIES.filter((path) => basename(path) !== 'full.yaml'))('%s is right without a warning', (path) => {
+  it.each(TOPOLOGIES.filter((path) => basename(path) !== 'full.yaml'))('%s has no warnings', (path) => {
     expect(loadOrThrow(read(path), path).warnings).toEqual([]);
   });
 });
@@ -50,7 +50,7 @@ describe('the topologies that ship', () => {
 describe('the Config of dr.yaml', () => {
   const { config } = loadOrThrow(read('inventory/topologies/dr.yaml'));
 
-  it('has the defaults of the design', () => {
+  it('has the documented defaults', () => {
     const [instance] = config.instances;
     expect(instance).toMatchObject({
       name: 'public',
@@ -86,14 +86,14 @@ describe('the Config of dr.yaml', () => {
     expect(config).toMatchObject({ firewall: 'check', ipvs: { onStart: 'adopt', onStop: 'keep' } });
   });
 
-  it('gives preferred directors the priorities 110, 100, and speaks from the first dip', () => {
+  it('assigns the priorities 110 and 100 from `prefer`, and runs VRRP on the first dip', () => {
     expect(config.instances[0]?.speakers).toEqual([
       { director: 'lb1', interface: 'eth1', source: '10.77.1.11', priority: 110 },
       { director: 'lb2', interface: 'eth1', source: '10.77.1.12', priority: 100 },
     ]);
   });
 
-  it('serves with every realserver, its own weight, and complete checks', () => {
+  it('includes every realserver with its own weight and fully resolved checks', () => {
     const [service] = config.services;
     expect(service).toMatchObject({
       listen: [{ address: '10.77.1.100', port: 80, protocol: 'tcp' }],
@@ -133,7 +133,7 @@ describe('the Config of dr.yaml', () => {
 describe('the Config of the other topologies', () => {
   const loadExample = (name: string): Config => loadOrThrow(read(`inventory/topologies/${name}.yaml`)).config;
 
-  it('nat.yaml: interface by name, gateways by policy, ports translated, no conn_reuse_mode', () => {
+  it('nat.yaml: named interfaces, policy-routed gateways, translated ports and no conn_reuse_mode', () => {
     const config = loadExample('nat');
     expect(config.instances.map(({ speakers }) => speakers[0]?.interface)).toEqual(['eth1', 'eth2']);
     expect(config.realservers[0]?.gateway).toEqual({ via: '10.77.2.1', scope: 'rip' });
@@ -143,7 +143,7 @@ describe('the Config of the other topologies', () => {
     expect(config.syncGroups[0]?.members).toEqual(['outside', 'inside']);
   });
 
-  it('fwmark.yaml: one service on a mark, destinations without a port, probes with theirs', () => {
+  it('fwmark.yaml: one firewall mark service whose realservers have no port, while its probes do', () => {
     const [service] = loadExample('fwmark').services;
     expect(service).toMatchObject({ mark: 6, persistence: { timeoutMs: 300_000, netmask: 24 } });
     expect(service?.realservers[0]?.port).toBe(0);
@@ -154,7 +154,7 @@ describe('the Config of the other topologies', () => {
     expect(loadExample('vrrp-only').instances[0]?.track.scripts).toEqual([{ name: 'nginx', weight: 0 }]);
   });
 
-  it('IPv4 and IPv6 on one interface: each instance speaks from an address of its own family, or from the link-local one', () => {
+  it('with IPv4 and IPv6 on one interface, each instance uses a source in its own family or the link-local address', () => {
     const { config } = loadOrThrow(`cluster: both
 directors:
   lb1: { dip: { eth1: [192.0.2.11, "2001:db8:0::11"], eth2: 198.51.100.11 } }
@@ -182,7 +182,7 @@ vrrp:
     expect(config.instances.map(({ multicastGroup }) => multicastGroup)).toContain('ff02::12');
   });
 
-  it('ipv6.yaml: connection sync goes over the family that the interface has', () => {
+  it('ipv6.yaml: connection sync uses the address family of its interface', () => {
     expect(loadExample('ipv6').sync.group).toBe('ff02::81');
     expect(loadExample('nat').sync.group).toBe('224.0.0.81');
     const text = read('inventory/topologies/ipv6.yaml');
@@ -192,7 +192,7 @@ vrrp:
     expect(loadOrThrow(`${both}sync: { interface: eth1 }\n`).config.sync.group).toBe('ff02::81');
   });
 
-  it('persistent clients leave a realserver at weight 0, unless a persistent service waits for them', () => {
+  it('persistent clients leave a realserver with weight 0, unless a persistent service sets `drain.persistent: wait`', () => {
     const text = read('inventory/topologies/dr.yaml');
     const templates = (more: string) => {
       const { ipvs, services } = loadOrThrow(`${text}${more}`).config;
@@ -203,7 +203,7 @@ vrrp:
     expect(templates('    persistence: 5m\n    drain: { persistent: wait }\n')).toEqual(['0', 'remove']);
   });
 
-  it('full.yaml: written values stand, groups are expanded, a later entry overrides, marks are chosen', () => {
+  it('full.yaml: keeps explicit values, expands groups, lets later entries override, and assigns marks', () => {
     const config = loadExample('full');
     const service = (name: string) => config.services.find((candidate) => candidate.name === name);
     expect(service('http')?.realservers.map(({ name, weight }) => [name, weight])).toEqual([
@@ -228,7 +228,7 @@ vrrp:
     expect(config.alerts.smtp).toMatchObject({ server: 'mail.example.com', port: 587, tls: 'required' });
   });
 
-  it('a mark for `auto` does not move when another service comes', () => {
+  it('an automatic mark does not change when another service is added', () => {
     const service = (name: string, port: number) => `  ${name}: { listen: 10.0.0.9:${port}, fwmark: auto, mode: dr }\n`;
     const head =
       'cluster: a\ndirectors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }\nrealservers: { w: { rip: 10.0.0.2 } }\nservices:\n';

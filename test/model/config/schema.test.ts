@@ -15,7 +15,7 @@ import { loadCases } from './validation-cases.ts';
 const ROOT = resolve(import.meta.dirname, '../../..');
 const FULL = readFileSync(resolve(ROOT, 'inventory/topologies/full.yaml'), 'utf8');
 
-/** `vrrp.public.vips[0].label` as steps, without the indexes. */
+/** Lists the key path of every node as an array of keys, without list indexes. */
 function listKeyPaths(raw: Raw, steps: readonly string[] = []): string[][] {
   const here = [...steps];
   if (raw.kind === 'scalar') return [here];
@@ -33,12 +33,12 @@ describe('the schema and full.yaml', () => {
   if (root === null) throw new Error('full.yaml cannot be read');
   const paths = listKeyPaths(root);
 
-  it('every key of the schema stands in full.yaml', () => {
+  it('every key of the schema appears in full.yaml', () => {
     const missing = listKeyDocs().filter(
       (key) => !key.paths.some((path) => paths.some((steps) => matchesPattern(path, steps))),
     );
-    // Some keys stand there under another one: `port` of a check is short for `connect: { port }`, the timing of checks
-    // stands in check_defaults, and the kind `ping` as the bare word.
+    // Some keys appear in another place or form: a check's `port` is short for `connect: { port }`, check timing is set
+    // in check_defaults, and `ping` is written as a single word.
     const names = new Set([...paths.map((steps) => steps.at(-1)), 'ping']);
     const last = (path = ''): string | undefined => path.split('.').at(-1);
     expect(missing.filter((key) => !names.has(last(key.paths[0]))).map((key) => key.paths)).toEqual([]);
@@ -52,19 +52,19 @@ describe('the schema and full.yaml', () => {
   });
 });
 
-describe('explanations', () => {
+describe('the key documentation', () => {
   const keys = listKeyDocs();
 
-  it('cover more than a hundred keys', () => expect(keys.length).toBeGreaterThan(150));
+  it('covers more than 150 keys', () => expect(keys.length).toBeGreaterThan(150));
 
-  it.each(keys.map((key) => [key.paths[0] ?? '', key] as const))('%s has all its parts', (_path, key) => {
+  it.each(keys.map((key) => [key.paths[0] ?? '', key] as const))('%s is fully documented', (_path, key) => {
     expect(key.meaning).toMatch(/\S.*[.…]$/);
     expect(key.expected).not.toBe('');
     expect(key.example).not.toBe('');
     expect(key.required).toBe(key.default === null);
   });
 
-  it.each(keys.map((key) => [key.paths[0] ?? '', key] as const))('the example of %s is right', (path, key) => {
+  it.each(keys.map((key) => [key.paths[0] ?? '', key] as const))('the example of %s is valid', (path, key) => {
     const findings: Finding[] = [];
     const { root, findings: syntax } = parseYamlDocument(key.example);
     expect(syntax).toEqual([]);
@@ -73,7 +73,7 @@ describe('explanations', () => {
     expect(findings).toEqual([]);
   });
 
-  /** The shape of a key by its path, through lists and spellings. */
+  /** Finds the parser of a key by its path, looking through lists and alternative notations. */
   function getParserAt(shape: ValueParser<unknown>, steps: readonly string[]): ValueParser<unknown> {
     const found = search(shape, steps);
     if (found === undefined) throw new Error(`no shape at ${steps.join('.')}`);
@@ -114,7 +114,7 @@ describe('explanations', () => {
 describe('the JSON Schema', () => {
   const schema = buildTopologyJsonSchema();
 
-  it('is of draft 2020-12 and plain JSON', () => {
+  it('is plain JSON and uses draft 2020-12', () => {
     expect(schema['$schema']).toBe('https://json-schema.org/draft/2020-12/schema');
     expect(JSON.parse(JSON.stringify(schema))).toEqual(schema);
   });
@@ -123,7 +123,7 @@ describe('the JSON Schema', () => {
     expect(findSchemaErrors(parse(readFileSync(resolve(ROOT, path), 'utf8')), schema)).toEqual([]);
   });
 
-  it('refuses what is plainly wrong', () => {
+  it('rejects unknown keys, missing keys and invalid values', () => {
     const good = { cluster: 'a', directors: { lb1: { dip: { eth1: '10.0.0.1' } } } };
     expect(findSchemaErrors(good, schema)).toEqual([]);
     expect(findSchemaErrors({ ...good, clutser: 'b' }, schema)).not.toEqual([]);

@@ -10,7 +10,7 @@ const scripts = (...weights: readonly [string, number][]): InstanceConfig['track
   files: [],
 });
 
-/** The first of the group as it acts within it. */
+/** Returns the first member of a sync group with the group's settings applied. */
 function resolveFirstMember(...members: readonly Partial<InstanceConfig>[]): InstanceConfig {
   const instances = members.map((more, index) => instance({ name: `i${index}`, ...more }));
   const group = { name: 'g', members: instances.map(({ name }) => name), notify: instances[0]!.notify, alert: false };
@@ -21,13 +21,13 @@ function resolveFirstMember(...members: readonly Partial<InstanceConfig>[]): Ins
 }
 
 describe('an instance in a sync group', () => {
-  it('is as it is where there is no other member', () => {
+  it('is unchanged if the group has no other member', () => {
     const alone = instance({ track: scripts(['x', -5]) });
     expect(applySyncGroupSettings(configuration([alone]), alone)).toBe(alone);
     expect(resolveFirstMember({ track: scripts(['x', -5]) }).track.scripts).toEqual([{ name: 'x', weight: -5 }]);
   });
 
-  it('has the weights of the others after its own, each once; faults are shared anyway', () => {
+  it("inherits the other members' weighted trackers after its own, without duplicates or weight 0", () => {
     const { track } = resolveFirstMember(
       { track: scripts(['x', -5]) },
       { track: scripts(['x', -5], ['y', -6], ['f', 0]) },

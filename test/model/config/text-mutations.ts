@@ -1,7 +1,9 @@
-/** Texts that were right and are spoilt: bytes changed anywhere, values replaced, lines lost, doubled or swapped. */
+/** Generators that corrupt valid texts: they edit bytes, replace values, and drop, duplicate or swap lines. */
 import fc from 'fast-check';
 
-/** What breaks parsers: YAML's own signs, odd numbers, names of Object's properties, control characters. */
+/**
+ * Fragments that tend to break parsers: YAML indicators, unusual numbers, Object property names and control characters.
+ */
 const FRAGMENTS = [
   '',
   ' ',
@@ -103,7 +105,7 @@ function applyLineChange(lines: readonly string[], { line, other, kind, value }:
   }
 }
 
-/** One of `texts` with some bytes changed. */
+/** Generates one of `texts` with a few bytes changed. */
 export function withByteEdits(texts: readonly string[]): fc.Arbitrary<string> {
   return fc
     .tuple(fc.constantFrom(...texts), fc.array(edit, { minLength: 1, maxLength: 4 }))
@@ -117,7 +119,7 @@ const change: fc.Arbitrary<Change> = fc.record({
   value: fc.constantFrom(...FRAGMENTS),
 });
 
-/** One of `texts` with some lines changed. */
+/** Generates one of `texts` with a few lines changed. */
 export function withLineChanges(texts: readonly string[]): fc.Arbitrary<string> {
   return fc
     .tuple(fc.constantFrom(...texts), fc.array(change, { minLength: 1, maxLength: 3 }))

@@ -1,4 +1,4 @@
-/** Whatever is done to a topology, there comes a Config or a list of problems: never a throw, never silence about where. */
+/** Fuzzes the loader: any input must yield a Config or problems with valid positions, and must never throw. */
 import { globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import fc from 'fast-check';
@@ -34,21 +34,21 @@ function expectConfigOrProblems(text: string): boolean {
 }
 
 describe('mutated topologies', () => {
-  it('bytes changed anywhere', () => {
+  it('survive random byte edits', () => {
     fc.assert(
       fc.property(withByteEdits(TEXTS), (text) => expectConfigOrProblems(text) !== undefined),
       { numRuns: 600 },
     );
   }, 120_000);
 
-  it('values replaced, lines lost, doubled or swapped', () => {
+  it('survive replaced values and dropped, duplicated or swapped lines', () => {
     fc.assert(
       fc.property(withLineChanges(TEXTS), (text) => expectConfigOrProblems(text) !== undefined),
       { numRuns: 400 },
     );
   }, 120_000);
 
-  it('anything at all', () => {
+  it('survive arbitrary text', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (text) => expectConfigOrProblems(text) !== undefined),
       { numRuns: 150 },
@@ -56,7 +56,7 @@ describe('mutated topologies', () => {
   });
 });
 
-describe('hostile YAML', () => {
+describe('pathological YAML', () => {
   const head = 'cluster: a\ndirectors: { lb1: { dip: { eth1: 10.0.0.1 } } }\n';
   const bomb = (): string => {
     const levels = Array.from({ length: 12 }, (_, level) =>
@@ -81,7 +81,7 @@ describe('hostile YAML', () => {
     ['Windows line ends', head.replaceAll('\n', '\r\n').replace('cluster', 'clutser')],
     ['a byte order mark', `\ufeff${head}x: 1`],
     ['two documents', `${head}---\n${head}`],
-  ])('%s: problems, and soon', (_title, text) => {
+  ])('%s: is rejected quickly', (_title, text) => {
     const started = performance.now();
     expect(expectConfigOrProblems(text)).toBe(true);
     expect(performance.now() - started).toBeLessThan(8_000);

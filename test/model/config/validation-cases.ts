@@ -1,6 +1,7 @@
 /**
- * Cases as data: cases/*.yaml hold topologies separated by `--- # title`; lines that begin with `#! ` are the problems that
- * each must have, as `validate` prints them without the file's name. Lines are counted from the line after the title.
+ * Loads validation test cases. Each file in cases/ holds topologies separated by `--- # title`. Lines that start with
+ * `#! ` are the expected problems, as `validate` prints them but without the file name. Line numbers start after the
+ * title.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';

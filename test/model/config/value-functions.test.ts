@@ -28,7 +28,7 @@ describe('parseDuration', () => {
     ['.5s', undefined],
   ])('%s → %s', (written, ms) => expect(parseDuration(written)).toBe(ms));
 
-  it('takes every whole number of milliseconds back', () => {
+  it('round-trips every whole number of milliseconds', () => {
     fc.assert(
       fc.property(fc.nat(2 ** 31 - 1), (ms) => {
         expect(parseDuration(`${ms}ms`)).toBe(ms);
@@ -50,7 +50,7 @@ describe('closest', () => {
     expect(suggestName(written, ['weight', 'advert_interval', 'listen', 'realservers', 'wlc'])).toBe(name);
   });
 
-  it('measures as a distance does', () => {
+  it('uses an edit distance that is symmetric and bounded by the length', () => {
     expect(editDistance('kitten', 'sitting')).toBe(3);
     expect(editDistance('wieght', 'weight')).toBe(1);
     fc.assert(

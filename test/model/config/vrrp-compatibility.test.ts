@@ -19,7 +19,7 @@ const router = (director: string, source: string) => ({
 const three = [router('a', '10.9.0.1'), router('b', '10.9.0.2'), router('c', '10.9.0.3')];
 const multicast = { transport: 'multicast' } as const;
 
-describe('directors', () => {
+describe('VRRP parameters', () => {
   it.each<[string, Partial<InstanceConfig>, Partial<InstanceConfig>, string[]]>([
     ['VRRP version', {}, { version: 2 }, ['version 3 → 2']],
     ['VRID', {}, { vrid: 52 }, ['VRID 51 → 52']],
@@ -42,7 +42,7 @@ describe('directors', () => {
       ['c joins'],
     ],
     ['third one less', { speakers: three }, {}, ['c leaves']],
-  ])('with another %s do not understand each other', (_what, before, after, differences) => {
+  ])('are incompatible after a change of: %s', (_what, before, after, differences) => {
     expect(findVrrpIncompatibilities(getVrrpParameters(instance(before)), getVrrpParameters(instance(after)))).toEqual(
       differences,
     );
@@ -62,18 +62,18 @@ describe('directors', () => {
     ['HMAC mode', hmac('one'), hmac('one', 'permissive')],
     ['beginning of signing', {}, hmac('one')],
     ['name', {}, { name: 'other' }],
-  ])('with another %s do', (_what, before, after) => {
+  ])('stay compatible after a change of: %s', (_what, before, after) => {
     expect(findVrrpIncompatibilities(getVrrpParameters(instance(before)), getVrrpParameters(instance(after)))).toEqual(
       [],
     );
   });
 
-  it('tell of a key no more than four digits', () => {
+  it('expose only a four-digit hash of the HMAC key', () => {
     expect(getVrrpParameters(instance(hmac('s3cret'))).hmac).toMatch(/^[0-9a-f]{4}$/);
     expect(JSON.stringify(getVrrpParameters(instance(hmac('s3cret'))))).not.toContain('s3cret');
   });
 
-  it('tell of a secret no more than four digits', () => {
+  it('expose only a four-digit hash of the password', () => {
     const { secret } = getVrrpParameters(instance(pass('s3cret')));
     expect(secret).toMatch(/^[0-9a-f]{4}$/);
     expect(JSON.stringify(getVrrpParameters(instance(pass('s3cret'))))).not.toContain('s3cret');

@@ -1,6 +1,6 @@
 /**
- * Whether a director whose keepalived runs as its keepalived.conf says and one that runs the topology are a pair: they must hear
- * each other, hold the same addresses and balance the same services. Pure.
+ * Checks whether a director running keepalived can form a failover pair with a director running the topology. They must
+ * accept each other's advertisements, hold the same VIPs and balance the same services.
  */
 
 import type { Address } from '../../../model/address.ts';
@@ -18,17 +18,17 @@ import { parseKeepalivedConfig } from './import/keepalived-config.ts';
 import { type IncludeResolver, parseStatements, type SourceFile } from './import/statement-parser.ts';
 
 export interface KeepalivedCompatibility {
-  /** Why they would be MASTER of the same addresses both, or of others: one sentence each, keepalived's side first. */
+  /** VRRP incompatibilities, which would cause two MASTERs or different VIPs. In `a → b`, `a` is keepalived's value. */
   readonly speech: readonly string[];
-  /** What else makes them no pair. */
+  /** Service differences that prevent the pairing. */
   readonly services: readonly string[];
-  /** What is not the same and does no harm to the pair. */
+  /** Differences that do not prevent the pairing. */
   readonly remarks: readonly string[];
 }
 
 /**
  * @param config with secrets resolved
- * @param director whose keepalived.conf it is
+ * @param director the director that `file` belongs to
  */
 export function checkKeepalivedCompatibility(
   config: Config,
@@ -61,7 +61,7 @@ export function checkKeepalivedCompatibility(
   };
 }
 
-/** Virtual routers are told apart by VRID and family (RFC 9568 section 5.2.3). */
+/** VRID and address family identify a virtual router (RFC 9568 section 5.2.3). */
 function matchesRouter({ vrid, family }: InstanceConfig): (other: InstanceConfig) => boolean {
   return (other) => other.vrid === vrid && other.family === family;
 }
@@ -109,7 +109,7 @@ function compareLists(what: string, theirs: readonly string[], ours: readonly st
   return one === other ? [] : [`${what} ${one || 'none'} → ${other || 'none'}`];
 }
 
-/** Peers that are directors of the topology are known by their names. */
+/** Returns keepalived's VRRP parameters, with peer addresses mapped to the names of the topology's directors. */
 function getKeepalivedParameters(config: Config, theirs: InstanceConfig): VrrpParameters {
   const own = getVrrpParameters(theirs);
   const named = theirs.foreignPeers.flatMap((peer) => {
@@ -128,8 +128,8 @@ function listUnknownPeers(config: Config, { foreignPeers }: InstanceConfig): str
 }
 
 /**
- * A signed advert is too long for whoever has no key, and an unsigned one is not believed by who enforces. Two that have the same
- * key have not been tried together yet, so they are no pair either.
+ * A router without the key rejects signed advertisements as too long, and a router in `enforce` mode rejects unsigned
+ * ones. Migrating with the same key on both sides is untested, so it is reported as incompatible too.
  */
 function compareHmac(config: Config, director: string, theirs: Config): string[] {
   const signed = theirs.instances.filter(({ hmac }) => hmac !== null);
@@ -163,7 +163,7 @@ function hasSync(file: SourceFile, include: IncludeResolver): boolean {
   return sections.some(({ key }) => key === 'sync');
 }
 
-/** Both sides run the kernel's own daemons: they hear each other if they are told the same. */
+/** Both sides use the kernel's sync daemons, so connection sync works if their settings match. */
 function compareConnectionSync(config: Config, director: string, theirs: Config, hasSyncDaemon: boolean): string[] {
   if (config.services.length === 0 || config.directors.length < 2) return [];
   const CONSEQUENCE = 'whoever takes over knows none of the connections, and they are cut';
@@ -205,7 +205,10 @@ function compareServices(
   return { differences, remarks: [...remarks, ...topologyOnly.map((key) => `keepalived does not balance ${key}`)] };
 }
 
-/** As `listen` is written, without the protocol that goes without saying. */
+/**
+ * Formats each listener as in `listen`, omitting the default `/tcp`. A firewall mark service has the single key `mark
+ * N`.
+ */
 function listServiceKeys({ listen, mark }: ServiceConfig): string[] {
   if (mark !== null) return [`mark ${mark}`];
   return listen.map(

@@ -1,4 +1,4 @@
-/** What a virtual_server, which has no name, is called in the topology. */
+/** Chooses a topology service name for a keepalived virtual_server, which has no name. */
 import type { KeepalivedListener } from './import/listeners.ts';
 import type { Statement } from './import/statement-parser.ts';
 
@@ -32,7 +32,7 @@ export function chooseServiceName(
   return getDefaultServiceName(first?.port, protocol);
 }
 
-/** Of what listens on one port: `http`, `tcp-8443`, `udp-any`. */
+/** Names a service after its port and protocol: `http`, `tcp-8443` or `udp-any`. */
 export function getDefaultServiceName(port: number | undefined, protocol: string): string {
   return WELL_KNOWN[`${port}/${protocol}`] ?? `${protocol}-${port === 0 ? 'any' : port}`;
 }

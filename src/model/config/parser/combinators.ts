@@ -1,7 +1,7 @@
 /**
- * Shapes: what a value may look like, said once. A shape parses (every error, with its position), says what it expects,
- * gives its JSON Schema, and lists its keys with meaning, default and reason for `explain`. zod is not used here: its
- * unions report one opaque error, and its errors know no line.
+ * Parser combinators that define the topology format. One definition parses a value (reporting every error with its
+ * position), describes what it expects, generates the JSON Schema and documents its keys for `lvsctl explain`. zod is
+ * not used because its unions report a single opaque error and its errors have no line numbers.
  */
 
 import type { Finding } from '../problem.ts';
@@ -12,36 +12,36 @@ import { parseYamlDocument } from './yaml-document.ts';
 export type Json = Readonly<Record<string, unknown>>;
 
 export interface ValueParser<out T> {
-  /** Completes "expected …". */
+  /** Completes the phrase "expected …" in error messages. */
   readonly expected: string;
   readonly json: Json;
-  /** Shapes one step below: a key of a mapping, `*` for a name that the user gives, '' for the items of a list. */
+  /** The child parsers. `step` is a mapping key, `*` for a user-defined name, or '' for list items. */
   readonly below: readonly {
     readonly step: string;
     readonly field: Field<unknown> | null;
     readonly shape: ValueParser<unknown>;
   }[];
-  /** @returns undefined when the value is of no use; a finding has been pushed then. */
+  /** @returns undefined if the value is invalid; an error has then been added to `findings`. */
   parse(raw: Raw, findings: Finding[]): T | undefined;
 }
 
 export type Parsed<S> = S extends ValueParser<infer T> ? T : never;
 
-/** A key of a mapping, with all that `explain` prints of it. */
+/** A key of a mapping, with the documentation that `lvsctl explain` prints. */
 export interface Field<out T> {
   readonly shape: ValueParser<T>;
   readonly meaning: string;
   readonly presence: 'required' | 'optional';
-  /** The default as one would write it, or in words where it depends on other keys; null when required. */
+  /** The default as YAML, or as prose if it depends on other keys; null for a required key. */
   readonly defaultText: string | null;
-  /** Why this default. */
+  /** The rationale for the default. */
   readonly reason: string | null;
   readonly example: string;
-  /** The value of the default; undefined where it depends on other keys. */
+  /** Returns the default value, or undefined if it depends on other keys. */
   readonly fallback: () => T | undefined;
 }
 
-/** @param placeholder Stands in after the error is reported, so that the rest of the mapping can still be judged. */
+/** @param placeholder Used if the key is missing or invalid, so that the rest of the mapping can still be validated. */
 export function required<T>(shape: ValueParser<T>, meaning: string, example: string, placeholder?: T): Field<T> {
   return {
     shape,
@@ -54,7 +54,7 @@ export function required<T>(shape: ValueParser<T>, meaning: string, example: str
   };
 }
 
-/** A key whose default is this YAML text, read by the same shape as what a user writes. */
+/** An optional key whose default is YAML text, parsed like user input. */
 export function defaulted<T>(
   shape: ValueParser<T>,
   yaml: string,
@@ -70,7 +70,7 @@ export function defaulted<T>(
   return { shape, meaning, presence: 'optional', defaultText: yaml, reason, example, fallback };
 }
 
-/** A key that may be left out; `otherwise` says in words what happens then. */
+/** An optional key without a fixed default. `defaultText` describes what happens if it is omitted. */
 export function optional<T>(
   shape: ValueParser<T>,
   defaultText: string,
@@ -92,7 +92,7 @@ function parseDefault<T>(shape: ValueParser<T>, yaml: string): T {
 type Fields = Readonly<Record<string, Field<unknown>>>;
 export type ParsedRecord<F extends Fields> = { readonly [K in keyof F]: F[K] extends Field<infer T> ? T : never };
 
-/** A mapping with known keys. A broken optional key falls back to its default, so that reading goes on. */
+/** A mapping with fixed keys. An invalid optional key falls back to its default, so that parsing can continue. */
 export function record<F extends Fields>(expected: string, fields: F): ValueParser<ParsedRecord<F>> {
   const known = Object.entries(fields);
   const below = known.map(([step, field]) => ({ step, field, shape: field.shape }));
@@ -157,7 +157,7 @@ function createMissingKeyError(parent: Raw, key: string, field: Field<unknown>):
   };
 }
 
-/** Pushes "got this, expected that". */
+/** Reports that the value is not of the expected form. */
 export function reportMismatch(
   raw: Raw,
   expected: string,
@@ -168,7 +168,7 @@ export function reportMismatch(
   return undefined;
 }
 
-/** A mapping from names that the user gives; entries in the order written. A broken entry is left out. */
+/** A mapping with user-defined keys. Entries keep their order; invalid ones are reported and skipped. */
 export function named<T>(
   name: ValueParser<string>,
   item: ValueParser<T>,
@@ -197,7 +197,7 @@ export function named<T>(
   };
 }
 
-/** A list; a broken item is left out. */
+/** A list. Invalid items are reported and skipped. */
 export function list<T>(item: ValueParser<T>, minCount = 0): ValueParser<readonly T[]> {
   const expected = `a list of ${item.expected}`;
   return {
@@ -212,7 +212,10 @@ export function list<T>(item: ValueParser<T>, minCount = 0): ValueParser<readonl
   };
 }
 
-/** Several spellings of one thing, told apart by what stands there before anything is parsed, so that errors stay exact. */
+/**
+ * A value with several notations. The node type (scalar, list or mapping) selects the parser, so that errors stay
+ * specific.
+ */
 export function alternatives<T>(
   expected: string,
   parsers: Readonly<Partial<Record<Raw['kind'], ValueParser<T>>>>,
@@ -231,7 +234,7 @@ export function alternatives<T>(
   };
 }
 
-/** The same shape, with its value made into another. */
+/** Applies `transform` to the parsed value. */
 export function mapped<T, U>(shape: ValueParser<T>, transform: (value: T) => U): ValueParser<U> {
   return {
     ...shape,
@@ -242,7 +245,7 @@ export function mapped<T, U>(shape: ValueParser<T>, transform: (value: T) => U):
   };
 }
 
-/** One or several: `X` and `[X]` are the same. */
+/** A list that may also be written as a single value: `X` means `[X]`. */
 export function oneOrMore<T>(item: ValueParser<T>): ValueParser<readonly T[]> {
   const single = mapped(item, (value): readonly T[] => [value]);
   return alternatives(`${item.expected}, or a list of them`, { scalar: single, map: single, list: list(item, 1) });

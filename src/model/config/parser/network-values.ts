@@ -1,4 +1,4 @@
-/** Shapes of addresses, listeners, virtual addresses, marks and masks. */
+/** Parsers for addresses, listeners, VIPs, firewall marks and netmasks. */
 import { type Address, getFamily, getHostPrefix, parseAddress } from '../../address.ts';
 import type { VipConfig } from '../config.ts';
 import type { Listener, Protocol } from '../virtual-service.ts';
@@ -10,7 +10,7 @@ export const address = scalar<Address>('an IP address such as 192.0.2.10', { typ
   return typeof raw.value === 'string' ? parseAddress(raw.value) : undefined;
 });
 
-/** IFNAMSIZ is 16 with its zero byte; the kernel refuses '/', ':' and white space (dev_valid_name). */
+/** IFNAMSIZ is 16 including the terminating NUL. The kernel rejects '/', ':' and whitespace (dev_valid_name). */
 export const interfaceName: ValueParser<string> = text(
   "an interface's name such as eth1",
   /^(?!\.{1,2}$)[^\s/:\0]{1,15}$/,
@@ -109,7 +109,7 @@ export const vip: ValueParser<VipConfig> = alternatives('a virtual address such 
   map: fullVip,
 });
 
-/** IPv4 netmask or IPv6 prefix length → the number of leading bits. */
+/** Parses an IPv4 netmask or a prefix length, and returns the prefix length. */
 export const netmask: ValueParser<number> = scalar(
   'a netmask such as 255.255.255.0, or a prefix length from 1 to 128',
   { type: ['string', 'integer'] },
@@ -125,7 +125,7 @@ export const netmask: ValueParser<number> = scalar(
   },
 );
 
-/** `0x4c560000/16`: a range of firewall marks, by its leading bits. */
+/** Parses a range of firewall marks written as base and prefix length, such as `0x4c560000/16`. */
 export const markRange = scalar<{ readonly base: number; readonly prefixLength: number }>(
   'a range of marks such as 0x4c560000/16',
   { type: 'string', pattern: '^0x[0-9a-fA-F]{1,8}/\\d{1,2}$' },

@@ -1,21 +1,21 @@
 /**
- * A YAML document as a plain tree that remembers where each value stands. Aliases and merge keys are resolved already,
- * so that whoever reads a Raw needs to know nothing of YAML.
+ * A YAML document as a plain tree in which every value records its source position. Aliases and merge keys are already
+ * resolved, so consumers need no knowledge of YAML.
  */
 import type { Finding, Position } from '../problem.ts';
 
 interface NodeSource {
-  /** `services.http.checks[0]` */
+  /** The key path, such as `services.http.checks[0]`. */
   readonly path: string;
   readonly position: Position;
-  /** Where the key that names this value stands; null for list items and the root. */
+  /** Position of the key of this value; null for list items and the root. */
   readonly keyPosition: Position | null;
 }
 
 export interface RawScalar extends NodeSource {
   readonly kind: 'scalar';
   readonly value: string | number | boolean | null;
-  /** As written, without quotes. */
+  /** The source text, without quotes. */
   readonly source: string;
 }
 
@@ -33,7 +33,10 @@ export type Raw = RawScalar | RawMap | RawList;
 
 export type PathStep = string | number;
 
-/** The value at `steps`, or as far down as the document goes. Index 0 of a scalar is the scalar: `listen: X` is `[X]`. */
+/**
+ * Returns the node at `steps`, or its deepest existing ancestor. Index 0 of a scalar is the scalar, because `listen: X`
+ * means `[X]`.
+ */
 export function findClosestNode(root: Raw, steps: readonly PathStep[]): Raw {
   let node = root;
   for (const step of steps) {
@@ -49,13 +52,13 @@ export function findClosestNode(root: Raw, steps: readonly PathStep[]): Raw {
   return node;
 }
 
-/** The names in a section as written, whether their values are right or not. */
+/** Lists the keys of a top-level section, including those with invalid values. */
 export function listSectionNames(root: Raw, section: string): string[] {
   const raw = root.kind === 'map' ? root.entries.get(section) : undefined;
   return raw?.kind === 'map' ? [...raw.entries.keys()] : [];
 }
 
-/** An error about `raw`. */
+/** Creates an error at the position of `raw`. */
 export function createNodeError(
   raw: Raw,
   message: string,
@@ -67,7 +70,7 @@ export function createNodeError(
 
 const MAX_QUOTE_LENGTH = 60;
 
-/** The value as a message shows it. */
+/** Describes a value for an error message. */
 export function describeNode(raw: Raw): string {
   if (raw.kind === 'map') return 'a mapping';
   if (raw.kind === 'list') return 'a list';

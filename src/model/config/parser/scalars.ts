@@ -1,11 +1,14 @@
-/** Shapes of single values: words, numbers, durations. */
+/** Parsers for scalar values: strings, numbers and durations. */
 import { DURATION_PATTERN, parseDuration } from '../duration.ts';
 import type { Finding } from '../problem.ts';
 import { suggestName } from '../suggest-name.ts';
 import { type Json, reportMismatch, type ValueParser } from './combinators.ts';
 import { createNodeError, describeNode, type Raw, type RawScalar } from './raw-tree.ts';
 
-/** A scalar shape: `read` gives the value, or undefined for "does not fit", or a sentence of its own. */
+/**
+ * Creates a scalar parser. `read` returns the value, undefined for a generic mismatch, or `{ because }` for a specific
+ * error message.
+ */
 export function scalar<T>(
   expected: string,
   json: Json,
@@ -29,8 +32,8 @@ export function scalar<T>(
 }
 
 /**
- * Text in which `$${` stands for `${`. A lone `${` is refused: secrets may be referred to only where a secret is wanted,
- * and an unexpanded reference would otherwise be taken literally without a word.
+ * Parses a string in which `$${` is the escape for `${`. An unescaped `${` is rejected, because only secret keys expand
+ * references and the text would otherwise be used literally without a warning.
  */
 export function text(expected: string, pattern: RegExp = /^/): ValueParser<string> {
   const json = pattern.source === '^' ? { type: 'string' } : { type: 'string', pattern: pattern.source };
@@ -44,7 +47,7 @@ export function text(expected: string, pattern: RegExp = /^/): ValueParser<strin
   });
 }
 
-/** Text or a number, as written: words of a command line, values of a sysctl. */
+/** Accepts a string or a number and returns its source text. Used for command arguments and sysctl values. */
 export const textOrNumber = scalar<string>('text or a number', { type: ['string', 'number'] }, (raw) => {
   if (typeof raw.value !== 'string') return raw.source;
   if (/(?<!\$)\$\{/.test(raw.value))
@@ -63,7 +66,7 @@ export function integer(min: number, max: number): ValueParser<number> {
   );
 }
 
-/** One of a few words. */
+/** Accepts one of the given strings. */
 export function oneOf<const W extends string>(...choices: readonly W[]): ValueParser<W> {
   const expected = choices.length === 1 ? `'${choices[0]}'` : `one of ${choices.join(', ')}`;
   return {
@@ -81,11 +84,11 @@ export function oneOf<const W extends string>(...choices: readonly W[]): ValuePa
 export interface DurationLimits {
   readonly least: string;
   readonly most: string;
-  /** The value is a multiple of this: what the wire or the kernel can express. */
+  /** The value must be a multiple of this, because the protocol or the kernel has no finer resolution. */
   readonly step?: string;
 }
 
-/** Milliseconds. A bare number is refused: it has no unit. */
+/** Parses a duration into milliseconds. A number without a unit is rejected. */
 export function duration(limits: DurationLimits = { least: '1ms', most: '30d' }): ValueParser<number> {
   const [min, max, step] = [limits.least, limits.most, limits.step ?? '1ms'].map((item) => parseDuration(item) ?? 0);
   const stepText = limits.step === undefined ? '' : ` in steps of ${limits.step}`;
@@ -100,7 +103,7 @@ export function duration(limits: DurationLimits = { least: '1ms', most: '30d' })
   });
 }
 
-/** `60%` → 0.6 */
+/** Parses a percentage: `60%` → 0.6 */
 export const share: ValueParser<number> = scalar(
   'a share such as 60%, from 1% to 100%',
   { type: 'string', pattern: '^\\d{1,3}%$' },
@@ -110,7 +113,7 @@ export const share: ValueParser<number> = scalar(
   },
 );
 
-/** What a host, group, instance or service may be called. */
+/** The name of a host, group, instance or service. */
 export const name: ValueParser<string> = text('a name (letters, digits, . _ -)', /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/);
 
 export const absolutePath: ValueParser<string> = text('an absolute path', /^\/[^\0]*$/);

@@ -1,4 +1,4 @@
-/** Shapes of secrets, paths and commands. */
+/** Parsers for secrets and commands. */
 import type { SecretSource } from '../config.ts';
 import type { Argv } from '../vrrp-instance.ts';
 import { list, mapped, reportMismatch, type ValueParser } from './combinators.ts';
@@ -6,7 +6,7 @@ import { scalar, textOrNumber } from './scalars.ts';
 
 const REFERENCE = /^\$\{(env|file|cmd):([^}]+)\}$/;
 
-/** `${env:NAME}`, `${file:path}`, `${cmd:command line}` as the whole value, or the secret itself. */
+/** Accepts `${env:NAME}`, `${file:path}` or `${cmd:command line}` as the whole value, or the literal secret. */
 export const secret = scalar<SecretSource>(
   'a secret: ${env:NAME}, ${file:path}, ${cmd:command}, or the text itself',
   { type: 'string' },
@@ -22,7 +22,7 @@ export const secret = scalar<SecretSource>(
 const argumentList = list(textOrNumber, 1);
 const COMMAND = 'a command as a list: the absolute path of a program, then its arguments';
 
-/** A program, by its absolute path, and its arguments. There is no shell. */
+/** The absolute path of a program, followed by its arguments. No shell is involved. */
 export const argv: ValueParser<Argv> = {
   ...mapped(argumentList, (value): Argv => value),
   expected: COMMAND,

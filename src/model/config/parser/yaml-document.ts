@@ -1,19 +1,25 @@
 /**
- * YAML text → {@link Raw}. Everything YAML can do to a reader is met here: syntax errors, tabs, duplicate and odd keys,
- * anchors, merge keys, cycles, alias bombs, tags. Nothing is thrown; what is wrong comes back as findings.
+ * Parses YAML text into a {@link Raw} tree. Handles syntax errors, tabs, duplicate or non-scalar keys, anchors, merge
+ * keys, cycles, alias bombs and tags. Never throws: errors are returned as findings.
  */
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, visit, type YAMLError } from 'yaml';
 import type { Finding, Position } from '../problem.ts';
 import type { Raw } from './raw-tree.ts';
 import { parseYaml11Scalar } from './yaml11-scalars.ts';
 
-/** Deeper than any topology or inventory; keeps recursion far from the stack's end. */
+/** Deeper than any real topology or inventory, and low enough to prevent a stack overflow. */
 const MAX_DEPTH = 64;
-/** Values in all, and behind aliases: 10,000 realservers need about 100,000 and 40,000; an alias bomb needs billions. */
+/**
+ * Limits on all values and on values reached through aliases. 10,000 realservers need about 100,000 and 40,000; an
+ * alias bomb needs billions.
+ */
 const MAX_VALUES = 500_000;
 const MAX_ALIASED_VALUES = 100_000;
 
-/** `core`: YAML 1.2, as in topologies. `ansible`: YAML 1.1, as in inventories and playbooks: `yes` is true, `0644` octal. */
+/**
+ * `core` is YAML 1.2, used for topologies. `ansible` is YAML 1.1, used for inventories and playbooks, where `yes` is
+ * true and `0644` is octal.
+ */
 export type YamlDialect = 'core' | 'ansible';
 
 interface ParseState {
@@ -21,20 +27,20 @@ interface ParseState {
   readonly lines: LineCounter;
   readonly anchors: ReadonlyMap<string, readonly Node[]>;
   readonly findings: Finding[];
-  /** Anchors being expanded now: meeting one again is a cycle. */
+  /** Anchors that are currently being expanded. Reaching one of them again means that there is a cycle. */
   readonly open: Set<Node>;
   values: number;
   aliased: number;
 }
 
-/** What stands above a node: its path and the key that names it. */
+/** The position of a node in the document tree. */
 interface NodeLocation {
   readonly path: string;
   readonly keyPosition: Position | null;
   readonly depth: number;
 }
 
-/** @returns root null when there is nothing to go on with; findings may stand beside a root. */
+/** @returns a null root if nothing could be parsed. There may be findings even if the root is not null. */
 export function parseYamlDocument(
   text: string,
   dialect: YamlDialect = 'core',
@@ -66,7 +72,7 @@ export function parseYamlDocument(
     };
     return { root: convertNode(document.contents, { path: '', keyPosition: null, depth: 0 }, state), findings };
   } catch (error) {
-    // The parser recurses over nested collections: the only known throw is the stack's end.
+    // The YAML parser recurses into nested collections. A stack overflow is the only exception it is known to throw.
     const cause = error instanceof RangeError ? 'it is nested too deeply' : String(error);
     return { root: null, findings: [...findings, errorAtStart(`the file cannot be read as YAML: ${cause}`)] };
   }
@@ -104,7 +110,7 @@ function toSyntaxFinding(error: YAMLError, lines: LineCounter): Finding {
   };
 }
 
-/** Anchors by name, in the order of the text: one name may be given again further down. */
+/** Groups anchors by name, in document order. YAML allows an anchor name to be redefined. */
 function collectAnchors(root: Node): ReadonlyMap<string, readonly Node[]> {
   const anchored: (Node & { readonly anchor: string })[] = [];
   visit(root, {
@@ -157,7 +163,7 @@ function convertNode(node: unknown, location: NodeLocation, state: ParseState): 
   return { kind: 'scalar', ...located, value: scalar, source: node.source ?? String(scalar ?? '') };
 }
 
-/** Counts one value; says once that there are too many. */
+/** Counts one value and returns true if a limit is exceeded. The error is reported only once. */
 function countValueAndCheckLimit(location: NodeLocation, state: ParseState): boolean {
   state.values++;
   if (state.open.size > 0) state.aliased++;
@@ -173,7 +179,7 @@ function createNullScalar(location: NodeLocation): Raw {
   return { kind: 'scalar', path: location.path, keyPosition: location.keyPosition, position, value: null, source: '' };
 }
 
-/** Values behind an alias keep the position where they were written, and get the path where they are used. */
+/** Expands an alias. The values keep the line and column of the anchor, but get the key path of the alias. */
 function resolveAlias(alias: Node, anchor: string, location: NodeLocation, state: ParseState): Raw | null {
   const target = state.anchors.get(anchor)?.findLast((node) => getOffset(node) < getOffset(alias));
   if (target === undefined)
@@ -238,7 +244,10 @@ function parseKey(
   };
 }
 
-/** `<<: *a` and `<<: [*a, *b]`: the first that has a key wins, and the mapping's own keys win over all. */
+/**
+ * Handles `<<: *a` and `<<: [*a, *b]`. The first mapping that has a key wins; the mapping's own keys override all
+ * merged keys.
+ */
 function mergeInto(merged: Map<string, Raw>, raw: Raw, location: NodeLocation, state: ParseState): void {
   const sources = raw.kind === 'list' ? raw.items : [raw];
   for (const source of sources) {

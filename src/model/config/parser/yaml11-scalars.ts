@@ -1,21 +1,21 @@
 /**
- * Plain scalars as YAML 1.1 reads them, which is what Ansible's files are written for: `yes` is true, `0644` is octal, `1:30` is
- * ninety. The patterns are those of PyYAML, which differ from the specification in places (`y` is a text, `1e3` too). A date
- * stays the text that it is.
+ * Parses plain scalars as YAML 1.1, which Ansible files use: `yes` is true, `0644` is octal and `1:30` is 90. The
+ * patterns follow PyYAML, which differs from the specification in places (`y` and `1e3` are strings). Dates remain
+ * strings.
  */
 
 const TRUE = /^(?:yes|Yes|YES|true|True|TRUE|on|On|ON)$/;
 const FALSE = /^(?:no|No|NO|false|False|FALSE|off|Off|OFF)$/;
 const NULL = /^(?:~|null|Null|NULL|)$/;
 const DECIMAL = /^[-+]?(?:0|[1-9][0-9_]*)$/;
-/** Sign, then the digits of 0b…, 0… and 0x…. */
+/** Captures the sign, then the digits of a binary (0b…), octal (0…) or hexadecimal (0x…) number. */
 const OTHER_BASES = /^([-+]?)0(?:b([01_]+)|([0-7_]+)|x([0-9a-fA-F_]+))$/;
 const FLOAT = /^(?:[-+]?[0-9][0-9_]*\.[0-9_]*|\.[0-9][0-9_]*)(?:[eE][-+][0-9]+)?$/;
 /** Base 60: hours, minutes, seconds. */
 const BASE_60 = /^([-+]?)([0-9][0-9_]*(?::[0-5]?[0-9])+)(\.[0-9_]*)?$/;
 const INFINITE = /^([-+]?)\.(?:inf|Inf|INF)$/;
 
-/** @param source a scalar without quotes, block sign or tag */
+/** @param source a plain scalar: no quotes, block indicator or tag */
 export function parseYaml11Scalar(source: string): string | number | boolean | null {
   if (NULL.test(source)) return null;
   if (TRUE.test(source)) return true;

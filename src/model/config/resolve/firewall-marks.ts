@@ -1,14 +1,14 @@
-/** Firewall marks: those written, and a free one for each `auto`. */
+/** Assigns firewall marks to services: the configured number, or a free one for `fwmark: auto`. */
 import { hashName } from '../name-hash.ts';
 import type { RawTopology } from '../schema/topology.ts';
 
-/** Marks for `auto` begin here: small numbers are what people write by hand. */
+/** Automatic marks start high, to avoid the small numbers that people choose by hand. */
 const FIRST_AUTO_MARK = 0x4c000001;
 const AUTO_MARK_COUNT = 0x40000;
 
 /**
- * Service → mark. `auto` depends on the service's name only (FNV-1a), then on what is taken, so that adding a service does
- * not move the marks of the others.
+ * Returns the mark of each service by name. An automatic mark is a hash of the service name (FNV-1a), incremented on
+ * collision, so adding a service does not change the marks of the others.
  */
 export function assignMarks(top: RawTopology): ReadonlyMap<string, number> {
   const marks = new Map<string, number>();
@@ -22,7 +22,7 @@ export function assignMarks(top: RawTopology): ReadonlyMap<string, number> {
   for (const name of automatic.sort()) {
     let mark = FIRST_AUTO_MARK + (hashName(name) % AUTO_MARK_COUNT);
     while (taken.has(mark) || isProbeMark(mark, top.ipvs.probe_marks)) {
-      // Within the window there is always a free one: there are fewer services than marks.
+      // The loop ends because the range has more marks than there are services.
       mark = mark + 1 < FIRST_AUTO_MARK + AUTO_MARK_COUNT ? mark + 1 : FIRST_AUTO_MARK;
     }
     marks.set(name, mark);

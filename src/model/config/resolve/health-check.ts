@@ -1,4 +1,4 @@
-/** Raw checks → CheckConfig: kinds, timing from check_defaults, and where the probe goes. */
+/** Resolves a raw health check into a CheckConfig, with timing defaults from `check_defaults`. */
 import type { RawCheck } from '../schema/health-check.ts';
 import type { RawTopology } from '../schema/topology.ts';
 import type { CheckConfig, CheckKind, CheckTarget, CheckTiming, HttpExpectation } from '../virtual-service.ts';
@@ -49,7 +49,7 @@ function resolveHttpOptions(raw: RawHttp): HttpExpectation {
 
 type RawUdp = Extract<RawCheck, { kind: 'udp' }>;
 
-/** Bytes as they are on the wire, whichever way they are written. */
+/** Converts the payload and the expected reply to hex, whether the topology gives them as text or as hex. */
 function resolveDatagrams({ udp, expect }: RawUdp): { readonly sendHex: string; readonly expectHex: string | null } {
   const isText = typeof udp === 'string';
   const toHex = (input: string): string => (isText ? Buffer.from(input).toString('hex') : input.toLowerCase());

@@ -1,4 +1,4 @@
-/** Connection sync and IPVS settings, with the defaults that depend on the rest of the topology. */
+/** Resolves connection sync and IPVS settings, including defaults that depend on the rest of the topology. */
 
 import { type Address, type Family, getFamily } from '../../address.ts';
 import type { ConnectionSyncConfig, IpvsConfig } from '../config.ts';
@@ -17,7 +17,9 @@ export function resolveConnectionSync(top: RawTopology): ConnectionSyncConfig {
 
 const DEFAULT_SYNC_GROUPS: Readonly<Record<Family, Address>> = { 4: '224.0.0.81' as Address, 6: 'ff02::81' as Address };
 
-/** The kernel multicasts IPv4 only from an interface that has an IPv4 address (ip_vs_sync.c, bind_mcastif_addr). */
+/**
+ * The kernel sends IPv4 multicast only from an interface that has an IPv4 address (ip_vs_sync.c, bind_mcastif_addr).
+ */
 function selectSyncFamily({ sync, directors }: RawTopology): Family {
   const dips = directors.flatMap(([, { dip }]) => {
     const found = dip.find(([name]) => name === sync.interface) ?? dip.at(-1);
@@ -27,15 +29,15 @@ function selectSyncFamily({ sync, directors }: RawTopology): Family {
 }
 
 /**
- * Bytes of sync messages that wait for the kernel's daemon, which is an ordinary thread. Its own value holds 277: a busy BACKUP lost
- * some, and took connections that had ended for open ones, which a drain then waits for. See src/agent/kernel/sync-socket-buffer.ts.
+ * Socket buffer size for the kernel's sync daemon, which runs at normal priority. The default buffer holds only 277
+ * messages. A busy BACKUP then loses messages and treats closed connections as open, which delays drains.
  */
 const SYNC_SOCKET_BYTES = 4 * 1024 * 1024;
 
 /**
- * The kernel's own values cut or misroute connections (Documentation/networking/ipvs-sysctl.rst): conn_reuse_mode 1 sends
- * reused source ports to a drained realserver in DR and TUN; expire_quiescent_template 0 keeps persistent clients on it.
- * The others are the kernel's own, and set because a host may have had another owner.
+ * Two kernel defaults are overridden (Documentation/networking/ipvs-sysctl.rst). With conn_reuse_mode 1, DR and TUN
+ * send reused source ports to a drained realserver. With expire_quiescent_template 0, persistent clients stay on it.
+ * The three zero values are the kernel's defaults, set explicitly in case other software has changed them.
  */
 function getDefaultSysctls(top: RawTopology): Readonly<Record<string, string>> {
   const hasDrOrTun = top.services.some(([, service]) => service.mode !== 'nat');

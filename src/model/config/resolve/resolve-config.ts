@@ -1,4 +1,4 @@
-/** Raw topology → Config: references followed, defaults that depend on other keys filled in. */
+/** Resolves the raw topology into a Config: follows references and applies defaults that depend on other keys. */
 import type { AlertsConfig, Config, DirectorConfig, RealserverConfig, SshConfig } from '../config.ts';
 import { resolveFilePath } from '../file-path.ts';
 import type { RawTopology } from '../schema/topology.ts';
@@ -9,7 +9,7 @@ import { resolveSecretPath } from './secret-source.ts';
 import { resolveServices } from './virtual-service.ts';
 import { resolveInstances, resolveSyncGroups } from './vrrp-instance.ts';
 
-/** Always a Config; it is worth something only when nothing was reported. */
+/** Always returns a Config, but it is valid only if no error was reported. */
 export function resolveConfig(context: ResolveContext): Config {
   const { top, base } = context;
   return {

@@ -1,10 +1,10 @@
 import type { ProblemReporter } from '../problem-reporter.ts';
 import type { RawTopology } from '../schema/topology.ts';
 
-/** What every resolver needs. */
+/** The input that all resolvers share. */
 export interface ResolveContext {
   readonly top: RawTopology;
-  /** Folder that relative paths are relative to. */
+  /** The folder that relative paths are resolved against. */
   readonly base: string;
   readonly report: ProblemReporter;
 }

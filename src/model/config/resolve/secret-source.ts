@@ -1,7 +1,7 @@
 import type { SecretSource } from '../config.ts';
 import { resolveFilePath } from '../file-path.ts';
 
-/** A file's path becomes absolute (as far as the base is). */
+/** Resolves the path of a `${file:…}` secret relative to `base`. Other secrets are returned unchanged. */
 export function resolveSecretPath(raw: SecretSource, base: string): SecretSource {
   return raw.source === 'file' ? { source: 'file', value: resolveFilePath(base, raw.value) } : raw;
 }

@@ -1,4 +1,4 @@
-/** Virtual services: groups expanded, marks chosen, defaults of schedulers and failures filled in. */
+/** Resolves virtual services: expands groups, assigns marks, and applies scheduler and failure defaults. */
 import { type Family, getFamily } from '../../address.ts';
 import { waitsForPersistentClients } from '../drain-policy.ts';
 import type { RawTopology } from '../schema/topology.ts';
@@ -10,14 +10,17 @@ import type { ResolveContext } from './resolve-context.ts';
 export type RawService = RawTopology['services'][number][1];
 type RawRealserverEntry = NonNullable<RawService['realservers']>[number];
 
-/** Lookups made once: a topology may have thousands of services. */
+/** Lookup tables that are built once, because a topology may have thousands of services. */
 interface Lookups {
   readonly top: RawTopology;
   readonly realservers: ReadonlyMap<string, RawTopology['realservers'][number][1]>;
   readonly groups: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Where there is a sorry server, it has been said where clients go when nobody lives. */
+/**
+ * Applies only without a sorry server. With one, fail-open is off by default, because clients have somewhere else to
+ * go.
+ */
 const DEFAULT_FAIL_OPEN_SHARE = 0.8;
 
 export function resolveServices({ top }: ResolveContext): ServiceConfig[] {
@@ -26,7 +29,10 @@ export function resolveServices({ top }: ResolveContext): ServiceConfig[] {
   return top.services.map(([name, raw]) => resolveService(name, raw, marks.get(name) ?? null, lookups));
 }
 
-/** sh and mh can choose another realserver when theirs is gone (ip_vs_sh.c, ip_vs_mh.c); the other schedulers always do. */
+/**
+ * Only sh and mh have a fallback flag, which makes them choose another realserver if the hashed one is unavailable
+ * (ip_vs_sh.c, ip_vs_mh.c).
+ */
 export function hasFallbackFlag(scheduler: string): boolean {
   return scheduler === 'sh' || scheduler === 'mh';
 }
@@ -63,7 +69,10 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
   };
 }
 
-/** At weight 0 dh refuses the clients of that realserver, as it has no fallback; and persistent clients that are waited for stay there. */
+/**
+ * Defaults to `remove` where weight 0 would harm clients: dh refuses them, and with `drain.persistent: wait` they stay
+ * on the failed realserver.
+ */
 function getDefaultFailAction(service: RawService): ServiceConfig['onFail']['action'] {
   return service.scheduler.name === 'dh' || waitsForPersistentClients(service) ? 'remove' : 'quiesce';
 }
@@ -75,7 +84,7 @@ function resolvePersistence(raw: RawService): ServiceConfig['persistence'] {
   return { timeoutMs: persistence.timeout, netmask: persistence.netmask ?? hostBits };
 }
 
-/** Each realserver once: a later entry overrides what an earlier one said, key by key. */
+/** Expands groups into one entry per realserver. A later entry overrides an earlier one, key by key. */
 function expandRealserverEntries(raw: RawService, { top, groups }: Lookups): Map<string, RawRealserverEntry> {
   const entries = new Map<string, RawRealserverEntry>();
   for (const entry of listRealserverEntries(raw, top)) {
@@ -115,7 +124,7 @@ function resolveDestinations(raw: RawService, mark: number | null, lookups: Look
   const markPort = getMarkProbePort(raw, mark);
   return [...expandRealserverEntries(raw, lookups).values()].flatMap((entry) => {
     const realserver = realservers.get(entry.name);
-    // One that has no address of the family is told of elsewhere.
+    // If the realserver has no address in this family, a validation rule reports it.
     const address =
       realserver?.rip.find((candidate) => getFamily(candidate) === getServiceFamily(raw)) ?? realserver?.rip[0];
     if (realserver === undefined || address === undefined) return [];
@@ -123,7 +132,7 @@ function resolveDestinations(raw: RawService, mark: number | null, lookups: Look
       {
         name: entry.name,
         address,
-        // A mark has no port of its own: 0 leaves each packet's port as it is.
+        // A firewall mark service has no port. Port 0 leaves the port of each packet unchanged.
         port: mark === null ? (entry.port ?? null) : (entry.port ?? 0),
         weight: entry.weight ?? realserver.weight,
         upperThreshold: entry.upper_threshold ?? 0,
@@ -136,7 +145,7 @@ function resolveDestinations(raw: RawService, mark: number | null, lookups: Look
   });
 }
 
-/** Behind a mark a realserver has no port; when all listeners have one and the same, probes go there. */
+/** In a firewall mark service the realservers have no port. If all listeners use the same port, probes use it. */
 function getMarkProbePort({ listen }: RawService, mark: number | null): number | null {
   const [port, ...others] = new Set(listen.map((listener) => listener.port));
   return mark === null || port === undefined || port === 0 || others.length > 0 ? null : port;

@@ -1,4 +1,4 @@
-/** VRRP instances: who takes part, from which interface and address, and what is tracked. */
+/** Resolves VRRP instances and sync groups: the directors, their interfaces and source addresses, and the trackers. */
 import { type Address, type Family, getFamily, parseAddress } from '../../address.ts';
 import type { PathStep } from '../parser/raw-tree.ts';
 import type { RawTopology } from '../schema/topology.ts';
@@ -9,7 +9,7 @@ import { resolveSecretPath } from './secret-source.ts';
 
 export type RawInstance = RawTopology['vrrp'][number][1];
 
-/** `prefer` gives these: 110, 100, 90 …, and never less than 1. */
+/** `prefer` assigns the priorities 110, 100, 90 …, with a minimum of 1. */
 const FIRST_PRIORITY = 110;
 const PRIORITY_STEP = 10;
 
@@ -147,8 +147,8 @@ function resolveInterfaceAndSource(
 }
 
 /**
- * The first of the instance's family. IPv6 multicast is sent from the interface's link-local address (RFC 9568 section
- * 5.1.2.1), which the director knows and the topology need not.
+ * Selects the first address in the instance's family. Returns null for IPv6 multicast, which is sent from the
+ * interface's link-local address (RFC 9568 section 5.1.2.1); the director looks that up itself.
  */
 function selectSource(addresses: readonly Address[], raw: RawInstance): Address | null {
   const family = getInstanceFamily(raw);

@@ -1,4 +1,4 @@
-/** Keys that all checks share: when a probe goes out, and where it goes. */
+/** Schema of the timing and target options that all health checks share. */
 
 import { defaulted, optional, record } from '../parser/combinators.ts';
 import { address, port } from '../parser/network-values.ts';
@@ -16,7 +16,7 @@ const descriptions = {
   warmup: 'The first probe comes after a random part of this.',
 };
 
-/** Timing as `check_defaults` gives it: every key has a default. */
+/** Schema of `check_defaults`. */
 export const checkDefaults = record('timing of checks', {
   interval: defaulted(
     interval,
@@ -107,5 +107,5 @@ const target = {
   ),
 };
 
-/** Every kind of check takes these. */
+/** The keys that every kind of check accepts. */
 export const commonCheckFields = { ...timing, ...target };

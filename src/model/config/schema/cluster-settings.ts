@@ -1,4 +1,4 @@
-/** Keys of `sync`, `ipvs` and `alerts`. */
+/** Schema of the cluster-wide sections `sync`, `ipvs`, `alerts` and `dns`. */
 
 import { defaulted, list, mapped, named, optional, record, required, type ValueParser } from '../parser/combinators.ts';
 import { address, interfaceName, markRange, port } from '../parser/network-values.ts';
@@ -7,7 +7,7 @@ import { secret } from '../parser/secrets-and-commands.ts';
 
 const thresholds = list(integer(0, 65535));
 
-/** Two numbers: the kernel\'s net.ipv4.vs.sync_threshold. */
+/** The two numbers of net.ipv4.vs.sync_threshold. */
 const threshold: ValueParser<readonly [number, number]> = {
   ...thresholds,
   expected: 'two numbers: the first packet to sync, then every n-th',
@@ -69,7 +69,7 @@ export const sync = record('settings of connection sync', {
   ),
 });
 
-/** The kernel keeps these in whole seconds. */
+/** The kernel stores these timeouts in whole seconds. */
 const kernelTimeout = duration({ least: '1s', most: '24d', step: '1s' });
 const vsSysctl = text('a sysctl below net.ipv4.vs, such as expire_nodest_conn', /^[a-z][a-z0-9_]*$/);
 

@@ -1,4 +1,4 @@
-/** Keys of `vrrp.*.garp`. */
+/** Schema of `vrrp.*.garp`. */
 
 import { defaulted, record } from '../parser/combinators.ts';
 import { duration, integer } from '../parser/scalars.ts';

@@ -1,6 +1,6 @@
 /**
- * Keys of checks. A check is a kind with its main argument plus options, so the keys that are allowed depend on the kind:
- * the kind is found first, then that kind's own record reads the mapping.
+ * Schema of health checks. The allowed keys depend on the kind of check, so the parser detects the kind first and then
+ * parses the mapping with that kind's record.
  */
 
 import {
@@ -133,7 +133,7 @@ const kinds = {
   }),
 };
 
-/** What must come back is written as what is sent. */
+/** `expect` uses the same notation as the payload: text or hex. */
 function buildUdpCheckParser() {
   const description = 'Of a udp check: with what the answer must begin, written as what is sent.';
   const hexCheck = record('a udp check', {
@@ -169,7 +169,7 @@ function portOrTrue(): ValueParser<number | true> {
 type Kinds = typeof kinds;
 export type RawCheck = { [K in keyof Kinds]: { readonly kind: K } & Parsed<Kinds[K]> }[keyof Kinds];
 
-/** Kinds that need no argument may be written as a word. */
+/** Kinds that need no argument and can be written as a single word. */
 const BARE_KINDS = ['tcp', 'ping', 'smtp'] as const;
 const KINDS = Object.keys(kinds) as (keyof Kinds)[];
 const EXPECTED = `a check: { KIND: argument, … } with one of ${KINDS.join(', ')}, or the word ${BARE_KINDS.join(', ')}`;

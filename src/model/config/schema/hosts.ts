@@ -1,4 +1,4 @@
-/** Keys of `ssh`, `directors`, `realservers` and `groups`. */
+/** Schema of `ssh`, `directors`, `realservers` and `groups`. */
 
 import {
   alternatives,

@@ -1,4 +1,4 @@
-/** Keys of HTTP and HTTPS checks. */
+/** Schema of the options that HTTP and HTTPS checks share. */
 
 import { alternatives, defaulted, list, named, optional, type ValueParser } from '../parser/combinators.ts';
 import { oneOf, scalar, text } from '../parser/scalars.ts';
@@ -18,7 +18,9 @@ const token = text('a header name', /^[A-Za-z0-9!#$%&'*+.^_`|~-]+$/);
 export const line = text('text without line breaks', /^[^\r\n\0]*$/);
 export const hostName = text('a host name', /^[A-Za-z0-9_.:[\]-]+$/);
 
-/** Bodies are matched by RegExp with the flag `u` off, as nginx and keepalived users write them. */
+/**
+ * The pattern is compiled without the `u` flag, which is closest to the syntax that nginx and keepalived users know.
+ */
 const pattern = scalar<string>('a regular expression', { type: 'string', format: 'regex' }, (raw) => {
   if (typeof raw.value !== 'string') return undefined;
   const source = raw.value.replaceAll('$${', '${');

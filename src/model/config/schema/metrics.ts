@@ -1,4 +1,4 @@
-/** Keys of `metrics`. */
+/** Schema of `metrics`. */
 
 import { optional, record } from '../parser/combinators.ts';
 import { interfaceName, port } from '../parser/network-values.ts';

@@ -1,4 +1,4 @@
-/** Commands and alerts at transitions, of instances and of sync groups. */
+/** Schema of `notify` and `alert` for VRRP instances and sync groups. */
 
 import { defaulted, optional, record } from '../parser/combinators.ts';
 import { flag } from '../parser/scalars.ts';

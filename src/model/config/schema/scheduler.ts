@@ -1,4 +1,4 @@
-/** Keys of `services.*.scheduler` and `persistence`. */
+/** Schema of `scheduler`, `fwmark` and `persistence` of a service. */
 
 import { alternatives, defaulted, list, mapped, optional, record, required } from '../parser/combinators.ts';
 import { netmask } from '../parser/network-values.ts';
@@ -43,7 +43,7 @@ export const fwmark = scalar<number | 'auto'>(
   },
 );
 
-/** The kernel keeps this in whole seconds. */
+/** The kernel stores the persistence timeout in whole seconds. */
 const persistenceTime = duration({ least: '1s', most: '31d', step: '1s' });
 
 interface RawPersistence {

@@ -1,4 +1,4 @@
-/** Keys of `services.*.realservers` and `services.*.sorry`. */
+/** Schema of `services.*.realservers` and `services.*.sorry`. */
 import type { Address } from '../../address.ts';
 import { alternatives, defaulted, list, mapped, optional, record, required } from '../parser/combinators.ts';
 import { address, port } from '../parser/network-values.ts';
@@ -10,7 +10,7 @@ const threshold = integer(0, 2_147_483_647);
 export const checks = list(check);
 
 interface RawRealserverEntry {
-  /** A realserver or a group. */
+  /** The name of a realserver or a group. */
   readonly name: string;
   readonly port: number | undefined;
   readonly weight: number | undefined;

@@ -1,4 +1,4 @@
-/** The whole format: the one source of validation, defaults, `explain` and the JSON Schema. */
+/** The root of the topology schema. Validation, defaults, `lvsctl explain` and the JSON Schema all derive from it. */
 
 import { defaulted, named, optional, type Parsed, record, required } from '../parser/combinators.ts';
 import { name, oneOf, text } from '../parser/scalars.ts';

@@ -1,4 +1,4 @@
-/** Keys of `scripts`. */
+/** Schema of `scripts`. */
 
 import { defaulted, optional, record, required } from '../parser/combinators.ts';
 import { duration, flag, integer, oneOf, text } from '../parser/scalars.ts';
@@ -6,7 +6,7 @@ import { argv } from '../parser/secrets-and-commands.ts';
 
 export const userName = text('a user name', /^[a-z_][a-z0-9_-]{0,31}$/);
 
-/** keepalived allows the same: a weight moves a priority within 1–254. */
+/** The same range as in keepalived: enough to move a priority anywhere within 1–254. */
 export const trackerWeight = integer(-253, 253);
 
 export const script = record('a script', {

@@ -1,4 +1,4 @@
-/** Keys of `services`. */
+/** Schema of `services`. */
 
 import { defaulted, list, oneOrMore, optional, record, required } from '../parser/combinators.ts';
 import { listener, port } from '../parser/network-values.ts';

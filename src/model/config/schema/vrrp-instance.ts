@@ -1,4 +1,4 @@
-/** Keys of `vrrp` and `sync_groups`. */
+/** Schema of `vrrp` and `sync_groups`. */
 
 import {
   alternatives,

@@ -1,4 +1,4 @@
-/** Keys of `vrrp.*.track`. */
+/** Schema of `vrrp.*.track`. */
 
 import { alternatives, defaulted, list, mapped, optional, record, required } from '../parser/combinators.ts';
 import { interfaceName } from '../parser/network-values.ts';

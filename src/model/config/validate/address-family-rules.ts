@@ -1,15 +1,15 @@
-/** IPv4 and IPv6 in one service, and addresses that mean nothing beyond their own link. */
+/** Validation rules for mixed IPv4 and IPv6 and for link-local addresses. */
 import { getFamily, isLinkLocal } from '../../address.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
-/** A kernel service has one family; the configuration's service one, too, so that its realservers and checks fit. */
+/** An IPVS service has one address family. So must a topology service, so that its realservers and checks match it. */
 function checkServiceFamily({ config, report }: RuleContext): void {
   for (const { name, listen, mark } of config.services) {
     const [first] = listen;
     const index = listen.findIndex(
       (listener) => first !== undefined && getFamily(listener.address) !== getFamily(first.address),
     );
-    // That a mark cannot stand for both is told elsewhere.
+    // Another rule reports mixed families in a service with a firewall mark.
     if (index === -1 || mark !== null) continue;
     report(['services', name, 'listen', index], 'IPv4 and IPv6 stand in one service', {
       expected: 'a service for each',
@@ -29,7 +29,7 @@ function checkLinkLocalListeners({ config, report }: RuleContext): void {
   }
 }
 
-/** The kernel takes no link-local address as a destination (ip_vs_ctl.c, __ip_vs_new_dest). */
+/** The kernel rejects link-local destinations (ip_vs_ctl.c, __ip_vs_new_dest). */
 function checkLinkLocalRealservers({ config, report }: RuleContext): void {
   for (const { name, rips } of config.realservers) {
     for (const [index, rip] of rips.entries()) {
@@ -55,7 +55,7 @@ function checkGatewayAddresses({ config, report }: RuleContext): void {
   }
 }
 
-/** Realservers unpack IPv6 from ip6tnl0 only. */
+/** Realservers decapsulate IPv6 only on ip6tnl0, so GUE and GRE are not available for IPv6. */
 function checkIpv6TunnelType({ config, report }: RuleContext): void {
   for (const { name, mode, tunnel, listen } of config.services) {
     const isIpv6 = listen.some(({ address }) => getFamily(address) === 6);

@@ -1,4 +1,4 @@
-/** Every address has one owner: virtual addresses are held once, and are nobody's own. */
+/** Validation rules for addresses. Each VIP and each host address must be assigned only once. */
 import { type Address, getFamily } from '../../address.ts';
 import type { Config, VipConfig } from '../config.ts';
 import type { PathStep } from '../parser/raw-tree.ts';
@@ -8,13 +8,13 @@ import type { Rule, RuleContext } from './rule.ts';
 
 export interface VipAssignment {
   readonly vip: VipConfig;
-  /** The instance that moves it, or null where a director holds it by itself. */
+  /** The VRRP instance that holds the VIP, or null for a static VIP of a director. */
   readonly instance: string | null;
   readonly director: string | null;
   readonly steps: readonly PathStep[];
 }
 
-/** All virtual addresses with who holds them, in the order of the file's sections. */
+/** Lists all VIPs with the director or instance that holds them: static VIPs first, then those of the instances. */
 export function listVipAssignments(config: Config): VipAssignment[] {
   const staticVips = config.directors.flatMap(({ name, vips }) =>
     vips.map((vip, index) => ({ vip, instance: null, director: name, steps: ['directors', name, 'vips', index] })),
@@ -66,7 +66,7 @@ function checkDuplicateHostAddresses({ config, report }: RuleContext): void {
   }
 }
 
-/** Priority 255 says that the VIP is the director's own address (RFC 9568 section 8.3.2); nothing else makes it so. */
+/** A VIP may be a director's own address only if that director has priority 255 (RFC 9568 section 8.3.2). */
 function checkVipIsNotHostAddress({ config, report }: RuleContext): void {
   const rips = new Map(
     config.realservers.flatMap((realserver) => realserver.rips.map((rip) => [rip, realserver.name] as const)),
@@ -100,7 +100,7 @@ function checkListenersUseVips({ config, report }: RuleContext): void {
   }
 }
 
-/** The kernel gives an IPv6 address neither label nor broadcast, and derives its scope (net/ipv6/addrconf.c). */
+/** IPv6 addresses have no label or broadcast address, and the kernel derives their scope (net/ipv6/addrconf.c). */
 function checkIpv6VipSettings({ config, report }: RuleContext): void {
   for (const { vip, steps } of listVipAssignments(config)) {
     if (getFamily(vip.address) === 4) continue;
@@ -112,7 +112,10 @@ function checkIpv6VipSettings({ config, report }: RuleContext): void {
   }
 }
 
-/** An advert must fit a packet: the count is one byte (RFC 9568 section 5.2.5), and 1,452 bytes hold 90 IPv6 addresses. */
+/**
+ * An advertisement must fit in one packet. The address count is one byte (RFC 9568 section 5.2.5), and 1,452 bytes hold
+ * 90 IPv6 addresses.
+ */
 function checkAdvertisedVips({ config, report }: RuleContext): void {
   for (const { name, family, vips } of config.instances) {
     const maxVips = family === 4 ? 255 : 90;

@@ -1,4 +1,4 @@
-/** Where alerts go. */
+/** Validation rules for the `alerts` section. */
 import type { Rule, RuleContext } from './rule.ts';
 
 function checkSmtpCredentials({ config, report }: RuleContext): void {

@@ -1,10 +1,10 @@
-/** Checks whose options do not fit their kind. */
+/** Finds health check options that are invalid for the kind of check. */
 import { type Address, getFamily, parseAddress } from '../../address.ts';
 import type { CheckConfig } from '../virtual-service.ts';
 
 type CheckProblem = readonly [message: string, expected: string];
 
-/** @param realserver - the address that is probed unless the check names one */
+/** @param realserver - the address to probe unless the check specifies another one */
 export function findTargetProblem({ kind, target }: CheckConfig, realserver: Address): CheckProblem | undefined {
   const { address, port, from, mark } = target;
   const listSetKeys = (keys: Readonly<Record<string, boolean>>): string =>
@@ -36,7 +36,7 @@ export function findTargetProblem({ kind, target }: CheckConfig, realserver: Add
   return [`${probed} cannot be probed from ${from.address}: it is of the other family`, 'addresses of one family'];
 }
 
-/** An address that no record of the type can hold. */
+/** Rejects an `expect` value that an A or AAAA record can never contain. */
 export function findDnsExpectProblem(check: CheckConfig): CheckProblem | undefined {
   if (check.kind !== 'dns' || check.expect === null || (check.type !== 'A' && check.type !== 'AAAA')) return undefined;
   const family = check.type === 'A' ? 4 : 6;

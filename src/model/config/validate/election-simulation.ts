@@ -1,23 +1,23 @@
 /**
- * Who holds the addresses when trackers fail: the directors of an instance, or of a sync group, against each other. What a
- * director loses by failing trackers is the sum of their weights without signs (a positive one is no longer added, a negative one
- * is), so that all combinations come down to which sums can be reached: 254 at most, however many trackers there are.
+ * Simulates the VRRP election of an instance or sync group when trackers fail. A failed tracker lowers the priority by
+ * the absolute value of its weight: a positive weight is no longer added, and a negative one is. So instead of trying
+ * every combination, it is enough to find the reachable sums, of which there are at most 254.
  */
 import { addTrackerWeights, clampPriority, OWNER_PRIORITY } from '../vrrp-priority.ts';
 
 export interface Candidate {
   readonly director: string;
-  /** Its priorities as configured, one an instance that moves with the others. */
+  /** The configured priorities, one for each instance of the sync group. */
   readonly bases: readonly number[];
 }
 
-/** One director that holds the addresses, and the one that would follow it first. */
+/** The current MASTER and the director that would take over first. */
 export interface Election {
   readonly keeper: Candidate;
   readonly rival: Candidate;
-  /** Which instance holds out the longest: the group moves when it would, too. */
+  /** Index of the instance with the largest margin. The group fails over only when this instance would. */
   readonly member: number;
-  /** The most that the keeper can lose without being below the rival, who loses nothing; infinite: it never is. */
+  /** How much priority the MASTER can lose without falling below a healthy challenger. Infinity if it never can. */
   readonly gap: number;
 }
 
@@ -25,7 +25,7 @@ interface Weight {
   readonly weight: number;
 }
 
-/** What is added while all is well. */
+/** Returns the amount that is added to the priority while all trackers are up. */
 export function sumPositiveWeights(trackers: readonly Weight[]): number {
   return addTrackerWeights(
     0,
@@ -33,7 +33,7 @@ export function sumPositiveWeights(trackers: readonly Weight[]): number {
   );
 }
 
-/** The keeper against whoever of the rivals follows first; undefined without rivals. */
+/** Pairs the MASTER with the challenger that would take over first. Returns undefined if there are no challengers. */
 export function simulateElection(
   master: Candidate,
   challengers: readonly Candidate[],
@@ -47,13 +47,13 @@ export function simulateElection(
   return elections.sort((a, b) => a.gap - b.gap)[0];
 }
 
-/** Not below: of equal priorities the one that is MASTER stays (RFC 9568 section 6.4.2). */
+/** A tie causes no failover: with equal priorities, the current MASTER stays (RFC 9568 section 6.4.2). */
 function computeMargin(base: number, challengerBase: number, bonus: number): number {
   const challenger = clampPriority(challengerBase + bonus);
   return base === OWNER_PRIORITY || challenger <= 1 ? Number.POSITIVE_INFINITY : base + bonus - challenger;
 }
 
-/** With all well the rival is at the upper end where the keeper is, in some instance: the order that was configured is lost. */
+/** Whether positive weights push both healthy directors to the limit of 254, so that the configured order is lost. */
 export function isTiedByClamping(
   { keeper: master, rival: challenger, member }: Election,
   trackers: readonly Weight[],
@@ -64,7 +64,7 @@ export function isTiedByClamping(
     number,
   ];
   if (master.bases[member] === OWNER_PRIORITY) return false;
-  // also one that comes to the end exactly, beside a keeper that is cut off there
+  // Also covers a challenger that reaches exactly 254 while the MASTER is clamped to 254.
   return (
     challengerSum > clampPriority(challengerSum) ||
     (masterSum !== challengerSum && clampPriority(masterSum) === clampPriority(challengerSum))
@@ -72,15 +72,17 @@ export function isTiedByClamping(
 }
 
 /**
- * Others whose failing leaves the order as it is, and with which this one turns it; none may be needed.
- * @returns undefined where it never decides
+ * Finds a set of other trackers whose failure alone causes no failover, but does together with `candidate`. The set may
+ * be empty.
+ * @returns undefined if `candidate` never decides a failover
  */
 export function findFailoverCombination<T extends Weight>(
   candidate: T,
   others: readonly T[],
   gap: number,
 ): T[] | undefined {
-  // Sum → the tracker that reached it first, and the sum before: earlier trackers only, so no one counts twice.
+  // Maps each sum to the tracker that first reached it and the previous sum. Only earlier trackers are used, so none
+  // counts twice.
   const reachableSums = new Map<number, { readonly before: number; readonly tracker: T } | null>([[0, null]]);
   for (const tracker of others) {
     for (const before of [...reachableSums.keys()]) {

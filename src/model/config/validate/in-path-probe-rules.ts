@@ -1,4 +1,4 @@
-/** Checks with `via: vip`, and marks of checks: what they cannot be asked by, and whom they would not reach. */
+/** Validation rules for in-path checks (`via: vip`) and for the firewall marks of checks. */
 import { getFamily } from '../../address.ts';
 import type { Config } from '../config.ts';
 import {
@@ -20,7 +20,7 @@ import type { Rule, RuleContext } from './rule.ts';
 
 type CheckProblem = readonly [message: string, expected: string];
 
-/** One finding a check as written, though it serves many realservers. */
+/** Reports one problem per check definition, even if the check applies to many realservers. */
 function checkInPathChecks(context: RuleContext): void {
   const { config, report } = context;
   for (const service of config.services) {
@@ -49,7 +49,7 @@ function listSorryChecks({ name, sorry }: ServiceConfig): LocatedServerCheck[] {
   }));
 }
 
-/** The kernel would take the probe for what the mark stands for. */
+/** A check must not use a reserved mark or the mark of a service, because IPVS would intercept the probe. */
 function findMarkProblem({ target: { mark } }: CheckConfig, { ipvs, services }: Config): CheckProblem | undefined {
   if (mark === null) return undefined;
   const { first, last } = getReservedMarks(ipvs);
@@ -114,7 +114,7 @@ function findInPathProblem(
   return undefined;
 }
 
-/** Each needs a mark, and at each listener ports of its own. */
+/** Each probe path needs its own firewall mark, and its own source ports on each listener. */
 function checkProbeCapacity({ config, report }: RuleContext): void {
   const all = listInPathProbes(config.services);
   const marks = new Set(all.map(({ path }) => formatPathKey(path))).size;

@@ -1,4 +1,4 @@
-/** What clients connect to: one service a listener, one service a mark. */
+/** Validation rules for listeners and firewall marks. Each may belong to only one service. */
 import { getFamily } from '../../address.ts';
 import { isProbeMark } from '../resolve/firewall-marks.ts';
 import type { Listener, ServiceConfig } from '../virtual-service.ts';

@@ -1,6 +1,6 @@
 /**
- * Names that stand for something elsewhere in the file. Checked on the document as written, so that a wrong value beside a
- * wrong name hides neither.
+ * Checks names that refer to other sections of the topology. The check runs on the raw tree, so that an invalid value
+ * and an unknown name in the same entry are both reported.
  */
 
 import { createNodeError, findClosestNode, listSectionNames, type Raw } from '../parser/raw-tree.ts';
@@ -8,12 +8,12 @@ import { type Finding, sortFindings } from '../problem.ts';
 import { suggestName } from '../suggest-name.ts';
 
 interface Reference {
-  /** `*` is any name; lists have no step, and a mapping in a list is followed by its `name`. */
+  /** `*` matches any key. Lists add no path step; for a mapping inside a list, its `name` value is checked. */
   readonly path: readonly string[];
-  /** Sections in which the name may stand. */
+  /** The sections that may define the name. */
   readonly sections: readonly string[];
   readonly noun: string;
-  /** The names are the keys of a mapping. */
+  /** Set if the names are the keys of a mapping instead of list items. */
   readonly keys?: true;
 }
 
@@ -28,7 +28,7 @@ const REFERENCES: readonly Reference[] = [
   { path: ['services', '*', 'realservers'], sections: ['realservers', 'groups'], noun: 'realserver or group' },
 ];
 
-/** Every name that nothing is called by, and groups that share their name with a realserver. */
+/** Reports undefined names, and groups that have the same name as a realserver. */
 export function findNameErrors(root: Raw): Finding[] {
   const unknown = REFERENCES.filter(({ sections }) => !sections.some((section) => isMisspelt(section, root))).flatMap(
     (reference) => {
@@ -39,7 +39,10 @@ export function findNameErrors(root: Raw): Finding[] {
   return sortFindings([...unknown, ...findGroupNameConflicts(root)]);
 }
 
-/** The section is not there, but something close to its name is: that error is told, and its names are not unknown. */
+/**
+ * Whether the section is missing but a similar key exists. The typo is reported already, so references into the section
+ * are not.
+ */
 function isMisspelt(section: string, root: Raw): boolean {
   return root.kind === 'map' && !root.entries.has(section) && suggestName(section, root.entries.keys()) !== null;
 }

@@ -1,4 +1,4 @@
-/** NAT: answers must come back through the director that rewrote the request. */
+/** Validation rules for NAT. Replies must return through the director that translated the request. */
 import { type Address, getFamily, isInNetwork, parseAddress } from '../../address.ts';
 import type { Config, RealserverConfig } from '../config.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
@@ -57,7 +57,10 @@ function checkReturnPath(
   }
 }
 
-/** A director's own address will do as gateway where the virtual address cannot leave that director either. */
+/**
+ * Whether the VIP and the gateway are always on the same director. A director's own address is a valid gateway for its
+ * static VIPs.
+ */
 function staysOnSameDirector(
   config: Config,
   outside: VipAssignment,
@@ -79,7 +82,7 @@ function staysOnSameDirector(
 const LOOPBACK_V4 = parseAddress('127.0.0.0');
 const LOOPBACK_V6 = parseAddress('::1');
 
-/** Measured: DR to 127.0.0.1 is a local node and works, NAT to it times out. */
+/** Measured: DR to 127.0.0.1 works as a local node, but NAT to it times out. */
 function checkNatSorryServer({ config, report }: RuleContext): void {
   for (const { name, sorry } of config.services) {
     if (sorry?.kind !== 'host' || sorry.mode !== 'nat') continue;

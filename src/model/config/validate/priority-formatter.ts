@@ -1,9 +1,9 @@
-/** The sums of a duel as an error shows them. */
+/** Formats the priority arithmetic of a simulated election for error messages. */
 import { clampPriority, OWNER_PRIORITY } from '../vrrp-priority.ts';
 import type { Election } from './election-simulation.ts';
 import type { Tracker } from './tracker-rules.ts';
 
-/** Terms that are written out. */
+/** With more trackers than this, only their total is shown. */
 const MAX_LISTED_TERMS = 4;
 
 export class PriorityFormatter {
@@ -11,20 +11,20 @@ export class PriorityFormatter {
   readonly #bonus: number;
   readonly #instanceSuffix: string;
 
-  /** @param member - the instance that is spoken of; null where there is only one */
+  /** @param member - the sync group member that the message is about; null for an ungrouped instance */
   constructor(election: Election, bonus: number, member: string | null) {
     this.#election = election;
     this.#bonus = bonus;
     this.#instanceSuffix = member === null ? '' : ` in ${member}`;
   }
 
-  /** `lb2 with 100` */
+  /** The challenger and its priority, such as `lb2 with 100`. */
   get challenger(): string {
     const { rival, member } = this.#election;
     return `${rival.director} with ${clampPriority((rival.bases[member] ?? 0) + this.#bonus)}${this.#instanceSuffix}`;
   }
 
-  /** `when script nginx fails on lb1: 110 − 20 = 90` */
+  /** The MASTER's priority after the trackers fail, such as `when script nginx fails on lb1: 110 − 20 = 90`. */
   formatFailure(trackers: readonly Tracker[]): string {
     const { keeper, member } = this.#election;
     const base = keeper.bases[member] ?? 0;
@@ -39,7 +39,7 @@ export class PriorityFormatter {
     return `when ${events} on ${keeper.director}: ${this.#formatHealthyPriority(base)}${terms} = ${result}`;
   }
 
-  /** `with all well lb1 has 200 + 100 = 300, at most 254, and lb2 …` */
+  /** Explains that clamping gives both directors the same priority. */
   get tie(): string {
     const { keeper, rival, member } = this.#election;
     const [one, other] = [keeper, rival].map(({ director, bases }) => {
@@ -49,7 +49,7 @@ export class PriorityFormatter {
     return `with all well ${one}, and ${other}${this.#instanceSuffix}: neither is preferred`;
   }
 
-  /** With all well. */
+  /** Formats the priority while all trackers are up. */
   #formatHealthyPriority(base: number): string {
     const sum = base + this.#bonus;
     return base === OWNER_PRIORITY || sum === clampPriority(sum)

@@ -1,11 +1,14 @@
-/** Realservers as services use them: ports, families, thresholds, and checks that can be made. */
+/** Validation rules for the realservers of a service: ports, address families, thresholds and health checks. */
 import { getFamily } from '../../address.ts';
 import type { PathStep } from '../parser/raw-tree.ts';
 import type { CheckConfig, DestinationConfig, ServiceConfig } from '../virtual-service.ts';
 import { findDnsExpectProblem, findTargetProblem } from './check-options.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
-/** Where a service names a realserver: the last entry that does, itself or by a group; else the service. */
+/**
+ * Returns the path of the last service entry that names the realserver, directly or through a group. Falls back to the
+ * service.
+ */
 export function findRealserverEntryPath(
   { top }: RuleContext,
   service: string,
@@ -37,7 +40,7 @@ function checkDestinations(context: RuleContext): void {
   }
 }
 
-/** DR and TUN pass the packet on as it is: there is nothing that could change the port. */
+/** DR and TUN forward the packet unchanged, so they cannot translate the port. */
 function checkDestinationPort(
   { name, mode, mark, listen }: ServiceConfig,
   { name: realserver, port }: DestinationConfig,
@@ -60,7 +63,7 @@ function checkDestinationFamily(
   { name: realserver, address }: DestinationConfig,
   context: RuleContext,
 ): void {
-  // That a service has both is told elsewhere.
+  // Another rule reports services that mix IPv4 and IPv6.
   const mismatch = listen.find((listener) => getFamily(listener.address) !== getFamily(address));
   if (mismatch === undefined || new Set(listen.map((listener) => getFamily(listener.address))).size > 1) return;
   const message = `realserver ${realserver} (${address}) is not of the family of ${mismatch.address}`;
@@ -77,7 +80,7 @@ function checkThresholds({ name }: ServiceConfig, destination: DestinationConfig
   context.report([...findRealserverEntryPath(context, name, realserver), 'lower_threshold'], message);
 }
 
-/** Kinds that need a port, and may have to be told which. */
+/** The kinds of check that need a port. */
 const KINDS_WITH_PORT: readonly string[] = ['tcp', 'http', 'https', 'smtp', 'dns', 'udp'];
 
 interface LocatedCheck {
@@ -86,7 +89,7 @@ interface LocatedCheck {
   readonly destination: DestinationConfig;
 }
 
-/** Checks of a service once for each realserver, with the place where each is written. */
+/** Lists each check of each realserver in the service, with the key path at which it is defined. */
 export function listLocatedChecks(context: RuleContext, { name, realservers }: ServiceConfig): LocatedCheck[] {
   const serviceCheckCount = context.top.services.find(([service]) => service === name)?.[1].checks.length ?? 0;
   return realservers.flatMap((destination) =>
@@ -101,7 +104,7 @@ export function listLocatedChecks(context: RuleContext, { name, realservers }: S
   );
 }
 
-/** One finding a check as written, though it serves many realservers. */
+/** Reports each problem once per check definition, even if the check applies to many realservers. */
 function checkHealthChecks(context: RuleContext): void {
   for (const service of context.config.services) {
     const reported = new Set<string>();

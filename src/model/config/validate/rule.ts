@@ -11,9 +11,9 @@ export interface RuleContext {
 }
 
 export interface Rule {
-  /** Other sections that must be free of errors, or the rule would find fault with what it does not see. */
+  /** Sections that must have no errors for the rule to run. With incomplete input it would report false problems. */
   readonly needs: readonly string[];
-  /** Whether a name that leads nowhere counts as such an error. */
+  /** If set, undefined names also count as such errors. */
   readonly followsNames?: true;
   readonly check: (context: RuleContext) => void;
 }

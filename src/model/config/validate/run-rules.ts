@@ -1,4 +1,4 @@
-/** What is well written but cannot be meant. */
+/** Runs the validation rules, which find settings that are well-formed but conflict or cannot work. */
 import type { Finding } from '../problem.ts';
 import type { ProblemReporter } from '../problem-reporter.ts';
 import { FAMILY_RULES } from './address-family-rules.ts';
@@ -38,7 +38,7 @@ const RULES: readonly Rule[] = [
   ...ALERT_RULES,
 ];
 
-/** What was found before: values of the wrong form, and names that lead nowhere. */
+/** Findings from the earlier passes: invalid values and undefined names. */
 export interface EarlierFindings {
   readonly values: readonly Finding[];
   readonly names: readonly Finding[];
@@ -53,13 +53,16 @@ export function runValidationRules(context: RuleContext, earlier: EarlierFinding
   }
 }
 
-/** Section and entry of a finding; a misspelt section spoils the one that was meant, too. */
+/** Returns the key path of a finding. A misspelled section name also invalidates the section that was meant. */
 function listInvalidPaths({ path, suggestion }: Finding): string[][] {
   const steps = path.split(/[.[]/);
   return steps.length === 1 && suggestion !== null ? [steps, [suggestion]] : [steps];
 }
 
-/** Of an entry with errors (`services.http`) nothing more is said: half of it may be missing. */
+/**
+ * Suppresses reports about an entry (such as `services.http`) that already has errors, because it may be only partly
+ * parsed.
+ */
 function skipInvalidEntries(report: ProblemReporter, invalidPaths: readonly (readonly string[])[]): ProblemReporter {
   return (steps, message, hint) => {
     const [section, entry] = steps.map(String);

@@ -1,4 +1,4 @@
-/** Schedulers, their flags, and what a realserver at weight 0 means to them. */
+/** Validation rules for schedulers, their flags, and how they treat a realserver with weight 0. */
 import { waitsForPersistentClients } from '../drain-policy.ts';
 import { findClosestNode } from '../parser/raw-tree.ts';
 import type { ProblemHint } from '../problem-reporter.ts';
@@ -18,7 +18,10 @@ function checkSchedulerFlags({ top, report }: RuleContext): void {
   }
 }
 
-/** Measured: at weight 0 without fallback sh and mh refuse the clients of that realserver, dh all of one target. */
+/**
+ * Measured: without fallback, sh and mh refuse clients that hash to a realserver with weight 0. dh refuses all clients
+ * of that destination.
+ */
 function checkQuiesceWithoutFallback({ config, root, report }: RuleContext): void {
   for (const service of config.services) {
     const { name, scheduler, onFail } = service;
@@ -31,7 +34,10 @@ function checkQuiesceWithoutFallback({ config, root, report }: RuleContext): voi
   }
 }
 
-/** Measured: with expire_quiescent_template 0, which `wait` sets, each new connection of theirs still goes to weight 0. */
+/**
+ * Measured: `wait` sets expire_quiescent_template to 0, so new connections of persistent clients still go to a
+ * realserver with weight 0.
+ */
 function checkQuiesceWithPersistence({ config, report }: RuleContext): void {
   for (const service of config.services) {
     if (!waitsForPersistentClients(service) || service.onFail.action !== 'quiesce') continue;
@@ -43,7 +49,7 @@ function checkQuiesceWithPersistence({ config, report }: RuleContext): void {
   }
 }
 
-/** While a removal waits, the realserver has weight 0. */
+/** During the `on_fail.after` delay the realserver has weight 0, which causes the same problems as `quiesce`. */
 function checkRemovalDelay({ config, report }: RuleContext): void {
   for (const service of config.services) {
     const { name, scheduler, onFail } = service;
@@ -77,7 +83,10 @@ function warnAboutHashWithPersistence({ config, report }: RuleContext): void {
   }
 }
 
-/** expire_quiescent_template is one switch for a whole director (net.ipv4.vs). */
+/**
+ * net.ipv4.vs.expire_quiescent_template applies to the whole director, so all persistent services must use the same
+ * mode.
+ */
 function checkPersistentDrainModes({ config, report }: RuleContext): void {
   const persistent = config.services.filter(({ persistence }) => persistence !== null);
   const [first] = persistent;

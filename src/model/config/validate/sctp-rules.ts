@@ -1,9 +1,9 @@
-/** SCTP: what the kernel balances of it and what it cannot. */
+/** Validation rules for SCTP services. */
 import type { Rule, RuleContext } from './rule.ts';
 
 /**
- * An association chooses its route without its source address first (net/sctp/protocol.c, sctp_v4_get_dst): the rule for packets
- * from the RIP does not hold it, and it answers past the director. Measured: the client aborts.
+ * SCTP looks up its route before it chooses a source address (net/sctp/protocol.c, sctp_v4_get_dst). The policy rule
+ * for packets from the RIP therefore does not match, and replies bypass the director. Measured: the client aborts.
  */
 function checkSctpWithNat({ config, report }: RuleContext): void {
   for (const { name, mode, listen } of config.services) {

@@ -1,4 +1,4 @@
-/** What a service does with verdicts: a sorry server that can be reached, a quorum that can be had. */
+/** Validation rules for the sorry server and the quorum of a service. */
 import { getFamily } from '../../address.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
 import type { Rule, RuleContext } from './rule.ts';
@@ -27,7 +27,7 @@ function checkSorryServers(context: RuleContext): void {
 
 type SorryHost = Extract<ServiceConfig['sorry'], { kind: 'host' }>;
 
-/** A check without a port asks that of the sorry server, or those of the listeners. */
+/** A check without a port uses the sorry server's port or the listeners' ports, so one of them must be set. */
 function checkSorryCheckPorts(
   { name, listen }: ServiceConfig,
   { port, checks }: SorryHost,
@@ -45,7 +45,7 @@ function warnAboutUnreachableQuorum({ config, report }: RuleContext): void {
   for (const { name, realservers, quorum } of config.services) {
     const weight = realservers.reduce((sum, item) => sum + item.weight, 0);
     const needed = quorum.weight + quorum.hysteresis;
-    // That every realserver has weight 0 is told elsewhere.
+    // Another rule reports a service whose realservers all have weight 0.
     if (weight === 0 || weight >= needed) continue;
     const regained = quorum.hysteresis === 0 ? `${needed}` : `${quorum.weight} + ${quorum.hysteresis}`;
     const message = `all realservers together weigh ${weight}: a quorum that is lost is regained from ${regained} on, which is never`;

@@ -1,10 +1,10 @@
-/** Sync groups: what their members must agree on to move as a whole. */
+/** Validation rules for sync groups, whose members must be able to fail over together. */
 import type { Config } from '../config.ts';
 import type { InstanceConfig } from '../vrrp-instance.ts';
 import type { Rule, RuleContext } from './rule.ts';
 import { listTrackers } from './tracker-rules.ts';
 
-/** All members are MASTER on one director, so the same directors must take part, and the same one be preferred. */
+/** All members are MASTER on the same director, so they must list the same directors and prefer the same one. */
 function checkSyncGroups({ config, report }: RuleContext): void {
   const groupByInstance = new Map<string, string>();
   for (const { name, members } of config.syncGroups) {
@@ -54,7 +54,7 @@ function checkMemberPreemption(group: string, members: readonly InstanceConfig[]
   report(['sync_groups', group], message, { severity: 'warning', expected: 'the same `preempt` in each' });
 }
 
-/** A weight counts for all members, so it is one. */
+/** A tracker's weight applies to the whole group, so all members must give it the same weight. */
 function checkMemberWeights(members: readonly InstanceConfig[], config: Config, report: RuleContext['report']): void {
   const seen = new Map<string, { readonly weight: number; readonly instance: string }>();
   for (const instance of members) {

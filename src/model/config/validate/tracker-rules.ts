@@ -1,4 +1,6 @@
-/** Trackers of an instance with where they stand, and those that say the same whatever happens. */
+/**
+ * Lists the trackers of a VRRP instance and validates them, for example against trackers that can never change state.
+ */
 import type { Config } from '../config.ts';
 import type { PathStep } from '../parser/raw-tree.ts';
 import { findOtherGroupMembers } from '../sync-group.ts';
@@ -9,11 +11,11 @@ export interface Tracker {
   readonly kind: 'interfaces' | 'scripts' | 'services' | 'files';
   readonly name: string;
   readonly weight: number;
-  /** `script nginx` */
+  /** A label for messages, such as `script nginx`. */
   readonly what: string;
-  /** What happens when it goes down: `fails`. */
+  /** The verb for going down, such as `fails`. */
   readonly fails: string;
-  /** Where it stands. */
+  /** The key path of the tracker. */
   readonly steps: readonly PathStep[];
 }
 
@@ -43,7 +45,7 @@ function describeFailure(kind: Tracker['kind'], isReversed: boolean): string {
   return isReversed && kind === 'scripts' ? 'passes' : 'fails';
 }
 
-/** Why it is down whatever happens, or undefined. */
+/** Returns the reason why the tracker is always down, or undefined if it can be up. */
 export function explainAlwaysDown(tracker: Tracker, { scripts, services }: Config): string | undefined {
   const script = tracker.kind === 'scripts' ? scripts.find(({ name }) => name === tracker.name) : undefined;
   const program = script?.run[0] ?? '';
@@ -86,7 +88,7 @@ function describeLoweredPriority(weight: number, priority: number): string {
   return `at ${priority} − ${-weight} = ${Math.max(1, priority + weight)} even when all is well`;
 }
 
-/** A realserver without checks is always up. */
+/** A realserver without checks is always up, so a service can be unable to lose its quorum. */
 function checkNeverDown(
   { kind, name, what, steps }: Tracker,
   { config, report }: Pick<RuleContext, 'config' | 'report'>,
@@ -100,7 +102,9 @@ function checkNeverDown(
   report(steps, message, { expected: 'checks for its realservers' });
 }
 
-/** Whoever yields because of it knows nothing new of it until it is MASTER again. */
+/**
+ * With `only_when_master`, a director that steps down stops checking the service, so the tracker's state goes stale.
+ */
 function warnAboutMasterOnlyService(
   { kind, name, what, steps }: Tracker,
   { config, report }: Pick<RuleContext, 'config' | 'report'>,
@@ -111,7 +115,10 @@ function warnAboutMasterOnlyService(
   report(steps, message, { severity: 'warning' });
 }
 
-/** The link on which an instance speaks is a condition already; in a sync group, so is that of each member. */
+/**
+ * The interface that an instance runs on is always tracked. In a sync group, so are the interfaces of the other
+ * members.
+ */
 function checkTrackedVrrpInterfaces({ config, report }: RuleContext): void {
   for (const instance of config.instances) {
     for (const { kind, name, weight, what, steps } of listTrackers(instance, config)) {
@@ -130,12 +137,15 @@ function checkTrackedVrrpInterfaces({ config, report }: RuleContext): void {
   }
 }
 
-/** Every director of it does. */
+/** Whether every director runs the instance on this interface. */
 function runsOnInterface({ speakers }: InstanceConfig, name: string): boolean {
   return speakers.length > 0 && speakers.every((speaker) => speaker.interface === name);
 }
 
-/** Realservers are the same for all directors: what is down for one is down for all. */
+/**
+ * All directors check the same realservers, so a tracked service with weight 0 usually puts all of them into FAULT at
+ * once.
+ */
 function warnAboutClusterWideFault({ config, report }: RuleContext): void {
   for (const instance of config.instances) {
     for (const { kind, weight, what, steps } of listTrackers(instance, config)) {

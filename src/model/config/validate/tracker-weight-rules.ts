@@ -1,6 +1,6 @@
 /**
- * Who is MASTER, and whether trackers can change it. keepalived's most asked question is a weight that never fails over;
- * here all that can fail is gone through beforehand, and the sums are shown.
+ * Checks that tracker weights can actually cause a failover. A weight that is too small is a very common keepalived
+ * mistake, so this rule simulates all tracker failures and shows the arithmetic in the error.
  */
 import type { Config } from '../config.ts';
 import { applySyncGroupSettings } from '../sync-group.ts';
@@ -18,14 +18,14 @@ import { PriorityFormatter } from './priority-formatter.ts';
 import type { Rule, RuleContext } from './rule.ts';
 import { explainAlwaysDown, listTrackers, type Tracker } from './tracker-rules.ts';
 
-/** Instances that move together, and what moves them. */
+/** Instances that fail over together, with their trackers. */
 interface FailoverUnit {
   readonly members: readonly InstanceConfig[];
-  /** The sync group, or null for an instance of its own. */
+  /** The sync group name, or null for an ungrouped instance. */
   readonly group: string | null;
-  /** Preferred first. */
+  /** The directors, highest priority first. */
   readonly runners: readonly Candidate[];
-  /** With a weight, each once. */
+  /** The trackers with a non-zero weight, without duplicates. */
   readonly trackers: readonly Tracker[];
   readonly preempt: boolean;
 }
@@ -67,7 +67,7 @@ function checkTrackerWeights({ config, report }: RuleContext): void {
   for (const unit of listFailoverUnits(config)) {
     const { runners, trackers, members } = unit;
     const [preferred] = runners;
-    // Of foreign speakers the priorities are not known; what groups cannot agree on is told elsewhere.
+    // The priorities of unmanaged peers are unknown. Another rule reports group members with different directors.
     if (preferred === undefined || members.some(hasOnlyUnmanagedPeers) || !haveSameDirectors(members)) continue;
     if (runners.length === 1) {
       for (const { what, steps } of trackers) {
@@ -95,7 +95,10 @@ function haveSameDirectors(members: readonly InstanceConfig[]): boolean {
   return sets.size === 1 && new Set(orders.map(([first]) => first)).size === 1;
 }
 
-/** First the preferred director; then, as a warning, each that would follow it, with those before it gone. */
+/**
+ * Reports errors for the preferred director. If there are none, warns about each following director, assuming that all
+ * before it are down.
+ */
 function checkElections(unit: FailoverUnit, report: RuleContext['report']): void {
   const { runners, trackers } = unit;
   const bonus = sumPositiveWeights(trackers);
@@ -157,7 +160,7 @@ function findWeightProblems(election: Election, { trackers, members, group, pree
   });
 }
 
-/** What would let one tracker turn the order alone. */
+/** Suggests a change that would let a single tracker cause a failover. */
 function suggestFix({ keeper: master, rival, member, gap }: Election): string {
   if (Number.isFinite(gap)) return `a weight of at least ±${gap + 1}, or ${FAULT_INSTEAD}`;
   return master.bases[member] === OWNER_PRIORITY ? 'a priority below 255' : `a higher priority of ${rival.director}`;

@@ -1,7 +1,7 @@
-/** Tunnels: what one realserver can have beside each other. */
+/** Validation rules for tunnels. */
 import type { Rule, RuleContext } from './rule.ts';
 
-/** A realserver's GRE device takes packets with a checksum or packets without, and there is one for each address of its own. */
+/** A realserver has one GRE device per address, and it accepts packets either with or without a checksum, not both. */
 function checkGreChecksums({ config, report }: RuleContext): void {
   const first = new Map<string, { readonly service: string; readonly checksum: boolean }>();
   for (const { name: service, mode, tunnel, realservers } of config.services) {

@@ -1,4 +1,4 @@
-/** What a virtual MAC cannot go with. */
+/** Validation rules for `virtual_mac`. */
 
 import { getVirtualInterfaceName } from '../virtual-mac.ts';
 import type { InstanceConfig } from '../vrrp-instance.ts';
@@ -24,7 +24,7 @@ function checkVirtualMacSettings({ config, report }: RuleContext): void {
   }
 }
 
-/** Its own address would be answered for by both interfaces, each with its MAC. */
+/** If a VIP is also a director's own address, two interfaces would answer ARP for it with different MAC addresses. */
 function checkAddressOwners({ config, report }: RuleContext): void {
   const dips = new Set(config.directors.flatMap((director) => director.dips.map(({ address }) => address)));
   for (const { name, virtualMac, vips, extraVips } of config.instances) {
@@ -36,7 +36,7 @@ function checkAddressOwners({ config, report }: RuleContext): void {
   }
 }
 
-/** The interface is named after VRID and family alone, so that nothing else moves it. */
+/** The virtual interface is named after VRID and family only, so two instances on one director can conflict. */
 function checkInterfaceNameConflicts({ config, report }: RuleContext): void {
   const reported = new Set<string>();
   for (const { name: director } of config.directors) {
@@ -47,7 +47,7 @@ function checkInterfaceNameConflicts({ config, report }: RuleContext): void {
       if (!virtualMac.enabled || router === undefined) continue;
       const interfaceName = getVirtualInterfaceName(family, vrid);
       const other = seen.get(interfaceName);
-      // on one interface the VRID itself is refused already
+      // Another rule reports a duplicate VRID on the same interface.
       if (other !== undefined && getRouterInterface(other, director) !== router.interface && !reported.has(name)) {
         const message = `with a virtual MAC it would need the interface ${interfaceName} on ${director}, as instance ${other.name} does`;
         report(['vrrp', name, 'vrid'], message, { expected: 'another number from 1 to 255' });

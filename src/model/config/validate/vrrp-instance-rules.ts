@@ -1,11 +1,11 @@
-/** What one VRRP instance, or two beside each other, cannot be. */
+/** Validation rules for VRRP instances. */
 import { getFamily, isInNetwork, isLinkLocal, parseAddress } from '../../address.ts';
 import { HMAC_KEY_FORMAT, parseHmacKey } from '../hmac-key.ts';
 import type { ProblemHint } from '../problem-reporter.ts';
 import type { InstanceConfig } from '../vrrp-instance.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
-/** Virtual routers are told apart by VRID and family on a segment (RFC 9568 section 5.2.3). */
+/** On one network segment, VRID and address family identify a virtual router (RFC 9568 section 5.2.3). */
 function checkDuplicateVrids({ config, report }: RuleContext): void {
   const seen = new Map<string, string>();
   for (const { name, vrid, family, speakers } of config.instances) {
@@ -24,7 +24,7 @@ function checkDuplicateVrids({ config, report }: RuleContext): void {
 
 type KeyReporter = (key: string, message: string, hint?: ProblemHint) => void;
 
-/** Twelve bits of centiseconds (RFC 9568 section 5.2.7). */
+/** The interval field holds centiseconds in 12 bits (RFC 9568 section 5.2.7). */
 const MAX_V3_INTERVAL_MS = 40_950;
 
 function checkVersionLimits(instance: InstanceConfig, reportKey: KeyReporter): void {

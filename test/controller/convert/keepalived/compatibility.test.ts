@@ -1,4 +1,4 @@
-/** Whether a keepalived and a topology are a pair: what an import gives is, and each thing that differs is named. */
+/** An imported topology must be compatible with its keepalived.conf, and every later difference must be reported. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -9,7 +9,7 @@ import type { Config } from '../../../../src/model/config/config.ts';
 const text = (name: string): string => readFileSync(resolve(import.meta.dirname, 'cases/pair', `${name}.conf`), 'utf8');
 const include = () => 'there is no such file';
 
-/** As lvsctl has it once the password is fetched. */
+/** Returns the imported Config with the password resolved. */
 function importConfig(): Config {
   const files = ['lb1', 'lb2'].map((name) => ({ director: name, file: { name, text: text(name) } }));
   const { topology } = importKeepalived({
@@ -26,8 +26,8 @@ function importConfig(): Config {
 const compare = (director: string, change: (text: string) => string = (same) => same, config = importConfig()) =>
   checkKeepalivedCompatibility(config, director, { name: 'keepalived.conf', text: change(text(director)) }, include);
 
-describe('a topology made of two files', () => {
-  it.each(['lb1', 'lb2'])('agrees with that of %s', (director) => {
+describe('a topology imported from two keepalived.conf files', () => {
+  it.each(['lb1', 'lb2'])('is compatible with the file of %s', (director) => {
     expect(compare(director)).toEqual({ speech: [], services: [], remarks: [] });
   });
 
@@ -64,7 +64,7 @@ describe('a topology made of two files', () => {
       'priority ${PRIO}',
       'keepalived.conf:12: priority ${PRIO}: a parameter ($NAME) is not read; write out what it stands for',
     ],
-  ])('does not with another %s', (_what, from, to, difference) => {
+  ])('is incompatible after a change of: %s', (_what, from, to, difference) => {
     const { speech, services } = compare('lb1', (same) => same.replace(from, to));
     expect([...speech, ...services]).toContain(difference);
   });
@@ -96,7 +96,7 @@ describe('a topology made of two files', () => {
       'delay_loop 2\nha_suspend',
       '1 statements of keepalived.conf are not carried; lvsctl import names them',
     ],
-  ])('lives with another %s, and says so', (_what, from, to, remark) => {
+  ])('stays compatible, with a notice, after a change of: %s', (_what, from, to, remark) => {
     expect(compare('lb1', (same) => same.replace(from, to))).toEqual({ speech: [], services: [], remarks: [remark] });
   });
 
@@ -104,7 +104,7 @@ describe('a topology made of two files', () => {
     ['enforce', 1],
     ['permissive', 1],
     ['receive', 0],
-  ] as const)('is none where only it signs: mode %s', (mode, count) => {
+  ] as const)('is incompatible if only the topology sends signed advertisements: mode %s', (mode, count) => {
     const config = importConfig();
     const hmac = { key: { source: 'literal', value: `hex:${'00'.repeat(32)}` }, mode } as const;
     const signing = { ...config, instances: config.instances.map((instance) => ({ ...instance, hmac })) };
@@ -113,14 +113,14 @@ describe('a topology made of two files', () => {
     if (count > 0) expect(speech[0]).toMatch(/^shop: hmac with mode: \w+ is not for keepalived; /);
   });
 
-  it('is none where keepalived signs', () => {
+  it('is incompatible if keepalived signs its advertisements', () => {
     const signing = (text: string) =>
       text.replace('advert_int 1', `advert_int 1\nauth_hmac {\nkey 1 hex:${'5e'.repeat(32)}\nmode enforce\n}`);
     const { speech } = compare('lb1', signing);
     expect(speech).toContain('shop: keepalived signs (auth_hmac); take it out on all directors first');
   });
 
-  it('misses what only it has', () => {
+  it('reports an instance that keepalived does not run', () => {
     const config = importConfig();
     const [instance] = config.instances;
     const more = { ...config, instances: [...config.instances, { ...instance!, name: 'more', vrid: 99 }] };

@@ -1,4 +1,4 @@
-/** Whatever the text is, there comes a topology that validates or the lines that are wrong: never a throw. */
+/** Fuzzes the importer: any input must yield a valid topology or errors with line numbers, and must never throw. */
 import { globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import fc from 'fast-check';
@@ -82,14 +82,14 @@ function expectTopologyOrErrors(text: string): void {
 }
 
 describe('importKeepalived', () => {
-  it('holds for whatever is done to a file that is right', { timeout: 900_000 }, () => {
+  it('survives random edits of a valid file', { timeout: 900_000 }, () => {
     fc.assert(fc.property(mutated, expectTopologyOrErrors), {
       numRuns: inject('soak') ? 20_000 : 150,
       seed: inject('seed'),
     });
   });
 
-  it('holds for any text', { timeout: 900_000 }, () => {
+  it('survives arbitrary text', { timeout: 900_000 }, () => {
     fc.assert(fc.property(fc.string({ unit: 'binary', maxLength: 300 }), expectTopologyOrErrors), {
       numRuns: inject('soak') ? 20_000 : 150,
       seed: inject('seed'),
@@ -102,5 +102,5 @@ describe('importKeepalived', () => {
     ['backslashes', 'a \\\n'.repeat(50_000)],
     ['quotes', '"'.repeat(60_000)],
     ['ends of blocks', '}\n'.repeat(2_000)],
-  ])('bears %s', (_name, text) => expectTopologyOrErrors(text));
+  ])('survives %s', (_name, text) => expectTopologyOrErrors(text));
 });

@@ -1,6 +1,6 @@
 /**
- * keepalived.conf → topology, case by case: a folder has the files of a pair, the topology that comes of them, and the notes. What
- * comes out always passes `validate`, and lvsctl acts upon all of it.
+ * Tests the keepalived import. Each folder in cases/ holds the input files, the expected topology and the expected
+ * notes. The result must always pass `validate`.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
@@ -43,11 +43,11 @@ function formatNotes({ notes }: ImportResult): string[] {
 describe.each(globSync('*', { cwd: CASES }).sort())('%s', (folder) => {
   const result = importCase(folder);
 
-  it('becomes its topology', async () => {
+  it('produces the expected topology', async () => {
     await expect(result.topology?.text).toMatchFileSnapshot(resolve(CASES, folder, 'topology.yaml'));
   });
 
-  it('tells what it does not carry', async () => {
+  it('reports what is not imported', async () => {
     await expect(`${formatNotes(result).join('\n')}\n`).toMatchFileSnapshot(resolve(CASES, folder, 'notes.txt'));
   });
 
@@ -89,13 +89,13 @@ virtual_server 10.0.0.9 80 {
     [' type gue port 6081 nocsum', 'tunnel: { type: gue, port: 6081, checksum: false }'],
     [' type gre', 'tunnel: { type: gre, checksum: false }'],
     [' type ipip', 'tunnel: { type: ipip }'],
-  ])('has a checksum only if it was asked for:%s', (tunnel, expected) => {
+  ])('has a checksum only if keepalived.conf enables it:%s', (tunnel, expected) => {
     const { topology, notes } = importText(server(tunnel));
     expect(/tunnel: .*/.exec(topology?.text ?? '')?.[0]).toBe(expected);
     expect(notes.filter(({ kind }) => kind === 'lost')).toEqual([]);
   });
 
-  it('tells of a checksum that it does not carry', () => {
+  it('reports that remcsum is not imported', () => {
     expect(formatNotes(importText(server(' type gue port 6080 remcsum')))).toContain(
       'lost: k.conf:7: remcsum: a checksum that the inner packet makes up for',
     );
@@ -113,24 +113,24 @@ describe('signed advertisements', () => {
     ['the active key', `key 1 hex:${'00'.repeat(32)}\nkey 2 hex:${HEX}\nactive_key 2`, `2 hex:${HEX}`, 'enforce'],
     ['a passphrase', `key 7 "${'a b '.repeat(8)}"\nactive_key 7`, `7 hex:${'61206220'.repeat(8)}`, 'enforce'],
     ['the mode', `key 1 hex:${HEX}\nactive_key 1\nmode receive-only`, `1 hex:${HEX}`, 'receive'],
-  ])('are carried with %s', (_what, lines, value, mode) => {
+  ])('are imported with %s', (_what, lines, value, mode) => {
     expect(importHmac(lines)).toEqual({ key: { source: 'literal', value }, mode });
   });
 
-  it('have a key that stays out of the topology', () => {
+  it('keep the key out of the topology', () => {
     const { topology, notes } = importText(signed(`key 1 hex:${HEX}\nactive_key 1`));
     expect(`${topology?.text}${formatNotes({ topology, notes }).join()}`).not.toContain(HEX);
     expect(topology?.text).toContain('${env:VRRP_KEY_A}');
   });
 
-  it('are left out, and that is told, where no key is active', () => {
+  it('are skipped with a note if no key is active', () => {
     const result = importText(signed(`key 1 hex:${HEX}\nactive_key 2`));
     expect(result.topology?.config.instances[0]?.hmac).toBeNull();
     expect(formatNotes(result)).toContain('lost: k.conf:5: auth_hmac { … }: it has no active key');
   });
 });
 
-describe('a text that keepalived changes before it reads it', () => {
+describe('preprocessor syntax and syntax errors', () => {
   it.each([
     ['@main priority 100', 'a condition (@) depends on the host; write out what it stands for'],
     ['$A=1', 'a definition ($NAME=) is not read; write out what it stands for'],
@@ -141,7 +141,7 @@ describe('a text that keepalived changes before it reads it', () => {
     ['a {', 'the block that begins here has no end'],
     ['}', 'no block is open here'],
     ['{', 'nothing is named before the brace'],
-  ])('%s is refused at its line', (line, why) => {
+  ])('%s is rejected with its line number', (line, why) => {
     const { topology, notes } = importText(`# a comment\n${line}\n`);
     expect(topology).toBeNull();
     expect(notes.filter(({ kind }) => kind === 'wrong')).toContainEqual(
@@ -149,7 +149,7 @@ describe('a text that keepalived changes before it reads it', () => {
     );
   });
 
-  it('that includes itself comes to an end', () => {
+  it('a file that includes itself is rejected', () => {
     const text = 'include again\n';
     const { topology, notes } = importText(text, { include: () => [{ name: 'again', text }] });
     expect(topology).toBeNull();
@@ -157,8 +157,8 @@ describe('a text that keepalived changes before it reads it', () => {
   });
 });
 
-describe('what a person says besides', () => {
-  it('fills in addresses and names', () => {
+describe('import options', () => {
+  it('supply director addresses and realserver names', () => {
     const { topology, notes } = importText(
       'vrrp_instance A {\n interface eth0\n virtual_router_id 1\n virtual_ipaddress { 10.0.0.9 }\n}\nvirtual_server 10.0.0.9 80 {\n lb_kind DR\n real_server 10.0.0.21 80\n}\n',
       {
@@ -172,7 +172,7 @@ describe('what a person says besides', () => {
     expect(notes).toEqual([]);
   });
 
-  it('lets the password in only where it is asked for', () => {
+  it('write the password into the topology only on request', () => {
     const conf =
       'vrrp_instance A {\n interface eth0\n virtual_router_id 1\n authentication { \n auth_pass longer-than-8 \n }\n virtual_ipaddress { 10.0.0.9 }\n}\n';
     expect(importText(conf).topology?.text).not.toContain('longer-t');

@@ -48,18 +48,18 @@ describe('plain scalars have the value that PyYAML 6 gives them', () => {
   ])('%s', (source, value) => expect(parseYaml11Scalar(source)).toBe(value));
 });
 
-describe('documents in the dialect of Ansible', () => {
+describe('the Ansible YAML dialect', () => {
   const parseValues = (text: string): unknown => {
     const { root, findings } = parseYamlDocument(text, 'ansible');
     expect(findings).toEqual([]);
     return root?.kind === 'list' ? root.items.map((item: Raw) => item.kind === 'scalar' && item.value) : undefined;
   };
 
-  it('plain scalars alone are read the old way', () => {
+  it('applies YAML 1.1 rules only to plain scalars', () => {
     expect(parseValues('[yes, "yes", !!str yes, 0644, "0644"]')).toEqual([true, 'yes', 'yes', 420, '0644']);
   });
 
-  it('says that a vault is not read', () => {
+  it('reports that ansible-vault content is not supported', () => {
     const at = (text: string) =>
       parseYamlDocument(text, 'ansible').findings.map(({ line, message }) => [line, message]);
     const message = expect.stringContaining('encrypted by ansible-vault');

@@ -1,4 +1,4 @@
-/** The simulation against trying out every combination, with the rule that the VRRP process itself lives by. */
+/** Compares the election simulation with a brute-force search that uses the VRRP process's own priority rule. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
@@ -14,7 +14,10 @@ interface Tracker {
   readonly weight: number;
 }
 
-/** Whether some rival, of whom nothing fails, is above the keeper in every instance, when `failing` do on the keeper. */
+/**
+ * Whether a healthy challenger outranks the MASTER in every instance when the `failing` trackers are down on the
+ * MASTER.
+ */
 function isBeaten(
   master: Candidate,
   challengers: readonly Candidate[],
@@ -48,7 +51,7 @@ const weight = fc.oneof(
 const scenario = fc
   .record({
     weights: fc.array(weight, { minLength: 1, maxLength: 6 }),
-    /** The keeper's priorities, and how much less each rival has. */
+    /** The MASTER's priorities, and how far below them each challenger is. */
     bases: fc.array(fc.integer({ min: 1, max: 255 }), { minLength: 1, maxLength: 2 }),
     less: fc.array(fc.array(fc.integer({ min: 0, max: 60 }), { minLength: 2, maxLength: 2 }), {
       minLength: 1,
@@ -64,8 +67,8 @@ const scenario = fc
     })),
   }));
 
-describe('a contest', () => {
-  it('is decided by a tracker exactly where some combination shows it', () => {
+describe('the election simulation', () => {
+  it('finds a failover combination for a tracker exactly when brute force finds one', () => {
     fc.assert(
       fc.property(scenario, ({ trackers, keeper: master, rivals: challengers }) => {
         const election = simulateElection(master, challengers, sumPositiveWeights(trackers))!;
@@ -83,7 +86,7 @@ describe('a contest', () => {
     );
   });
 
-  it('keeps the order with all well, unless it is levelled', () => {
+  it('keeps the configured order while all trackers are up, unless clamping causes a tie', () => {
     fc.assert(
       fc.property(scenario, ({ trackers, keeper: master, rivals: challengers }) => {
         const election = simulateElection(master, challengers, sumPositiveWeights(trackers))!;
@@ -99,7 +102,7 @@ describe('a contest', () => {
     );
   });
 
-  it('is levelled too where the rival comes to the upper end exactly and the keeper is cut off there', () => {
+  it('detects a tie when the challenger reaches exactly 254 and the MASTER is clamped to it', () => {
     const trackers = [40, 37, 68, 108].map((item): Tracker => ({ weight: item }));
     const election = simulateElection(
       { director: 'keeper', bases: [2] },
@@ -109,7 +112,7 @@ describe('a contest', () => {
     expect(isTiedByClamping(election, trackers)).toBe(true);
   });
 
-  it('of hundreds of trackers takes no time worth speaking of', () => {
+  it('handles hundreds of trackers quickly', () => {
     const trackers = Array.from({ length: 400 }, (_, index): Tracker => ({ weight: -1 - (index % 7) }));
     const bases = [254];
     const election = simulateElection({ director: 'a', bases }, [{ director: 'b', bases: [1 + 1] }], 0)!;

@@ -1,9 +1,9 @@
-/** A check as the checker of a `real_server`. */
+/** Exports a health check as a checker block of a keepalived `real_server`. */
 import type { CheckConfig, CheckTiming, HttpExpectation } from '../../../../model/config/virtual-service.ts';
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
 import type { UnsupportedSettings } from './unsupported-settings.ts';
 
-/** Timing that stands in the virtual_server, which its checkers inherit. */
+/** Builds the timing lines, omitting those that the checker inherits from its virtual_server. */
 export function buildTimingLines(timing: CheckTiming, inherited: CheckTiming | null = null): string[] {
   const lines = (checkTiming: CheckTiming) => [
     `delay_loop ${formatSeconds(checkTiming.intervalMs)}`,
@@ -18,13 +18,13 @@ export function buildTimingLines(timing: CheckTiming, inherited: CheckTiming | n
 
 export interface CheckerContext {
   readonly timing: CheckTiming;
-  /** Where a checker connects unless it says otherwise. */
+  /** The port that the checker connects to by default. */
   readonly port: number;
-  /** `services.http.checks` */
+  /** The key path for reports, such as `services.http.checks`. */
   readonly path: string;
 }
 
-/** None for what keepalived cannot check. */
+/** Returns an empty list if keepalived has no equivalent checker. */
 export function buildCheckerBlock(
   check: CheckConfig,
   context: CheckerContext,
@@ -70,7 +70,10 @@ export function buildCheckerBlock(
   }
 }
 
-/** The default: keepalived's one success is told in the manual, not with every check. */
+/**
+ * keepalived always uses a rise of 1. For lvsctl's default, the manual documents the difference, so it is not reported
+ * for every check.
+ */
 const DEFAULT_RISE = 2;
 
 function buildMiscCheckBlock(

@@ -1,6 +1,6 @@
-/** keepalived.conf as it is written: statements and blocks (keepalived.conf(5), "Configuration syntax"). */
+/** Writes keepalived.conf syntax: statements, blocks and quoting (keepalived.conf(5), "Configuration syntax"). */
 
-/** A line, or a block with its head. */
+/** A single line, or a block with its header line. */
 export type ConfNode = string | readonly [head: string, body: readonly ConfNode[]];
 
 export function formatConf(statements: readonly ConfNode[]): string {
@@ -13,24 +13,27 @@ function formatNode(node: ConfNode, indent: string): string[] {
   return [`${indent}${head} {`, ...body.flatMap((written) => formatNode(written, `${indent}  `)), `${indent}}`];
 }
 
-/** A value as one word. */
+/** Quotes the text if keepalived would not read it as a single literal word. */
 export function quoteWord(text: string): string {
   if (/^[^\s"'{}#!\\$@~]+$/.test(text)) return text;
   return `"${text.replaceAll(/["\\]/g, (letter) => `\\${letter}`)}"`;
 }
 
-/** keepalived splits a command by spaces; single quotes keep words together. undefined: it cannot be said. */
+/**
+ * Quotes a command for keepalived, which splits at spaces except inside single quotes. Returns undefined if an argument
+ * cannot be quoted.
+ */
 export function quoteCommand(argv: readonly string[]): string | undefined {
   if (argv.some((candidate) => /['"\\\n]/.test(candidate) || candidate === '')) return undefined;
   return `"${argv.map((item) => (/\s/.test(item) ? `'${item}'` : item)).join(' ')}"`;
 }
 
-/** Milliseconds as keepalived's seconds. */
+/** Formats milliseconds as seconds, the unit that keepalived uses. */
 export function formatSeconds(ms: number): string {
   return String(ms / 1000);
 }
 
-/** `when(x, 'line')`: the line, or nothing. */
+/** Returns the nodes if the condition is true, otherwise an empty list. */
 export function includeIf(condition: boolean, ...nodes: readonly ConfNode[]): readonly ConfNode[] {
   return condition ? nodes : [];
 }

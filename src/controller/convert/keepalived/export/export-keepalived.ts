@@ -1,6 +1,6 @@
 /**
- * A topology as the keepalived.conf of each director: the way out. What it cannot say is told with its path in the topology. Made
- * for keepalived 2.2 and later; `lvsctl import` reads it back. Pure.
+ * Exports a topology as one keepalived.conf per director, for keepalived 2.2 and later. Settings that keepalived cannot
+ * express are reported with their key path. `lvsctl import` can read the result.
  */
 import type { Config } from '../../../../model/config/config.ts';
 import { type ConfNode, formatConf, formatSeconds, includeIf } from './conf-syntax.ts';
@@ -14,8 +14,8 @@ export interface ExportResult {
 }
 
 /**
- * @param config with secrets resolved where they are to be shown
- * @param secrets whether passwords stand in the files
+ * @param config with secrets resolved if they are to be included
+ * @param secrets whether to write passwords into the files
  */
 export function exportKeepalived(config: Config, secrets: 'shown' | 'left out'): ExportResult {
   const unsupported = new UnsupportedSettings();
@@ -54,7 +54,7 @@ function buildDirectorBlocks(
   ];
 }
 
-/** Without a vrrp_instance both sync daemons run, as lvsctl has it. */
+/** `lvs_sync_daemon` names no vrrp_instance, so that both sync daemons run on every director, as with lvsctl. */
 function buildGlobalLines(
   { sync, ipvs, directors, services, instances }: Config,
   director: string,

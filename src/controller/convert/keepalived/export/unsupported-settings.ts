@@ -1,18 +1,18 @@
-/** What a topology says and keepalived.conf cannot: told, never dropped in silence. */
+/** Collects the topology settings that keepalived.conf cannot express, so that the export reports them. */
 import type { Argv } from '../../../../model/config/vrrp-instance.ts';
 import { quoteCommand } from './conf-syntax.ts';
 
 export interface UnsupportedSetting {
-  /** Where it stands in the topology: `services.http.slow_start`. */
+  /** The key path, such as `services.http.slow_start`. */
   readonly path: string;
-  /** Why, and what keepalived does instead: one clause. */
+  /** The reason, and what keepalived does instead. */
   readonly why: string;
 }
 
 export class UnsupportedSettings {
   readonly #all = new Map<string, UnsupportedSetting>();
 
-  /** Each once, in the order in which they were met. */
+  /** The settings without duplicates, in the order in which they were added. */
   get all(): readonly UnsupportedSetting[] {
     return [...this.#all.values()];
   }
@@ -21,12 +21,14 @@ export class UnsupportedSettings {
     this.#all.set(`${path} ${why}`, { path, why });
   }
 
-  /** The same for what is only to be said when it holds. */
   addIf(condition: boolean, path: string, why: string): void {
     if (condition) this.add(path, why);
   }
 
-  /** `KEYWORD "command" USER`, or nothing for what has no command. */
+  /**
+   * Returns the line `KEYWORD "command" USER`. Returns no line if there is no command or if it cannot be quoted, which
+   * is reported.
+   */
   formatCommand(keyword: string, argv: Argv | null, user: string | null, path: string): string[] {
     if (argv === null) return [];
     const text = quoteCommand(argv);

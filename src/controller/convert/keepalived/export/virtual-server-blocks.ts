@@ -1,4 +1,4 @@
-/** A service as `virtual_server`s: one a port, for a real_server of keepalived has one port. */
+/** Exports a service as one `virtual_server` per port, because a keepalived real_server has only one port. */
 
 import { getFamily, getHostPrefix } from '../../../../model/address.ts';
 import type { DestinationConfig, Listener, ServiceConfig } from '../../../../model/config/virtual-service.ts';

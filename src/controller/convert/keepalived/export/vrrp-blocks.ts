@@ -1,4 +1,4 @@
-/** `vrrp_script`, `vrrp_instance` and `vrrp_sync_group` of one director. */
+/** Exports the `vrrp_script`, `vrrp_instance` and `vrrp_sync_group` blocks of one director. */
 
 import { getHostPrefix } from '../../../../model/address.ts';
 import type { VipConfig } from '../../../../model/config/config.ts';
@@ -52,7 +52,7 @@ function buildNotifyLines(notify: NotifyConfig, path: string, unsupported: Unsup
   );
 }
 
-/** @param pass the password in plain text; null: it is not to be shown */
+/** @param pass the password in plain text, or null to leave it out */
 export function buildInstanceBlock(
   instance: InstanceConfig,
   router: VrrpRouterConfig,

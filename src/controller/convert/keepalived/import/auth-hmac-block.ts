@@ -1,4 +1,6 @@
-/** `auth_hmac { key 1 hex:…; active_key 1; mode enforce }` of a `vrrp_instance`, keepalived 2.4.2 and later. */
+/**
+ * Converts `auth_hmac { key 1 hex:…; active_key 1; mode enforce }` of a `vrrp_instance` (keepalived 2.4.2 and later).
+ */
 import type { InstanceConfig } from '../../../../model/config/vrrp-instance.ts';
 import { formatStatement, getBlockStatements } from './block-reader.ts';
 import type { At, ImportNotes } from './import-notes.ts';
@@ -8,7 +10,7 @@ type Mode = NonNullable<InstanceConfig['hmac']>['mode'];
 
 export interface HmacSettings {
   readonly at: At;
-  /** The active key as a topology has it: `1 hex:…`. */
+  /** The active key in topology syntax: `1 hex:…`. */
   readonly text: string;
   readonly mode: Mode;
 }
@@ -19,7 +21,7 @@ const MODES: Readonly<Record<string, Mode>> = {
   enforce: 'enforce',
 };
 
-/** undefined: it has no key that could be used, and that is told. */
+/** Adds a note and returns undefined if the block has no usable key. */
 export function parseAuthHmac(statement: Statement, notes: ImportNotes): HmacSettings | undefined {
   const { at } = statement;
   const keys = new Map<string, string>();
@@ -42,7 +44,10 @@ export function parseAuthHmac(statement: Statement, notes: ImportNotes): HmacSet
   return { at, text: `${number} ${toHexKey(key)}`, mode };
 }
 
-/** A passphrase has a number of lvsctl's own; only digits can have keepalived's. */
+/**
+ * Converts a passphrase to hex. Only the hex notation can keep keepalived's key ID; for a passphrase, lvsctl derives
+ * its own.
+ */
 function toHexKey(key: string): string {
   if (/^hex:/i.test(key)) return key;
   return `hex:${[...new TextEncoder().encode(key)].map((byte) => byte.toString(16).padStart(2, '0')).join('')}`;

@@ -1,4 +1,6 @@
-/** How blocks are read: a handler a keyword, and nothing passed over in silence. */
+/**
+ * Reads keepalived.conf blocks by calling one handler per keyword. Every statement without a handler produces a note.
+ */
 import { type Address, parseAddress } from '../../../../model/address.ts';
 import { type Draft, type Entry, entry, values } from '../../topology-draft.ts';
 import type { At, ImportNote, ImportNotes } from './import-notes.ts';
@@ -8,10 +10,10 @@ import { splitCommand } from './tokenizer.ts';
 export type Part = Entry;
 export type Tree = Draft;
 
-/** Keyword → what is made of it. */
+/** Maps a keyword to the function that converts its statement. */
 export type KeywordHandlers = Readonly<Record<string, (statement: Statement) => void>>;
 
-/** Keywords that are known and not carried: whether something is lost by it, and why. */
+/** Maps a known but skipped keyword to the kind and text of its note. */
 export type SkippedKeywords = Readonly<Record<string, readonly [kind: ImportNote['kind'], why: string]>>;
 
 export function readBlock(
@@ -38,12 +40,12 @@ export function formatStatement({ words, block }: Statement): string {
   return `${words.join(' ')}${block === null ? '' : ' { … }'}`;
 }
 
-/** The words of a block, a line each. */
+/** Returns the statements inside the block, or an empty list if there is no block. */
 export function getBlockStatements({ block }: Statement): readonly Statement[] {
   return block ?? [];
 }
 
-/** A whole or broken number of seconds, as milliseconds; undefined is told. */
+/** Parses seconds, which may be fractional, into milliseconds. Adds a note and returns undefined if invalid. */
 export function parseSecondsAsMs(statement: Statement, notes: ImportNotes, index = 1): number | undefined {
   const seconds = parseNumber(statement, notes, index, /^\d{1,9}(\.\d{1,6})?$/);
   return seconds === undefined ? undefined : Math.round(seconds * 1000);
@@ -66,7 +68,7 @@ export function parseAddressArgument(statement: Statement, notes: ImportNotes, i
   return address;
 }
 
-/** `on`, `true`, `yes` or nothing. */
+/** Parses a boolean argument. Anything other than `off`, `false` or `no` is true, including a missing argument. */
 export function isOn({ words }: Statement, index = 1): boolean {
   return !/^(off|false|no)$/i.test(words[index] ?? 'on');
 }
@@ -75,12 +77,14 @@ export function formatDuration(ms: number): string {
   return ms % 60_000 === 0 && ms > 0 ? `${ms / 60_000}m` : ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`;
 }
 
-/** Text that is not to be taken for a reference to a secret. */
+/** Escapes `${`, so that the text is not parsed as a secret reference. */
 export function escapeSecretSyntax(text: string): string {
   return text.replaceAll('${', '$${');
 }
 
-/** A command that has to be a list with an absolute path first; undefined is told. */
+/**
+ * Parses a command into an argument list. Adds a note and returns undefined unless the program has an absolute path.
+ */
 export function parseCommand(statement: Statement, notes: ImportNotes, index = 1): Tree | undefined {
   const words = splitCommand(statement.words[index] ?? '');
   if (words[0]?.startsWith('/')) return values(words.map(escapeSecretSyntax), statement.at);

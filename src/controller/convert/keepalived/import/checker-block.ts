@@ -1,4 +1,4 @@
-/** The checkers of a real_server, as checks. */
+/** Converts the checkers of a keepalived `real_server` into topology health checks. */
 import { parseAddress } from '../../../../model/address.ts';
 import { entry, map, values } from '../../topology-draft.ts';
 import {
@@ -20,20 +20,23 @@ import type { At, ImportNotes } from './import-notes.ts';
 import { SKIPPED_IN_CHECKER, SKIPPED_IN_URL } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 
-/** Key of a check → its part. */
+/** The timing entries of a check, by topology key. */
 export type Timing = Readonly<Record<string, Part>>;
 
 /** What a check inherits from its real_server. */
 export interface InheritedCheckSettings {
   readonly timing: Timing;
   readonly virtualhost: Part | null;
-  /** Where it connects unless it says otherwise. */
+  /** The port that keepalived's checker connects to by default. */
   readonly port: number | null;
-  /** The port that lvsctl would take by itself. */
+  /** The port that lvsctl's check would use by default. */
   readonly ownPort: number | null;
 }
 
-/** Keywords for the timing, wherever they stand: in a virtual_server, a real_server or a checker. `read` gets what they say. */
+/**
+ * Handles the timing keywords, which are valid in a virtual_server, a real_server and a checker. Results are stored in
+ * `state`.
+ */
 export function createTimingHandlers(state: { timing: Timing }, notes: ImportNotes): KeywordHandlers {
   const put = (at: At, key: string, value: string | number | undefined): void => {
     if (value !== undefined) state.timing = { ...state.timing, [key]: entry(key, value, at) };
@@ -61,7 +64,7 @@ interface CheckerState {
   connect: Part | null;
   readonly from: Part[];
   readonly more: Part[];
-  /** Argument of the check: what stands behind its kind. */
+  /** The value of the key that names the kind of check, such as the command of `script`. */
   argument: Tree | null;
   sni: boolean;
   readonly urls: Statement[];
@@ -78,7 +81,7 @@ export const CHECKERS = [
   'UDP_CHECK',
 ] as const;
 
-/** One for each url of a HTTP_GET. */
+/** Converts one checker. HTTP_GET and SSL_GET produce one check per `url`. */
 export function parseChecker(statement: Statement, inherited: InheritedCheckSettings, notes: ImportNotes): Tree[] {
   const keyword = statement.words[0] ?? '';
   const state: CheckerState = {
@@ -178,7 +181,7 @@ function parseVirtualHost(statement: Statement, state: { virtualhost: Part | nul
 
 type CheckEntries = readonly (Part | null)[];
 
-/** The kinds with their arguments. */
+/** Builds the kind-specific entries of each resulting check. */
 function buildKindEntries(
   keyword: string,
   statement: Statement,
@@ -191,7 +194,7 @@ function buildKindEntries(
   if (keyword === 'TCP_CHECK') return [[entry('tcp', true, at), ...more]];
   if (keyword === 'PING_CHECK') return [[entry('ping', true, at), ...more]];
   if (keyword === 'SMTP_CHECK') return [[entry('smtp', true, at), ...more]];
-  // check_dns.c: the root's SOA, unless it is told otherwise
+  // keepalived queries the SOA record of the root zone by default (check_dns.c).
   if (keyword === 'DNS_CHECK') {
     const type = more.some(({ key }) => key === 'type') ? null : entry('type', 'SOA', at);
     return [[entry('dns', argument ?? '.', at), type, ...more]];
@@ -234,7 +237,7 @@ function buildUrlEntries(
     const name = host.virtualhost?.draft;
     const isName = name?.kind === 'value' && parseAddress(String(name.value)) === undefined;
     const sni = state.sni && isName ? entry('sni', name, at) : null;
-    // check_ssl.c looks at no certificate
+    // keepalived does not verify certificates (check_ssl.c).
     const verify = kind === 'https' ? entry('verify', false, at) : null;
     return [path, host.virtualhost, sni, verify, ...rest, ...state.more];
   });
@@ -244,7 +247,7 @@ function parseStatus(word: string): number | string {
   return /^\d+$/.test(word) ? Number(word) : word;
 }
 
-/** Where it connects, and when: what differs from what lvsctl does by itself. */
+/** Builds the target and timing entries. The port is omitted if it equals lvsctl's default. */
 function buildTargetAndTiming(
   state: CheckerState,
   inherited: InheritedCheckSettings,

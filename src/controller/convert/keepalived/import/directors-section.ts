@@ -1,4 +1,7 @@
-/** `directors`: their own addresses, which keepalived.conf says only where it speaks unicast. */
+/**
+ * Builds the `directors` section. keepalived.conf contains a director's own address only if it sets a source address
+ * for VRRP.
+ */
 import type { Address } from '../../../../model/address.ts';
 import { type Entry, entry, map, values } from '../../topology-draft.ts';
 import type { Tree } from './block-reader.ts';
@@ -12,9 +15,9 @@ export interface DirectorAddress {
   readonly address: Address;
 }
 
-/** RFC 5737: an address that nobody has, so that nothing is applied before a person has looked. */
+/** A documentation prefix (RFC 5737). No host has such an address, so `apply` fails until the user replaces it. */
 const PLACEHOLDER = '192.0.2.';
-/** RFC 3849. */
+/** The IPv6 documentation prefix (RFC 3849). */
 const PLACEHOLDER_V6 = '2001:db8::';
 
 export function buildDirectorsSection(
@@ -29,7 +32,7 @@ export function buildDirectorsSection(
       const dips = new Map<string, Set<string>>();
       const own = given.filter(({ director }) => director === name);
       const sides = routers.flatMap((router) => router.sides.filter(({ director }) => director === name));
-      // In the order of the instances: VRRP speaks on the first unless an instance says otherwise.
+      // Keep the order of the instances, because VRRP uses the first `dip` by default.
       for (const { instance } of sides) {
         const { interface: interfaceName, source } = instance;
         if (interfaceName === null) continue;
@@ -61,7 +64,7 @@ function addPlaceholderAddress(
   notes.add('decide', at, `vrrp_instance ${instance}`, reason);
 }
 
-/** @param at of its first instance: where a person looks when there is something wrong with it */
+/** @param at the origin of the director's first instance, where problems with this director are reported */
 function buildDirectorEntry(name: string, dips: ReadonlyMap<string, ReadonlySet<string>>, at: At | null): Entry {
   const addresses = [...dips.values()].flatMap((all) => [...all]);
   const hasPlaceholder = addresses.some(

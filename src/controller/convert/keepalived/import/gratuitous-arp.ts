@@ -1,10 +1,10 @@
-/** Gratuitous ARP, in `vrrp_instance` and, with `vrrp_` before the names, in `global_defs`. */
+/** Converts the gratuitous ARP keywords: `garp_*` in `vrrp_instance` and `vrrp_garp_*` in `global_defs`. */
 import { entry, map } from '../../topology-draft.ts';
 import { formatDuration, type KeywordHandlers, type Part, parseInteger, parseSecondsAsMs } from './block-reader.ts';
 import type { At, ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 
-/** Key of the topology → its part. `count` and `again` are one number of keepalived's. */
+/** The entries by topology key. keepalived has a single setting for both `count` and `again`. */
 export type GarpSettings = Readonly<Record<string, Part>>;
 
 export function createGarpHandlers(

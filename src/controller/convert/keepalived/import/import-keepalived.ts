@@ -1,7 +1,7 @@
 /**
- * One or two keepalived.conf as a topology that validates, and notes of everything that it does not carry. What lvsctl cannot act
- * upon (yet) is left out by asking lvsctl itself: the draft is loaded, what it refuses is taken out and told, until it refuses
- * nothing.
+ * Converts one or two keepalived.conf files into a valid topology, plus notes on everything that was not imported. The
+ * importer validates its own draft, removes and reports whatever validation rejects, and repeats until the draft is
+ * valid.
  */
 
 import type { Address } from '../../../../model/address.ts';
@@ -27,21 +27,21 @@ import { type IncludeResolver, parseStatements, type SourceFile } from './statem
 import { buildSyncGroupsSection, buildVrrpSection } from './vrrp-section.ts';
 
 export interface ImportRequest {
-  /** Files with the names of their directors; null: found out from the file. */
+  /** The files and their director names. A null name is derived from the file. */
   readonly files: readonly { readonly director: string | null; readonly file: SourceFile }[];
   readonly include: IncludeResolver;
-  /** Own addresses of directors that their files do not say. */
+  /** Director addresses that the files do not contain. */
   readonly addresses: readonly DirectorAddress[];
-  /** Names of realservers. */
+  /** Realserver names chosen by the user. */
   readonly names: RealserverNames;
-  /** null: not said yet. */
+  /** null if the user has not given a name. */
   readonly cluster: string | null;
-  /** How passwords come into the topology. @default 'reference' */
+  /** Whether secrets are written as `${env:…}` references or as plain text. @default 'reference' */
   readonly secrets?: 'reference' | 'text';
 }
 
 export interface ImportResult {
-  /** null: there is none; then some note is `wrong`. */
+  /** null if the import failed; at least one note then has the kind `wrong`. */
   readonly topology: { readonly text: string; readonly config: Config; readonly warnings: readonly Problem[] } | null;
   readonly notes: readonly ImportNote[];
 }
@@ -54,7 +54,10 @@ export function importKeepalived(request: ImportRequest): ImportResult {
   return { topology, notes: notes.all };
 }
 
-/** `lb1.conf` is lb1; a file with keepalived's own name is known by its router_id. */
+/**
+ * Derives a missing director name from the file name (`lb1.conf` → lb1), or from `router_id` if the file is named
+ * keepalived.conf.
+ */
 function parseDirectorFiles({ files, include }: ImportRequest, notes: ImportNotes): ImportedDirector[] {
   const taken = new Set(files.flatMap(({ director }) => director ?? []));
   return files.map(({ director, file }) => {
@@ -94,7 +97,10 @@ function buildDraft(directors: readonly ImportedDirector[], request: ImportReque
   );
 }
 
-/** lvsctl makes the rules that mark packets itself, so it has to know which packets. */
+/**
+ * A fwmark service cannot be imported: lvsctl creates the marking rules itself, and keepalived.conf does not say which
+ * packets to mark.
+ */
 function reportIfFwmarkService({ key, draft, at }: Part, notes: ImportNotes): boolean {
   const hasFwmark = draft.kind === 'map' && draft.entries.some((candidate) => candidate.key === 'fwmark');
   if (hasFwmark && at !== null)
@@ -130,7 +136,7 @@ function buildRealserversSection(
   );
 }
 
-/** `sync` and `ipvs`: of the first file that has them. */
+/** Merges the `sync` and `ipvs` sections. The first file that defines a section wins. */
 function mergeGlobalSections(directors: readonly ImportedDirector[], notes: ImportNotes): Part[] {
   const found = new Map<string, Part>();
   for (const part of directors.flatMap(({ keepalived }) => keepalived.sections)) {
@@ -170,7 +176,7 @@ function mergeScripts(directors: readonly ImportedDirector[], notes: ImportNotes
   return [...found.values()];
 }
 
-/** Without `realservers` a service would have all of them. */
+/** Removes services without `realservers`, because an omitted list would mean all realservers. */
 function removeEmptyServices(draft: Tree, notes: ImportNotes): Tree {
   const services = draft.kind === 'map' ? draft.entries.find(({ key }) => key === 'services')?.draft : undefined;
   if (services?.kind !== 'map') return draft;
@@ -184,7 +190,7 @@ function removeEmptyServices(draft: Tree, notes: ImportNotes): Tree {
 
 const NO_REALSERVERS_REASON = 'no realserver of it is left';
 
-/** Removing one thing may bring up another, but every pass removes something. */
+/** Removing one item can cause a new error, but every pass removes something, so the loop ends. */
 const MAX_PASSES = 100;
 
 function pruneUntilValid(first: Tree, notes: ImportNotes): ImportResult['topology'] {
@@ -207,7 +213,10 @@ function pruneUntilValid(first: Tree, notes: ImportNotes): ImportResult['topolog
   return null;
 }
 
-/** The part that is taken out for a problem: what is refused, or the smallest thing around it that makes sense without it. */
+/**
+ * Selects the item to remove for a problem: the rejected value, or the smallest enclosing item that can be removed
+ * safely.
+ */
 function findItemToRemove(problem: Problem, draft: Tree, notes: ImportNotes): Item | undefined {
   const parts = findItemsOnPath(draft, problem.path);
   const unitPath = getRemovalPath(problem.path);
@@ -224,7 +233,10 @@ function findItemToRemove(problem: Problem, draft: Tree, notes: ImportNotes): It
   return part;
 }
 
-/** A check without its kind, a tracker without its weight, or a service without its listener is another one, or none. */
+/**
+ * Widens the path to the whole check, tracker or service, because removing only one of its keys would change its
+ * meaning.
+ */
 function getRemovalPath(path: string): string {
   const item = /^.*?\.(?:checks|track\.[a-z]+)\[\d+\](?=\.|$)/.exec(path)?.[0];
   return item ?? path.replace(/^(services\.[^.[]+)\.listen$/, '$1');

@@ -1,23 +1,29 @@
-/** What a keepalived.conf says that a topology does not carry, or that a person has to decide: each with its place. */
+/**
+ * Collects import notes: keepalived.conf statements that are not imported or that need a decision, each with its source
+ * line.
+ */
 import type { Origin } from '../../topology-draft.ts';
 
 export type At = Origin;
 
 export interface ImportNote {
   readonly at: At;
-  /** wrong: the text cannot be read on; lost: lvsctl will not do it; decide: a person has to; harmless: nothing depends on it. */
+  /**
+   * `wrong`: a fatal error. `lost`: not imported, so behaviour changes. `decide`: needs the user's decision.
+   * `harmless`: not imported, with no effect.
+   */
   readonly kind: 'wrong' | 'lost' | 'decide' | 'harmless';
-  /** As it stands in the file, shortened. */
+  /** The statement from the file, truncated. */
   readonly what: string;
-  /** Why, and what to do about it: one clause. */
+  /** The reason, and what to do about it. */
   readonly why: string;
 }
 
-/** Takes what is to be told while something is read. */
+/** Collects notes during an import. */
 export class ImportNotes {
   readonly #all: ImportNote[] = [];
 
-  /** In the order of files and lines, each once. */
+  /** The notes without duplicates, sorted by file and line. */
   get all(): readonly ImportNote[] {
     const unique = new Map(this.#all.map((note) => [`${formatOrigin(note.at)} ${note.what} ${note.why}`, note]));
     const files = [...new Set(this.#all.map(({ at }) => at.file))];
@@ -41,7 +47,7 @@ export function formatOrigin({ file, line }: At): string {
   return `${file}:${line}`;
 }
 
-/** `file:line: what: why` */
+/** Formats a note as `file:line: statement: reason`. */
 export function formatImportNote({ at, what, why }: ImportNote): string {
   return `${formatOrigin(at)}: ${what}: ${why}`;
 }

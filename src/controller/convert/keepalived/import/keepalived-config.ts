@@ -1,4 +1,4 @@
-/** A whole keepalived.conf in the topology's words, with notes of what it says besides. */
+/** Converts the statements of one keepalived.conf into topology entries, and adds notes for everything else. */
 import { entry, map } from '../../topology-draft.ts';
 import {
   formatDuration,
@@ -23,10 +23,10 @@ import { type InstanceDefaults, type KeepalivedInstance, parseInstance } from '.
 export interface KeepalivedConfig {
   readonly routerId: string | null;
   readonly instances: readonly KeepalivedInstance[];
-  /** Sync groups; their members are names of instances in this file. */
+  /** The sync groups. Members are the instance names used in this file. */
   readonly groups: readonly { readonly name: string; readonly members: readonly string[]; readonly part: Part }[];
   readonly scripts: readonly Part[];
-  /** `sync` and `ipvs`. */
+  /** The `sync` and `ipvs` sections. */
   readonly sections: readonly Part[];
   readonly services: readonly KeepalivedService[];
 }
@@ -50,7 +50,7 @@ export function parseKeepalivedConfig(statements: readonly Statement[], notes: I
     sections: [],
   };
   const findBlocks = (keyword: string): readonly Statement[] => statements.filter(({ words }) => words[0] === keyword);
-  // In the order in which they depend on each other, whatever the order in the file.
+  // Blocks are processed in dependency order, not in file order.
   for (const block of findBlocks('global_defs'))
     readBlock(getBlockStatements(block), createGlobalHandlers(globals, notes), SKIPPED_IN_GLOBAL_DEFS, notes);
   const groups = new Map<string, KeepalivedListener[]>();
@@ -113,7 +113,10 @@ function createGlobalHandlers(globals: Globals, notes: ImportNotes): KeywordHand
   };
 }
 
-/** `lvs_sync_daemon INTERFACE [[inst] INSTANCE] [id N] …`; without an id it is the VRID of the instance, as lvsctl's. */
+/**
+ * Converts `lvs_sync_daemon INTERFACE [[inst] INSTANCE] [id N] …`. As in lvsctl, the ID defaults to the VRID of the
+ * instance.
+ */
 function parseSyncDaemon({ words, at }: Statement, notes: ImportNotes): Part {
   const keys: Readonly<Record<string, 'number' | 'text'>> = {
     id: 'number',
@@ -150,7 +153,7 @@ function parseSyncGroup(statement: Statement, notes: ImportNotes): KeepalivedCon
   const notified: NotifyState = { commands: new Map(), user: null };
   const members: string[] = [];
   const handlers: KeywordHandlers = {
-    // One a line, or several.
+    // A line may list one or several members.
     group: (item) => void members.push(...getBlockStatements(item).flatMap(({ words }) => words)),
     ...createNotifyHandlers(notified, notes),
   };

@@ -1,18 +1,21 @@
-/** What a virtual_server listens on: an address and port, a mark, or a group of them with ranges. */
+/**
+ * Parses what a virtual_server listens on: an address and port, a firewall mark, or a virtual_server_group with address
+ * ranges.
+ */
 import { type Address, addressFromBytes, addressToBytes, getFamily, parseAddress } from '../../../../model/address.ts';
 import { formatStatement, getBlockStatements } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 
 export interface KeepalivedListener {
-  /** null: a mark. */
+  /** null for a firewall mark. */
   readonly address: Address | null;
-  /** 0: any. */
+  /** 0 means any port. */
   readonly port: number;
   readonly mark: number | null;
 }
 
-/** A range of more addresses is no list that a person would want to read. */
+/** Ranges are expanded into a list of addresses, and a longer list would be unreadable. */
 const MAX_RANGE_SIZE = 256;
 
 export function parseServerGroup(statement: Statement, notes: ImportNotes): KeepalivedListener[] {
@@ -47,7 +50,9 @@ function parseListener(statement: Statement, words: readonly string[], notes: Im
   return [];
 }
 
-/** `A`, `A-B`, `A-N` (the last number), `A/BITS`; a text says why there are none. */
+/**
+ * Parses `A`, `A-B`, `A-N` (N replaces the last group) or `A/BITS`. Returns an error message if the range is invalid.
+ */
 function parseAddressRange(text: string): readonly Address[] | string {
   const [host = '', rest = ''] = text.split(/[-/]/, 2);
   const from = parseAddress(host);

@@ -1,4 +1,4 @@
-/** Two directors' files as one cluster: what is the same, what is each one's own, and where they contradict each other. */
+/** Merges the keepalived.conf files of several directors into one cluster, and reports where they conflict. */
 import type { Address } from '../../../../model/address.ts';
 import { areDraftsEqual, type Draft, type Entry, entry, map, value } from '../../topology-draft.ts';
 import type { Part, Tree } from './block-reader.ts';
@@ -11,13 +11,15 @@ export interface ImportedDirector {
   readonly keepalived: KeepalivedConfig;
 }
 
-/** A virtual router with what each director says of it. */
+/** A virtual router, with each director's `vrrp_instance` for it. */
 export interface VirtualRouter {
   readonly name: string;
   readonly sides: readonly { readonly director: string; readonly instance: KeepalivedInstance }[];
 }
 
-/** Virtual routers are told apart by VRID and family; where a file has the same twice, by interface too. */
+/**
+ * Matches instances across files by VRID and family. If one file has the same pair twice, the interface must match too.
+ */
 export function mergeVirtualRouters(directors: readonly ImportedDirector[]): VirtualRouter[] {
   const sides = directors.flatMap(({ name, keepalived }) =>
     keepalived.instances.map((instance) => ({ director: name, instance })),
@@ -39,7 +41,10 @@ export function mergeVirtualRouters(directors: readonly ImportedDirector[]): Vir
   return routers;
 }
 
-/** One VRID on two interfaces of a director is two routers; otherwise the names of interfaces may differ from host to host. */
+/**
+ * The same VRID on two interfaces of one director means two routers. Otherwise interface names may differ between
+ * hosts.
+ */
 function isSameSegment(
   instance: KeepalivedInstance,
   other: KeepalivedInstance,
@@ -53,7 +58,7 @@ function isSameSegment(
   return !hasDuplicateVrid || instance.interface === other.interface;
 }
 
-/** Letters, digits, `_` and `-`, once. */
+/** Returns an unused name made of letters, digits, `_` and `-`, and adds it to `taken`. */
 export function claimUniqueName(preferredName: string, fallback: string, taken: Set<string>): string {
   const clean =
     preferredName
@@ -72,7 +77,7 @@ export function findHighestPrioritySide({ sides }: VirtualRouter): VirtualRouter
   return [...sides].sort((a, b) => b.instance.priority - a.instance.priority)[0];
 }
 
-/** Parts of several files, by key; where they differ the first one's count, and a person is told. */
+/** Merges the entries of several files by key. The first file wins, and each difference is reported. */
 export function mergeEntries(sides: readonly (readonly Part[])[], what: string, notes: ImportNotes): Part[] {
   const [first = [], ...others] = sides;
   for (const other of others) {
@@ -96,7 +101,7 @@ function reportDifference(item: Part, other: Part | undefined, what: string, not
 /** Address → name of the realserver. */
 export type RealserverNames = ReadonlyMap<Address, string>;
 
-/** In the order in which they are met: web1 … are names that a person may have given. */
+/** Uses the names that the user gave, and numbers the other realservers rs1, rs2 … in order of appearance. */
 export function assignRealserverNames(
   directors: readonly ImportedDirector[],
   given: RealserverNames,
@@ -117,7 +122,7 @@ export function assignRealserverNames(
   return names;
 }
 
-/** The services of all files; those that listen on the same are one. */
+/** Merges the services of all files. Services with the same listeners become one. */
 export function mergeServices(
   directors: readonly ImportedDirector[],
   names: RealserverNames,

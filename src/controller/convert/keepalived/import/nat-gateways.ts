@@ -1,12 +1,12 @@
-/** NAT: which virtual address the realservers have as their gateway, which keepalived.conf does not say. */
+/** Guesses which VIP each NAT realserver uses as its gateway, because keepalived.conf does not contain this. */
 import { type Address, commonPrefixLength, getFamily, isLinkLocal, parseAddress } from '../../../../model/address.ts';
 import type { Tree } from './block-reader.ts';
 import type { ImportedDirector, VirtualRouter } from './merge-directors.ts';
 
-/** Leading bits: networks of gateways are rarely wider. */
+/** A gateway must share at least this many leading bits with the realserver; wider subnets are rare. */
 const MIN_COMMON_PREFIX = { 4: 16, 6: 48 } as const;
 
-/** Realserver → the virtual address nearest to it that is no service's. */
+/** Maps each NAT realserver to the VIP with the longest common prefix, among the VIPs that no service listens on. */
 export function guessNatGateways(
   directors: readonly ImportedDirector[],
   routers: readonly VirtualRouter[],

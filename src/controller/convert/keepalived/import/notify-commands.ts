@@ -1,4 +1,4 @@
-/** Commands at transitions, of instances and of sync groups. */
+/** Converts the `notify*` commands of VRRP instances and sync groups. */
 import { entry, map } from '../../topology-draft.ts';
 import { type KeywordHandlers, type Part, parseCommand } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
@@ -31,7 +31,7 @@ export function createNotifyHandlers(notifyState: NotifyState, notes: ImportNote
   );
 }
 
-/** One user for all commands of a `notify`: the first that is named. */
+/** lvsctl runs all commands of one `notify` section as the same user, so the first user in the file wins. */
 export function parseUser(statement: Statement, index: number, into: { user: Part | null }, notes: ImportNotes): void {
   const [name, group] = statement.words.slice(index);
   if (name === undefined) return;

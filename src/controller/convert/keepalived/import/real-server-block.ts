@@ -1,4 +1,4 @@
-/** `real_server … { … }` of a virtual_server. */
+/** Converts a `real_server … { … }` block of a virtual_server. */
 import { type Address, parseAddress } from '../../../../model/address.ts';
 import { areDraftsEqual, entry, map } from '../../topology-draft.ts';
 import {
@@ -23,12 +23,12 @@ import type { Statement } from './statement-parser.ts';
 export interface KeepalivedDestination {
   readonly at: At;
   readonly address: Address;
-  /** Port, weight, thresholds: what the service's use of it says. */
+  /** The port, weight and thresholds of the realserver in this service. */
   readonly parts: readonly Part[];
   readonly checks: readonly Tree[];
 }
 
-/** What its virtual_server says, and what it may add to it. */
+/** The state of the enclosing virtual_server. A real_server inherits from it and may add to it. */
 export interface ParentServiceState {
   readonly parts: Map<string, Part>;
   readonly notified: { up: Part | null; down: Part | null; user: Part | null };
@@ -50,7 +50,7 @@ export function parseRealServer(
     return undefined;
   }
   const serverPort = words[2] === undefined ? null : (parseInteger(server, notes, 2) ?? null);
-  // ipvs_cmd: DR and TUN cannot change the port
+  // DR and TUN cannot change the port (keepalived's ipvs_cmd).
   const translatesPort = service.mode === 'nat' && serverPort !== null && serverPort !== servicePort;
   const parts: Part[] = translatesPort ? [entry('port', serverPort, at)] : [];
   const inherited = { timing: service.timing, virtualhost: service.virtualhost };
@@ -85,7 +85,7 @@ export function parseRealServer(
   return { at, address, parts, checks: checkers.flatMap((checker) => parseChecker(checker, checkSettings, notes)) };
 }
 
-/** One command for all realservers of a service: the first that is named. */
+/** lvsctl has one notify command for all realservers of a service, so the first one in the file wins. */
 function parseNotifyCommand(
   key: 'up' | 'down',
   statement: Statement,

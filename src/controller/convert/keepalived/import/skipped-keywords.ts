@@ -1,4 +1,6 @@
-/** Keywords that are known and not carried: whether something is lost by it, and why. */
+/**
+ * keepalived keywords that the importer knows but skips, each with its effect (`lost` or `harmless`) and the reason.
+ */
 import type { SkippedKeywords } from './block-reader.ts';
 
 const ALWAYS_ENABLED = 'lvsctl does so anyway';

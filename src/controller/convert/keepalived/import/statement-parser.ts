@@ -1,16 +1,16 @@
 /**
- * keepalived.conf as a tree of statements: words on a line, with or without a block in braces (keepalived.conf(5)). Values are
- * as keepalived takes them: quotes gone, escapes resolved, comments left out. Included files are read in place. What changes
- * the text before keepalived reads it (definitions, conditions, sequences) is refused by name, never guessed.
+ * Parses keepalived.conf into a tree of statements, each a line of words with an optional block in braces
+ * (keepalived.conf(5)). Like keepalived, it removes quotes and comments, resolves escapes and expands `include`.
+ * Preprocessor features (definitions, conditions, sequences) are reported as errors.
  */
 import { type At, ImportNotes } from './import-notes.ts';
 import { type TokenizedLine, tokenizeLine } from './tokenizer.ts';
 
 export interface Statement {
-  /** One at least. */
+  /** Never empty. */
   readonly words: readonly string[];
   readonly at: At;
-  /** null: no block. */
+  /** null if the statement has no block. */
   readonly block: readonly Statement[] | null;
 }
 
@@ -19,7 +19,7 @@ export interface SourceFile {
   readonly text: string;
 }
 
-/** The files that an `include` means, in order; a text says why they cannot be had. */
+/** Returns the files that match an `include` pattern, in order, or an error message. */
 export type IncludeResolver = (pattern: string, from: string) => readonly SourceFile[] | string;
 
 const MAX_BLOCK_DEPTH = 16;
@@ -29,11 +29,11 @@ const LINE_CONTINUATION = /\\[ \t\r]*$/;
 
 interface OpenBlock {
   readonly statements: Statement[];
-  /** Of the statement whose block it is; null: the file as a whole. */
+  /** The origin of the statement that opened the block; null for the top level. */
   readonly at: At | null;
 }
 
-/** Never throws: what cannot be read is a note of kind `wrong`. */
+/** Never throws. Syntax errors become notes of kind `wrong`. */
 export function parseStatements(
   file: SourceFile,
   include: IncludeResolver,
@@ -64,7 +64,7 @@ class StatementParser {
         return;
       }
       const pieces = [lines[index] ?? ''];
-      // A backslash at the end joins the next line.
+      // A trailing backslash continues the statement on the next line.
       while (LINE_CONTINUATION.test(pieces.at(-1) ?? '') && index + 1 < lines.length) pieces.push(lines[++index] ?? '');
       this.#parseLine(pieces.map((piece) => piece.replace(LINE_CONTINUATION, ' ')).join(''), at, depth);
     }
@@ -101,7 +101,7 @@ class StatementParser {
     return this.#openBlocks.at(-1)?.statements ?? [];
   }
 
-  /** Of the statement before it, which may stand on the line before. */
+  /** Opens the block of the preceding statement, which may be on the previous line. */
   #openBlock(at: At): void {
     const owner = this.#statements.pop();
     if (owner === undefined || owner.block !== null || this.#openBlocks.length > MAX_BLOCK_DEPTH) {
@@ -131,7 +131,7 @@ class StatementParser {
 
 const EXPAND_HINT = 'write out what it stands for';
 
-/** keepalived.conf(5), "Advanced configuration". */
+/** Detects the preprocessor features in keepalived.conf(5), "Advanced configuration". */
 function findUnsupportedSyntax(line: string): string | undefined {
   if (line.startsWith('@')) return `a condition (@) depends on the host; ${EXPAND_HINT}`;
   if (/^~(SEQx?|LST)\b/.test(line)) return `a sequence (~SEQ, ~LST) is not read; ${EXPAND_HINT}`;

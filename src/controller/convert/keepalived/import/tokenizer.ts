@@ -1,14 +1,14 @@
-/** One line of keepalived.conf: statements and braces, quotes and comments gone. */
+/** Splits one line of keepalived.conf into statements and braces, removing quotes and comments. */
 
-/** Words of a statement, or a brace. */
+/** Each element is the words of a statement, or a brace. */
 export type TokenizedLine = readonly (readonly string[] | '{' | '}')[];
 
 const MAX_LINE_LENGTH = 65_536;
 
-/** White space, a comment, a brace, a word that may have quoted parts, a quote without an end. */
+/** Matches whitespace, a comment, a brace, a word with optional quoted parts, or an unterminated quote. */
 const TOKEN = /\s+|[#!].*|[{}]|(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[^\s"'{}#!])+|["']/gs;
 
-/** A text says what is wrong with the line. */
+/** Returns the tokens, or an error message if the line is invalid. */
 export function tokenizeLine(line: string): TokenizedLine | string {
   if (line.length > MAX_LINE_LENGTH) return `the line has more than ${MAX_LINE_LENGTH} characters`;
   const parts: (string[] | '{' | '}')[] = [];
@@ -36,7 +36,7 @@ function unquote(word: string): string {
   );
 }
 
-/** A command as keepalived splits it: by spaces, single quotes keep words together. */
+/** Splits a command as keepalived does: at spaces, except inside single quotes. */
 export function splitCommand(command: string): string[] {
   return [...command.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? '');
 }

@@ -1,4 +1,4 @@
-/** What an instance tracks, and the scripts that are tracked. */
+/** Converts `track_interface`, `track_script` and `vrrp_script` blocks. */
 import { entry, map, value } from '../../topology-draft.ts';
 import {
   formatDuration,
@@ -17,7 +17,7 @@ import type { ImportNotes } from './import-notes.ts';
 import { parseUser } from './notify-commands.ts';
 import type { Statement } from './statement-parser.ts';
 
-/** `into`: kind of the topology → its items, which are entries without a key that counts. */
+/** @param into collects the items for each key of `track`; they become list items, so their own keys are ignored */
 export function createTrackHandlers(into: Map<string, Part[]>, notes: ImportNotes): KeywordHandlers {
   const take = (kind: string) => (statement: Statement) => {
     for (const line of getBlockStatements(statement)) {
@@ -39,7 +39,7 @@ function parseTrackedItem(line: Statement, notes: ImportNotes): Part {
   return entry(name, draft as Part['draft'], line.at);
 }
 
-/** `vrrp_script NAME { … }` → an entry of `scripts`. */
+/** Converts `vrrp_script NAME { … }` into an entry of `scripts`. */
 export function parseVrrpScript(statement: Statement, user: Part | null, notes: ImportNotes): Part {
   const parts = new Map<string, Part | null>();
   const holder: { user: Part | null } = { user: null };

@@ -1,11 +1,11 @@
-/** One line of `virtual_ipaddress`. */
+/** Converts one line of a `virtual_ipaddress` block. */
 import { type Address, getHostPrefix, parseAddress } from '../../../../model/address.ts';
 import { entry, map } from '../../topology-draft.ts';
 import { escapeSecretSyntax, formatStatement, type Part, type Tree } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 
-/** `ADDRESS[/BITS] [brd …] [dev …] [scope …] [label …]` */
+/** Parses `ADDRESS[/BITS] [brd …] [dev …] [scope …] [label …]`. */
 export function parseVip(line: Statement, notes: ImportNotes): { draft: Tree; address: Address } | undefined {
   const [addressText = '', ...rest] = line.words;
   const [host = '', bits] = addressText.split('/');

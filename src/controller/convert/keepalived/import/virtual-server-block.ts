@@ -1,4 +1,4 @@
-/** `virtual_server … { … }` and the groups that it may name (keepalived.conf(5), "LVS configuration"). */
+/** Converts a `virtual_server … { … }` block (keepalived.conf(5), "LVS configuration"). */
 import { getFamily } from '../../../../model/address.ts';
 import { areDraftsEqual, entry, map, values } from '../../topology-draft.ts';
 import { chooseServiceName } from '../service-name.ts';
@@ -23,9 +23,9 @@ import type { Statement } from './statement-parser.ts';
 
 export interface KeepalivedService {
   readonly at: At;
-  /** A name that says what it is: of its group, or of its port. */
+  /** A descriptive name, derived from the virtual_server_group or the port. */
   readonly name: string;
-  /** As the topology writes them, with protocol. Empty for a mark alone. */
+  /** The listeners in topology syntax. Empty for a firewall mark service. */
   readonly listen: readonly string[];
   readonly mark: number | null;
   readonly parts: readonly Part[];
@@ -113,7 +113,7 @@ function toDraftList(drafts: readonly Tree[], at: At): Tree {
   return { kind: 'list', items: drafts.map((draft) => ({ draft, at })) };
 }
 
-/** What every realserver is checked by; null: they differ, or are not checked. */
+/** Returns the checks if all realservers have the same ones. Returns null if they differ or there are none. */
 function findSharedChecks(destinations: readonly KeepalivedDestination[]): readonly Tree[] | null {
   const [first] = destinations;
   if (first === undefined || first.checks.length === 0) return null;
@@ -194,7 +194,7 @@ function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandler
   };
 }
 
-/** `type gue port 6080 nocsum`; without a word keepalived asks for no checksum (ipvs_cmd's flags are 0). */
+/** Parses `type gue port 6080 nocsum`. keepalived uses no checksum by default (the flags in ipvs_cmd are 0). */
 function parseTunnel(words: readonly string[], at: At, notes: ImportNotes): Tree | null {
   if (words[0] !== 'type') return null;
   const [, type = ''] = words;
@@ -207,7 +207,7 @@ function parseTunnel(words: readonly string[], at: At, notes: ImportNotes): Tree
   );
 }
 
-/** The mask alone implies the default time (check_parser.c). */
+/** A netmask without a timeout enables persistence with keepalived's default timeout (check_parser.c). */
 function parsePersistence(
   state: ServiceState,
   at: At,
@@ -222,7 +222,7 @@ function parsePersistence(
     notes.add('lost', at, 'persistence_timeout', 'a number was expected');
     return;
   }
-  // It is off with 0.
+  // A timeout of 0 disables persistence.
   if (seconds === 0) return;
   const timeout =
     seconds === undefined

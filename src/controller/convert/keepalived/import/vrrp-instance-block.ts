@@ -1,4 +1,4 @@
-/** `vrrp_instance NAME { … }` (keepalived.conf(5), "VRRP instance(s)"). */
+/** Converts a `vrrp_instance NAME { … }` block (keepalived.conf(5), "VRRP instance(s)"). */
 import { type Address, type Family, getFamily } from '../../../../model/address.ts';
 import { entry, type Item, map } from '../../topology-draft.ts';
 import { type HmacSettings, parseAuthHmac } from './auth-hmac-block.ts';
@@ -35,11 +35,11 @@ export interface KeepalivedInstance {
   /** Version 2 only. */
   readonly pass: { readonly at: At; readonly text: string } | null;
   readonly signing: HmacSettings | null;
-  /** What is the same on all directors, in the topology's words. */
+  /** The topology entries that must be the same on all directors. */
   readonly shared: readonly Part[];
 }
 
-/** What `global_defs` gives for all instances. */
+/** The defaults that `global_defs` sets for all instances. */
 export interface InstanceDefaults {
   readonly version: 2 | 3;
   readonly group: { readonly 4: Part | null; readonly 6: Part | null };
@@ -71,7 +71,7 @@ interface InstanceState {
   signing?: HmacSettings;
 }
 
-/** undefined: there is none without a VRID, and that is told. */
+/** Adds a note and returns undefined if the instance has no VRID or no VIP. */
 export function parseInstance(
   statement: Statement,
   defaults: InstanceDefaults,
@@ -163,7 +163,7 @@ function resolveVersion(state: InstanceState, family: Family, defaults: Instance
   return version;
 }
 
-/** vrrp.c: MASTER without a priority is the owner. */
+/** In keepalived, `state MASTER` without a priority means the address owner (vrrp.c). */
 function resolvePriority({ priority, isMaster }: InstanceState): number {
   return priority ?? (isMaster ? 255 : 100);
 }
@@ -177,7 +177,10 @@ function buildTrackEntry({ tracked }: InstanceState): Part[] {
   return kinds.length === 0 ? [] : [entry('track', map(...kinds), kinds[0]?.at ?? null)];
 }
 
-/** vrrp.c: `state MASTER` takes nopreempt and preempt_delay back. An owner needs no word for it. */
+/**
+ * In keepalived, `state MASTER` overrides nopreempt and preempt_delay (vrrp.c). The address owner always preempts and
+ * needs no entry.
+ */
 function buildPreemptEntries(state: InstanceState, at: At): Part[] {
   const { nopreempt, isMaster, delay } = state;
   if (resolvePriority(state) === 255 || (nopreempt !== undefined && !isMaster)) return [];
@@ -269,7 +272,7 @@ function parseAuthentication(statement: Statement, state: InstanceState, notes: 
   if (kind !== 'PASS') {
     notes.add('lost', at, `auth_type ${kind}`, 'lvsctl speaks PASS only: change it on both directors first');
   } else if (pass !== undefined) {
-    // vrrp_parser.c: the rest is cut off with a warning
+    // keepalived truncates the password to 8 bytes with a warning (vrrp_parser.c).
     state.pass = { at, text: new TextDecoder().decode(new TextEncoder().encode(pass).subarray(0, 8)) };
   }
 }

@@ -1,4 +1,4 @@
-/** `vrrp` and `sync_groups`. */
+/** Builds the `vrrp` and `sync_groups` sections. */
 import type { Address } from '../../../../model/address.ts';
 import { type Entry, entry, map, values } from '../../topology-draft.ts';
 import { escapeSecretSyntax, type Part, type Tree } from './block-reader.ts';
@@ -33,7 +33,7 @@ function buildInstanceEntry(
     `vrrp_instance ${name}`,
     notes,
   );
-  // Of whoever would pre-empt.
+  // Use the delay of the highest-priority director, because only that one preempts.
   const delay = preferredSide?.instance.shared.find(({ key }) => key === 'preempt_delay');
   const [vrid, ...rest] = delay === undefined ? shared : [...shared, delay];
   const at = preferredSide?.instance.at ?? null;
@@ -54,7 +54,7 @@ function buildInstanceEntry(
 const PEERS_COMMENT =
   'DECIDE: speakers that are no director of this topology; with their keepalived.conf they could be.';
 
-/** Only where it is not the first `dip` of each director, which is that of its first instance. */
+/** Omits `interface` if it equals the default: each director's first `dip`, which comes from its first instance. */
 function buildInterfaceEntry({ sides }: VirtualRouter, routers: readonly VirtualRouter[]): Part[] {
   const [first] = sides;
   const interfaceName = first?.instance.interface;
@@ -69,7 +69,7 @@ function buildInterfaceEntry({ sides }: VirtualRouter, routers: readonly Virtual
 
 function listUnmanagedPeers({ sides }: VirtualRouter): Address[] {
   const own = new Set(sides.flatMap(({ instance }) => instance.source ?? []));
-  // The address of a director whose file does not say its own is among the peers of the other.
+  // If a director's file has no source address, its address is one of the peers listed in the other file.
   const unknownSourceCount = sides.filter(({ instance }) => instance.source === null).length;
   const peers = [...new Set(sides.flatMap(({ instance }) => instance.peers))].filter((peer) => !own.has(peer));
   return sides[0]?.instance.transport === 'unicast'
@@ -127,7 +127,7 @@ function reportSecretMismatch(what: string, sides: number, found: readonly Secre
     notes.add('decide', at, what, 'not the same on all directors, which then do not believe each other');
 }
 
-/** Secrets stay where they are: the topology says where to find them. */
+/** By default a secret is not copied into the topology, which refers to an environment variable instead. */
 function formatSecret(
   { at, text }: Secret,
   {
@@ -146,7 +146,7 @@ function buildVariableName(prefix: string, router: string): string {
   return `${prefix}_${router.replaceAll(/[^A-Za-z0-9]/g, '_').toUpperCase()}`;
 }
 
-/** Groups of the same routers are one, whatever they are called. */
+/** Merges sync groups that have the same members, even if their names differ between the files. */
 export function buildSyncGroupsSection(
   directors: readonly ImportedDirector[],
   routers: readonly VirtualRouter[],

@@ -1,4 +1,6 @@
-/** Topology → keepalived.conf → topology: what comes back is what went out, and what does not is told. */
+/**
+ * Exports a topology to keepalived.conf and imports it again. Every setting must survive the round trip or be reported.
+ */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -33,7 +35,10 @@ function roundTrip(config: Config): Config {
   return topology.config;
 }
 
-/** lvsctl takes the interface of the last dip by itself, keepalived wants it said. A realserver's weight may stand with it or with the service, a check's port go without saying. */
+/**
+ * Removes differences that have no effect: the default sync interface (keepalived needs it explicitly), whether a
+ * weight is set on the realserver or in the service, and default ports.
+ */
 function normalize(config: Config): unknown {
   return {
     ...config,
@@ -54,13 +59,13 @@ function normalize(config: Config): unknown {
 }
 
 describe('a topology that is exported and imported', () => {
-  it.each(['dr', 'nat', 'tun', 'ipv6', 'vrrp-only'])('%s.yaml is the same, and nothing is untold', (name) => {
+  it.each(['dr', 'nat', 'tun', 'ipv6', 'vrrp-only'])('%s.yaml is unchanged and has no unsupported settings', (name) => {
     const config = loadExample(name);
     expect(exportKeepalived(config, 'shown').untold).toEqual([]);
     expect(normalize(roundTrip(config))).toEqual(normalize(config));
   });
 
-  it('tells by path what keepalived has no word for', () => {
+  it('reports unsupported settings with their key path', () => {
     const { untold } = exportKeepalived(loadExample('full'), 'left out');
     const paths = untold.map(({ path }) => path);
     expect(new Set(untold.map(({ path, why }) => `${path} ${why}`)).size).toBe(untold.length);
@@ -75,7 +80,7 @@ describe('a topology that is exported and imported', () => {
     );
   });
 
-  it('says nothing that could be taken for another word', () => {
+  it('quotes special characters and omits commands that cannot be quoted', () => {
     const [first] = exportKeepalived(
       loadConfig(`
 cluster: odd
