@@ -34,10 +34,10 @@ export function findDrainObjections(
 
 function findSchedulerObjections({ name, scheduler, schedulerFallback }: ServiceConfig): string[] {
   if (scheduler === 'dh')
-    return [`${name} is scheduled by dh, which refuses all clients that it would send to a realserver at weight 0`];
+    return [`service ${name} uses the dh scheduler, which refuses all clients that hash to a realserver with weight 0`];
   if ((scheduler !== 'sh' && scheduler !== 'mh') || schedulerFallback) return [];
   return [
-    `${name} is scheduled by ${scheduler} without fallback, which refuses all clients of a realserver at weight 0`,
+    `service ${name} uses the ${scheduler} scheduler without fallback, which refuses all clients that hash to a realserver with weight 0`,
   ];
 }
 
@@ -52,7 +52,9 @@ function findQuorumObjections(
   if (remaining.length === current.length) return [];
   const [before, after] = [sumWeights(current), sumWeights(remaining)];
   if (after >= quorum.weight) return [];
-  return [`${name} would keep weight ${after} of ${before}, and its quorum is ${quorum.weight}`];
+  return [
+    `service ${name} would lose its quorum: the total weight would drop from ${before} to ${after}, but the quorum is ${quorum.weight}`,
+  ];
 }
 
 function sumWeights(realservers: ServiceConfig['realservers']): number {

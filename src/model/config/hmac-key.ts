@@ -16,16 +16,16 @@ const HEX = /^(?:(\d{1,3})[ \t]+)?hex:([0-9a-f]*)$/i;
 
 /** Describes the valid key formats in error messages. */
 export const HMAC_KEY_FORMAT =
-  '32 to 64 bytes: hex:… with or without a number from 1 to 255 before it, or a passphrase';
+  'a key of 32 to 64 bytes: a passphrase, or hex:DIGITS with an optional key ID from 1 to 255 before it';
 
 /** @returns the key, or a problem text that completes the sentence "the key …" without revealing the key */
 export function parseHmacKey(text: string): HmacKey | { readonly problem: string } {
   const [, number, digits] = HEX.exec(text.trim()) ?? [];
-  if (digits !== undefined && digits.length % 2 === 1) return { problem: 'has half a byte' };
+  if (digits !== undefined && digits.length % 2 === 1) return { problem: 'has an odd number of hex digits' };
   const bytes = digits === undefined ? new TextEncoder().encode(text) : decodeHex(digits);
-  if (bytes.length < MIN_KEY_BYTES || bytes.length > MAX_KEY_BYTES) return { problem: `has ${bytes.length} bytes` };
+  if (bytes.length < MIN_KEY_BYTES || bytes.length > MAX_KEY_BYTES) return { problem: `is ${bytes.length} bytes long` };
   const id = number === undefined ? deriveKeyId(bytes) : Number(number);
-  if (id < 1 || id > 255) return { problem: `has number ${id}` };
+  if (id < 1 || id > 255) return { problem: `has the invalid ID ${id}` };
   return { id, bytes };
 }
 

@@ -76,9 +76,9 @@ function findRouterChanges(before: VrrpParameters, after: VrrpParameters): strin
     const [from, to] = [before.speakers[name], after.speakers[name]];
     if (from === to) return [];
     if (from !== undefined && to !== undefined)
-      return [`source of ${name} ${from ?? 'link-local'} → ${to ?? 'link-local'}`];
+      return [`source address of ${name} ${from ?? 'link-local'} → ${to ?? 'link-local'}`];
     if (!isUnicast && (isSameKey || from !== undefined)) return [];
-    return [from === undefined ? `${name} joins` : `${name} leaves`];
+    return [from === undefined ? `${name} is added` : `${name} is removed`];
   });
 }
 

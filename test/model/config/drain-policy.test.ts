@@ -12,13 +12,31 @@ const ALL = set(1, 2, 3);
 
 describe('draining and the quorum', () => {
   it.each<[string, number, Set<string>, Set<string>, string[]]>([
-    ['holds', 5, set(1), ALL, []],
-    ['is missed by one', 6, set(1), ALL, ['http would keep weight 5 of 6, and its quorum is 6']],
-    ['is of weight, not of heads', 3, set(1, 2), ALL, []],
-    ['is lost with the last one', 1, ALL, ALL, ['http would keep weight 0 of 6, and its quorum is 1']],
-    ['does not count who serves nobody', 4, set(1), set(1, 2), ['http would keep weight 2 of 3, and its quorum is 4']],
-    ['is not lost by one that serves nobody anyway', 4, set(3), set(1, 2), []],
-    ['is no matter of realservers of others', 6, new Set(['db1']), ALL, []],
+    ['allows a drain that keeps the quorum', 5, set(1), ALL, []],
+    [
+      'objects if the remaining weight is one below the quorum',
+      6,
+      set(1),
+      ALL,
+      ['service http would lose its quorum: the total weight would drop from 6 to 5, but the quorum is 6'],
+    ],
+    ['counts weights, not realservers', 3, set(1, 2), ALL, []],
+    [
+      'objects to draining all realservers',
+      1,
+      ALL,
+      ALL,
+      ['service http would lose its quorum: the total weight would drop from 6 to 0, but the quorum is 1'],
+    ],
+    [
+      'does not count realservers that are not serving',
+      4,
+      set(1),
+      set(1, 2),
+      ['service http would lose its quorum: the total weight would drop from 3 to 2, but the quorum is 4'],
+    ],
+    ['allows draining a realserver that is not serving', 4, set(3), set(1, 2), []],
+    ['ignores realservers of other services', 6, new Set(['db1']), ALL, []],
   ])('%s', (_what, weight, draining, serving, objections) => {
     expect(findDrainObjections(web(quorum(weight)), draining, serving)).toEqual(objections);
   });
@@ -29,9 +47,15 @@ describe('draining and the scheduler', () => {
     [{ scheduler: 'wlc', schedulerFallback: false }, null],
     [{ scheduler: 'sh', schedulerFallback: true }, null],
     [{ scheduler: 'mh', schedulerFallback: true }, null],
-    [{ scheduler: 'sh', schedulerFallback: false }, /^http is scheduled by sh without fallback, which refuses/],
-    [{ scheduler: 'mh', schedulerFallback: false }, /^http is scheduled by mh without fallback, which refuses/],
-    [{ scheduler: 'dh', schedulerFallback: true }, /^http is scheduled by dh, which refuses/],
+    [
+      { scheduler: 'sh', schedulerFallback: false },
+      /^service http uses the sh scheduler without fallback, which refuses/,
+    ],
+    [
+      { scheduler: 'mh', schedulerFallback: false },
+      /^service http uses the mh scheduler without fallback, which refuses/,
+    ],
+    [{ scheduler: 'dh', schedulerFallback: true }, /^service http uses the dh scheduler, which refuses/],
   ])('%j', (change, objection) => {
     const found = findDrainObjections(web(change), set(1), ALL);
     expect(found).toEqual(objection === null ? [] : [expect.stringMatching(objection)]);

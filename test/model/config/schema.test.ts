@@ -76,7 +76,7 @@ describe('the key documentation', () => {
   /** Finds the parser of a key by its path, looking through lists and alternative notations. */
   function getParserAt(shape: ValueParser<unknown>, steps: readonly string[]): ValueParser<unknown> {
     const found = search(shape, steps);
-    if (found === undefined) throw new Error(`no shape at ${steps.join('.')}`);
+    if (found === undefined) throw new Error(`no parser at ${steps.join('.')}`);
     return found;
   }
 

@@ -40,10 +40,15 @@ describe('an instance in a sync group', () => {
   });
 
   it.each<[string, Partial<InstanceConfig>[], boolean, number]>([
-    ['nobody pre-empts', [{ preemptDelayMs: 1 }, { preemptDelayMs: 2 }], false, 1],
-    ['one does', [{ preemptDelayMs: 9 }, { preempt: true, preemptDelayMs: 2 }], true, 2],
+    ['does not preempt if no member does', [{ preemptDelayMs: 1 }, { preemptDelayMs: 2 }], false, 1],
     [
-      'both do',
+      'preempts with the delay of the only preempting member',
+      [{ preemptDelayMs: 9 }, { preempt: true, preemptDelayMs: 2 }],
+      true,
+      2,
+    ],
+    [
+      'preempts with the longest delay if both members preempt',
       [
         { preempt: true, preemptDelayMs: 9 },
         { preempt: true, preemptDelayMs: 2 },

@@ -27,21 +27,21 @@ describe('VRRP parameters', () => {
     ['group', multicast, { ...multicast, multicastGroup: address('224.0.0.118') }, ['group 224.0.0.18 → 224.0.0.118']],
     ['interval of version 2', pass('x'), { ...pass('x'), advertIntervalMs: 2000 }, ['interval 1000 ms → 2000 ms']],
     ['password', pass('one'), pass('two'), ['authentication']],
-    ['password where there was none', { version: 2 }, pass('two'), ['authentication']],
+    ['password (newly set)', { version: 2 }, pass('two'), ['authentication']],
     [
       'source',
       {},
       { speakers: [router('a', '10.9.0.1'), router('b', '10.9.0.9')] },
-      ['source of b 10.9.0.2 → 10.9.0.9'],
+      ['source address of b 10.9.0.2 → 10.9.0.9'],
     ],
-    ['third one', {}, { speakers: three }, ['c joins']],
+    ['directors (one added)', {}, { speakers: three }, ['c is added']],
     [
-      'third one by multicast, and another key',
+      'directors (one added) and HMAC key, with multicast',
       { ...multicast, ...hmac('one') },
       { ...multicast, ...hmac('two'), speakers: three },
-      ['c joins'],
+      ['c is added'],
     ],
-    ['third one less', { speakers: three }, {}, ['c leaves']],
+    ['directors (one removed)', { speakers: three }, {}, ['c is removed']],
   ])('are incompatible after a change of: %s', (_what, before, after, differences) => {
     expect(findVrrpIncompatibilities(getVrrpParameters(instance(before)), getVrrpParameters(instance(after)))).toEqual(
       differences,
@@ -51,16 +51,16 @@ describe('VRRP parameters', () => {
   it.each<[string, Partial<InstanceConfig>, Partial<InstanceConfig>]>([
     ['interval of version 3', {}, { advertIntervalMs: 100 }],
     ['checksum', {}, { checksum: 'plain' }],
-    ['priorities and pre-emption', {}, { preempt: true, speakers: [...(instance().speakers ?? [])].toReversed() }],
-    ['third one by multicast', multicast, { ...multicast, speakers: three }],
+    ['priorities and preemption', {}, { preempt: true, speakers: [...(instance().speakers ?? [])].toReversed() }],
+    ['directors (one added), with multicast', multicast, { ...multicast, speakers: three }],
     [
-      'third one by multicast, and the same key',
+      'directors (one added), with multicast and the same HMAC key',
       { ...multicast, ...hmac('one') },
       { ...multicast, ...hmac('one'), speakers: three },
     ],
     ['HMAC key', hmac('one'), hmac('two')],
     ['HMAC mode', hmac('one'), hmac('one', 'permissive')],
-    ['beginning of signing', {}, hmac('one')],
+    ['HMAC (newly enabled)', {}, hmac('one')],
     ['name', {}, { name: 'other' }],
   ])('stay compatible after a change of: %s', (_what, before, after) => {
     expect(findVrrpIncompatibilities(getVrrpParameters(instance(before)), getVrrpParameters(instance(after)))).toEqual(

@@ -85,7 +85,8 @@ function parseDefault<T>(shape: ValueParser<T>, yaml: string): T {
   const findings: Finding[] = [];
   const { root } = parseYamlDocument(yaml);
   const value = root === null ? undefined : shape.parse(root, findings);
-  if (value === undefined || findings.length > 0) throw new Error(`the default '${yaml}' does not fit its own shape`);
+  if (value === undefined || findings.length > 0)
+    throw new Error(`schema bug: the default '${yaml}' is not valid for its own key`);
   return value;
 }
 
@@ -150,7 +151,7 @@ function createMissingKeyError(parent: Raw, key: string, field: Field<unknown>):
   return {
     ...(parent.keyPosition ?? parent.position),
     path,
-    message: `'${key}' is missing`,
+    message: `required key '${key}' is missing`,
     expected: field.shape.expected,
     suggestion: null,
     severity: 'error',
@@ -164,7 +165,7 @@ export function reportMismatch(
   findings: Finding[],
   suggestion: string | null = null,
 ): undefined {
-  findings.push(createNodeError(raw, `${describeNode(raw)} does not fit here`, expected, suggestion));
+  findings.push(createNodeError(raw, `${describeNode(raw)} is not valid here`, expected, suggestion));
   return undefined;
 }
 

@@ -6,13 +6,13 @@ import { alternatives, defaulted, mapped, optional, record, required, type Value
 import { oneOf, scalar, text } from './scalars.ts';
 
 export const address = scalar<Address>('an IP address such as 192.0.2.10', { type: 'string' }, (raw) => {
-  if (raw.source.includes('/')) return { because: 'has a prefix length; write the address alone' };
+  if (raw.source.includes('/')) return { because: 'has a prefix length; write the address without it' };
   return typeof raw.value === 'string' ? parseAddress(raw.value) : undefined;
 });
 
 /** IFNAMSIZ is 16 including the terminating NUL. The kernel rejects '/', ':' and whitespace (dev_valid_name). */
 export const interfaceName: ValueParser<string> = text(
-  "an interface's name such as eth1",
+  'an interface name such as eth1',
   /^(?!\.{1,2}$)[^\s/:\0]{1,15}$/,
 );
 
@@ -65,32 +65,32 @@ const fullVip = mapped(
   record('a virtual address with its settings', {
     address: required(
       addressOrPrefix,
-      'The virtual address; /32 (or /128) unless a prefix length is written.',
+      'The virtual IP address (VIP). The prefix length defaults to /32 for IPv4 and /128 for IPv6.',
       '192.0.2.101/24',
     ),
     interface: optional(
       interfaceName,
-      'the interface whose network contains it',
-      'The interface on which the address goes.',
+      'the interface whose network contains the address',
+      'The interface to which the VIP is added.',
       'eth0',
     ),
     label: optional(
       text('a label of at most 15 characters', /^[^\s/]{1,15}$/),
       'none',
-      'Label shown by `ip addr` (IPv4 only).',
+      'The address label that `ip addr` shows (IPv4 only).',
       '"eth0:web"',
     ),
     scope: defaulted(
       oneOf('global', 'link', 'host'),
       'global',
-      'Scope of the address, as in `ip addr add … scope`.',
-      'Virtual addresses are there to be reached from everywhere.',
+      'The scope of the VIP, as in `ip addr add … scope` (IPv4 only).',
+      'A VIP must normally be reachable from other networks.',
       'link',
     ),
     broadcast: optional(
       address,
       'none',
-      'Broadcast address to set with it (IPv4 only).',
+      'The broadcast address of the VIP (IPv4 only).',
       '192.0.2.255',
       'A /32 has no broadcast address.',
     ),
@@ -127,13 +127,14 @@ export const netmask: ValueParser<number> = scalar(
 
 /** Parses a range of firewall marks written as base and prefix length, such as `0x4c560000/16`. */
 export const markRange = scalar<{ readonly base: number; readonly prefixLength: number }>(
-  'a range of marks such as 0x4c560000/16',
+  'a range of firewall marks such as 0x4c560000/16',
   { type: 'string', pattern: '^0x[0-9a-fA-F]{1,8}/\\d{1,2}$' },
   (raw) => {
     const [, base, length] = /^(0x[0-9a-fA-F]{1,8})\/(\d{1,2})$/.exec(raw.source) ?? [];
     const prefixLength = Number(length);
     if (base === undefined || prefixLength < 1 || prefixLength > 31) return undefined;
-    if (Number(base) % 2 ** (32 - prefixLength) !== 0) return { because: `has bits set beyond /${prefixLength}` };
+    if (Number(base) % 2 ** (32 - prefixLength) !== 0)
+      return { because: `has bits set outside the /${prefixLength} prefix` };
     return { base: Number(base), prefixLength };
   },
 );

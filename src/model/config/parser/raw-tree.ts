@@ -74,7 +74,7 @@ const MAX_QUOTE_LENGTH = 60;
 export function describeNode(raw: Raw): string {
   if (raw.kind === 'map') return 'a mapping';
   if (raw.kind === 'list') return 'a list';
-  if (raw.value === null) return 'nothing';
+  if (raw.value === null) return 'an empty value';
   const text = raw.source.length > MAX_QUOTE_LENGTH ? `${raw.source.slice(0, MAX_QUOTE_LENGTH)}…` : raw.source;
   return typeof raw.value === 'string' ? `'${text}'` : text;
 }

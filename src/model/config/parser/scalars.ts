@@ -38,21 +38,23 @@ export function scalar<T>(
 export function text(expected: string, pattern: RegExp = /^/): ValueParser<string> {
   const json = pattern.source === '^' ? { type: 'string' } : { type: 'string', pattern: pattern.source };
   return scalar<string>(expected, json, (raw) => {
-    if (typeof raw.value !== 'string') return { because: `is not text; write "${raw.source}" in quotes` };
+    if (typeof raw.value !== 'string') return { because: `is not a string; put it in quotes: "${raw.source}"` };
     if (/(?<!\$)\$\{/.test(raw.value))
-      return { because: 'refers to a secret, which this key does not take; a literal ${ is written $${' };
+      return {
+        because: 'contains a secret reference, which this key does not support; to get a literal ${, write $${',
+      };
     const value = raw.value.replaceAll('$${', '${');
-    if (value.includes('\0')) return { because: 'holds a zero byte' };
+    if (value.includes('\0')) return { because: 'contains a NUL byte' };
     return pattern.test(value) ? value : undefined;
   });
 }
 
 /** Accepts a string or a number and returns its source text. Used for command arguments and sysctl values. */
-export const textOrNumber = scalar<string>('text or a number', { type: ['string', 'number'] }, (raw) => {
+export const textOrNumber = scalar<string>('a string or a number', { type: ['string', 'number'] }, (raw) => {
   if (typeof raw.value !== 'string') return raw.source;
   if (/(?<!\$)\$\{/.test(raw.value))
-    return { because: 'refers to a secret, which this key does not take; a literal ${ is written $${' };
-  return raw.value.includes('\0') ? { because: 'holds a zero byte' } : raw.value.replaceAll('$${', '${');
+    return { because: 'contains a secret reference, which this key does not support; to get a literal ${, write $${' };
+  return raw.value.includes('\0') ? { because: 'contains a NUL byte' } : raw.value.replaceAll('$${', '${');
 });
 
 export const flag: ValueParser<boolean> = scalar('true or false', { type: 'boolean' }, (raw) =>
@@ -105,7 +107,7 @@ export function duration(limits: DurationLimits = { least: '1ms', most: '30d' })
 
 /** Parses a percentage: `60%` → 0.6 */
 export const share: ValueParser<number> = scalar(
-  'a share such as 60%, from 1% to 100%',
+  'a percentage such as 60%, from 1% to 100%',
   { type: 'string', pattern: '^\\d{1,3}%$' },
   (raw) => {
     const percent = Number(/^(\d{1,3})%$/.exec(raw.source)?.[1] ?? Number.NaN);

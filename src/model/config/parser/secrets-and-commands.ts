@@ -8,13 +8,14 @@ const REFERENCE = /^\$\{(env|file|cmd):([^}]+)\}$/;
 
 /** Accepts `${env:NAME}`, `${file:path}` or `${cmd:command line}` as the whole value, or the literal secret. */
 export const secret = scalar<SecretSource>(
-  'a secret: ${env:NAME}, ${file:path}, ${cmd:command}, or the text itself',
+  'a secret: ${env:NAME}, ${file:path}, ${cmd:command} or a literal string',
   { type: 'string' },
   (raw) => {
     if (typeof raw.value !== 'string') return undefined;
     const [, source, value] = REFERENCE.exec(raw.value) ?? [];
     if (source !== undefined && value !== undefined) return { source: source as 'env' | 'file' | 'cmd', value };
-    if (/(?<!\$)\$\{/.test(raw.value)) return { because: 'holds a reference that is not the whole value' };
+    if (/(?<!\$)\$\{/.test(raw.value))
+      return { because: 'mixes a secret reference with other text; the reference must be the whole value' };
     return raw.value === '' ? undefined : { source: 'literal', value: raw.value.replaceAll('$${', '${') };
   },
 );
@@ -36,7 +37,7 @@ export const argv: ValueParser<Argv> = {
       ...program.position,
       path: program.path,
       message: `'${value[0]}' is not an absolute path`,
-      expected: 'the absolute path of a program: there is no shell and no PATH',
+      expected: 'the absolute path of a program, because commands run without a shell or PATH lookup',
       suggestion: null,
       severity: 'error',
     });

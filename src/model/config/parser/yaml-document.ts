@@ -74,7 +74,7 @@ export function parseYamlDocument(
   } catch (error) {
     // The YAML parser recurses into nested collections. A stack overflow is the only exception it is known to throw.
     const cause = error instanceof RangeError ? 'it is nested too deeply' : String(error);
-    return { root: null, findings: [...findings, errorAtStart(`the file cannot be read as YAML: ${cause}`)] };
+    return { root: null, findings: [...findings, errorAtStart(`cannot parse the file as YAML: ${cause}`)] };
   }
 }
 
@@ -88,12 +88,12 @@ function positionAt(offset: number, lines: LineCounter): Position {
 }
 
 const YAML_ERROR_MESSAGES: Readonly<Partial<Record<YAMLError['code'], string>>> = {
-  TAB_AS_INDENT: 'a tab is used for indentation: YAML wants spaces',
-  MULTIPLE_DOCS: 'the file holds more than one YAML document',
+  TAB_AS_INDENT: 'a tab is used for indentation; YAML requires spaces',
+  MULTIPLE_DOCS: 'the file contains more than one YAML document',
 };
 
 const VAULT_MESSAGE =
-  'this is encrypted by ansible-vault, which is not read: decrypt it into a file that only you can read';
+  'content encrypted by ansible-vault is not supported; decrypt it into a file that only you can read';
 
 function toSyntaxFinding(error: YAMLError, lines: LineCounter): Finding {
   const isVault = error.code === 'TAG_RESOLVE_FAILED' && /!vault(?:-encrypted)?$/.test(error.message);
@@ -139,7 +139,7 @@ function convertNode(node: unknown, location: NodeLocation, state: ParseState): 
   if (countValueAndCheckLimit(location, state)) return null;
   if (isAlias(node)) return resolveAlias(node, node.source, location, state);
   if (!(isScalar(node) || isMap(node) || isSeq(node))) return createNullScalar(location);
-  if (location.depth > MAX_DEPTH) return reportNodeError(node, location, 'nested too deeply', state);
+  if (location.depth > MAX_DEPTH) return reportNodeError(node, location, 'the value is nested too deeply', state);
   const position = positionAt(getOffset(node), state.lines);
   const located = { path: location.path, keyPosition: location.keyPosition, position };
   if (isMap(node)) return { kind: 'map', ...located, entries: convertEntries(node, location, state) };
@@ -157,7 +157,7 @@ function convertNode(node: unknown, location: NodeLocation, state: ParseState): 
   const isPlain = node.type === 'PLAIN' && node.tag === undefined;
   const value = isPlain && state.dialect === 'ansible' ? parseYaml11Scalar(node.source ?? '') : node.value;
   if (value !== null && !['string', 'number', 'boolean'].includes(typeof value)) {
-    return reportNodeError(node, location, 'a value of a kind that no key takes', state);
+    return reportNodeError(node, location, 'unsupported value type; use a string, number or boolean', state);
   }
   const scalar = value as string | number | boolean | null;
   return { kind: 'scalar', ...located, value: scalar, source: node.source ?? String(scalar ?? '') };
@@ -168,7 +168,7 @@ function countValueAndCheckLimit(location: NodeLocation, state: ParseState): boo
   state.values++;
   if (state.open.size > 0) state.aliased++;
   const isOverLimit = state.values - MAX_VALUES > 0 || state.aliased - MAX_ALIASED_VALUES > 0;
-  const message = 'the file holds too many values';
+  const message = 'the file contains too many values';
   if (isOverLimit && !state.findings.some((finding) => finding.message === message))
     reportNodeError(null, location, message, state);
   return isOverLimit;
@@ -183,8 +183,8 @@ function createNullScalar(location: NodeLocation): Raw {
 function resolveAlias(alias: Node, anchor: string, location: NodeLocation, state: ParseState): Raw | null {
   const target = state.anchors.get(anchor)?.findLast((node) => getOffset(node) < getOffset(alias));
   if (target === undefined)
-    return reportNodeError(alias, location, `no anchor &${anchor} stands before this alias`, state);
-  if (state.open.has(target)) return reportNodeError(alias, location, `the anchor &${anchor} holds itself`, state);
+    return reportNodeError(alias, location, `the anchor &${anchor} is not defined before this alias`, state);
+  if (state.open.has(target)) return reportNodeError(alias, location, `the anchor &${anchor} refers to itself`, state);
   state.open.add(target);
   const raw = convertNode(target, location, state);
   state.open.delete(target);
@@ -215,8 +215,7 @@ function convertEntries(
     const raw = convertNode(pair.value, childLocation, state);
     if (raw === null) continue;
     if (key.isMerge) mergeInto(merged, raw, location, state);
-    else if (own.has(key.text))
-      reportErrorAt(key.position, childLocation.path, 'this key stands twice in one mapping', state);
+    else if (own.has(key.text)) reportErrorAt(key.position, childLocation.path, 'duplicate key in this mapping', state);
     else own.set(key.text, raw);
   }
   return new Map([...merged, ...own]);
@@ -252,7 +251,12 @@ function mergeInto(merged: Map<string, Raw>, raw: Raw, location: NodeLocation, s
   const sources = raw.kind === 'list' ? raw.items : [raw];
   for (const source of sources) {
     if (source.kind !== 'map') {
-      reportErrorAt(source.position, location.path, 'a merge key takes a mapping or a list of mappings', state);
+      reportErrorAt(
+        source.position,
+        location.path,
+        'the value of a merge key (<<) must be a mapping or a list of mappings',
+        state,
+      );
       continue;
     }
     for (const [key, value] of source.entries) if (!merged.has(key)) merged.set(key, value);

@@ -88,11 +88,11 @@ interface Participant {
 function listParticipants(name: string, raw: RawInstance, { report }: ResolveContext): Participant[] {
   const at = ['vrrp', name];
   if (raw.prefer !== undefined && raw.priority !== undefined) {
-    report([...at, 'priority'], '`prefer` and `priority` stand together', { expected: 'one of the two' });
+    report([...at, 'priority'], '`prefer` and `priority` cannot be used together', { expected: 'only one of them' });
   }
   if (raw.prefer === undefined && raw.priority === undefined) {
     const expected = 'prefer: [lb1, lb2], or priority: { lb1: 110, lb2: 100 }';
-    report(at, 'neither `prefer` nor `priority` says which directors take part', { expected });
+    report(at, 'the instance has no directors: set `prefer` or `priority`', { expected });
   }
   const byPriority = (raw.priority ?? []).map(([director, priority]) => ({
     director,
@@ -111,7 +111,7 @@ function resolveRouters(name: string, raw: RawInstance, context: ResolveContext)
   const { top, report } = context;
   const seen = new Set<string>();
   const routers = listParticipants(name, raw, context).flatMap(({ director, priority, steps }) => {
-    if (seen.has(director)) report(steps, `director '${director}' stands here twice`);
+    if (seen.has(director)) report(steps, `director '${director}' is listed twice`);
     seen.add(director);
     const dips = top.directors.find(([other]) => other === director)?.[1].dip;
     const router = dips === undefined ? undefined : resolveInterfaceAndSource(dips, name, director, raw, context);
@@ -135,7 +135,7 @@ function resolveInterfaceAndSource(
   if (dip === undefined) {
     if (first === undefined) return undefined;
     const interfaces = dips.map(([one]) => one);
-    report(['vrrp', name, 'interface'], `director '${director}' has no dip on ${raw.interface}`, {
+    report(['vrrp', name, 'interface'], `director '${director}' has no \`dip\` on interface ${raw.interface}`, {
       expected: `one of ${interfaces.join(', ')}`,
       suggestion: suggestName(raw.interface ?? '', interfaces),
     });
@@ -163,7 +163,7 @@ function checkSource(
   { report }: ResolveContext,
 ): void {
   if (raw.source === undefined || routers.some(({ source }) => source === raw.source)) return;
-  report(['vrrp', name, 'source'], `${raw.source} is no dip of a director that takes part`, {
+  report(['vrrp', name, 'source'], `${raw.source} is not a \`dip\` of any director of this instance`, {
     expected: ["one of the directors' own addresses", routers.flatMap(({ source }) => source ?? []).join(', ')]
       .filter((words) => words !== '')
       .join(', such as '),

@@ -8,55 +8,55 @@ const interval = duration({ least: '100ms', most: '1d' });
 const pause = duration({ least: '0s', most: '1d' });
 
 const descriptions = {
-  interval: 'Time from one probe of a realserver to the next.',
-  timeout: 'A probe that takes longer has failed.',
-  retries: 'Further tries after a failure before the verdict is down.',
-  retry_delay: 'Time between those tries.',
-  rise: 'Successes in a row before a failed realserver is up again.',
-  warmup: 'The first probe comes after a random part of this.',
+  interval: 'The time between two health check probes of a realserver.',
+  timeout: 'The time limit for one probe. A probe that takes longer counts as failed.',
+  retries: 'How many times a failed probe is retried before the realserver is marked down.',
+  retry_delay: 'The time between retries of a failed probe.',
+  rise: 'How many probes in a row must succeed before a failed realserver is marked up again.',
+  warmup: 'The maximum delay before the first probe. The actual delay is random.',
 };
 
 /** Schema of `check_defaults`. */
-export const checkDefaults = record('timing of checks', {
+export const checkDefaults = record('default timing for health checks', {
   interval: defaulted(
     interval,
     '5s',
     descriptions.interval,
-    'A dead realserver is out within about 14s; thousands of probes cost little.',
+    'A failed realserver is taken out of service within about 14s, and even thousands of probes cause little load.',
     '10s',
   ),
   timeout: defaulted(
     interval,
     '2s',
     descriptions.timeout,
-    'What takes longer than 2s is broken for its users too.',
+    'A realserver that needs more than 2s to respond is too slow for its users too.',
     '1s',
   ),
-  retries: defaulted(integer(0, 100), '2', descriptions.retries, 'One lost packet is not an outage.', '1'),
-  retry_delay: defaulted(
-    pause,
-    '1s',
-    descriptions.retry_delay,
-    'Long enough for a restart of a process to be over.',
-    '2s',
+  retries: defaulted(
+    integer(0, 100),
+    '2',
+    descriptions.retries,
+    'A single lost packet should not count as an outage.',
+    '1',
   ),
+  retry_delay: defaulted(pause, '1s', descriptions.retry_delay, 'Gives a restarting process time to come back.', '2s'),
   rise: defaulted(
     integer(1, 100),
     '2',
     descriptions.rise,
-    'The first answer of a starting application is often its last.',
+    'An application that is starting may respond once and then fail again.',
     '3',
   ),
   warmup: optional(
     pause,
-    'the interval',
+    'the value of `interval`',
     descriptions.warmup,
     '5s',
-    'Spreads the probes, so that thousands do not go out at once.',
+    'Spreads the probes over time, so that thousands of them are not sent at once.',
   ),
 });
 
-const fromDefaults = 'as in `check_defaults`';
+const fromDefaults = 'the value in `check_defaults`';
 
 const timing = {
   interval: optional(interval, fromDefaults, descriptions.interval, '10s'),
@@ -67,15 +67,15 @@ const timing = {
   warmup: optional(pause, fromDefaults, descriptions.warmup, '5s'),
 };
 
-const probePort = optional(port, "the realserver's port in the service", 'Port to probe.', '8080');
+const probePort = optional(port, "the realserver's port in the service", 'The port to probe.', '8080');
 
 const from = record('{ address, port }', {
-  address: optional(address, 'chosen by the kernel', 'Source address of the probe.', '192.0.2.11'),
+  address: optional(address, 'chosen by the kernel', 'The source address of the probe.', '192.0.2.11'),
   port: defaulted(
     integer(0, 65535),
     '0',
-    'Source port of the probe; 0: any.',
-    'A fixed port allows one probe at a time.',
+    'The source port of the probe. 0 lets the kernel choose one.',
+    'A fixed port allows only one probe at a time.',
     '0',
   ),
 });
@@ -84,25 +84,30 @@ const target = {
   port: probePort,
   connect: optional(
     record('{ address, port }', {
-      address: optional(address, "the realserver's own", 'Address to probe.', '192.0.2.21'),
+      address: optional(address, "the realserver's address", 'The address to probe.', '192.0.2.21'),
       port: probePort,
     }),
-    "the realserver's own address and port",
-    "Where to probe instead of the realserver's own address and port.",
+    "the realserver's address and port",
+    'The address and port to probe instead of those of the realserver.',
     '{ address: 192.0.2.21, port: 2525 }',
   ),
-  from: optional(from, 'chosen by the kernel', 'Source of the probe.', '{ address: 192.0.2.11, port: 0 }'),
+  from: optional(
+    from,
+    'chosen by the kernel',
+    'The source address and port of the probe.',
+    '{ address: 192.0.2.11, port: 0 }',
+  ),
   mark: optional(
     integer(1, 0xffffffff),
     'none',
-    "Firewall mark of the probe's packets, for policy routing. Not one of `ipvs.probe_marks` or of a service: IPVS would take the probe for its clients'.",
+    'The firewall mark to set on probe packets, for policy routing. It must not be in `ipvs.probe_marks` or be the mark of a service, because IPVS would then treat the probe as client traffic.',
     '77',
   ),
   via: defaulted(
     oneOf('rip', 'vip'),
     'rip',
-    "rip: probe the realserver's own address; vip: the path that clients take, to each listener of the service (of `port`, where the check names one) and through IPVS on this director to that realserver, MASTER or not: a VIP that is missing on the realserver, an application that listens on its own address only and a dead tunnel are found. For tcp, http, https, smtp, dns and udp checks; address, source and mark are chosen by the agent. With DR and TUN it sets accept_local on the interface that the answers come in by.",
-    'The plain probe needs no marks and lets no packet in that claims to be from this host; the other finds what only clients would.',
+    "The path that the probe takes. `rip` probes the realserver's own address. `vip` takes the same path as a client: it connects to each listener of the service (only those on `port`, if set), and IPVS on this director forwards it to the realserver, on MASTER and BACKUP alike. This detects a VIP that is missing on the realserver, an application that does not listen on the VIP, and a broken tunnel. `vip` works for tcp, http, https, smtp, dns and udp checks, and the agent chooses the address, source and mark. With DR and TUN, it enables the accept_local sysctl on the interface that receives the replies.",
+    '`rip` needs no firewall marks, and the director does not have to accept packets that have a local source address. Use `vip` to detect faults that only clients would see.',
     'vip',
   ),
 };

@@ -10,114 +10,135 @@ const thresholds = list(integer(0, 65535));
 /** The two numbers of net.ipv4.vs.sync_threshold. */
 const threshold: ValueParser<readonly [number, number]> = {
   ...thresholds,
-  expected: 'two numbers: the first packet to sync, then every n-th',
+  expected: 'two numbers: the first packet to sync, and the period in packets',
   parse(raw, findings) {
     const before = findings.length;
     const [first, every, ...more] = thresholds.parse(raw, findings) ?? [];
     if (first !== undefined && every !== undefined && more.length === 0 && first < every) return [first, every];
     if (findings.length === before) {
-      const expected = 'two numbers, the first below the second, such as [2, 50]';
+      const expected = 'two numbers, the first smaller than the second, such as [2, 50]';
       const at = { ...raw.position, path: raw.path, suggestion: null, severity: 'error' as const };
-      findings.push({ ...at, message: 'this is no threshold', expected });
+      findings.push({ ...at, message: 'invalid sync threshold', expected });
     }
     return undefined;
   },
 };
 
-export const sync = record('settings of connection sync', {
+export const sync = record('connection sync settings', {
   enabled: defaulted(
     flag,
     'true',
-    'Whether the directors tell each other their connections.',
-    'Without it a failover resets every connection.',
+    'Whether the directors synchronize their IPVS connection tables.',
+    'Without connection sync, a failover resets every connection.',
     'true',
   ),
   interface: optional(
     interfaceName,
-    'that of the last `dip` of each director',
-    "Interface for sync messages; they are not authenticated, so not the clients' network.",
+    "the interface of each director's last `dip`",
+    'The interface for connection sync messages. They are not authenticated, so do not use the client network.',
     'eth1',
   ),
   id: optional(
     integer(1, 255),
-    'the VRID of the first instance, else 1',
-    'Sync id: only directors with the same id listen to each other.',
+    'the VRID of the first instance, or 1 if there is none',
+    'The sync ID. A director accepts only connection sync messages with the same ID.',
     '51',
   ),
   threshold: defaulted(
     threshold,
     '[2, 50]',
-    'A connection is synced at its first-th packet, then every n-th.',
-    'The first packet (1) is the SYN, which is not synced: idle connections would be lost.',
+    'When a connection is synced, as [N, PERIOD]: at packet number N, then every PERIOD packets (net.ipv4.vs.sync_threshold).',
+    'Syncing at packet 2 also covers idle connections. Packet 1 is the SYN, which the kernel does not sync.',
     '[2, 50]',
   ),
   maxlen: defaulted(
     integer(24, 65515),
     '64',
-    'Bytes of a sync message.',
-    'The kernel holds a partly filled message up to 2s: a small one leaves early.',
+    'The maximum size of a connection sync message, in bytes.',
+    'The kernel delays a partly filled message for up to 2s. A small message fills up quickly and is sent sooner.',
     '128',
   ),
-  port: defaulted(port, '8848', 'UDP port of sync messages.', "The kernel's own default.", '8849'),
-  ttl: defaulted(integer(1, 255), '1', 'TTL of sync messages.', 'They should not leave the segment.', '2'),
+  port: defaulted(port, '8848', 'The UDP port for connection sync messages.', "This is the kernel's default.", '8849'),
+  ttl: defaulted(
+    integer(1, 255),
+    '1',
+    'The TTL of connection sync messages.',
+    'Sync messages should not leave the local network segment.',
+    '2',
+  ),
   group: optional(
     address,
-    '224.0.0.81; ff02::81 where every `dip` of the interface is IPv6',
-    'Multicast group of sync messages.',
+    '224.0.0.81, or ff02::81 if every `dip` of the sync interface is IPv6',
+    'The multicast group for connection sync messages.',
     '224.0.0.82',
-    "The kernel's own default. Messages go out from an address of the group's family.",
+    "224.0.0.81 is the kernel's default. The sync interface needs an address in the same family as the group.",
   ),
 });
 
 /** The kernel stores these timeouts in whole seconds. */
 const kernelTimeout = duration({ least: '1s', most: '24d', step: '1s' });
-const vsSysctl = text('a sysctl below net.ipv4.vs, such as expire_nodest_conn', /^[a-z][a-z0-9_]*$/);
+const vsSysctl = text('a sysctl under net.ipv4.vs, such as expire_nodest_conn', /^[a-z][a-z0-9_]*$/);
 
-export const ipvs = record('settings of IPVS', {
+export const ipvs = record('IPVS settings', {
   timeouts: defaulted(
     record('{ tcp, tcp_fin, udp }', {
-      tcp: optional(kernelTimeout, "the kernel's: 15m", 'Idle TCP connections are forgotten after this.', '20m'),
-      tcp_fin: optional(kernelTimeout, "the kernel's: 2m", 'Closed TCP connections are forgotten after this.', '1m'),
-      udp: optional(kernelTimeout, "the kernel's: 5m", 'UDP conversations are forgotten after this.', '2m'),
+      tcp: optional(
+        kernelTimeout,
+        "the kernel's default, 15m",
+        'How long IPVS keeps an idle TCP connection in its table.',
+        '20m',
+      ),
+      tcp_fin: optional(
+        kernelTimeout,
+        "the kernel's default, 2m",
+        'How long IPVS keeps a TCP connection in its table after a FIN.',
+        '1m',
+      ),
+      udp: optional(
+        kernelTimeout,
+        "the kernel's default, 5m",
+        'How long IPVS keeps an idle UDP flow in its table.',
+        '2m',
+      ),
     }),
     '{}',
-    'Timeouts of connection entries, as `ipvsadm --set`.',
-    "The kernel's own are kept.",
+    'The timeouts of IPVS connection entries, as set by `ipvsadm --set`.',
+    "The kernel's timeouts are left unchanged.",
     '{ tcp: 20m, tcp_fin: 1m, udp: 2m }',
   ),
   connection_table_bits: optional(
     integer(8, 20),
-    "the kernel's: 12",
-    'Hash buckets of the connection table, as a power of two. It takes effect when ip_vs is loaded: on a director where that has been done with another size, at its next boot, of which `plan` warns until then.',
+    "the kernel's default, 12",
+    'The number of hash buckets in the IPVS connection table, as a power of two. It takes effect when the ip_vs module is loaded. If the module is already loaded with another size, `lvsctl plan` warns until the director is rebooted.',
     '20',
-    'Far more than a million connections at once make its chains long. A bucket takes 8 bytes.',
+    'Raise it for far more than a million concurrent connections, which make the hash chains long. Each bucket takes 8 bytes.',
   ),
   on_start: defaulted(
     oneOf('adopt', 'flush'),
     'adopt',
-    'What the agent does with the table it finds.',
-    'A restart of the agent must not cut connections.',
+    'What the agent does with the existing IPVS table when it starts: `adopt` keeps and manages it, `flush` clears it.',
+    'Restarting the agent must not drop connections.',
     'flush',
   ),
   on_stop: defaulted(
     oneOf('keep', 'flush'),
     'keep',
-    'What a stopping agent does with the table; the virtual addresses always go.',
-    'Connections that pass this director go on.',
+    'What the agent does with the IPVS table when it stops: `keep` leaves it in place, `flush` clears it. The VIPs are always removed.',
+    'Connections through this director keep working.',
     'flush',
   ),
   probe_marks: defaulted(
     markRange,
     '0x4c560000/16',
-    'Firewall marks reserved for the agent: one for each realserver that a check with `via: vip` probes, and at the end of the range one for each director, for planned hand-overs. Services and checks may not use them; status does not show them.',
-    '"LV": unlikely to be in use.',
+    'The range of firewall marks reserved for the agent. It uses one mark for each realserver that has a `via: vip` check, and the last marks of the range for planned failovers. Services and checks must not use these marks, and `lvsctl status` does not show them.',
+    'Other software is unlikely to use this range (0x4c56 is "LV" in ASCII).',
     '0x4c570000/16',
   ),
   sysctl: defaulted(
     named(vsSysctl, textOrNumber),
     '{}',
-    'Sysctls below net.ipv4.vs. Set anyway: conn_reuse_mode 3 with DR and TUN, expire_quiescent_template 1, expire_nodest_conn 0 (but while a realserver at weight 0 empties), backup_only 0, sloppy_tcp 0 (but while a planned hand-over lasts), sync_sock_size 4194304.',
-    'Mode 3 sends reused source ports of a drained realserver elsewhere; expire_nodest_conn 1 would cut connections at one failed check.',
+    'Sysctls under net.ipv4.vs, written without that prefix. They override the values that lvsctl sets by default: conn_reuse_mode 3 (with DR or TUN), expire_quiescent_template 1, expire_nodest_conn 0 (except while a realserver with weight 0 is being emptied), backup_only 0, sloppy_tcp 0 (except during a planned failover) and sync_sock_size 4194304.',
+    'With conn_reuse_mode 3, a client that reuses a source port is not sent back to a drained realserver. With expire_nodest_conn 1, a single failed check would drop connections.',
     '{ expire_nodest_conn: 1 }',
   ),
 });
@@ -135,37 +156,37 @@ const mailServer: ValueParser<HostPort> = scalar('a host, or host:port', { type:
   return { host, port: portText === undefined ? undefined : Number(portText) };
 });
 
-const mailbox = text('a mail address', /^[^\s@<>]+@[^\s@<>]+$/);
+const mailbox = text('an email address', /^[^\s@<>]+@[^\s@<>]+$/);
 const headerName = text('a header name', /^[A-Za-z0-9!#$%&'*+.^_`|~-]+$/);
 
-const smtp = record('a mail server', {
+const smtp = record('mail server settings', {
   server: required(
     mailServer,
-    'Host and port of the mail server; the port follows `tls` unless written (465, 587, 25).',
+    'The host and port of the mail server. The default port depends on `tls`: 465 for `required`, 587 for `starttls` and 25 for `none`.',
     '"mail.example.com:587"',
   ),
-  from: required(mailbox, 'Sender.', 'lvs@example.com'),
-  to: required(list(mailbox, 1), 'Receivers.', '[ops@example.com]'),
+  from: required(mailbox, 'The sender address of alert emails.', 'lvs@example.com'),
+  to: required(list(mailbox, 1), 'The recipients of alert emails.', '[ops@example.com]'),
   helo: optional(
     text('a host name', /^[A-Za-z0-9.[\]:-]+$/),
     "the director's name",
-    'Name given in HELO.',
+    'The host name to send in the SMTP HELO command.',
     'lb.example.com',
   ),
   tls: defaulted(
     oneOf('required', 'starttls', 'none'),
     'starttls',
-    'required: TLS from the first byte; starttls: upgrade before anything is said. Without it, or with a certificate that no root of the system signs, nothing is sent. none: in clear.',
-    'What mail servers offer for submission.',
+    'How the SMTP connection is encrypted. `required` uses TLS from the start, `starttls` upgrades the connection before sending anything, and `none` uses plain text. With `required` or `starttls`, no mail is sent unless TLS works and the system trusts the certificate.',
+    'Most mail servers offer STARTTLS for mail submission.',
     'required',
   ),
-  user: optional(text('a user', /./), 'no login', 'User to log in as.', 'lvs'),
-  password: optional(secret, 'none', 'Password of that user.', '"${cmd:pass show lvs/smtp}"'),
+  user: optional(text('a user', /./), 'no authentication', 'The user name for SMTP authentication.', 'lvs'),
+  password: optional(secret, 'none', 'The password for SMTP authentication.', '"${cmd:pass show lvs/smtp}"'),
   timeout: defaulted(
     duration({ least: '1s', most: '10m' }),
     '30s',
-    'Time for one mail.',
-    'Mail servers greet slowly on purpose.',
+    'The time limit for sending one email.',
+    'Some mail servers delay their greeting on purpose.',
     '10s',
   ),
 });
@@ -173,14 +194,14 @@ const smtp = record('a mail server', {
 const webhook = record('{ url, headers }', {
   url: required(
     text('an http or https URL', /^https?:\/\/\S+$/),
-    'Where each alert is posted as JSON: { schema: 1, id, at, cluster, director, kind, name, service, from, to, cause, late, message }. Any 2xx within 10s takes it; redirects are not followed.',
+    'The URL that receives each alert as a JSON POST request: { schema: 1, id, at, cluster, director, kind, name, service, from, to, cause, late, message }. Any 2xx response within 10s counts as delivered. Redirects are not followed.',
     '"https://alerts.example.com/hook"',
   ),
   headers: defaulted(
     named(headerName, secret),
     '{}',
-    'Further headers; their values are secrets.',
-    'Many hooks carry their token in the URL.',
+    'Additional HTTP headers for the webhook. Their values are treated as secrets.',
+    'Many webhooks need no headers, because their token is part of the URL.',
     '{ authorization: "${env:HOOK_TOKEN}" }',
   ),
 });
@@ -188,14 +209,14 @@ const webhook = record('{ url, headers }', {
 export const alerts = record('{ smtp, webhook }', {
   smtp: optional(
     smtp,
-    'no mail',
-    'Alerts by mail: a burst is one mail, and there is one a minute at most. What cannot be sent is tried again for three days.',
+    'no email alerts',
+    'Sends alerts by email. A burst of alerts is combined into one email, and at most one email is sent per minute. Failed deliveries are retried for three days.',
     '{ server: "mail.example.com:587", from: lvs@example.com, to: [ops@example.com] }',
   ),
   webhook: optional(
     webhook,
     'none',
-    'Alerts by HTTP, one request each. What cannot be sent is tried again for three days.',
+    'Sends each alert as one HTTP request. Failed deliveries are retried for three days.',
     '{ url: "https://alerts.example.com/hook" }',
   ),
 });

@@ -3,40 +3,40 @@
 import { defaulted, record } from '../parser/combinators.ts';
 import { duration, integer } from '../parser/scalars.ts';
 
-export const garp = record('settings of gratuitous ARP', {
+export const garp = record('gratuitous ARP settings', {
   count: defaulted(
     integer(1, 100),
     '5',
-    'Announcements at once on becoming MASTER.',
-    'The first may be lost; five small frames are nothing.',
+    'How many gratuitous ARP packets a director sends immediately when it becomes MASTER.',
+    'The first packet may be lost, and five small packets cause no noticeable load.',
     '3',
   ),
   again_after: defaulted(
     duration({ least: '0s', most: '10m' }),
     '5s',
-    'Time until the second round.',
-    'Switches may still be learning when the first round goes out.',
+    'The delay between becoming MASTER and the second round of gratuitous ARP.',
+    'Switch ports may not be forwarding yet when the first round is sent.',
     '2s',
   ),
   again: defaulted(
     integer(0, 100),
     '5',
-    'Announcements in the second round; 0 leaves it out.',
-    'As many as in the first.',
+    'How many gratuitous ARP packets are sent in the second round. 0 disables that round.',
+    'The same number as in the first round.',
     '3',
   ),
   refresh: defaulted(
     duration({ least: '0s', most: '1d' }),
     '60s',
-    'One round every so often while MASTER; 0s never.',
-    'Heals stale ARP caches left by a split brain.',
+    'How often the MASTER repeats gratuitous ARP. 0s disables the refresh.',
+    'Corrects stale ARP caches after a split brain.',
     '120s',
   ),
   refresh_count: defaulted(
     integer(1, 100),
     '1',
-    'Announcements in each refresh round.',
-    'A lost one is followed by the next round.',
+    'How many gratuitous ARP packets are sent in each refresh round.',
+    'If the packet is lost, the next round makes up for it.',
     '2',
   ),
   lower_priority: defaulted(
@@ -44,28 +44,28 @@ export const garp = record('settings of gratuitous ARP', {
       count: defaulted(
         integer(0, 100),
         '5',
-        'Announcements when another MASTER, of lower priority, was heard: at once, and again when it has gone; 0 for none.',
-        'Its announcements have just poisoned caches.',
+        'How many gratuitous ARP packets the MASTER sends when it sees another MASTER with a lower priority. They are sent immediately, and again after the other MASTER has stopped advertising. 0 disables them.',
+        'The other MASTER has just pointed the ARP caches of its neighbours to itself.',
         '1',
       ),
       after: defaulted(
         duration({ least: '0s', most: '10m' }),
         '5s',
-        'How long the other must be silent until it is announced again.',
-        'As after becoming MASTER.',
+        'How long the lower-priority MASTER must be silent before the second round of gratuitous ARP is sent.',
+        'The same delay as after becoming MASTER.',
         '1s',
       ),
     }),
     '{}',
-    'What is announced when a MASTER of lower priority was heard (the end of a split brain).',
-    'Caches point to the loser then.',
+    'Gratuitous ARP that the MASTER sends when it sees another MASTER with a lower priority, which happens at the end of a split brain.',
+    'After a split brain, ARP caches may point to the director that stepped down.',
     '{ count: 1, after: 1s }',
   ),
   interval: defaulted(
     duration({ least: '0s', most: '10s' }),
     '0s',
-    'Least time between two announcements on one interface, whichever addresses they are of.',
-    'Only switches that limit ARP need a pause.',
+    'The minimum time between two gratuitous ARP packets on one interface, across all VIPs.',
+    'A pause is needed only for switches that rate-limit ARP.',
     '5ms',
   ),
 });

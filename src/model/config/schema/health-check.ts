@@ -25,108 +25,128 @@ import { userName } from './track-script.ts';
 
 const hex = text('up to 1000 bytes as pairs of hexadecimal digits', /^(?:[0-9a-fA-F]{2}){1,1000}$/);
 const domainName = text(
-  'a domain name as DNS carries it: labels of 1 to 63 characters, 253 together; . is the root',
+  'a domain name with labels of 1 to 63 characters and at most 253 in total, or . for the root',
   /^(?!.{255})(?:\.|(?:[!-\-/-[\]-~]{1,63}\.){0,126}[!-\-/-[\]-~]{1,63}\.?)$/,
 );
 const trueOnly = literalTrue();
-const smtpHelo = optional(hostName, "the director's name", 'Name given in HELO.', 'lb.example.com');
+const smtpHelo = optional(
+  hostName,
+  "the director's name",
+  'The host name to send in the SMTP HELO command.',
+  'lb.example.com',
+);
 
 const payload = text('text of up to 1000 characters', /^[\s\S]{1,1000}$/);
 const datagram = required(
   alternatives<string | { readonly hex: string }>('text of up to 1000 characters, or { hex: … }', {
     scalar: payload,
-    map: record('{ hex: … }', { hex: required(hex, 'Bytes of the datagram.', '"3031"') }),
+    map: record('{ hex: … }', { hex: required(hex, 'The UDP payload as hexadecimal digits.', '"3031"') }),
   }),
-  'Sends a datagram: a text, or bytes in hexadecimal digits; `expect` is written the same way.',
+  'UDP check: sends this payload, given as text or as { hex: … }. `expect` uses the same notation.',
   '{ hex: "3031" }',
 );
 const UDP_EXPECT_DEFAULT =
-  'any answer, and silence too; only an ICMP error is a failure. Silence is believed after the timeout, and not before 4s: so long the kernel looks for a host that is gone';
+  'any reply passes, and so does no reply; only an ICMP error fails the check. Without a reply, the check passes after the timeout but not before 4s, because the kernel needs that long to report an unreachable host';
 
 const kinds = {
   tcp: record('a tcp check', {
     tcp: required(
-      alternatives<number | true>("a port, or true for the realserver's own", { scalar: portOrTrue() }),
-      "Connects to this port; `true`: the realserver's port in the service.",
+      alternatives<number | true>("a port, or true for the realserver's port", { scalar: portOrTrue() }),
+      "TCP check: connects to this port. `true` uses the realserver's port in the service.",
       '80',
     ),
     ...commonCheckFields,
   }),
   http: record('an http check', {
-    http: required(path, 'Asks for this path over HTTP/1.1.', '/healthz'),
+    http: required(path, 'HTTP check: requests this path using HTTP/1.1.', '/healthz'),
     ...httpFields,
     ...commonCheckFields,
   }),
   https: record('an https check', {
-    https: required(path, 'Asks for this path over TLS.', '/'),
-    sni: optional(hostName, 'the host', 'Server name sent in the TLS handshake.', 'www.example.com'),
+    https: required(path, 'HTTPS check: requests this path over TLS.', '/'),
+    sni: optional(
+      hostName,
+      'the value of `host`',
+      'The server name (SNI) to send in the TLS handshake.',
+      'www.example.com',
+    ),
     verify: defaulted(
       flag,
       'true',
-      'Whether the certificate must be valid for the server name.',
-      'An expired certificate is an outage for browsers.',
+      "Whether the realserver's TLS certificate must be valid for the server name.",
+      'Browsers reject an invalid or expired certificate, so users see an outage.',
       'false',
     ),
     expires_within: optional(
       duration({ least: '1h', most: '365d' }),
-      'not looked at',
-      'Down when the certificate expires within this time.',
+      'not checked',
+      'Fails the check if the TLS certificate expires within this time.',
       '14d',
     ),
     ...httpFields,
     ...commonCheckFields,
   }),
   smtp: record('an smtp check', {
-    smtp: required(trueOnly, 'An SMTP server must greet with 220 and answer HELO with 250 and QUIT with 221.', 'true'),
+    smtp: required(
+      trueOnly,
+      'SMTP check: the server must greet with 220, and reply 250 to HELO and 221 to QUIT.',
+      'true',
+    ),
     helo: smtpHelo,
     ...commonCheckFields,
   }),
   dns: record('a dns check', {
     dns: required(
       domainName,
-      'Asks a name server for this name, by UDP. Only the answer of the server that was asked to the question that was asked counts, and its code must be NOERROR.',
+      'DNS check: queries this name over UDP. The response must come from the queried server, match the query, and have the code NOERROR.',
       'example.com',
     ),
     type: defaulted(
       oneOf('A', 'AAAA', 'CNAME', 'MX', 'NS', 'PTR', 'SOA', 'SRV', 'TXT'),
       'A',
-      'Type of the record asked for.',
-      'The commonest.',
+      'The DNS record type to query.',
+      'A is the most common record type.',
       'A',
     ),
     expect: optional(
       line,
-      'any answer without an error, be it empty',
-      'Of a dns check: what one record of the type must hold: an address, a name, a text; of MX, SOA and SRV one of its fields, or all with a blank between. Where an answer was cut short and lacks it, the question is asked again by TCP, within the timeout.',
+      'any response without an error passes, even an empty one',
+      'For a DNS check: the address, name or text that one record of the queried type must contain. For MX, SOA and SRV records, give one field, or all fields separated by spaces. If a truncated response lacks the value, the query is repeated over TCP within the same timeout.',
       '192.0.2.1',
     ),
     ...commonCheckFields,
   }),
   udp: buildUdpCheckParser(),
   ping: record('a ping check', {
-    ping: required(trueOnly, 'Sends an echo request of ICMP or ICMPv6; the reply must come back.', 'true'),
+    ping: required(trueOnly, 'Ping check: sends an ICMP or ICMPv6 echo request and requires a reply.', 'true'),
     ...commonCheckFields,
   }),
   script: record('a script check', {
     script: required(
       argv,
-      'Runs a command on the director, for each realserver, whose address it finds as LVS_ADDRESS in its environment; exit code 0 means up. With the timeout its process group is ended, and that is a failure. As root it is refused where others than root can change it.',
+      "Script check: runs this command on the director for each realserver, with the realserver's address in the environment variable LVS_ADDRESS. Exit code 0 means up. On timeout, the process group is killed and the check fails. A command that runs as root is rejected if other users can modify it.",
       '[/usr/local/bin/check-app]',
     ),
     sets_weight: defaulted(
       flag,
       'false',
-      'Exit code 0 means up with the weight of the topology, 1 down, 2 to 255 up with weight code − 2, as keepalived’s misc_dynamic; of several checks the lowest weight counts, and an override of the weight (a drain) before all.',
-      'Weights stand in the topology unless asked otherwise.',
+      "Lets the script's exit code set the realserver's weight, like keepalived's misc_dynamic. 0 means up with the configured weight, 1 means down, and 2 to 255 mean up with a weight of the exit code minus 2. If several checks set a weight, the lowest applies. A weight override or a drain takes precedence.",
+      'Weights normally come from the topology.',
       'true',
     ),
-    user: defaulted(userName, 'lvs-script', 'User that runs it.', 'A check needs no rights.', 'lvs-script'),
+    user: defaulted(
+      userName,
+      'lvs-script',
+      'The user that runs the check script.',
+      'A health check needs no privileges.',
+      'lvs-script',
+    ),
     ...commonCheckFields,
   }),
   file: record('a file check', {
     file: required(
       absolutePath,
-      'Up while this file exists on the director; a file that cannot be looked at does not.',
+      'File check: passes while this file exists on the director. An inaccessible file counts as missing.',
       '/run/app.up',
     ),
     ...commonCheckFields,
@@ -135,7 +155,8 @@ const kinds = {
 
 /** `expect` uses the same notation as the payload: text or hex. */
 function buildUdpCheckParser() {
-  const description = 'Of a udp check: with what the answer must begin, written as what is sent.';
+  const description =
+    'For a UDP check: the bytes that the reply must start with, in the same notation (text or hex) as the payload.';
   const hexCheck = record('a udp check', {
     udp: datagram,
     expect: optional(hex, UDP_EXPECT_DEFAULT, description, '"32"'),
@@ -182,12 +203,23 @@ function parseCheck(raw: Raw, findings: Finding[]): RawCheck | undefined {
   if (kind === undefined) {
     const keys = [...raw.entries.keys()];
     const suggestion = keys.map((key) => suggestName(key, KINDS)).find((candidate) => candidate !== null) ?? null;
-    findings.push(createNodeError(raw, `no kind of check among the keys ${keys.join(', ')}`, EXPECTED, suggestion));
+    findings.push(
+      createNodeError(
+        raw,
+        `the check has no kind: none of its keys (${keys.join(', ')}) is a kind of check`,
+        EXPECTED,
+        suggestion,
+      ),
+    );
     return undefined;
   }
   if (found.length > 1) {
     findings.push(
-      createNodeError(raw, `one check has the kinds ${found.join(' and ')}`, 'one kind a check; write two checks'),
+      createNodeError(
+        raw,
+        `the check has more than one kind: ${found.join(' and ')}`,
+        'a separate check for each kind',
+      ),
     );
     return undefined;
   }

@@ -16,32 +16,37 @@ import { integer, name, oneOf, text, textOrNumber } from '../parser/scalars.ts';
 
 const sshWord = text('text without spaces', /^[^\s-]\S*$/);
 
-export const ssh = record('connection settings', {
-  host: optional(sshWord, "the host's name in the topology", 'Address or name to connect to.', 'lb1.mgmt.example.com'),
-  user: optional(sshWord, '~/.ssh/config, else your own user name', 'User to log in as.', 'admin'),
-  port: optional(port, '~/.ssh/config, else 22', 'Port of sshd.', '2222'),
+export const ssh = record('SSH settings', {
+  host: optional(
+    sshWord,
+    "the host's name in the topology",
+    'The address or host name for SSH connections.',
+    'lb1.mgmt.example.com',
+  ),
+  user: optional(sshWord, 'the value in ~/.ssh/config, or your local user name', 'The SSH user name.', 'admin'),
+  port: optional(port, 'the value in ~/.ssh/config, or 22', 'The SSH port.', '2222'),
   identity: optional(
     text('a path', /./),
-    "the agent's keys, then ~/.ssh/config and its default files",
-    'Private key file; ~ is your home, a relative path is relative to the topology.',
+    "the keys in ssh-agent, then those in ~/.ssh/config, then ssh's default key files",
+    'The SSH private key file. `~` is your home folder; a relative path is relative to the topology file.',
     '~/.ssh/id_ed25519',
   ),
   jump: optional(
     sshWord,
-    '~/.ssh/config, else none',
-    'Host to go through, as in `ssh -J`: [user@]host[:port].',
+    'the value in ~/.ssh/config, or none',
+    'The SSH jump host, as in `ssh -J`: [user@]host[:port].',
     'bastion.example.com',
   ),
   transport: optional(
     oneOf('ssh2', 'openssh'),
-    'ssh2; openssh where ssh_config names a CertificateFile, or KEY-cert.pub lies beside the key',
-    "Who speaks SSH: lvsctl itself, or the system's ssh, which also knows certificates, FIDO keys and smart cards.",
+    'ssh2, or openssh if ssh_config sets CertificateFile or a KEY-cert.pub file is next to the key',
+    "The SSH client to use: `ssh2` is built into lvsctl; `openssh` runs the system's ssh, which also supports certificates, FIDO keys and smart cards.",
     'openssh',
   ),
   become: optional(
     oneOf('none', 'sudo', 'doas'),
-    'none when the user is root, else sudo',
-    'How to become root on the host.',
+    'none if the user is root, otherwise sudo',
+    'How lvsctl gets root privileges on the host.',
     'sudo',
   ),
 });
@@ -53,36 +58,36 @@ export const sysctls = named(sysctlName, textOrNumber);
 const sysctlField = defaulted(
   sysctls,
   '{}',
-  'Further sysctls to set on this host, live and persistently.',
-  'What LVS needs is set without being asked; this is for what your own traffic needs.',
+  'Additional sysctls for this host. They are applied immediately and persist across reboots.',
+  'lvsctl already sets the sysctls that LVS needs. Use this key to tune the host for your traffic.',
   '{ net.core.netdev_max_backlog: 10000 }',
 );
 
 const sshField = optional(
   ssh,
-  'the settings under the top-level `ssh`',
-  'Connection settings of this host only.',
+  'the top-level `ssh` settings',
+  'SSH settings for this host only.',
   '{ host: lb1.mgmt.example.com }',
 );
 
 export const sshDefaults = optional(
   ssh,
-  '~/.ssh/config and the inventory',
-  "Connection settings of all hosts; a host's own `ssh` and the inventory override them.",
+  'the settings in ~/.ssh/config and the inventory',
+  "SSH settings for all hosts. A host's own `ssh` settings and the inventory override them.",
   '{ user: admin, become: sudo }',
 );
 
 export const director = record('a director', {
   dip: required(
     named(interfaceName, oneOrMore(address), 1),
-    "The director's own addresses by interface, one or a list. VRRP speaks on the first unless an instance says otherwise, from the first address of its family; connection sync uses the last.",
+    "The director's own IP addresses (DIPs): one address or a list for each interface. By default, VRRP runs on the first interface and uses its first address in the family of the VIPs. Connection sync uses the last interface.",
     '{ eth0: [192.0.2.11, "2001:db8::11"], eth1: 198.51.100.11 }',
   ),
   vips: defaulted(
     list(vip),
     '[]',
-    'Addresses that this director holds by itself, without VRRP.',
-    'With two directors an address belongs to an instance, so that it can move.',
+    'Static VIPs, which this director always holds, without VRRP.',
+    'With two or more directors, a VIP normally belongs to a VRRP instance so that it can fail over.',
     '[192.0.2.109]',
   ),
   ssh: sshField,
@@ -92,12 +97,12 @@ export const director = record('a director', {
 const gateway = alternatives('the address of a gateway, or { via: address, scope: rip | host }', {
   scalar: mapped(address, (via) => ({ via, scope: 'rip' as 'rip' | 'host' })),
   map: record('{ via: address, scope: rip | host }', {
-    via: required(address, 'The inside virtual address through which answers leave.', '192.0.2.102'),
+    via: required(address, "The directors' inside VIP, through which the realserver sends its replies.", '192.0.2.102'),
     scope: defaulted(
       oneOf('rip', 'host'),
       'rip',
-      'rip: a policy rule for packets from the RIP only; host: the default route of the whole host too.',
-      "The host's own default route carries your SSH session and everything else: it is touched only when asked.",
+      "Which traffic uses the gateway. `rip` adds a policy rule only for packets from the realserver's `rip`; `host` also changes the host's default route.",
+      'The default route carries your SSH session and all other traffic, so lvsctl changes it only on request.',
       'host',
     ),
   }),
@@ -106,20 +111,20 @@ const gateway = alternatives('the address of a gateway, or { via: address, scope
 export const realserver = record('a realserver', {
   rip: required(
     oneOrMore(address),
-    "The realserver's own address, to which the directors send, or one of each family: a service uses that of its listeners.",
+    "The realserver's own IP address (RIP), to which the directors forward traffic. You can list one IPv4 and one IPv6 address; each service uses the one in the family of its listeners.",
     '[192.0.2.21, "2001:db8::21"]',
   ),
   weight: defaulted(
     integer(0, 65535),
     '1',
-    'Weight in every service that does not give one of its own; 0 gets no new connections.',
-    'Equal shares until something is known about the machines.',
+    "The realserver's weight in every service that does not override it. With weight 0 it gets no new connections.",
+    'All realservers get an equal share of the traffic.',
     '4',
   ),
   gateway: optional(
     gateway,
     'none; required for NAT',
-    "For NAT: the directors' inside virtual address. Answers from the RIP go back through it.",
+    "For NAT: the directors' inside VIP. The realserver sends its replies through this gateway.",
     '{ via: 192.0.2.102, scope: host }',
   ),
   ssh: sshField,

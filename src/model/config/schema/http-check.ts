@@ -4,7 +4,7 @@ import { alternatives, defaulted, list, named, optional, type ValueParser } from
 import { oneOf, scalar, text } from '../parser/scalars.ts';
 
 const statusRange: ValueParser<readonly [number, number]> = scalar(
-  'a status such as 200, or a range such as 200-204, within 100 to 599',
+  'an HTTP status such as 200 or a range such as 200-204, from 100 to 599',
   { type: ['integer', 'string'] },
   (raw) => {
     const [, low, high] = /^([1-5]\d\d)(?:-([1-5]\d\d))?$/.exec(raw.source) ?? [];
@@ -28,28 +28,28 @@ const pattern = scalar<string>('a regular expression', { type: 'string', format:
     new RegExp(source);
     return source;
   } catch (error) {
-    return { because: `is no regular expression: ${error instanceof Error ? error.message : String(error)}` };
+    return { because: `is not a valid regular expression: ${error instanceof Error ? error.message : String(error)}` };
   }
 });
 
 export const httpFields = {
-  host: optional(hostName, 'the address and port probed', 'The Host header.', 'www.example.com'),
+  host: optional(hostName, 'the probed address and port', 'The Host header of the HTTP request.', 'www.example.com'),
   method: defaulted(
     oneOf('GET', 'HEAD', 'OPTIONS', 'POST'),
     'GET',
-    'The method of the request.',
-    'What a browser does.',
+    'The method of the HTTP request.',
+    'Browsers use GET.',
     'HEAD',
   ),
   headers: defaulted(
     named(token, line),
     '{}',
-    'Further headers of the request.',
-    'Host, User-Agent and Connection are sent already.',
+    'Additional headers for the HTTP request.',
+    'Host, User-Agent and Connection are always sent.',
     '{ x-probe: lvs }',
   ),
   status: defaulted(
-    alternatives('a status or a list of statuses and ranges', {
+    alternatives('an HTTP status, or a list of statuses and ranges', {
       scalar: {
         ...statusRange,
         parse: (raw, findings) => toSingletonList(statusRange.parse(raw, findings)),
@@ -57,23 +57,23 @@ export const httpFields = {
       list: list(statusRange, 1),
     }),
     '[200-299]',
-    'Statuses that mean up. Redirects are not followed.',
-    'A redirect or an error page is not the page that was asked for.',
+    'The HTTP status codes that pass the check. Redirects are not followed.',
+    'A redirect or an error page does not show that the requested page works.',
     '[200-204, 301]',
   ),
   md5: optional(
     text('32 hexadecimal digits', /^[0-9a-fA-F]{32}$/),
-    'not compared',
-    'MD5 of the body (`lvsctl digest URL` prints it).',
+    'not checked',
+    'The MD5 digest that the response body must have. `lvsctl digest URL` prints it.',
     'd41d8cd98f00b204e9800998ecf8427e',
   ),
   sha256: optional(
     text('64 hexadecimal digits', /^[0-9a-fA-F]{64}$/),
-    'not compared',
-    'SHA-256 of the body (`lvsctl digest URL` prints it).',
+    'not checked',
+    'The SHA-256 digest that the response body must have. `lvsctl digest URL` prints it.',
     'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855',
   ),
-  body: optional(pattern, 'not looked at', 'A regular expression that the body must match.', '"^ok"'),
+  body: optional(pattern, 'not checked', 'A regular expression that the response body must match.', '"^ok"'),
 };
 
 function toSingletonList<T>(value: T | undefined): readonly T[] | undefined {

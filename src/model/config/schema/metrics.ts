@@ -7,21 +7,21 @@ import { text } from '../parser/scalars.ts';
 export const metrics = record('{ port, interface, textfile }', {
   port: optional(
     port,
-    'nothing listens',
-    'TCP port at which each agent answers GET /metrics for Prometheus, on its own address only. Anybody who reaches it can read it.',
+    'no port is opened',
+    "The TCP port on which each agent serves GET /metrics for Prometheus. The agent listens only on the director's own address. There is no authentication.",
     '9184',
-    'They can be had over SSH (`lvsctl metrics`), or through a file that node_exporter reads.',
+    'Metrics are also available over SSH (`lvsctl metrics`) and as a file for node_exporter (`textfile`).',
   ),
   interface: optional(
     interfaceName,
-    'that of the last `dip` of each director',
-    "The interface whose `dip` the port is on: rather not the clients' network.",
+    "the interface of each director's last `dip`",
+    'The interface on whose `dip` the agent serves metrics. Avoid the client network.',
     'eth1',
   ),
   textfile: optional(
     text('an absolute path that ends in .prom', /^\/\S+\.prom$/),
     'no file is written',
-    "A file that each agent writes every 15s, for node_exporter's textfile collector. Its folder must be there.",
+    "The file to which each agent writes its metrics every 15s, for node_exporter's textfile collector. The folder must exist.",
     '/var/lib/prometheus/node-exporter/lvs.prom',
   ),
 });

@@ -6,23 +6,26 @@ import { argv } from '../parser/secrets-and-commands.ts';
 import { userName } from './track-script.ts';
 
 const command = (when: string, exampleArgument: string) =>
-  optional(argv, 'nothing is run', `Command to run ${when}.`, `[/usr/local/bin/announce, ${exampleArgument}]`);
+  optional(argv, 'no command', `The command to run ${when}.`, `[/usr/local/bin/announce, ${exampleArgument}]`);
 
 export const notifyUser = defaulted(
   userName,
   'lvs-script',
-  'User that runs these commands; root only where nobody else can change the program or the way to it.',
-  'Announcing something needs no rights.',
+  'The user that runs the notify commands. Root is allowed only if no other user can modify the program or its parent folders.',
+  'Notify commands normally need no privileges.',
   'lvs-script',
 );
 
-const notify = record('commands to run at transitions', {
-  master: command('when it becomes MASTER', 'up'),
-  backup: command('when it becomes BACKUP', 'down'),
-  fault: command('when it goes to FAULT', 'fault'),
-  stop: command('when it ends: the agent is stopped for good, or it leaves the configuration', 'stop'),
+const notify = record('commands to run on state transitions', {
+  master: command('when the instance or sync group becomes MASTER', 'up'),
+  backup: command('when the instance or sync group becomes BACKUP', 'down'),
+  fault: command('when the instance or sync group goes to FAULT', 'fault'),
+  stop: command(
+    'when the instance or sync group stops, because the agent is stopped (not restarted) or it is removed from the configuration',
+    'stop',
+  ),
   any: command(
-    'after each of the others, with four arguments added as keepalived does: INSTANCE or GROUP, name, MASTER, BACKUP, FAULT or STOP, priority (0 for a group)',
+    'on every state transition, after the command for that state. As in keepalived, four arguments are appended: INSTANCE or GROUP; the name; MASTER, BACKUP, FAULT or STOP; and the priority (0 for a group)',
     'any',
   ),
   user: notifyUser,
@@ -31,14 +34,14 @@ const notify = record('commands to run at transitions', {
 export const notifyField = defaulted(
   notify,
   '{}',
-  'Commands run at transitions, one after the other, in order, for 30s each at most; what they have started ends with them. The environment has LVS_CLUSTER, LVS_DIRECTOR, LVS_TYPE, LVS_NAME, LVS_STATE, LVS_FROM, LVS_PRIORITY, LVS_CAUSE, LVS_TIME and LVS_VIPS.',
-  'Nothing is run unless you say so.',
+  'Commands to run on VRRP state transitions. They run one at a time, in order, for at most 30s each. Their child processes are killed when they exit. They get the environment variables LVS_CLUSTER, LVS_DIRECTOR, LVS_TYPE, LVS_NAME, LVS_STATE, LVS_FROM, LVS_PRIORITY, LVS_CAUSE, LVS_TIME and LVS_VIPS.',
+  'Commands run only if you configure them.',
   '{ master: [/usr/local/bin/announce, up] }',
 );
 export const alertField = defaulted(
   flag,
   'true',
-  'Whether transitions go out as alerts (when `alerts` is configured).',
-  'Who configures alerts wants to hear of failovers.',
+  'Whether state transitions are sent as alerts. Requires the top-level `alerts` section.',
+  'If alerts are configured, they should include failovers.',
   'false',
 );

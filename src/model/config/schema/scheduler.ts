@@ -16,26 +16,26 @@ interface RawScheduler {
 export const scheduler = alternatives<RawScheduler>('a scheduler such as wlc, or { name, flags, fallback }', {
   scalar: mapped(schedulerName, (item): RawScheduler => ({ name: item, flags: [], fallback: undefined })),
   map: record('{ name, flags, fallback }', {
-    name: required(schedulerName, 'The scheduler.', 'mh'),
+    name: required(schedulerName, 'The name of the IPVS scheduler.', 'mh'),
     flags: defaulted(
       list(oneOf('port')),
       '[]',
-      'port: sh and mh hash the source port too.',
-      'Clients stay on one realserver; with the port, connections are spread.',
+      "Scheduler flags. With `port`, sh and mh hash the client's source port as well as its address.",
+      'Without `port`, each client stays on one realserver. With it, the connections of one client are spread across realservers.',
       '[port]',
     ),
     fallback: optional(
       flag,
       'true for sh and mh',
-      'sh and mh choose another realserver when theirs is drained or down.',
+      'Whether sh and mh choose another realserver when the hashed one is drained or down.',
       'true',
-      'Without it a drain refuses the clients of that realserver.',
+      'Without fallback, clients that hash to a drained realserver are refused.',
     ),
   }),
 });
 
 export const fwmark = scalar<number | 'auto'>(
-  'a mark from 1 to 4294967295, or auto',
+  'a firewall mark from 1 to 4294967295, or auto',
   { anyOf: [{ type: 'integer', minimum: 1, maximum: 0xffffffff }, { const: 'auto' }] },
   ({ value }) => {
     if (value === 'auto') return 'auto';
@@ -57,16 +57,16 @@ export const persistence = alternatives<RawPersistence>('a duration, or { timeou
     timeout: defaulted(
       persistenceTime,
       '5m',
-      'How long after its last connection a client keeps its realserver.',
-      'Longer than most pauses of a person reading.',
+      'How long a client stays assigned to the same realserver after its last connection.',
+      'Longer than most pauses between the requests of one user.',
       '6m',
     ),
     netmask: optional(
       netmask,
-      'each client alone',
-      'Clients of one network of this size stay together.',
+      'each client address is separate',
+      'Clients in the same network of this size are sent to the same realserver.',
       '255.255.255.0',
-      'Only clients behind several proxies need a network.',
+      'A netmask is needed only if one client connects through several proxies.',
     ),
   }),
 });

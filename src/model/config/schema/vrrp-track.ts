@@ -9,11 +9,15 @@ const tracked = (what: string, item: typeof interfaceName) =>
   alternatives(`${what}, or { name, weight }`, {
     scalar: mapped(item, (entry) => ({ name: entry, weight: undefined as number | undefined })),
     map: record('{ name, weight }', {
-      name: required(item, 'What to track, by name. In a sync group its weight counts for all members.', 'nginx'),
+      name: required(
+        item,
+        'The name of the interface, script or service to track. In a sync group, its weight applies to all members.',
+        'nginx',
+      ),
       weight: optional(
         trackerWeight,
-        "the script's own weight, else 0",
-        'Added to the priority while up (positive) or while down (negative); 0: down means FAULT.',
+        "the script's own `weight`; 0 for interfaces and services",
+        'How the tracker affects the instance. With 0, the instance goes to FAULT while the tracker is down. A positive weight is added to the priority while it is up, a negative weight while it is down.',
         '-30',
       ),
     }),
@@ -24,46 +28,46 @@ const trackedFile = alternatives('an absolute path, or { path, weight }', {
   map: record('{ path, weight }', {
     path: required(
       absolutePath,
-      'File to watch; it counts as down while it exists, whatever is in it.',
+      'The file to watch. The tracker is down while the file exists, regardless of its content.',
       '/run/lvs-hold',
     ),
     weight: defaulted(
       trackerWeight,
       '0',
-      'Added to the priority while the file exists (negative) or while it does not (positive); 0: FAULT while it exists.',
-      'Whoever creates the file wants this director out.',
+      'How the file affects the instance. With 0, the instance goes to FAULT while the file exists. A negative weight is added to the priority while the file exists, a positive weight while it does not.',
+      'Such a file is usually created to take the director out of service.',
       '-60',
     ),
   }),
 });
 
-export const track = record('what the instance watches', {
+export const track = record('tracking settings', {
   interfaces: defaulted(
     list(tracked('an interface', interfaceName)),
     '[]',
-    'Interfaces whose link must be up, besides its own; one that is not there is down.',
-    'Its own interface and those of its VIPs are always tracked.',
+    'Additional interfaces whose link must be up. A missing interface counts as down.',
+    "The instance's own interface and the interfaces of its VIPs are always tracked.",
     '[{ name: eth0, weight: -20 }]',
   ),
   scripts: defaulted(
     list(tracked('the name of a script', name)),
     '[]',
-    'Scripts of the section `scripts`.',
-    'Nothing is tracked unless named.',
+    'The scripts to track, by their names in the top-level `scripts` section.',
+    'Scripts are tracked only if you list them.',
     '[{ name: nginx, weight: -30 }]',
   ),
   services: defaulted(
     list(tracked('the name of a service', name)),
     '[]',
-    'Services of which enough must live: realservers that weigh as much together as `quorum` asks, which is 1 by default.',
-    'Losing all realservers rarely gets better on the other director.',
+    'The services to track. A service counts as down when the total weight of its healthy realservers is below its `quorum` (1 by default).',
+    'If all realservers have failed, a failover to another director rarely helps.',
     '[{ name: http, weight: -50 }]',
   ),
   files: defaulted(
     list(trackedFile),
     '[]',
-    'Files whose existence takes the director out.',
-    'Nothing is watched unless named.',
+    'The files to track. Creating one lowers the priority of the director or puts the instance into FAULT.',
+    'Files are tracked only if you list them.',
     '[{ path: /run/lvs-hold, weight: -60 }]',
   ),
 });

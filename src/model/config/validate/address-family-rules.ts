@@ -11,8 +11,8 @@ function checkServiceFamily({ config, report }: RuleContext): void {
     );
     // Another rule reports mixed families in a service with a firewall mark.
     if (index === -1 || mark !== null) continue;
-    report(['services', name, 'listen', index], 'IPv4 and IPv6 stand in one service', {
-      expected: 'a service for each',
+    report(['services', name, 'listen', index], 'the service mixes IPv4 and IPv6 listeners', {
+      expected: 'a separate service for each address family',
     });
   }
 }
@@ -23,7 +23,7 @@ function checkLinkLocalListeners({ config, report }: RuleContext): void {
   for (const { name, listen } of config.services) {
     for (const [index, { address }] of listen.entries()) {
       if (!isLinkLocal(address)) continue;
-      const message = `${address} is link-local: realservers cannot answer from it`;
+      const message = `${address} is a link-local address, which realservers cannot reply from`;
       report(['services', name, 'listen', index], message, ROUTABLE_ADDRESS_HINT);
     }
   }
@@ -36,7 +36,7 @@ function checkLinkLocalRealservers({ config, report }: RuleContext): void {
       if (!isLinkLocal(rip)) continue;
       report(
         ['realservers', name, 'rip', index],
-        `${rip} is link-local: IPVS sends nothing there`,
+        `${rip} is a link-local address, which IPVS cannot forward to`,
         ROUTABLE_ADDRESS_HINT,
       );
     }
@@ -48,9 +48,12 @@ function checkGatewayAddresses({ config, report }: RuleContext): void {
     const via = gateway?.via;
     if (via === undefined) continue;
     const steps = ['realservers', name, 'gateway'];
-    if (isLinkLocal(via)) report(steps, `${via} is link-local: on which interface is not said`, ROUTABLE_ADDRESS_HINT);
+    if (isLinkLocal(via))
+      report(steps, `the gateway ${via} is a link-local address, so its interface is ambiguous`, ROUTABLE_ADDRESS_HINT);
     else if (rips.every((rip) => getFamily(via) !== getFamily(rip))) {
-      report(steps, `${via} is not of the family of ${rips.join(' and ')}`, { expected: 'one family' });
+      report(steps, `the gateway ${via} is not in the same address family as ${rips.join(' and ')}`, {
+        expected: 'addresses of the same family',
+      });
     }
   }
 }
@@ -60,7 +63,9 @@ function checkIpv6TunnelType({ config, report }: RuleContext): void {
   for (const { name, mode, tunnel, listen } of config.services) {
     const isIpv6 = listen.some(({ address }) => getFamily(address) === 6);
     if (mode !== 'tun' || tunnel.type === 'ipip' || !isIpv6) continue;
-    report(['services', name, 'tunnel', 'type'], `${tunnel.type} carries IPv4 only`, { expected: 'type: ipip' });
+    report(['services', name, 'tunnel', 'type'], `tunnel type ${tunnel.type} is supported only for IPv4`, {
+      expected: 'type: ipip',
+    });
   }
 }
 

@@ -36,7 +36,7 @@ function checkDuplicateVips({ config, report }: RuleContext): void {
   for (const assignment of listVipAssignments(config)) {
     const before = seen.get(assignment.vip.address);
     if (before === undefined) seen.set(assignment.vip.address, assignment);
-    else report(assignment.steps, `${assignment.vip.address} stands in ${formatKeyPath(before.steps)} already`);
+    else report(assignment.steps, `${assignment.vip.address} is already listed in ${formatKeyPath(before.steps)}`);
   }
 }
 
@@ -47,7 +47,7 @@ function checkDuplicateHostAddresses({ config, report }: RuleContext): void {
       const other = seen.get(dip.address);
       if (other !== undefined) {
         const index = dips.filter((candidate) => candidate.interface === dip.interface).indexOf(dip);
-        report(['directors', name, 'dip', dip.interface, index], `${dip.address} is the address of ${other} already`);
+        report(['directors', name, 'dip', dip.interface, index], `${dip.address} is already the address of ${other}`);
       }
       seen.set(dip.address, name);
     }
@@ -57,9 +57,11 @@ function checkDuplicateHostAddresses({ config, report }: RuleContext): void {
     for (const [index, rip] of rips.entries()) {
       const other = owners.get(rip);
       const steps = ['realservers', name, 'rip', index];
-      if (other !== undefined) report(steps, `${rip} is the address of ${other} already`);
+      if (other !== undefined) report(steps, `${rip} is already the address of ${other}`);
       else if (rips.findIndex((address) => getFamily(address) === getFamily(rip)) < index) {
-        report(steps, `${name} has an IPv${getFamily(rip)} address already`, { expected: 'one address of a family' });
+        report(steps, `${name} already has an IPv${getFamily(rip)} address`, {
+          expected: 'at most one address per family',
+        });
       }
       owners.set(rip, name);
     }
@@ -76,13 +78,14 @@ function checkVipIsNotHostAddress({ config, report }: RuleContext): void {
   );
   for (const { vip, instance, steps } of listVipAssignments(config)) {
     const realserver = rips.get(vip.address);
-    if (realserver !== undefined) report(steps, `${vip.address} is the own address of realserver ${realserver}`);
+    if (realserver !== undefined)
+      report(steps, `${vip.address} cannot be a VIP: it is the address of realserver ${realserver}`);
     const director = dips.get(vip.address);
     if (director === undefined) continue;
     const speakers = config.instances.find(({ name }) => name === instance)?.speakers ?? [];
     if (speakers.some((speaker) => speaker.director === director && speaker.priority === 255)) continue;
-    report(steps, `${vip.address} is the own address of director ${director}`, {
-      expected: 'an address that no host has by itself, or priority 255 for its owner',
+    report(steps, `${vip.address} cannot be a VIP: it is the address of director ${director}`, {
+      expected: 'an address that no host uses, or priority 255 for that director',
     });
   }
 }
@@ -92,8 +95,8 @@ function checkListenersUseVips({ config, report }: RuleContext): void {
   for (const { name, listen } of config.services) {
     for (const [index, { address }] of listen.entries()) {
       if (vips.has(address)) continue;
-      report(['services', name, 'listen', index], `no instance and no director holds ${address}`, {
-        expected: 'an address that stands under `vips` of an instance or a director',
+      report(['services', name, 'listen', index], `${address} is not a VIP of any VRRP instance or director`, {
+        expected: 'an address listed under `vips` of an instance or a director',
         suggestion: suggestName(address, vips),
       });
     }
@@ -106,9 +109,10 @@ function checkIpv6VipSettings({ config, report }: RuleContext): void {
     if (getFamily(vip.address) === 4) continue;
     const rejectKey = (key: string, message: string): void =>
       report([...steps, key], message, { expected: `no \`${key}\`` });
-    if (vip.label !== null) rejectKey('label', 'an IPv6 address has no label');
-    if (vip.broadcast !== null) rejectKey('broadcast', 'IPv6 has no broadcast');
-    if (vip.scope !== 'global') rejectKey('scope', 'the scope of an IPv6 address follows from the address');
+    if (vip.label !== null) rejectKey('label', 'an IPv6 address cannot have a label');
+    if (vip.broadcast !== null) rejectKey('broadcast', 'an IPv6 address cannot have a broadcast address');
+    if (vip.scope !== 'global')
+      rejectKey('scope', 'the scope of an IPv6 address cannot be set; the kernel derives it from the address');
   }
 }
 
@@ -120,14 +124,14 @@ function checkAdvertisedVips({ config, report }: RuleContext): void {
   for (const { name, family, vips } of config.instances) {
     const maxVips = family === 4 ? 255 : 90;
     if (vips.length > maxVips) {
-      report(['vrrp', name, 'vips'], `${vips.length} addresses do not fit one advert`, {
+      report(['vrrp', name, 'vips'], `${vips.length} VIPs do not fit in one VRRP advertisement`, {
         expected: `at most ${maxVips}; move the others to extra_vips`,
       });
     }
     for (const [index, vip] of vips.entries()) {
       if (getFamily(vip.address) === family) continue;
-      report(['vrrp', name, 'vips', index], 'IPv4 and IPv6 stand in one instance', {
-        expected: 'an instance for each family (extra_vips may mix)',
+      report(['vrrp', name, 'vips', index], 'the instance mixes IPv4 and IPv6 VIPs', {
+        expected: 'a separate instance for each address family; only extra_vips may mix them',
       });
     }
   }

@@ -21,19 +21,25 @@ export function findTargetProblem({ kind, target }: CheckConfig, realserver: Add
     });
     return ignoredKeys === ''
       ? undefined
-      : [`a file is looked at on the director: ${ignoredKeys} would do nothing`, 'the path and the timing'];
+      : [
+          `${ignoredKeys} cannot be used in a file check, which only looks for a file on the director`,
+          'only the path and timing keys',
+        ];
   }
   if (kind === 'script') {
     const ignoredKeys = listSetKeys({ port: port !== null, from: from !== null, mark: mark !== null });
     return ignoredKeys === ''
       ? undefined
-      : [`a script makes its own connections: ${ignoredKeys} would do nothing`, 'arguments of the command'];
+      : [
+          `${ignoredKeys} cannot be used in a script check, because the script opens its own connections`,
+          'these values as arguments of the command',
+        ];
   }
   if (kind === 'ping' && (port !== null || (from !== null && from.port !== 0)))
-    return ['an echo request has no port', 'no port'];
+    return ['a ping check cannot have a port', 'no port'];
   const probed = address ?? realserver;
   if (from === null || from.address === null || getFamily(from.address) === getFamily(probed)) return undefined;
-  return [`${probed} cannot be probed from ${from.address}: it is of the other family`, 'addresses of one family'];
+  return [`cannot probe ${probed} from ${from.address}: the address families differ`, 'addresses of the same family'];
 }
 
 /** Rejects an `expect` value that an A or AAAA record can never contain. */
@@ -44,7 +50,7 @@ export function findDnsExpectProblem(check: CheckConfig): CheckProblem | undefin
   if (found !== undefined && getFamily(found) === family) return undefined;
   const other = check.type === 'A' ? 'AAAA' : 'A';
   return [
-    `a record of type ${check.type} never holds '${check.expect}'`,
+    `a DNS record of type ${check.type} cannot contain '${check.expect}'`,
     `an IPv${family} address${found === undefined ? '' : `, or type: ${other}`}`,
   ];
 }

@@ -54,11 +54,11 @@ function findMarkProblem({ target: { mark } }: CheckConfig, { ipvs, services }: 
   if (mark === null) return undefined;
   const { first, last } = getReservedMarks(ipvs);
   const expected = 'a mark that nothing else uses';
-  if (mark >= first && mark <= last) return [`mark ${mark} lies in ipvs.probe_marks`, expected];
+  if (mark >= first && mark <= last) return [`mark ${mark} is in the reserved range ipvs.probe_marks`, expected];
   const service = services.find((config) => config.mark === mark);
   if (service === undefined) return undefined;
   return [
-    `mark ${mark} is that of service ${service.name}: IPVS would send the probe to any of its realservers`,
+    `mark ${mark} is used by service ${service.name}, so IPVS would send the probe to any of its realservers`,
     expected,
   ];
 }
@@ -73,43 +73,52 @@ function findInPathProblem(
   if (target.via !== 'vip') return undefined;
   const protocol = getInPathProtocol(kind);
   if (protocol === null) {
-    return [
-      `a ${kind} check cannot take the way of clients`,
-      'via: rip, or a check of tcp, http, https, smtp, dns or udp',
-    ];
+    return [`a ${kind} check does not support \`via: vip\``, 'via: rip, or a tcp, http, https, smtp, dns or udp check'];
   }
   if (check.kind === 'udp' && check.expectHex === null) {
-    return ['by the VIP a datagram that nobody takes is silent, and without `expect` silence passes', 'expect: ANSWER'];
+    return [
+      'a UDP check with `via: vip` requires `expect`: otherwise it passes when nothing is listening',
+      'expect: REPLY',
+    ];
   }
   const given = (['address', 'from', 'mark'] as const).filter((key) => target[key] !== null);
   if (given.length > 0) {
     const keys = given.map((key) => `\`${key === 'address' ? 'connect.address' : key}\``).join(', ');
     return [
-      `with \`via: vip\` the agent chooses address, source and mark itself: ${keys} cannot be kept to`,
+      `${keys} cannot be used with \`via: vip\`, because the agent chooses the address, source and mark`,
       'via: rip',
     ];
   }
   if (listProbeEndpoints(check, listen).length === 0) {
     const wanted = target.port === null ? protocol : `port ${target.port}/${protocol}`;
-    return [`clients have no listener of ${wanted} to ask by`, `one of ${listen.map(formatListener).join(', ')}`];
+    return [
+      `the check has \`via: vip\`, but the service has no listener for ${wanted}`,
+      `one of ${listen.map(formatListener).join(', ')}`,
+    ];
   }
   const director = directors.find(
     (config) => config.name === name || config.dips.some((dip) => dip.address === address),
   );
   if (director !== undefined) {
     return [
-      `director ${director.name} is a realserver of this service: a probe by the VIP would not leave it`,
+      `\`via: vip\` cannot be used: director ${director.name} is a realserver of this service, so its probe would never leave the host`,
       'via: rip',
     ];
   }
   if (ipvs.sysctl['backup_only'] === '1') {
-    return ['with ipvs.sysctl.backup_only 1 a BACKUP sends probes by the VIP to the MASTER', 'via: rip'];
+    return [
+      '`via: vip` cannot be used with ipvs.sysctl.backup_only 1, because a BACKUP would send its probes to the MASTER',
+      'via: rip',
+    ];
   }
   const families = new Set(listProbeEndpoints(check, listen).map((endpoint) => getFamily(endpoint.address)));
   for (const family of families) {
     const lacking = directors.find(({ dips }) => !dips.some((dip) => getFamily(dip.address) === family));
     if (lacking === undefined) continue;
-    return [`director ${lacking.name} has no IPv${family} address of its own to ask from`, 'a dip of that family'];
+    return [
+      `director ${lacking.name} has no IPv${family} \`dip\` to send \`via: vip\` probes from`,
+      'a `dip` in that address family',
+    ];
   }
   return undefined;
 }
@@ -120,14 +129,14 @@ function checkProbeCapacity({ config, report }: RuleContext): void {
   const marks = new Set(all.map(({ path }) => formatPathKey(path))).size;
   const available = countProbeMarks(config);
   if (marks > available) {
-    const message = `there is room for ${available} marks of probes, and checks with \`via: vip\` need ${marks}`;
-    report(['ipvs', 'probe_marks'], message, { expected: 'a wider range' });
+    const message = `checks with \`via: vip\` need ${marks} firewall marks, but the range has only ${available} available`;
+    report(['ipvs', 'probe_marks'], message, { expected: 'a larger range' });
   }
   for (const [listener, probes] of Map.groupBy(all, formatProbeListener)) {
     const count = new Set(probes.map(({ path }) => formatPathKey(path))).size;
     if (count <= MAX_PATHS_PER_LISTENER) continue;
     const message = `${count} realservers of ${listener} are checked with \`via: vip\``;
-    report(['services'], message, { expected: `at most ${MAX_PATHS_PER_LISTENER} a listener` });
+    report(['services'], message, { expected: `at most ${MAX_PATHS_PER_LISTENER} per listener` });
   }
 }
 

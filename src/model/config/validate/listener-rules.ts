@@ -14,7 +14,7 @@ function checkDuplicateListeners({ config, report }: RuleContext): void {
     for (const [index, listener] of listen.entries()) {
       const key = formatListener(listener);
       const other = seen.get(key);
-      const conflict = other === name ? 'stands here twice' : `is the listener of service ${other} already`;
+      const conflict = other === name ? 'is listed twice' : `is already used by service ${other}`;
       if (other !== undefined) report(['services', name, 'listen', index], `${key} ${conflict}`);
       seen.set(key, name);
     }
@@ -28,7 +28,7 @@ function checkServiceMarks({ config, report }: RuleContext): void {
     if (mark === null) continue;
     const other = seen.get(mark);
     if (other !== undefined) {
-      report(['services', name, 'fwmark'], `mark ${mark} is that of service ${other} already`, {
+      report(['services', name, 'fwmark'], `mark ${mark} is already used by service ${other}`, {
         expected: 'another mark, or auto',
       });
     }
@@ -37,7 +37,7 @@ function checkServiceMarks({ config, report }: RuleContext): void {
       const range = `0x${probeMarks.base.toString(16)}/${probeMarks.prefixLength}`;
       report(
         ['services', name, 'fwmark'],
-        `mark ${mark} (0x${mark.toString(16)}) lies in the range of probes ${range}`,
+        `mark ${mark} (0x${mark.toString(16)}) is in the range ${range}, which is reserved for probes`,
         {
           expected: 'a mark outside ipvs.probe_marks',
         },
@@ -53,10 +53,13 @@ function checkListenerOptions({ config, report }: RuleContext): void {
       const steps = ['services', name, 'listen', index];
       // ip_vs_ctl.c, do_ip_vs_set_ctl: port 0 needs the persistent flag.
       if (port === 0 && persistence === null) {
-        report(steps, 'port 0 (any port) needs `persistence`', { expected: 'a port, or persistence' });
+        report(steps, 'port 0 (any port) requires `persistence`', { expected: 'a port, or persistence' });
       }
       if (onePacket && protocol !== 'udp') {
-        report(['services', name, 'one_packet'], `one_packet is for UDP, and this service listens on ${protocol}`);
+        report(
+          ['services', name, 'one_packet'],
+          `\`one_packet\` works only with UDP, but this service listens on ${protocol}`,
+        );
       }
     }
     checkListenerFamilies(service, report);
@@ -69,11 +72,13 @@ function checkListenerFamilies(
 ): void {
   const families = new Set(listen.map(({ address }) => getFamily(address)));
   if (mark !== null && families.size > 1) {
-    report(['services', name, 'listen'], 'one mark cannot stand for IPv4 and IPv6', { expected: 'a service for each' });
+    report(['services', name, 'listen'], 'a service with `fwmark` cannot mix IPv4 and IPv6 listeners', {
+      expected: 'a separate service for each address family',
+    });
   }
   if (persistence !== null && families.has(4) && persistence.netmask > 32) {
     const steps = ['services', name, 'persistence', 'netmask'];
-    report(steps, `/${persistence.netmask} is longer than an IPv4 address`, { expected: 'at most 32' });
+    report(steps, `the prefix length /${persistence.netmask} is too long for IPv4`, { expected: 'at most 32' });
   }
 }
 

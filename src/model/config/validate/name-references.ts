@@ -74,8 +74,9 @@ function checkReference(raw: Raw, { noun, keys }: Reference, known: ReadonlySet<
 }
 
 function createUnknownNameError(raw: Raw, name: string, noun: string, known: ReadonlySet<string>): Finding {
-  const expected = known.size === 0 ? `a ${noun} of the topology, which has none` : `one of ${[...known].join(', ')}`;
-  return createNodeError(raw, `no ${noun} is called '${name}'`, expected, suggestName(name, known));
+  const expected =
+    known.size === 0 ? `a defined ${noun}, but the topology defines none` : `one of ${[...known].join(', ')}`;
+  return createNodeError(raw, `unknown ${noun} '${name}'`, expected, suggestName(name, known));
 }
 
 function findGroupNameConflicts(root: Raw): Finding[] {
@@ -85,6 +86,6 @@ function findGroupNameConflicts(root: Raw): Finding[] {
     .map((group) => {
       const raw = findClosestNode(root, ['groups', group]);
       const at = { ...raw, position: raw.keyPosition ?? raw.position };
-      return createNodeError(at, `a realserver is called '${group}' too`, 'a name of its own');
+      return createNodeError(at, `the group name '${group}' is already used by a realserver`, 'a unique name');
     });
 }

@@ -28,16 +28,16 @@ function checkReturnPath(
   const { config, report } = context;
   const { gateway, name } = realserver;
   if (gateway === null) {
-    const message = `realserver ${name} has no \`gateway\`: with NAT its answers must pass the director`;
-    const expected = `gateway: ADDRESS under realservers.${name}, an inside address that the directors hold`;
+    const message = `realserver ${name} has no \`gateway\`, but NAT replies must return through the director`;
+    const expected = `gateway: ADDRESS under realservers.${name}, set to an inside VIP of the directors`;
     report(findRealserverEntryPath(context, service.name, name), message, { expected });
     return;
   }
   const other = service.listen.find(({ address }) => getFamily(address) !== getFamily(gateway.via));
   if (other !== undefined) {
-    const message = `${gateway.via}, the gateway of realserver ${name}, is not of the family of ${other.address}`;
+    const message = `the gateway ${gateway.via} of realserver ${name} is not in the same address family as ${other.address}`;
     report(findRealserverEntryPath(context, service.name, name), message, {
-      expected: 'mode: dr or tun, or a gateway of that family',
+      expected: 'mode: dr or tun, or a gateway in the same address family',
     });
     return;
   }
@@ -47,8 +47,10 @@ function checkReturnPath(
     const outside = assignments.get(address);
     if (outside === undefined || staysOnSameDirector(config, outside, inside, gateway.via)) continue;
     const reason =
-      inside === undefined ? 'which no instance and no director holds' : `which does not move with ${address}`;
-    report(steps, `answers to service ${service.name} leave by ${gateway.via}, ${reason}`, {
+      inside === undefined
+        ? 'which is not a VIP of any VRRP instance or director'
+        : `which does not fail over together with ${address}`;
+    report(steps, `NAT replies of service ${service.name} use the gateway ${gateway.via}, ${reason}`, {
       expected:
         inside?.instance === null || outside.instance === null || inside === undefined
           ? 'an address held by the same director or instance as the listener'
@@ -89,7 +91,7 @@ function checkNatSorryServer({ config, report }: RuleContext): void {
     const isLoopback =
       (LOOPBACK_V4 !== undefined && isInNetwork(sorry.address, LOOPBACK_V4, 8)) || sorry.address === LOOPBACK_V6;
     if (!isLoopback) continue;
-    report(['services', name, 'sorry', 'address'], `NAT to ${sorry.address} is never answered`, {
+    report(['services', name, 'sorry', 'address'], `NAT to the loopback address ${sorry.address} does not work`, {
       expected: 'sorry: local',
     });
   }

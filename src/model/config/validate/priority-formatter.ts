@@ -15,28 +15,28 @@ export class PriorityFormatter {
   constructor(election: Election, bonus: number, member: string | null) {
     this.#election = election;
     this.#bonus = bonus;
-    this.#instanceSuffix = member === null ? '' : ` in ${member}`;
+    this.#instanceSuffix = member === null ? '' : ` in instance ${member}`;
   }
 
-  /** The challenger and its priority, such as `lb2 with 100`. */
+  /** The challenger and its priority, such as `lb2's priority of 100`. */
   get challenger(): string {
     const { rival, member } = this.#election;
-    return `${rival.director} with ${clampPriority((rival.bases[member] ?? 0) + this.#bonus)}${this.#instanceSuffix}`;
+    return `${rival.director}'s priority of ${clampPriority((rival.bases[member] ?? 0) + this.#bonus)}${this.#instanceSuffix}`;
   }
 
-  /** The MASTER's priority after the trackers fail, such as `when script nginx fails on lb1: 110 − 20 = 90`. */
+  /** Formats the effect of failed trackers: `when script x fails on lb1, its priority is 110 − 20 = 90`. */
   formatFailure(trackers: readonly Tracker[]): string {
     const { keeper, member } = this.#election;
     const base = keeper.bases[member] ?? 0;
     const events =
       trackers.length > MAX_LISTED_TERMS
-        ? 'all that is tracked fails'
+        ? 'every tracker fails'
         : trackers.map(({ what, fails }) => `${what} ${fails}`).join(' and ');
     const losses = trackers.map(({ weight }) => Math.abs(weight));
     const loss = losses.reduce((sum, item) => sum + item, 0);
     const terms = losses.length > MAX_LISTED_TERMS ? ` − ${loss}` : losses.map((item) => ` − ${item}`).join('');
     const result = base === OWNER_PRIORITY ? String(base) : formatClamped(base + this.#bonus - loss);
-    return `when ${events} on ${keeper.director}: ${this.#formatHealthyPriority(base)}${terms} = ${result}`;
+    return `when ${events} on ${keeper.director}, its priority is ${this.#formatHealthyPriority(base)}${terms} = ${result}`;
   }
 
   /** Explains that clamping gives both directors the same priority. */
@@ -44,9 +44,9 @@ export class PriorityFormatter {
     const { keeper, rival, member } = this.#election;
     const [one, other] = [keeper, rival].map(({ director, bases }) => {
       const base = bases[member] ?? 0;
-      return `${director} has ${base} + ${this.#bonus} = ${formatClamped(base + this.#bonus)}`;
+      return `${director} has priority ${base} + ${this.#bonus} = ${formatClamped(base + this.#bonus)}`;
     });
-    return `with all well ${one}, and ${other}${this.#instanceSuffix}: neither is preferred`;
+    return `while all trackers are up, ${one} and ${other}${this.#instanceSuffix}, so neither is preferred`;
   }
 
   /** Formats the priority while all trackers are up. */
@@ -60,6 +60,6 @@ export class PriorityFormatter {
 
 function formatClamped(sum: number): string {
   const effective = clampPriority(sum);
-  const limit = sum < effective ? `, at least ${effective}` : `, at most ${effective}`;
+  const limit = sum < effective ? ` (raised to ${effective})` : ` (limited to ${effective})`;
   return sum === effective ? String(sum) : `${sum}`.replace('-', '−') + limit;
 }

@@ -25,12 +25,14 @@ function checkDestinations(context: RuleContext): void {
   for (const service of config.services) {
     const { name, realservers, sorry } = service;
     if (realservers.length === 0 && sorry === null) {
-      report(['services', name], 'the service has no realserver', {
-        expected: 'at least one of its address family',
+      report(['services', name], 'the service has no realservers', {
+        expected: 'at least one realserver in the address family of the service',
       });
     }
     if (realservers.length > 0 && realservers.every(({ weight }) => weight === 0)) {
-      report(['services', name], 'every realserver has weight 0: nobody is served', { severity: 'warning' });
+      report(['services', name], 'all realservers have weight 0, so the service accepts no connections', {
+        severity: 'warning',
+      });
     }
     for (const destination of realservers) {
       checkDestinationPort(service, destination, context);
@@ -66,8 +68,10 @@ function checkDestinationFamily(
   // Another rule reports services that mix IPv4 and IPv6.
   const mismatch = listen.find((listener) => getFamily(listener.address) !== getFamily(address));
   if (mismatch === undefined || new Set(listen.map((listener) => getFamily(listener.address))).size > 1) return;
-  const message = `realserver ${realserver} (${address}) is not of the family of ${mismatch.address}`;
-  context.report(findRealserverEntryPath(context, name, realserver), message, { expected: 'one family' });
+  const message = `realserver ${realserver} (${address}) is not in the same address family as ${mismatch.address}`;
+  context.report(findRealserverEntryPath(context, name, realserver), message, {
+    expected: 'addresses of the same family',
+  });
 }
 
 function checkThresholds({ name }: ServiceConfig, destination: DestinationConfig, context: RuleContext): void {
@@ -75,8 +79,8 @@ function checkThresholds({ name }: ServiceConfig, destination: DestinationConfig
   if (lowerThreshold === 0 || lowerThreshold < upperThreshold) return;
   const message =
     upperThreshold === 0
-      ? 'a lower threshold without an upper one'
-      : `the lower threshold ${lowerThreshold} is not below the upper ${upperThreshold}`;
+      ? '`lower_threshold` requires `upper_threshold`'
+      : `\`lower_threshold\` (${lowerThreshold}) must be less than \`upper_threshold\` (${upperThreshold})`;
   context.report([...findRealserverEntryPath(context, name, realserver), 'lower_threshold'], message);
 }
 
@@ -125,14 +129,14 @@ function findCheckProblem(
   const anyPort = port === 0 || (port === null && listen.some((listener) => listener.port === 0));
   if (KINDS_WITH_PORT.includes(check.kind) && check.target.port === null && anyPort) {
     return [
-      `which port the ${check.kind} check probes cannot be known: the service has several or any`,
+      `the ${check.kind} check needs a port, because the service listens on several ports or on port 0 (any port)`,
       'port: NUMBER',
     ];
   }
   if ((check.kind === 'http' || check.kind === 'https') && check.method === 'HEAD') {
     const compared = (['md5', 'sha256', 'body'] as const).find((key) => check[key] !== null);
     if (compared !== undefined)
-      return [`the answer to HEAD has no body, and \`${compared}\` looks at one`, 'method: GET'];
+      return [`\`${compared}\` cannot be checked, because the response to a HEAD request has no body`, 'method: GET'];
   }
   return findTargetProblem(check, address) ?? findDnsExpectProblem(check);
 }

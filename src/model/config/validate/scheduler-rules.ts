@@ -13,8 +13,10 @@ function checkSchedulerFlags({ top, report }: RuleContext): void {
     if (hasFallbackFlag(scheduler.name)) continue;
     const steps = (key: string) => ['services', name, 'scheduler', key];
     const hint = { expected: 'sh or mh' };
-    if (scheduler.flags.length > 0) report(steps('flags'), `${scheduler.name} has no flag 'port'`, hint);
-    if (scheduler.fallback !== undefined) report(steps('fallback'), `${scheduler.name} has no fallback flag`, hint);
+    if (scheduler.flags.length > 0)
+      report(steps('flags'), `scheduler ${scheduler.name} does not support the 'port' flag`, hint);
+    if (scheduler.fallback !== undefined)
+      report(steps('fallback'), `scheduler ${scheduler.name} does not support \`fallback\``, hint);
   }
 }
 
@@ -28,9 +30,13 @@ function checkQuiesceWithoutFallback({ config, root, report }: RuleContext): voi
     if (!refusesClientsAtWeightZero(service) || onFail.action !== 'quiesce') continue;
     const isExplicit = findClosestNode(root, ['services', name, 'on_fail', 'action']).path.endsWith('.action');
     const steps = isExplicit ? ['services', name, 'on_fail', 'action'] : ['services', name, 'scheduler', 'fallback'];
-    report(steps, `${scheduler} without fallback refuses the clients of a realserver that is quiesced (weight 0)`, {
-      expected: scheduler === 'dh' ? 'on_fail: { action: remove }' : 'fallback: true, or on_fail: { action: remove }',
-    });
+    report(
+      steps,
+      `scheduler ${scheduler} without fallback refuses clients that hash to a quiesced realserver (weight 0)`,
+      {
+        expected: scheduler === 'dh' ? 'on_fail: { action: remove }' : 'fallback: true, or on_fail: { action: remove }',
+      },
+    );
   }
 }
 
@@ -42,7 +48,7 @@ function checkQuiesceWithPersistence({ config, report }: RuleContext): void {
   for (const service of config.services) {
     if (!waitsForPersistentClients(service) || service.onFail.action !== 'quiesce') continue;
     const message =
-      'persistent clients that are waited for stay on a realserver that is quiesced, though it has failed';
+      'with `drain.persistent: wait`, persistent clients would stay on a failed realserver that is only quiesced';
     report(['services', service.name, 'on_fail', 'action'], message, {
       expected: 'remove, or drain: { persistent: move }',
     });
@@ -57,16 +63,25 @@ function checkRemovalDelay({ config, report }: RuleContext): void {
       report(['services', name, 'on_fail', 'after'], message, hint);
     if (onFail.afterMs === 0) continue;
     if (onFail.action === 'quiesce') {
-      const expected = 'action: remove, or more `retries` of the checks';
-      reportAfter('it does nothing: whoever is quiesced gets weight 0 at once', { severity: 'warning', expected });
-    } else if (refusesClientsAtWeightZero(service)) {
-      const expected = scheduler === 'dh' ? 'no `after`' : 'fallback: true, or no `after`';
-      reportAfter(`${scheduler} without fallback refuses the clients of a realserver that has weight 0 for so long`, {
+      const expected = 'action: remove, or more `retries` in the checks';
+      reportAfter('`after` has no effect with `action: quiesce`, which sets weight 0 immediately', {
+        severity: 'warning',
         expected,
       });
+    } else if (refusesClientsAtWeightZero(service)) {
+      const expected = scheduler === 'dh' ? 'no `after`' : 'fallback: true, or no `after`';
+      reportAfter(
+        `during the \`after\` delay the realserver has weight 0, and scheduler ${scheduler} without fallback refuses its clients`,
+        {
+          expected,
+        },
+      );
     } else if (waitsForPersistentClients(service)) {
       const expected = 'no `after`, or drain: { persistent: move }';
-      reportAfter('persistent clients that are waited for stay on the failed realserver for so long', { expected });
+      reportAfter(
+        'with `drain.persistent: wait`, persistent clients would stay on the failed realserver during the `after` delay',
+        { expected },
+      );
     }
   }
 }
@@ -78,7 +93,7 @@ function refusesClientsAtWeightZero({ scheduler, schedulerFallback }: ServiceCon
 function warnAboutHashWithPersistence({ config, report }: RuleContext): void {
   for (const { name, scheduler, persistence } of config.services) {
     if (persistence === null || !HASH_SCHEDULERS.includes(scheduler)) continue;
-    const message = `persistence together with ${scheduler}: both keep a client on its realserver, and the table of persistence is not shared like the hash`;
+    const message = `scheduler ${scheduler} already keeps a client on one realserver; \`persistence\` adds state that, unlike the hash, can differ between directors`;
     report(['services', name, 'persistence'], message, { severity: 'warning' });
   }
 }
@@ -94,9 +109,9 @@ function checkPersistentDrainModes({ config, report }: RuleContext): void {
     if (first === undefined || drain.persistent === first.drain.persistent) continue;
     report(
       ['services', name, 'drain', 'persistent'],
-      `'${drain.persistent}' here and '${first.drain.persistent}' in service ${first.name}`,
+      `\`drain.persistent\` is '${drain.persistent}' here but '${first.drain.persistent}' in service ${first.name}`,
       {
-        expected: 'one choice for all persistent services: the kernel has one switch for both',
+        expected: 'the same value in all persistent services, because it maps to a single kernel setting',
       },
     );
   }

@@ -9,9 +9,13 @@ function checkSctpWithNat({ config, report }: RuleContext): void {
   for (const { name, mode, listen } of config.services) {
     const index = listen.findIndex(({ protocol }) => protocol === 'sctp');
     if (mode !== 'nat' || index === -1) continue;
-    report(['services', name, 'listen', index], 'answers of SCTP do not keep to the return route of NAT', {
-      expected: 'mode: dr or tun',
-    });
+    report(
+      ['services', name, 'listen', index],
+      'SCTP does not work with NAT, because its replies bypass the director',
+      {
+        expected: 'mode: dr or tun',
+      },
+    );
   }
 }
 

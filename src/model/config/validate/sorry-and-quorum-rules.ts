@@ -11,15 +11,23 @@ function checkSorryServers(context: RuleContext): void {
       context.report(['services', name, 'sorry', key], message, { expected });
     const same = realservers.find(({ address }) => address === sorry.address);
     if (same !== undefined) {
-      report('address', `${sorry.address} is realserver ${same.name} of this service`, 'a host that is none of them');
+      report(
+        'address',
+        `the sorry server ${sorry.address} is also realserver ${same.name} of this service`,
+        'a host that is not a realserver of the service',
+      );
     }
     const other = listen.find(({ address }) => getFamily(address) !== getFamily(sorry.address));
     if (other !== undefined) {
-      report('address', `${sorry.address} is not of the family of ${other.address}`, 'one family');
+      report(
+        'address',
+        `the sorry server ${sorry.address} is not in the same address family as ${other.address}`,
+        'addresses of the same family',
+      );
     }
     const portMismatch = listen.find(({ port }) => port !== sorry.port);
     if (sorry.mode !== 'nat' && sorry.port !== null && (mark !== null || portMismatch !== undefined)) {
-      report('port', `mode ${sorry.mode} cannot translate a port to ${sorry.port}`, 'no port, or mode: nat');
+      report('port', `mode ${sorry.mode} cannot translate the port to ${sorry.port}`, 'no port, or mode: nat');
     }
     checkSorryCheckPorts(service, sorry, context);
   }
@@ -36,7 +44,7 @@ function checkSorryCheckPorts(
   if ((port !== null && port !== 0) || listen.some((listener) => listener.port !== 0)) return;
   for (const [index, { kind, target }] of checks.entries()) {
     if (target.port !== null || kind === 'ping' || kind === 'script' || kind === 'file') continue;
-    const message = `which port the ${kind} check probes cannot be known: the service has any`;
+    const message = `the ${kind} check needs a port, because the service listens on port 0 (any port)`;
     report(['services', name, 'sorry', 'checks', index], message, { expected: 'port: NUMBER' });
   }
 }
@@ -48,7 +56,7 @@ function warnAboutUnreachableQuorum({ config, report }: RuleContext): void {
     // Another rule reports a service whose realservers all have weight 0.
     if (weight === 0 || weight >= needed) continue;
     const regained = quorum.hysteresis === 0 ? `${needed}` : `${quorum.weight} + ${quorum.hysteresis}`;
-    const message = `all realservers together weigh ${weight}: a quorum that is lost is regained from ${regained} on, which is never`;
+    const message = `a lost quorum can never be regained: that needs a total weight of ${regained}, but all realservers together have only ${weight}`;
     report(['services', name, 'quorum'], message, { severity: 'warning' });
   }
 }

@@ -11,7 +11,7 @@ function checkSyncGroups({ config, report }: RuleContext): void {
     const instances = findMembers(config, members);
     for (const { name: member } of instances) {
       const other = groupByInstance.get(member);
-      if (other !== undefined) report(['sync_groups', name], `instance ${member} is in group ${other} already`);
+      if (other !== undefined) report(['sync_groups', name], `instance ${member} is already in sync group ${other}`);
       groupByInstance.set(member, name);
     }
     const [first, ...others] = instances;
@@ -36,11 +36,11 @@ function checkMemberDirectors(
   const order = `${first.name} has ${left.join(', ')}; ${other.name} has ${right.join(', ')}`;
   if ([...left].sort().join() !== [...right].sort().join()) {
     report(['sync_groups', group], `the members have different directors: ${order}`, {
-      expected: 'the same directors in each: all members are MASTER on one of them',
+      expected: 'the same directors in all members, because they fail over together',
     });
   } else if (left[0] !== right[0]) {
     report(['sync_groups', group], `the members prefer different directors: ${order}`, {
-      expected: 'the same one first: all members are MASTER on one director',
+      expected: 'the same preferred director in all members, because they fail over together',
     });
   }
 }
@@ -50,8 +50,8 @@ function checkMemberPreemption(group: string, members: readonly InstanceConfig[]
     (preempt) => members.find((member) => member.preempt === preempt)?.name,
   );
   if (preempting === undefined || notPreempting === undefined) return;
-  const message = `${preempting} pre-empts and ${notPreempting} does not: as they move together, the whole group pre-empts`;
-  report(['sync_groups', group], message, { severity: 'warning', expected: 'the same `preempt` in each' });
+  const message = `${preempting} preempts but ${notPreempting} does not; members fail over together, so the whole group will preempt`;
+  report(['sync_groups', group], message, { severity: 'warning', expected: 'the same `preempt` value in all members' });
 }
 
 /** A tracker's weight applies to the whole group, so all members must give it the same weight. */
@@ -61,8 +61,8 @@ function checkMemberWeights(members: readonly InstanceConfig[], config: Config, 
     for (const { what, weight, steps } of listTrackers(instance, config)) {
       const before = seen.get(what);
       if (before !== undefined && before.weight !== weight && before.instance !== instance.name) {
-        const message = `${what} has weight ${weight} here and ${before.weight} in ${before.instance} of the same sync group`;
-        report([...steps, 'weight'], message, { expected: 'one weight: it counts for the whole group' });
+        const message = `${what} has weight ${weight} here but ${before.weight} in instance ${before.instance} of the same sync group`;
+        report([...steps, 'weight'], message, { expected: 'the same weight, because it applies to the whole group' });
       }
       seen.set(what, before ?? { weight, instance: instance.name });
     }

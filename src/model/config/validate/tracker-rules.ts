@@ -50,12 +50,12 @@ export function explainAlwaysDown(tracker: Tracker, { scripts, services }: Confi
   const script = tracker.kind === 'scripts' ? scripts.find(({ name }) => name === tracker.name) : undefined;
   const program = script?.run[0] ?? '';
   if (script?.reverse && program.endsWith('/true'))
-    return `${program} always succeeds, and \`reverse\` makes that down`;
+    return `${program} always succeeds, and \`reverse\` turns that into a failure`;
   if (script?.reverse === false && program.endsWith('/false')) return `${program} always fails`;
   const service = tracker.kind === 'services' ? services.find(({ name }) => name === tracker.name) : undefined;
   const weight = service?.realservers.reduce((sum, config) => sum + config.weight, 0) ?? 0;
   if (service === undefined || weight >= service.quorum.weight) return undefined;
-  return `all its realservers together weigh ${weight}, and it needs ${service.quorum.weight}`;
+  return `its realservers have a total weight of ${weight}, but its quorum is ${service.quorum.weight}`;
 }
 
 function checkTrackers({ config, report }: RuleContext): void {
@@ -63,18 +63,18 @@ function checkTrackers({ config, report }: RuleContext): void {
     const seen = new Set<string>();
     for (const tracker of listTrackers(instance, config)) {
       if (seen.has(tracker.what))
-        report(tracker.steps, `${tracker.what} stands here twice: its weight would count twice`);
+        report(tracker.steps, `${tracker.what} is listed twice, so its weight would count twice`);
       seen.add(tracker.what);
       const [preferred] = instance.speakers;
       const reason = explainAlwaysDown(tracker, config);
       if (reason !== undefined) {
         const outcome =
           tracker.weight === 0
-            ? 'in FAULT for ever'
+            ? 'permanently in FAULT'
             : describeLoweredPriority(tracker.weight, preferred?.priority ?? 0);
         report(
           tracker.steps,
-          `${tracker.what} is always down: ${reason}; ${preferred?.director ?? 'everyone'} is ${outcome}`,
+          `${tracker.what} is always down: ${reason}; ${preferred?.director ?? 'every director'} is ${outcome}`,
         );
       }
       checkNeverDown(tracker, { config, report });
@@ -84,8 +84,8 @@ function checkTrackers({ config, report }: RuleContext): void {
 }
 
 function describeLoweredPriority(weight: number, priority: number): string {
-  if (weight > 0) return `at ${priority} even when all is well, never at ${priority} + ${weight}`;
-  return `at ${priority} − ${-weight} = ${Math.max(1, priority + weight)} even when all is well`;
+  if (weight > 0) return `always at priority ${priority} and never reaches ${priority} + ${weight}`;
+  return `always at priority ${priority} − ${-weight} = ${Math.max(1, priority + weight)}`;
 }
 
 /** A realserver without checks is always up, so a service can be unable to lose its quorum. */
@@ -98,8 +98,8 @@ function checkNeverDown(
   const unchecked = service.realservers.filter(({ checks }) => checks.length === 0);
   const weight = unchecked.reduce((sum, item) => sum + item.weight, 0);
   if (weight < service.quorum.weight) return;
-  const message = `${what} is never down: realservers without checks are always up, and ${unchecked.map((item) => item.name).join(', ')} weigh ${weight} of the ${service.quorum.weight} that it needs`;
-  report(steps, message, { expected: 'checks for its realservers' });
+  const message = `${what} can never be down: its realservers without checks (${unchecked.map((realserver) => realserver.name).join(', ')}) always count as up, and their weight of ${weight} meets the quorum of ${service.quorum.weight}`;
+  report(steps, message, { expected: 'health checks for its realservers' });
 }
 
 /**
@@ -111,7 +111,7 @@ function warnAboutMasterOnlyService(
 ): void {
   const service = kind === 'services' ? config.services.find((candidate) => candidate.name === name) : undefined;
   if (service?.onlyWhenMaster !== true) return;
-  const message = `${what} is checked by the MASTER alone (only_when_master): on a BACKUP it stays as it was last known there`;
+  const message = `${what} is checked only on the MASTER (only_when_master), so on a BACKUP the tracker keeps its last known state`;
   report(steps, message, { severity: 'warning' });
 }
 
@@ -123,15 +123,15 @@ function checkTrackedVrrpInterfaces({ config, report }: RuleContext): void {
   for (const instance of config.instances) {
     for (const { kind, name, weight, what, steps } of listTrackers(instance, config)) {
       if (kind !== 'interfaces' || weight === 0) continue;
-      const fault = 'is always tracked: down it means FAULT, and a weight never counts';
-      const hint = { expected: 'weight 0, or an interface on which it does not speak' };
+      const fault = 'so it is always tracked: if it goes down, the result is FAULT and the weight has no effect';
+      const hint = { expected: 'weight 0, or an interface that the instance does not run on' };
       if (runsOnInterface(instance, name)) {
-        report([...steps, 'weight'], `${what}, on which ${instance.name} speaks, ${fault}`, hint);
+        report([...steps, 'weight'], `instance ${instance.name} runs on ${what}, ${fault}`, hint);
         continue;
       }
       const other = findOtherGroupMembers(config, instance).find((candidate) => runsOnInterface(candidate, name));
       if (other === undefined) continue;
-      const message = `${what}, on which ${other.name} of the same sync group speaks, ${fault}`;
+      const message = `instance ${other.name} of the same sync group runs on ${what}, ${fault}`;
       report([...steps, 'weight'], message, { severity: 'warning' });
     }
   }
@@ -150,8 +150,8 @@ function warnAboutClusterWideFault({ config, report }: RuleContext): void {
   for (const instance of config.instances) {
     for (const { kind, weight, what, steps } of listTrackers(instance, config)) {
       if (kind !== 'services' || weight !== 0) continue;
-      const message = `when ${what} fails it mostly does for every director: all are in FAULT then, and nobody holds ${instance.vips.map(({ address }) => address).join(', ')}`;
-      const hint = 'a weight: where all are lowered alike, the order stays';
+      const message = `${what} usually fails on all directors at once; with weight 0 they all go to FAULT, and no director holds ${instance.vips.map(({ address }) => address).join(', ')}`;
+      const hint = 'a non-zero weight, which lowers all priorities equally and keeps a MASTER';
       report(steps, message, { severity: 'warning', expected: hint });
     }
   }

@@ -73,9 +73,9 @@ function checkTrackerWeights({ config, report }: RuleContext): void {
       for (const { what, steps } of trackers) {
         report(
           [...steps, 'weight'],
-          `only ${preferred.director} takes part: the weight of ${what} never changes the order`,
+          `the weight of ${what} can never cause a failover, because ${preferred.director} is the only director`,
           {
-            expected: 'a second director, or weight 0 (down means FAULT)',
+            expected: 'a second director, or weight 0 (FAULT on failure)',
           },
         );
       }
@@ -112,7 +112,7 @@ function checkElections(unit: FailoverUnit, report: RuleContext['report']): void
     const [first] = next === undefined ? [] : findWeightProblems(next, unit);
     if (first === undefined) continue;
     const unavailable = runners.slice(0, index + 1).map(({ director }) => director);
-    const message = `with ${unavailable.join(' and ')} gone, ${first.message}`;
+    const message = `without ${unavailable.join(' and ')}: ${first.message}`;
     report([...first.tracker.steps, 'weight'], message, { expected: first.expected, severity: 'warning' });
   }
 }
@@ -123,7 +123,7 @@ interface WeightProblem {
   readonly expected: string;
 }
 
-const FAULT_INSTEAD = '0 (down means FAULT)';
+const FAULT_INSTEAD = '0 (FAULT on failure)';
 
 function findWeightProblems(election: Election, { trackers, members, group, preempt }: FailoverUnit): WeightProblem[] {
   const formatter = new PriorityFormatter(
@@ -135,14 +135,22 @@ function findWeightProblems(election: Election, { trackers, members, group, pree
   if (first === undefined) return [];
   if (isTiedByClamping(election, trackers)) {
     return [
-      { tracker: first, message: formatter.tie, expected: 'priorities that stay below 255 with all positive weights' },
+      {
+        tracker: first,
+        message: formatter.tie,
+        expected: 'priorities that stay below 255 after all positive weights are added',
+      },
     ];
   }
   const maxLoss = trackers.reduce((sum, { weight }) => sum + Math.abs(weight), 0);
   if (trackers.length > 1 && maxLoss <= election.gap && Number.isFinite(election.gap)) {
-    const message = `${formatter.formatFailure(trackers)}, not below ${formatter.challenger}: no failure changes the order`;
+    const message = `${formatter.formatFailure(trackers)}, which is not below ${formatter.challenger}, so no tracker can cause a failover`;
     return [
-      { tracker: first, message, expected: `weights of ±${election.gap + 1} or more together, or ${FAULT_INSTEAD}` },
+      {
+        tracker: first,
+        message,
+        expected: `weights that add up to at least ±${election.gap + 1}, or ${FAULT_INSTEAD}`,
+      },
     ];
   }
   return trackers.flatMap((tracker): WeightProblem[] => {
@@ -150,12 +158,14 @@ function findWeightProblems(election: Election, { trackers, members, group, pree
     const combination = findFailoverCombination(tracker, others, election.gap);
     if (combination === undefined) {
       const conclusion =
-        others.length === 0 ? 'the order never changes' : 'it never changes the order, whatever else fails';
-      const message = `${formatter.formatFailure([tracker])}, not below ${formatter.challenger}: ${conclusion}`;
+        others.length === 0
+          ? 'so this tracker can never cause a failover'
+          : 'so this tracker can never cause a failover, even together with others';
+      const message = `${formatter.formatFailure([tracker])}, which is not below ${formatter.challenger}, ${conclusion}`;
       return [{ tracker, message, expected: suggestFix(election) }];
     }
     if (preempt) return [];
-    const message = `${formatter.formatFailure([...combination, tracker])}, below ${formatter.challenger}, but \`preempt\` is false: a living MASTER stays`;
+    const message = `${formatter.formatFailure([...combination, tracker])}, which is below ${formatter.challenger}, but there is no failover because \`preempt\` is false`;
     return [{ tracker, message, expected: `preempt: true, or weight ${FAULT_INSTEAD}` }];
   });
 }
@@ -163,7 +173,7 @@ function findWeightProblems(election: Election, { trackers, members, group, pree
 /** Suggests a change that would let a single tracker cause a failover. */
 function suggestFix({ keeper: master, rival, member, gap }: Election): string {
   if (Number.isFinite(gap)) return `a weight of at least ±${gap + 1}, or ${FAULT_INSTEAD}`;
-  return master.bases[member] === OWNER_PRIORITY ? 'a priority below 255' : `a higher priority of ${rival.director}`;
+  return master.bases[member] === OWNER_PRIORITY ? 'a priority below 255' : `a higher priority for ${rival.director}`;
 }
 
 export const TRACKER_WEIGHT_RULES: readonly Rule[] = [

@@ -8,8 +8,10 @@ function checkGreChecksums({ config, report }: RuleContext): void {
     if (mode !== 'tun' || tunnel.type !== 'gre') continue;
     const other = realservers.find(({ name }) => (first.get(name)?.checksum ?? tunnel.checksum) !== tunnel.checksum);
     if (other !== undefined) {
-      const message = `realserver ${other.name} also serves ${first.get(other.name)?.service}, whose GRE is ${tunnel.checksum ? 'without' : 'with'} a checksum: it can take one kind only`;
-      report(['services', service, 'tunnel'], message, { expected: 'the same `checksum` in both, or another `type`' });
+      const message = `realserver ${other.name} is also in service ${first.get(other.name)?.service}, which uses GRE ${tunnel.checksum ? 'without' : 'with'} a checksum; a realserver can accept only one kind`;
+      report(['services', service, 'tunnel'], message, {
+        expected: 'the same `checksum` in both services, or another tunnel `type`',
+      });
     }
     for (const { name } of realservers) if (!first.has(name)) first.set(name, { service, checksum: tunnel.checksum });
   }

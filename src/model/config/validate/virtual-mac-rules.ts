@@ -9,17 +9,19 @@ function checkVirtualMacSettings({ config, report }: RuleContext): void {
     const { name, virtualMac, transport, garp, speakers } = instance;
     const at = ['vrrp', name];
     if (virtualMac.transmitFrom === 'virtual' && transport === 'unicast') {
-      report([...at, 'virtual_mac', 'transmit_from'], 'unicast adverts cannot come from the virtual MAC', {
+      report([...at, 'virtual_mac', 'transmit_from'], 'unicast advertisements cannot be sent from the virtual MAC', {
         expected: 'transmit_from: base, or transport: multicast',
       });
     }
     if (virtualMac.transmitFrom === 'base' && garp.refreshMs === 0) {
       const message =
-        'without a refresh, and with adverts from the base interface, switches forget where the virtual MAC is and flood what is sent to it';
+        'with `transmit_from: base` and no gratuitous ARP refresh, the virtual MAC expires from switch tables and its traffic is flooded to all ports';
       report([...at, 'garp', 'refresh'], message, { severity: 'warning', expected: 'refresh: 60s' });
     }
     if (speakers.some((router) => router.interface === 'lo')) {
-      report([...at, 'virtual_mac'], 'the loopback interface has no MAC', { expected: 'another `interface`' });
+      report([...at, 'virtual_mac'], 'the loopback interface cannot have a virtual MAC', {
+        expected: 'another `interface`',
+      });
     }
   }
 }
@@ -30,9 +32,13 @@ function checkAddressOwners({ config, report }: RuleContext): void {
   for (const { name, virtualMac, vips, extraVips } of config.instances) {
     const owned = [...vips, ...extraVips].find(({ address }) => dips.has(address));
     if (!virtualMac.enabled || owned === undefined) continue;
-    report(['vrrp', name, 'virtual_mac'], `${owned.address} is a director's own address and has its MAC already`, {
-      expected: 'an address that no host has by itself',
-    });
+    report(
+      ['vrrp', name, 'virtual_mac'],
+      `${owned.address} cannot use a virtual MAC, because it is a director's own address`,
+      {
+        expected: 'a VIP that is not the address of any host',
+      },
+    );
   }
 }
 
@@ -49,8 +55,8 @@ function checkInterfaceNameConflicts({ config, report }: RuleContext): void {
       const other = seen.get(interfaceName);
       // Another rule reports a duplicate VRID on the same interface.
       if (other !== undefined && getRouterInterface(other, director) !== router.interface && !reported.has(name)) {
-        const message = `with a virtual MAC it would need the interface ${interfaceName} on ${director}, as instance ${other.name} does`;
-        report(['vrrp', name, 'vrid'], message, { expected: 'another number from 1 to 255' });
+        const message = `the virtual MAC interface ${interfaceName} on ${director} is already used by instance ${other.name}`;
+        report(['vrrp', name, 'vrid'], message, { expected: 'another VRID from 1 to 255' });
         reported.add(name);
       }
       seen.set(interfaceName, other ?? instance);
@@ -71,8 +77,8 @@ function checkTrackedVirtualInterfaces({ config, report }: RuleContext): void {
   for (const { name, track } of config.instances) {
     for (const [index, tracked] of track.interfaces.entries()) {
       if (!virtualInterfaces.has(tracked.name)) continue;
-      const message = `${tracked.name} is made for a virtual MAC, and up on the MASTER only`;
-      report(['vrrp', name, 'track', 'interfaces', index], message, { expected: 'an interface of the host itself' });
+      const message = `${tracked.name} cannot be tracked: it is a virtual MAC interface, which is up only on the MASTER`;
+      report(['vrrp', name, 'track', 'interfaces', index], message, { expected: "one of the host's own interfaces" });
     }
   }
 }

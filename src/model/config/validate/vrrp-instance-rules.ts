@@ -13,8 +13,8 @@ function checkDuplicateVrids({ config, report }: RuleContext): void {
       const key = `${interfaceName} ${vrid} ${family}`;
       const other = seen.get(key);
       if (other !== undefined) {
-        report(['vrrp', name, 'vrid'], `vrid ${vrid} on ${interfaceName} is that of instance ${other} already`, {
-          expected: 'a number of its own from 1 to 255',
+        report(['vrrp', name, 'vrid'], `VRID ${vrid} on ${interfaceName} is already used by instance ${other}`, {
+          expected: 'an unused VRID from 1 to 255',
         });
       }
       seen.set(key, other ?? name);
@@ -31,32 +31,40 @@ function checkVersionLimits(instance: InstanceConfig, reportKey: KeyReporter): v
   const { version, family, advertIntervalMs } = instance;
   if (version === 3) {
     if (advertIntervalMs > MAX_V3_INTERVAL_MS) {
-      reportKey('advert_interval', `${advertIntervalMs}ms does not fit version 3`, { expected: 'at most 40950ms' });
+      reportKey('advert_interval', `${advertIntervalMs}ms is too long for VRRP version 3`, {
+        expected: 'at most 40950ms',
+      });
     }
     if (instance.authentication !== null) {
-      reportKey('authentication', 'version 3 has no authentication', { expected: 'version: 2, or `hmac`' });
+      reportKey('authentication', 'VRRP version 3 does not support password authentication', {
+        expected: 'version: 2, or `hmac`',
+      });
     }
     return;
   }
   if (advertIntervalMs % 1000 !== 0) {
-    reportKey('advert_interval', `version 2 counts whole seconds, not ${advertIntervalMs}ms`, {
+    reportKey('advert_interval', `VRRP version 2 supports only whole seconds, not ${advertIntervalMs}ms`, {
       expected: 'whole seconds, or version: 3',
     });
   }
-  if (family === 6) reportKey('version', 'version 2 carries IPv4 only', { expected: 'version: 3' });
+  if (family === 6) reportKey('version', 'VRRP version 2 supports only IPv4', { expected: 'version: 3' });
   if (instance.checksum === 'plain')
-    reportKey('checksum', 'version 2 knows one checksum only', { expected: 'version: 3' });
+    reportKey('checksum', 'VRRP version 2 does not support the `checksum` option', { expected: 'version: 3' });
 }
 
 function checkSecrets({ authentication, hmac }: InstanceConfig, reportKey: KeyReporter): void {
   const countBytes = (text: string): number => new TextEncoder().encode(text).length;
   if (authentication?.pass.source === 'literal' && countBytes(authentication.pass.value) > 8) {
-    reportKey('authentication', `the password has ${countBytes(authentication.pass.value)} bytes`, {
+    reportKey('authentication', `the password is ${countBytes(authentication.pass.value)} bytes long`, {
       expected: 'at most 8 bytes',
     });
   }
   if (authentication !== null && hmac !== null) {
-    reportKey('authentication', 'a password beside `hmac` protects nothing', { expected: 'one of the two' });
+    reportKey(
+      'authentication',
+      '`authentication` cannot be used together with `hmac`; the password would add no protection',
+      { expected: 'only one of them' },
+    );
   }
   const key = hmac?.key.source === 'literal' ? parseHmacKey(hmac.key.value) : undefined;
   if (key !== undefined && 'problem' in key) {
@@ -67,31 +75,37 @@ function checkSecrets({ authentication, hmac }: InstanceConfig, reportKey: KeyRe
 function checkTransport(instance: InstanceConfig, reportKey: KeyReporter): void {
   const { transport, multicastGroup, family, foreignPeers, speakers, checksum } = instance;
   if (transport === 'multicast' && (getFamily(multicastGroup) !== family || !isMulticast(multicastGroup))) {
-    reportKey('multicast_group', `${multicastGroup} is no IPv${family} multicast address`, {
+    reportKey('multicast_group', `${multicastGroup} is not an IPv${family} multicast address`, {
       expected: family === 4 ? 'an address in 224.0.0.0/4' : 'an address in ff00::/8',
     });
   }
   for (const peer of foreignPeers) {
-    if (getFamily(peer) !== family) reportKey('peers', `${peer} is not of the family of the virtual addresses`);
+    if (getFamily(peer) !== family) reportKey('peers', `${peer} is not in the same address family as the VIPs`);
     const own = speakers.find(({ source }) => source === peer);
     if (own !== undefined)
-      reportKey('peers', `${peer} is director ${own.director} itself`, { expected: 'foreign speakers only' });
+      reportKey('peers', `${peer} is the address of director ${own.director}, which is already a peer`, {
+        expected: 'only VRRP routers that lvsctl does not manage',
+      });
   }
   const wrongFamily = speakers.find(({ source }) => source !== null && getFamily(source) !== family);
   if (wrongFamily !== undefined) {
     reportKey(
       'interface',
-      `director ${wrongFamily.director} has no IPv${family} dip to speak from (${wrongFamily.source})`,
+      `director ${wrongFamily.director} has no IPv${family} \`dip\` to send advertisements from (found ${wrongFamily.source})`,
     );
   }
   const routed = speakers.find(({ source }) => source !== null && family === 6 && !isLinkLocal(source));
   if (routed !== undefined && transport === 'multicast') {
-    reportKey('source', `IPv6 multicast is sent from a link-local address, which ${routed.source} is not`, {
-      expected: 'no `source` (the link-local address is found on the director), or transport: unicast',
-    });
+    reportKey(
+      'source',
+      `${routed.source} is not link-local, but IPv6 multicast advertisements must have a link-local source`,
+      {
+        expected: 'no `source` (the director finds its link-local address itself), or transport: unicast',
+      },
+    );
   }
   if (checksum === 'plain' && family === 6) {
-    reportKey('checksum', 'over IPv6 the checksum always covers the pseudo-header', { expected: 'pseudo-header' });
+    reportKey('checksum', 'with IPv6 the checksum must include the pseudo-header', { expected: 'pseudo-header' });
   }
 }
 
@@ -116,13 +130,13 @@ function checkInstances({ config, report }: RuleContext): void {
 function warnAboutPreemption({ config, report }: RuleContext): void {
   for (const { name, preempt, preemptDelayMs, speakers } of config.instances) {
     if (!preempt && preemptDelayMs > 0) {
-      report(['vrrp', name, 'preempt_delay'], 'without `preempt: true` there is nothing to delay', {
+      report(['vrrp', name, 'preempt_delay'], '`preempt_delay` has no effect without `preempt: true`', {
         severity: 'warning',
       });
     }
     if (preempt && config.sync.enabled && speakers.length > 1 && config.services.length > 0) {
       const message =
-        'pre-emption with connection sync: a returning director knows few of the connections, and taking over cuts the others';
+        'preemption can drop connections: a director that has just come back has synced only some of them when it takes over';
       report(['vrrp', name, 'preempt'], message, { severity: 'warning' });
     }
   }

@@ -1,8 +1,8 @@
---- # what is missing
+--- # missing required keys
 realservers: {}
-#! 1:1: cluster: 'cluster' is missing (expected a name (letters, digits, . _ -))
-#! 1:1: directors: 'directors' is missing (expected a mapping from a name (letters, digits, . _ -) to a director)
---- # empty mappings where something is needed
+#! 1:1: cluster: required key 'cluster' is missing (expected a name (letters, digits, . _ -))
+#! 1:1: directors: required key 'directors' is missing (expected a mapping from a name (letters, digits, . _ -) to a director)
+--- # empty mappings that require entries
 cluster: a
 directors: {}
 #! 2:12: directors: the mapping is empty (expected a mapping from a name (letters, digits, . _ -) to a director)
@@ -10,60 +10,60 @@ directors: {}
 cluster: a
 directors: { lb1: { dip: {} }, lb2: {} }
 vrrp: { one: { vrid: 1, vips: [], priority: {} } }
-#! 2:26: directors.lb1.dip: the mapping is empty (expected a mapping from an interface's name such as eth1 to an IP address such as 192.0.2.10, or a list of them)
-#! 2:32: directors.lb2.dip: 'dip' is missing (expected a mapping from an interface's name such as eth1 to an IP address such as 192.0.2.10, or a list of them)
+#! 2:26: directors.lb1.dip: the mapping is empty (expected a mapping from an interface name such as eth1 to an IP address such as 192.0.2.10, or a list of them)
+#! 2:32: directors.lb2.dip: required key 'dip' is missing (expected a mapping from an interface name such as eth1 to an IP address such as 192.0.2.10, or a list of them)
 #! 3:31: vrrp.one.vips: the list is empty (expected a list of a virtual address such as 192.0.2.100)
 --- # sections without a value
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
 services:
 vrrp:
-#! 3:10: services: nothing does not fit here (expected a mapping from a name (letters, digits, . _ -) to a virtual service)
-#! 4:6: vrrp: nothing does not fit here (expected a mapping from a name (letters, digits, . _ -) to a VRRP instance)
---- # misspelt sections are not followed by errors about their names
+#! 3:10: services: an empty value is not valid here (expected a mapping from a name (letters, digits, . _ -) to a virtual service)
+#! 4:6: vrrp: an empty value is not valid here (expected a mapping from a name (letters, digits, . _ -) to a VRRP instance)
+--- # a misspelled section causes no follow-up errors about its names
 cluster: a
 directrs: { lb1: { dip: { eth1: 10.0.0.1 } } }
 relservers: { web1: { rip: 10.0.0.2 } }
 vrpp: { public: { vrid: 1, vips: [10.0.0.9], prefer: [lb1] } }
 services: { http: { listen: 10.0.0.9:80, mode: dr, realservers: [web1] } }
-#! 1:1: directors: 'directors' is missing (expected a mapping from a name (letters, digits, . _ -) to a director)
+#! 1:1: directors: required key 'directors' is missing (expected a mapping from a name (letters, digits, . _ -) to a director)
 #! 2:1: directrs: unknown key 'directrs' (expected one of cluster, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, sync_groups, sync, ipvs, alerts, metrics, check_defaults, dns, services; did you mean 'directors'?)
 #! 3:1: relservers: unknown key 'relservers' (expected one of cluster, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, sync_groups, sync, ipvs, alerts, metrics, check_defaults, dns, services; did you mean 'realservers'?)
 #! 4:1: vrpp: unknown key 'vrpp' (expected one of cluster, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, sync_groups, sync, ipvs, alerts, metrics, check_defaults, dns, services; did you mean 'vrrp'?)
---- # numbers
+--- # invalid numbers
 cluster: 5
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, ssh: { port: 70000 } } }
 realservers: { web1: { rip: 10.0.0.2, weight: -1 }, web2: { rip: 10.0.0.3, weight: 1.5 }, web3: { rip: 10.0.0.4, weight: "2" } }
-#! 1:10: cluster: 5 is not text; write "5" in quotes (expected a name (letters, digits, . _ -))
-#! 2:59: directors.lb1.ssh.port: 70000 does not fit here (expected a port from 1 to 65535)
-#! 3:47: realservers.web1.weight: -1 does not fit here (expected a whole number from 0 to 65535)
-#! 3:84: realservers.web2.weight: 1.5 does not fit here (expected a whole number from 0 to 65535)
-#! 3:122: realservers.web3.weight: '2' does not fit here (expected a whole number from 0 to 65535)
---- # durations
+#! 1:10: cluster: 5 is not a string; put it in quotes: "5" (expected a name (letters, digits, . _ -))
+#! 2:59: directors.lb1.ssh.port: 70000 is not valid here (expected a port from 1 to 65535)
+#! 3:47: realservers.web1.weight: -1 is not valid here (expected a whole number from 0 to 65535)
+#! 3:84: realservers.web2.weight: 1.5 is not valid here (expected a whole number from 0 to 65535)
+#! 3:122: realservers.web3.weight: '2' is not valid here (expected a whole number from 0 to 65535)
+--- # invalid durations
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
 check_defaults: { interval: 5, timeout: 2 s, retry_delay: 1.0001s, warmup: -1s }
 ipvs: { timeouts: { tcp: 1500ms, udp: 5min } }
 #! 3:29: check_defaults.interval: 5 has no unit; write 5s for seconds or 5ms for milliseconds (expected a duration such as 250ms, 1s or 5m, from 100ms to 1d)
-#! 3:41: check_defaults.timeout: '2 s' does not fit here (expected a duration such as 250ms, 1s or 5m, from 100ms to 1d)
-#! 3:59: check_defaults.retry_delay: '1.0001s' does not fit here (expected a duration such as 250ms, 1s or 5m, from 0s to 1d)
-#! 3:76: check_defaults.warmup: '-1s' does not fit here (expected a duration such as 250ms, 1s or 5m, from 0s to 1d)
-#! 4:26: ipvs.timeouts.tcp: '1500ms' does not fit here (expected a duration such as 250ms, 1s or 5m, from 1s to 24d in steps of 1s)
-#! 4:39: ipvs.timeouts.udp: '5min' does not fit here (expected a duration such as 250ms, 1s or 5m, from 1s to 24d in steps of 1s)
---- # addresses
+#! 3:41: check_defaults.timeout: '2 s' is not valid here (expected a duration such as 250ms, 1s or 5m, from 100ms to 1d)
+#! 3:59: check_defaults.retry_delay: '1.0001s' is not valid here (expected a duration such as 250ms, 1s or 5m, from 0s to 1d)
+#! 3:76: check_defaults.warmup: '-1s' is not valid here (expected a duration such as 250ms, 1s or 5m, from 0s to 1d)
+#! 4:26: ipvs.timeouts.tcp: '1500ms' is not valid here (expected a duration such as 250ms, 1s or 5m, from 1s to 24d in steps of 1s)
+#! 4:39: ipvs.timeouts.udp: '5min' is not valid here (expected a duration such as 250ms, 1s or 5m, from 1s to 24d in steps of 1s)
+--- # invalid addresses
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.256 } }, lb2: { dip: { eth/1: 10.0.0.2 } }, lb3: { dip: { eth1: 10.0.0.3/24 } }, lb4: { dip: 10.0.0.4 }, lb5: { dip: { eth1: [] } }, lb6: { dip: { eth1: [10.0.0.6, "fe80::6%eth1"] } } }
 realservers: { web1: { rip: 10.1 }, web2: { rip: web2.example.com }, web3: { rip: "fe80::1%eth0" } }
-#! 2:34: directors.lb1.dip.eth1: '10.0.0.256' does not fit here (expected an IP address such as 192.0.2.10)
-#! 2:64: directors.lb2.dip.eth/1: 'eth/1' does not fit here (expected an interface's name such as eth1)
-#! 2:105: directors.lb3.dip.eth1: '10.0.0.3/24' has a prefix length; write the address alone (expected an IP address such as 192.0.2.10)
-#! 2:134: directors.lb4.dip: '10.0.0.4' does not fit here (expected a mapping from an interface's name such as eth1 to an IP address such as 192.0.2.10, or a list of them)
+#! 2:34: directors.lb1.dip.eth1: '10.0.0.256' is not valid here (expected an IP address such as 192.0.2.10)
+#! 2:64: directors.lb2.dip.eth/1: 'eth/1' is not valid here (expected an interface name such as eth1)
+#! 2:105: directors.lb3.dip.eth1: '10.0.0.3/24' has a prefix length; write the address without it (expected an IP address such as 192.0.2.10)
+#! 2:134: directors.lb4.dip: '10.0.0.4' is not valid here (expected a mapping from an interface name such as eth1 to an IP address such as 192.0.2.10, or a list of them)
 #! 2:166: directors.lb5.dip.eth1: the list is empty (expected a list of an IP address such as 192.0.2.10)
-#! 2:205: directors.lb6.dip.eth1[1]: 'fe80::6%eth1' does not fit here (expected an IP address such as 192.0.2.10)
-#! 3:29: realservers.web1.rip: 10.1 does not fit here (expected an IP address such as 192.0.2.10)
-#! 3:50: realservers.web2.rip: 'web2.example.com' does not fit here (expected an IP address such as 192.0.2.10)
-#! 3:83: realservers.web3.rip: 'fe80::1%eth0' does not fit here (expected an IP address such as 192.0.2.10)
---- # listeners
+#! 2:205: directors.lb6.dip.eth1[1]: 'fe80::6%eth1' is not valid here (expected an IP address such as 192.0.2.10)
+#! 3:29: realservers.web1.rip: 10.1 is not valid here (expected an IP address such as 192.0.2.10)
+#! 3:50: realservers.web2.rip: 'web2.example.com' is not valid here (expected an IP address such as 192.0.2.10)
+#! 3:83: realservers.web3.rip: 'fe80::1%eth0' is not valid here (expected an IP address such as 192.0.2.10)
+--- # invalid listeners
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9, 10.0.0.8/33] } }
 realservers: { web1: { rip: 10.0.0.2 } }
@@ -74,14 +74,14 @@ services:
   d: { listen: "2001:db8::1:80", mode: dr }
   e: { listen: [], mode: dr }
   f: { listen: "[10.0.0.9]:80", mode: dr }
-#! 2:63: directors.lb1.vips[1]: '10.0.0.8/33' does not fit here (expected an address such as 192.0.2.100 or 192.0.2.100/24)
+#! 2:63: directors.lb1.vips[1]: '10.0.0.8/33' is not valid here (expected an address such as 192.0.2.100 or 192.0.2.100/24)
 #! 5:16: services.a.listen: '10.0.0.9' has no port (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
-#! 6:16: services.b.listen: '10.0.0.9:80/icmp' does not fit here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
-#! 7:16: services.c.listen: '10.0.0.9:65536' does not fit here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
+#! 6:16: services.b.listen: '10.0.0.9:80/icmp' is not valid here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
+#! 7:16: services.c.listen: '10.0.0.9:65536' is not valid here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
 #! 8:16: services.d.listen: '2001:db8::1:80' has no port (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
 #! 9:16: services.e.listen: the list is empty (expected a list of an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
-#! 10:16: services.f.listen: '[10.0.0.9]:80' does not fit here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
---- # words
+#! 10:16: services.f.listen: '[10.0.0.9]:80' is not valid here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
+--- # invalid keywords
 cluster: a
 firewall: manged
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -90,23 +90,23 @@ services:
   a: { listen: 10.0.0.9:80, mode: DR, scheduler: wlcc }
   b: { listen: 10.0.0.9:81, mode: dr, scheduler: { nme: sh, flags: [prt] }, persistence: { timeout: 5m, netmask: 255.0.255.0 } }
   c: { listen: 10.0.0.9:82, mode: dr, drain: { persistent: stay }, fail_open: { share: 0.5 } }
-#! 2:11: firewall: 'manged' does not fit here (expected one of manage, check, ignore; did you mean 'manage'?)
-#! 6:35: services.a.mode: 'DR' does not fit here (expected one of dr, nat, tun; did you mean 'dr'?)
-#! 6:50: services.a.scheduler: 'wlcc' does not fit here (expected one of rr, wrr, lc, wlc, lblc, lblcr, sh, dh, sed, nq, mh, fo, ovf; did you mean 'wlc'?)
-#! 7:39: services.b.scheduler.name: 'name' is missing (expected one of rr, wrr, lc, wlc, lblc, lblcr, sh, dh, sed, nq, mh, fo, ovf)
+#! 2:11: firewall: 'manged' is not valid here (expected one of manage, check, ignore; did you mean 'manage'?)
+#! 6:35: services.a.mode: 'DR' is not valid here (expected one of dr, nat, tun; did you mean 'dr'?)
+#! 6:50: services.a.scheduler: 'wlcc' is not valid here (expected one of rr, wrr, lc, wlc, lblc, lblcr, sh, dh, sed, nq, mh, fo, ovf; did you mean 'wlc'?)
+#! 7:39: services.b.scheduler.name: required key 'name' is missing (expected one of rr, wrr, lc, wlc, lblc, lblcr, sh, dh, sed, nq, mh, fo, ovf)
 #! 7:52: services.b.scheduler.nme: unknown key 'nme' (expected one of name, flags, fallback; did you mean 'name'?)
-#! 7:69: services.b.scheduler.flags[0]: 'prt' does not fit here (expected 'port'; did you mean 'port'?)
-#! 7:114: services.b.persistence.netmask: '255.0.255.0' does not fit here (expected a netmask such as 255.255.255.0, or a prefix length from 1 to 128)
-#! 8:60: services.c.drain.persistent: 'stay' does not fit here (expected one of move, wait)
-#! 8:88: services.c.fail_open.share: 0.5 does not fit here (expected a share such as 60%, from 1% to 100%)
---- # names
+#! 7:69: services.b.scheduler.flags[0]: 'prt' is not valid here (expected 'port'; did you mean 'port'?)
+#! 7:114: services.b.persistence.netmask: '255.0.255.0' is not valid here (expected a netmask such as 255.255.255.0, or a prefix length from 1 to 128)
+#! 8:60: services.c.drain.persistent: 'stay' is not valid here (expected one of move, wait)
+#! 8:88: services.c.fail_open.share: 0.5 is not valid here (expected a percentage such as 60%, from 1% to 100%)
+--- # invalid names
 cluster: my cluster
 directors: { "lb 1": { dip: { eth1: 10.0.0.1 } } }
 realservers: { __proto__: { rip: 10.0.0.2 }, constructor: { rip: 10.0.0.3 } }
-#! 1:10: cluster: 'my cluster' does not fit here (expected a name (letters, digits, . _ -))
-#! 2:14: directors.lb 1: 'lb 1' does not fit here (expected a name (letters, digits, . _ -))
-#! 3:16: realservers.__proto__: '__proto__' does not fit here (expected a name (letters, digits, . _ -))
---- # secrets and dollars
+#! 1:10: cluster: 'my cluster' is not valid here (expected a name (letters, digits, . _ -))
+#! 2:14: directors.lb 1: 'lb 1' is not valid here (expected a name (letters, digits, . _ -))
+#! 3:16: realservers.__proto__: '__proto__' is not valid here (expected a name (letters, digits, . _ -))
+--- # secret references and dollar signs
 cluster: a
 ssh: { identity: "${env:KEY}", user: "a$${b" }
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
@@ -114,10 +114,10 @@ scripts:
   s: { run: [/bin/sh, -c, "echo ${HOME}"] }
   t: { run: [/bin/sh, -c, "echo $${HOME}"] }
 alerts: { webhook: { url: "https://x.example", headers: { authorization: "Bearer ${env:T}" } } }
-#! 2:18: ssh.identity: '${env:KEY}' refers to a secret, which this key does not take; a literal ${ is written $${ (expected a path)
-#! 5:27: scripts.s.run[2]: 'echo ${HOME}' refers to a secret, which this key does not take; a literal ${ is written $${ (expected text or a number)
-#! 7:74: alerts.webhook.headers.authorization: 'Bearer ${env:T}' holds a reference that is not the whole value (expected a secret: ${env:NAME}, ${file:path}, ${cmd:command}, or the text itself)
---- # commands
+#! 2:18: ssh.identity: '${env:KEY}' contains a secret reference, which this key does not support; to get a literal ${, write $${ (expected a path)
+#! 5:27: scripts.s.run[2]: 'echo ${HOME}' contains a secret reference, which this key does not support; to get a literal ${, write $${ (expected a string or a number)
+#! 7:74: alerts.webhook.headers.authorization: 'Bearer ${env:T}' mixes a secret reference with other text; the reference must be the whole value (expected a secret: ${env:NAME}, ${file:path}, ${cmd:command} or a literal string)
+--- # invalid commands
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
 scripts:
@@ -125,10 +125,10 @@ scripts:
   b: { run: [pgrep, nginx] }
   c: { run: [] }
   d: { run: [/usr/bin/pgrep, 5, true] }
-#! 4:13: scripts.a.run: '/usr/bin/pgrep nginx' does not fit here (expected a command as a list: the absolute path of a program, then its arguments)
-#! 5:14: scripts.b.run[0]: 'pgrep' is not an absolute path (expected the absolute path of a program: there is no shell and no PATH)
-#! 6:13: scripts.c.run: a list does not fit here (expected a command as a list: the absolute path of a program, then its arguments)
---- # checks
+#! 4:13: scripts.a.run: '/usr/bin/pgrep nginx' is not valid here (expected a command as a list: the absolute path of a program, then its arguments)
+#! 5:14: scripts.b.run[0]: 'pgrep' is not an absolute path (expected the absolute path of a program, because commands run without a shell or PATH lookup)
+#! 6:13: scripts.c.run: a list is not valid here (expected a command as a list: the absolute path of a program, then its arguments)
+--- # invalid checks
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
 realservers: { web1: { rip: 10.0.0.2 } }
@@ -151,20 +151,20 @@ services:
       -
       - [http, /a]
       - { ping: true, sni: x }
-#! 9:9: services.a.checks[0]: 'pong' does not fit here (expected a check: { KIND: argument, … } with one of tcp, http, https, smtp, dns, udp, ping, script, file, or the word tcp, ping, smtp; did you mean 'ping'?)
-#! 11:9: services.a.checks[2]: one check has the kinds http and https (expected one kind a check; write two checks)
-#! 13:17: services.a.checks[3].http: 'a' does not fit here (expected a path such as /healthz)
-#! 13:28: services.a.checks[3].status: 700 does not fit here (expected a status such as 200, or a range such as 200-204, within 100 to 599)
+#! 9:9: services.a.checks[0]: 'pong' is not valid here (expected a check: { KIND: argument, … } with one of tcp, http, https, smtp, dns, udp, ping, script, file, or the word tcp, ping, smtp; did you mean 'ping'?)
+#! 11:9: services.a.checks[2]: the check has more than one kind: http and https (expected a separate check for each kind)
+#! 13:17: services.a.checks[3].http: 'a' is not valid here (expected a path such as /healthz)
+#! 13:28: services.a.checks[3].status: 700 is not valid here (expected an HTTP status such as 200 or a range such as 200-204, from 100 to 599)
 #! 14:21: services.a.checks[4].statsu: unknown key 'statsu' (expected one of http, host, method, headers, status, md5, sha256, body, interval, timeout, retries, retry_delay, rise, warmup, port, connect, from, mark, via; did you mean 'status'?)
-#! 15:16: services.a.checks[5].tcp: 0 does not fit here (expected a port from 1 to 65535, or true)
-#! 16:9: services.a.checks[6]: no kind of check among the keys status (expected a check: { KIND: argument, … } with one of tcp, http, https, smtp, dns, udp, ping, script, file, or the word tcp, ping, smtp)
-#! 17:27: services.a.checks[7].body: '(' is no regular expression: Invalid regular expression: /(/: Unterminated group (expected a regular expression)
-#! 18:19: services.a.checks[8].script: 'check-app' does not fit here (expected a command as a list: the absolute path of a program, then its arguments)
-#! 19:23: services.a.checks[9].udp.hex: '303' does not fit here (expected up to 1000 bytes as pairs of hexadecimal digits)
-#! 20:8: services.a.checks[10]: nothing does not fit here (expected a check: { KIND: argument, … } with one of tcp, http, https, smtp, dns, udp, ping, script, file, or the word tcp, ping, smtp)
-#! 21:9: services.a.checks[11]: a list does not fit here (expected a check: { KIND: argument, … } with one of tcp, http, https, smtp, dns, udp, ping, script, file, or the word tcp, ping, smtp)
+#! 15:16: services.a.checks[5].tcp: 0 is not valid here (expected a port from 1 to 65535, or true)
+#! 16:9: services.a.checks[6]: the check has no kind: none of its keys (status) is a kind of check (expected a check: { KIND: argument, … } with one of tcp, http, https, smtp, dns, udp, ping, script, file, or the word tcp, ping, smtp)
+#! 17:27: services.a.checks[7].body: '(' is not a valid regular expression: Invalid regular expression: /(/: Unterminated group (expected a regular expression)
+#! 18:19: services.a.checks[8].script: 'check-app' is not valid here (expected a command as a list: the absolute path of a program, then its arguments)
+#! 19:23: services.a.checks[9].udp.hex: '303' is not valid here (expected up to 1000 bytes as pairs of hexadecimal digits)
+#! 20:8: services.a.checks[10]: an empty value is not valid here (expected a check: { KIND: argument, … } with one of tcp, http, https, smtp, dns, udp, ping, script, file, or the word tcp, ping, smtp)
+#! 21:9: services.a.checks[11]: a list is not valid here (expected a check: { KIND: argument, … } with one of tcp, http, https, smtp, dns, udp, ping, script, file, or the word tcp, ping, smtp)
 #! 22:23: services.a.checks[12].sni: unknown key 'sni' (expected one of ping, interval, timeout, retries, retry_delay, rise, warmup, port, connect, from, mark, via)
---- # names that lead nowhere
+--- # undefined names
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
 realservers: { web1: { rip: 10.0.0.2 }, web2: { rip: 10.0.0.3 } }
@@ -175,14 +175,14 @@ vrrp:
 sync_groups: { g: [one, tow], h: { members: [three] } }
 services:
   http: { listen: 10.0.0.9:80, mode: dr, realservers: [al, { name: web3 }] }
-#! 4:23: groups.all[1]: no realserver is called 'wev2' (expected one of web1, web2; did you mean 'web2'?)
-#! 4:30: groups.web2: a realserver is called 'web2' too (expected a name of its own)
-#! 6:51: vrrp.one.prefer[1]: no director is called 'lb2' (expected one of lb1; did you mean 'lb1'?)
-#! 6:76: vrrp.one.track.scripts[0]: no script is called 'ngnix' (expected a script of the topology, which has none)
-#! 6:91: vrrp.one.track.scripts[1].name: no script is called 'x' (expected a script of the topology, which has none)
-#! 6:119: vrrp.one.track.services[0]: no service is called 'htp' (expected one of http; did you mean 'http'?)
-#! 7:59: vrrp.two.priority.lb0: no director is called 'lb0' (expected one of lb1; did you mean 'lb1'?)
-#! 8:25: sync_groups.g[1]: no instance is called 'tow' (expected one of one, two; did you mean 'two'?)
-#! 8:46: sync_groups.h.members[0]: no instance is called 'three' (expected one of one, two)
-#! 10:56: services.http.realservers[0]: no realserver or group is called 'al' (expected one of web1, web2, all; did you mean 'all'?)
-#! 10:68: services.http.realservers[1].name: no realserver or group is called 'web3' (expected one of web1, web2, all; did you mean 'web1'?)
+#! 4:23: groups.all[1]: unknown realserver 'wev2' (expected one of web1, web2; did you mean 'web2'?)
+#! 4:30: groups.web2: the group name 'web2' is already used by a realserver (expected a unique name)
+#! 6:51: vrrp.one.prefer[1]: unknown director 'lb2' (expected one of lb1; did you mean 'lb1'?)
+#! 6:76: vrrp.one.track.scripts[0]: unknown script 'ngnix' (expected a defined script, but the topology defines none)
+#! 6:91: vrrp.one.track.scripts[1].name: unknown script 'x' (expected a defined script, but the topology defines none)
+#! 6:119: vrrp.one.track.services[0]: unknown service 'htp' (expected one of http; did you mean 'http'?)
+#! 7:59: vrrp.two.priority.lb0: unknown director 'lb0' (expected one of lb1; did you mean 'lb1'?)
+#! 8:25: sync_groups.g[1]: unknown instance 'tow' (expected one of one, two; did you mean 'two'?)
+#! 8:46: sync_groups.h.members[0]: unknown instance 'three' (expected one of one, two)
+#! 10:56: services.http.realservers[0]: unknown realserver or group 'al' (expected one of web1, web2, all; did you mean 'all'?)
+#! 10:68: services.http.realservers[1].name: unknown realserver or group 'web3' (expected one of web1, web2, all; did you mean 'web1'?)
