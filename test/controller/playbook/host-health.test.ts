@@ -22,9 +22,9 @@ function problemAfter(ms: number, checks: readonly Partial<CheckState>[]): strin
 }
 
 it('treats a realserver as healthy only if its checks passed after the wait began', () => {
-  expect(problemAfter(0, [{}])).toBe('lb1 has not checked it again yet');
+  expect(problemAfter(0, [{}])).toBe('lb1 has no new check result yet');
   expect(problemAfter(8_000, [{}])).toBeNull();
   expect(problemAfter(500, [{ since: 100_400 }])).toBeNull();
-  expect(problemAfter(8_000, [{ verdict: 'down' }])).toBe('http /index.html is down at lb1');
-  expect(problemAfter(8_000, [])).toBe('lb1 does not check it yet');
+  expect(problemAfter(8_000, [{ verdict: 'down' }])).toBe('check http /index.html is down on lb1');
+  expect(problemAfter(8_000, [])).toBe('lb1 has not started checking it yet');
 });
