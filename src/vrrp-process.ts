@@ -1,10 +1,14 @@
 /**
- * The VRRP process of a director:
- * `node vrrp.mjs [--config FILE] [--socket PATH] [--handover FILE] [--protections FILE] [--clocks FILE] [--record] [--in-turn]`.
- * With --in-turn it is one of two (src/agent/native/twin.c) and waits for its turn on standard input before it touches anything.
- * SIGTERM and SIGINT end it: with the hand-over mark there, its roles are handed over first, which takes 5 s at most; without, the
- * next process adopts them.
- * With --record it records from the first moment on, in recordings/ beside the configuration.
+ * Entry point of a director's VRRP process:
+ * `node vrrp.mjs [--config FILE] [--socket PATH] [--handover FILE] [--protections FILE] [--clocks FILE] [--record]
+ * [--in-turn]`.
+ *
+ * --protections is the HMAC key rotation state. --record starts a recording at once, in recordings/ next to the
+ * configuration. With --in-turn the process is a standby (src/native/twin.c): it changes nothing until it is activated
+ * on standard input.
+ *
+ * SIGTERM and SIGINT stop the process. If the --handover marker file exists, it first hands over its MASTER roles (at
+ * most 5 s). Otherwise the VIPs stay in place and the next process adopts them.
  */
 import { Socket } from 'node:net';
 import { parseArgs } from 'node:util';
@@ -38,7 +42,8 @@ const log = (level: Level, message: string, fields?: Fields): void => {
   process.stdout.write(formatLogLine(level, message, fields));
 };
 
-// a mistake of ours: the next process adopts what this one held, within the patience of its peers
+// An uncaught exception is a bug. Exit, so that the next process adopts the VIPs before the peers' master_down timers
+// expire.
 process.on('uncaughtException', (error) => {
   log('error', 'VRRP process ends on an unforeseen error', { error: error.stack ?? error.message });
   process.exit(1);

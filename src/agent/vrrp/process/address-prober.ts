@@ -1,4 +1,7 @@
-/** Asks neighbours who has an address, and listens to them only as long as somebody is to answer. */
+/**
+ * Sends duplicate address probes (ARP or neighbour solicitations) and listens for replies only while a probe round is
+ * running.
+ */
 
 import { type Address, type Family, getFamily } from '../../../model/address.ts';
 import type { AddressClaim, ClaimListener } from '../../kernel/address-claims.ts';
@@ -14,7 +17,7 @@ export interface AddressProberOptions {
   readonly listener: ClaimListener;
   readonly addresses: Pick<Addresses, 'links'>;
   readonly log: Log;
-  /** Never of an interface of our own. */
+  /** Not called for replies from this host's own interfaces. */
   readonly onClaim: (claim: AddressClaim) => void;
 }
 
@@ -26,7 +29,7 @@ interface ProbedLink {
 export class AddressProber {
   readonly #options: AddressProberOptions;
   readonly #logChange: ReturnType<typeof createChangeLogger>;
-  /** What stops listening, by interface and family. */
+  /** Functions that stop the listeners, keyed by interface and address family. */
   readonly #listening = new Map<string, () => void>();
 
   constructor(options: AddressProberOptions) {
@@ -34,7 +37,10 @@ export class AddressProber {
     this.#logChange = createChangeLogger(options.log);
   }
 
-  /** @param addresses - of one family. An interface without neighbours (the loopback, a tunnel) is not asked. */
+  /**
+   * Does nothing on an interface without a MAC (the loopback, a tunnel).
+   * @param addresses - all of the same address family
+   */
   probe(interfaceName: string, addresses: readonly Address[]): void {
     const { frames } = this.#options;
     const mac = frames.getMac(interfaceName);
@@ -47,7 +53,7 @@ export class AddressProber {
     }
   }
 
-  /** Stops listening where nobody is asked any more. */
+  /** Stops the listeners on all other links. */
   retainListeners(links: readonly ProbedLink[]): void {
     const wanted = new Set(links.map(toLinkKey));
     for (const [key, stop] of this.#listening) {
@@ -69,7 +75,10 @@ export class AddressProber {
     if (!(stop instanceof KernelError)) this.#listening.set(toLinkKey(link), stop);
   }
 
-  /** A second interface in the same network answers for what we have, and a loop brings back what we said. */
+  /**
+   * A reply can come from this host: a second interface on the same network answers for our addresses, and a network
+   * loop returns our own frames.
+   */
   #isOwn({ mac }: AddressClaim): boolean {
     return this.#options.addresses.links().some((link) => link.mac === mac);
   }

@@ -1,12 +1,12 @@
 /**
- * Which address is announced next: each once a round, on each interface in turn, no sooner than the least time after the one
- * before, whichever instance that was of. Pure but for its memory.
+ * Queue of pending VIP announcements (gratuitous ARP or neighbour advertisements), shared by all instances. Each
+ * interface announces its addresses round-robin and respects a minimum interval between two frames. No I/O.
  */
 
 import type { Address } from '../../../model/address.ts';
 import type { VirtualAddress } from '../protocol/instance-setup.ts';
 
-/** At a time, so that adverts and timers get their turn in between: about half a millisecond of sending. */
+/** A batch takes about 0.5 ms to send. The limit lets advertisements and timers run between batches. */
 const MAX_BATCH_SIZE = 64;
 
 interface PendingAnnouncement {
@@ -16,17 +16,20 @@ interface PendingAnnouncement {
 }
 
 interface InterfaceQueue {
-  /** In the order of their turns. */
+  /** In sending order. */
   readonly pending: Map<Address, PendingAnnouncement>;
   lastAtMs: number;
   lastIntervalMs: number;
 }
 
 export class AnnouncementQueue {
-  /** By interface. */
+  /** Keyed by interface name. */
   readonly #queues = new Map<string, InterfaceQueue>();
 
-  /** Rounds that wait already count: causes that meet are not added up, so that the queue cannot grow beyond its longest. */
+  /**
+   * For an address that is already queued, the larger number of rounds wins. Rounds are not summed, so the queue stays
+   * bounded.
+   */
   add(addresses: readonly VirtualAddress[], rounds: number, intervalMs: number): void {
     if (rounds === 0) return;
     for (const address of addresses) {
@@ -36,13 +39,13 @@ export class AnnouncementQueue {
     }
   }
 
-  /** Those that are no longer ours are never announced again. */
+  /** Drops the pending announcements of addresses that this director no longer holds. */
   remove(addresses: readonly VirtualAddress[]): void {
     for (const { address, interface: interfaceName } of addresses)
       this.#queues.get(interfaceName)?.pending.delete(address);
   }
 
-  /** Takes out those whose turn it is now. */
+  /** Removes and returns the addresses that are due now. */
   takeDue(nowMs: number): VirtualAddress[] {
     const taken: VirtualAddress[] = [];
     for (const queue of this.#queues.values())
@@ -51,7 +54,7 @@ export class AnnouncementQueue {
     return taken;
   }
 
-  /** When the next one is due, perhaps already; null: none waits. */
+  /** Returns when the next announcement is due (possibly in the past), or null if the queue is empty. */
   nextAtMs(): number | null {
     const times = [...this.#queues.values()].flatMap((queue) => {
       const next = peek(queue);
@@ -73,7 +76,7 @@ function peek({ pending }: InterfaceQueue): PendingAnnouncement | undefined {
   return pending.values().next().value;
 }
 
-/** The longer of the pauses that the two ask for. */
+/** Uses the longer of two intervals: that of the previous announcement and that of the next one. */
 function earliestSendMs({ lastAtMs, lastIntervalMs }: InterfaceQueue, { intervalMs }: PendingAnnouncement): number {
   return lastAtMs + Math.max(lastIntervalMs, intervalMs);
 }
@@ -86,7 +89,7 @@ function isDue(
   return next !== undefined && nowMs >= earliestSendMs(queue, next);
 }
 
-/** What has rounds left goes to the end of its line. */
+/** An address with rounds remaining moves to the end of the queue. */
 function dequeue(
   queue: InterfaceQueue,
   { vip, rounds, intervalMs }: PendingAnnouncement,

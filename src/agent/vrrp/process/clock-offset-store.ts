@@ -1,7 +1,7 @@
 /**
- * What the VRRP process knows of the clocks of signed advertisements, kept for the next process of the same boot: that one goes on
- * where this one stopped, and neither is it taken for a repetition, nor does it take a MASTER for one. In /run, where a reboot
- * leaves nothing.
+ * Saves the clock offsets of signed advertisements for the next VRRP process. After a restart, peers then do not reject
+ * the new process's advertisements as replays, and it does not reject the MASTER's. The file is in /run because the
+ * offsets are valid for one boot only.
  */
 import { renameSync, writeFileSync } from 'node:fs';
 import { readJson } from '../../runtime/json-file.ts';
@@ -10,19 +10,19 @@ import { decimal, object, record, type Schema, validate } from '../../runtime/va
 export interface ClockOffsets {
   /** CLOCK_MONOTONIC ms. */
   readonly atMs: number;
-  /** By instance: our time in its advertisements less the monotonic one, ms. */
+  /** By instance: the time in our advertisements minus the monotonic time, in ms. */
   readonly signing: Readonly<Record<string, number>>;
-  /** By instance and source: theirs. */
+  /** By instance and source address: the same offset for each sender. */
   readonly senders: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
 
 export interface ClockOffsetStore {
-  /** undefined: there are none that can be used. */
+  /** Returns undefined if no usable offsets are saved. */
   read(nowMs: number): ClockOffsets | undefined;
   write(clocks: ClockOffsets): void;
 }
 
-/** Moments before 2286, and monotonic ones of a machine that has run for as long. */
+/** 1e13 ms covers wall-clock times until the year 2286, and an equally long uptime. */
 const offset = decimal(-1e13, 1e13);
 const clockOffsetsSchema: Schema<ClockOffsets> = object({
   atMs: decimal(0, 1e13),
@@ -35,18 +35,18 @@ export function openClockOffsetStore(path: string): ClockOffsetStore {
     read(nowMs) {
       try {
         const clocks = validate(clockOffsetsSchema, readJson(path) ?? {}, path);
-        return clocks.atMs <= nowMs ? clocks : undefined; // else of another boot
+        return clocks.atMs <= nowMs ? clocks : undefined; // A time in the future comes from an earlier boot.
       } catch {
         return undefined;
       }
     },
-    /** Every ten seconds and in real time: not synced, and no matter if it fails. */
+    /** Runs every 10 s in a real-time process, so it does not fsync and ignores errors. */
     write(clocks) {
       try {
         writeFileSync(`${path}.new`, JSON.stringify(clocks), { mode: 0o600 });
         renameSync(`${path}.new`, path);
       } catch {
-        // the next process then starts from the wall clock
+        // Without the file, the next process starts from the wall clock.
       }
     },
   };

@@ -1,4 +1,4 @@
-/** The loop's one timer: armed for the next deadline, and the measure of how late it was kept. */
+/** The event loop's single timer. It is set to the next deadline and measures how late it fires. */
 import type { Clock } from '../../kernel/clock.ts';
 import type { Log } from './journal-log.ts';
 import { TimerLag } from './timer-lag.ts';
@@ -6,10 +6,10 @@ import { TimerLag } from './timer-lag.ts';
 export interface DeadlineTimerOptions {
   readonly clock: Clock;
   readonly log: Log;
-  /** Calls back after whatever the kernel has for us already was read. */
+  /** Runs the callback after all pending kernel input has been read. */
   readonly afterInput: (fn: () => void) => void;
   readonly onDue: () => void;
-  /** Of advertisements, the shortest; no lateness below it is told. */
+  /** The shortest advertisement interval. A lag below this value is not logged. */
   readonly intervalMs: () => number;
 }
 
@@ -28,7 +28,7 @@ export class DeadlineTimer {
     return this.#lag.measured;
   }
 
-  /** @param atMs when to call next; null: not at all */
+  /** @param atMs - when to call `onDue`; null disables the timer */
   arm(atMs: number | null): void {
     if (atMs === this.#atMs) return;
     this.recordLagIfOverdue();
@@ -36,11 +36,14 @@ export class DeadlineTimer {
     this.#atMs = atMs;
     if (atMs === null) return;
     const { clock, afterInput } = this.#options;
-    // packets that arrived while we could not run are heard before the timers: silence is not concluded from our own delay
+    // Read queued packets before running timers, so that a local delay is not mistaken for a silent MASTER.
     this.#cancel = clock.setTimer(atMs, () => afterInput(() => this.#fire(atMs)));
   }
 
-  /** After a stall something else may be there before the timer, and take its place: it was late all the same. */
+  /**
+   * After a stall, another event can run first and reset the timer. Recording the lag here ensures that it is not
+   * missed.
+   */
   recordLagIfOverdue(): void {
     if (this.#atMs !== null && this.#options.clock.now() > this.#atMs) this.#recordLag(this.#atMs);
   }

@@ -1,4 +1,4 @@
-/** What the router's effects bring about outside: packets, addresses, announcements, and word of it. */
+/** Executes the router's effects: sends packets, changes and announces addresses, logs, and notifies the supervisor. */
 import type { Clock } from '../../kernel/clock.ts';
 import type { Effect } from '../protocol/instance-state.ts';
 import type { Router, RouterEvent } from '../protocol/router.ts';
@@ -9,7 +9,7 @@ import type { LameDuckAddresses } from './lame-duck-addresses.ts';
 import type { VrrpSockets } from './raw-sockets.ts';
 import type { VirtualAddresses } from './virtual-addresses.ts';
 
-/** What happens on its own and the supervisor is told. */
+/** Messages that the VRRP process sends to the supervisor when an event occurs. */
 export type SupervisorNotification = Extract<FromVrrp, { type: 'transition' | 'hand-over' | 'relay' }>;
 
 export interface EffectExecutorOptions {
@@ -19,9 +19,9 @@ export interface EffectExecutorOptions {
   readonly virtual: VirtualAddresses;
   readonly neighbours: AddressProber;
   readonly silent: LameDuckAddresses;
-  /** Says whether anybody heard it. */
+  /** Returns whether a supervisor is connected. */
   readonly notifySupervisor: (notification: SupervisorNotification) => boolean;
-  /** Something that comes of an effect; taken when all effects are performed. */
+  /** Queues a follow-up event, which is processed after all effects of the current step. */
   readonly dispatch: (event: RouterEvent) => void;
 }
 
@@ -32,7 +32,10 @@ export class EffectExecutor {
     this.#options = options;
   }
 
-  /** @param before - the step that brought it about, @param after - what it made */
+  /**
+   * @param before - the router before the step that produced the effect
+   * @param after - the router after that step
+   */
   execute(effect: Effect, before: Router, after: Router): void {
     const { virtual, neighbours, silent, log } = this.#options;
     switch (effect.type) {
@@ -72,20 +75,24 @@ export class EffectExecutor {
     }
   }
 
-  /** The instance as it was when it spoke: a configuration may have put another in its place. */
+  /**
+   * Finds the setup that produced the advertisement, because a new configuration may have replaced the instance in the
+   * same step.
+   */
   #send(effect: Extract<Effect, { type: 'send' }>, before: Router, after: Router): void {
     const { instance, interface: interfaceName, advertisement } = effect;
     const { vrid, version } = advertisement;
     const senderSetup = [after, before]
       .flatMap(({ instances }) => instances[instance]?.setup ?? [])
       .find((setup) => setup.interface === interfaceName && setup.vrid === vrid && setup.version === version);
-    // one that holds nothing any more says so from its own MAC: switches are not to look for the virtual one here
+    // An instance that has released its VIPs sends from the real MAC, so that switches do not learn the virtual MAC on
+    // this port.
     const isVirtual = advertisement.priority === 0 || after.instances[instance]?.holdsAddresses === true;
     if (senderSetup !== undefined) this.#options.sockets.send(senderSetup, advertisement, isVirtual);
   }
 
   #prepareRelay({ instance, to }: Extract<Effect, { type: 'prepare-relay' }>): void {
-    // nobody there who could relay: then nothing is waited for
+    // Without a supervisor no relay can be set up, so do not wait for one.
     if (!this.#options.notifySupervisor({ type: 'relay', instance, to }))
       this.#options.dispatch({ type: 'relay-ready', instance });
   }

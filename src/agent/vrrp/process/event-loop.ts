@@ -1,6 +1,6 @@
 /**
- * The VRRP process's loop: everything that happens becomes an event of the router (src/agent/vrrp/protocol/router.ts), and the effects that
- * come back are performed, in order, one event at a time. One timer is armed, for the next deadline.
+ * The event loop of the VRRP process. It turns all input into router events (router.ts) and executes the resulting
+ * effects in order, one event at a time. A single timer is set to the next deadline.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { AddressClaim, ClaimListener } from '../../kernel/address-claims.ts';
@@ -56,15 +56,15 @@ export interface LoopDependencies {
   readonly frames: FrameSender;
   readonly claims: ClaimListener;
   readonly log: Log;
-  /** Calls back after whatever the kernel has for us already was read. */
+  /** Runs the callback after all pending kernel input has been read. */
   readonly afterInput: (fn: () => void) => void;
-  /** Content hash of the release that runs. */
+  /** Content hash of the running release. */
   readonly release: string;
-  /** What the process before this one knew of clocks, and the next one shall; undefined: nothing is kept. */
+  /** Passes HMAC clock offsets from one process to the next. If undefined, they are not saved. */
   readonly clocks?: ClockOffsetStore;
 }
 
-/** Is shown every step of the router, after its effects were performed. */
+/** Receives every router step after its effects have been executed. */
 export interface StepObserver {
   step(event: RouterEvent, effects: readonly Effect[], nowMs: number, after: Router): void;
 }
@@ -91,10 +91,10 @@ export class VrrpLoop {
   #observer: StepObserver | undefined;
   #isDispatching = false;
   #stopped = false;
-  /** Of whoever waits for the end. */
+  /** Set by `stop`; called when all instances have stopped. */
   #onStopped: (() => void) | undefined;
 
-  /** @param tell says whether anybody heard it. */
+  /** @param notifySupervisor - returns whether a supervisor is connected */
   constructor(dependencies: LoopDependencies, notifySupervisor: (notification: SupervisorNotification) => boolean) {
     const { clock, addresses, macvlans, network, frames, claims, log } = dependencies;
     this.#dependencies = dependencies;
@@ -142,12 +142,12 @@ export class VrrpLoop {
     });
   }
 
-  /** @throws what setupsFor throws for a configuration that is none; the old one stays in force. */
+  /** @throws if the configuration is invalid; the previous configuration then stays active */
   configure(config: Config, self: string): void {
-    if (this.#onStopped !== undefined) return; // its last words are said already
+    if (this.#onStopped !== undefined) return; // Ignore configurations during shutdown.
     const found = this.#watcher.read();
     const { instances, held } = resolveSetups(config, self, listUsableAddresses(excludeVirtualMacLinks(found)));
-    const host = this.#updateVirtualInterfaces([...this.#setups(), ...instances], found); // the old ones have addresses there
+    const host = this.#updateVirtualInterfaces([...this.#setups(), ...instances], found); // Keep the old interfaces for now: they still have VIPs.
     const named = listUsableAddresses(host);
     const nowMs = this.#dependencies.clock.now();
     const isFirst = this.#config === undefined;
@@ -156,11 +156,11 @@ export class VrrpLoop {
     this.#ownAddresses = listOwnAddresses(host, this.#vips);
     this.#authenticator.configure(config, self);
     this.#dispatch({ type: 'interfaces', interfaces: this.#getInterfaceStates(host) });
-    this.#sockets.update([...this.#setups(), ...instances]); // the old ones still say their farewell
+    this.#sockets.update([...this.#setups(), ...instances]); // The old instances still need a socket to send priority 0.
     this.#dispatch({
       type: 'config',
       setups: instances,
-      // only a process that starts adopts: later, what is there is our own or nobody's
+      // Adopt VIPs only at start-up. Later, no address in the kernel can come from a previous process.
       ...(isFirst ? findInheritedAddresses(instances, named, nowMs) : { found: {} }),
       probes: true,
     });
@@ -172,12 +172,12 @@ export class VrrpLoop {
     this.#staticAddresses.update(held);
   }
 
-  /** What is known of how the instances' advertisements are protected, as the supervisor has stored it. */
+  /** Applies the HMAC key rotation state that the supervisor has stored. */
   setKeyRotations(rotations: KeyRotations): void {
     this.#authenticator.setKeyRotations(rotations);
   }
 
-  /** Everything that the supervisor says of the world around. */
+  /** Passes a supervisor message to the router. */
   handleMessage(message: Exclude<ToVrrp, { type: 'config' | 'record' | 'protections' }>): void {
     this.#dispatch(message);
   }
@@ -188,7 +188,10 @@ export class VrrpLoop {
     return { type: 'report', release, latenessMs: this.#deadline.latenessMs, instances };
   }
 
-  /** From now on `begin`'s witness is shown every step. @throws what `begin` throws */
+  /**
+   * Creates an observer with `begin` and passes it every following step.
+   * @throws any error from `begin`
+   */
   attachObserver<Kind extends StepObserver>(begin: (router: Router, nowMs: number) => Kind): Kind {
     const observer = begin(this.#router, this.#dependencies.clock.now());
     this.#observer = observer;
@@ -201,8 +204,9 @@ export class VrrpLoop {
   }
 
   /**
-   * @param release gives every role away and takes the addresses out; else all stays for the next process to adopt.
-   * @returns when all is given away: successors are waited for, 5 s at most. Without `release` that is at once.
+   * @param release - true hands over every MASTER role and removes the VIPs; false leaves them for the next process to
+   * adopt
+   * @returns a promise that resolves when the hand-over is complete (at most 5 s), or immediately without `release`
    */
   stop(release: boolean): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -236,7 +240,9 @@ export class VrrpLoop {
     if (event !== undefined) this.#dispatch(event);
   }
 
-  /** One event at a time: what an effect brings about waits until the effects before it are done. */
+  /**
+   * Processes one event at a time. An event raised by an effect is queued until the current step's effects are done.
+   */
   #dispatch(event: RouterEvent): void {
     if (this.#stopped) return;
     this.#queue.push(event);
@@ -274,7 +280,8 @@ export class VrrpLoop {
     const own = listOwnAddresses(host, this.#vips);
     const hasNewAddress = [...own].some((candidate) => !this.#ownAddresses.has(candidate));
     this.#ownAddresses = own;
-    // a network that has just come may be where a VIP belongs, a link-local address that has gone may have a successor
+    // Reconfigure if a new network appeared (a VIP may belong on it) or a link-local source address is gone (another
+    // may replace it).
     const interfaces = this.#getInterfaceStates(host);
     const needsReconfigure = hasNewAddress || hasLostLinkLocal(interfaces, this.#setups());
     if (needsReconfigure && this.#config !== undefined) this.configure(this.#config.config, this.#config.self);
@@ -282,7 +289,7 @@ export class VrrpLoop {
     this.#restoreDeletedAddresses(host);
   }
 
-  /** @returns the host with the interfaces that the setups want. */
+  /** @returns the snapshot after virtual MAC interfaces have been created or removed */
   #updateVirtualInterfaces(setups: readonly InstanceSetup[], host: NetworkSnapshot): NetworkSnapshot {
     return this.#interfaces.update(setups, host, () => this.#watcher.read());
   }
@@ -291,7 +298,7 @@ export class VrrpLoop {
     return toInterfaceStates(host, this.#interfaces.problems);
   }
 
-  /** Addresses of ours that somebody deleted come back. */
+  /** Adds back VIPs that another program deleted. */
   #restoreDeletedAddresses(host: NetworkSnapshot): void {
     const isPresent = createPresenceCheck(host);
     const masters = Object.values(this.#router.instances).filter(({ state }) => state === 'MASTER');

@@ -1,4 +1,4 @@
-/** Tells the neighbours who has an address: gratuitous ARP and unsolicited neighbour advertisements, a few at a time. */
+/** Announces VIPs to the network with gratuitous ARP and unsolicited neighbour advertisements, in small batches. */
 
 import { getFamily } from '../../../model/address.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -13,7 +13,10 @@ export interface AnnouncerOptions {
   readonly frames: FrameSender;
   readonly clock: Clock;
   readonly log: Log;
-  /** Called before what waited is sent: whoever lost its addresses meanwhile, in a stall, takes them out of the queue here. */
+  /**
+   * Called before each delayed batch, so that an instance that lost its role during a stall can cancel its
+   * announcements.
+   */
   readonly beforeBatch: () => void;
 }
 
@@ -28,7 +31,7 @@ export class Announcer {
     this.#logChange = createChangeLogger(options.log);
   }
 
-  /** The first go out before it returns. */
+  /** The first batch is sent before this method returns. */
   announce(addresses: readonly VirtualAddress[], rounds: number, intervalMs: number): void {
     this.#queue.add(addresses, rounds, intervalMs);
     this.#sendBatch();
@@ -59,7 +62,7 @@ export class Announcer {
   }
 
   #send({ address, interface: interfaceName }: VirtualAddress, mac: Uint8Array | undefined): void {
-    if (mac === undefined) return; // no neighbours to tell: the loopback, or an interface that is gone
+    if (mac === undefined) return; // No MAC: the interface is the loopback or no longer exists.
     const frame =
       getFamily(address) === 4 ? encodeGratuitousArp(mac, address) : encodeNeighbourAdvertisement(mac, address);
     const error = this.#options.frames.sendFrame(interfaceName, frame);

@@ -1,7 +1,7 @@
 /**
- * Signed advertisements of all instances: makes the trailers of what is sent, and judges those of what is heard. What the words
- * mean is in src/agent/vrrp/protocol: protection.ts, authenticity.ts, freshness.ts, signing-clock.ts; here are the clock, the keys and what is
- * remembered.
+ * Signs outgoing advertisements and verifies incoming ones, for all instances. This class holds the keys, clocks and
+ * per-sender state. The pure logic is in key-rotation.ts, hmac-verification.ts, replay-protection.ts and
+ * hmac-signing-clock.ts.
  */
 import { createHmac } from 'node:crypto';
 import type { Address } from '../../../model/address.ts';
@@ -35,7 +35,7 @@ import type { ClockOffsetStore } from './clock-offset-store.ts';
 import type { Log } from './journal-log.ts';
 import type { Sign } from './raw-sockets.ts';
 
-/** How often clocks are kept; at once when one moves by more than the second. */
+/** Clock offsets are saved every 10 s, and immediately when one changes by 500 ms or more. */
 const [SAVE_INTERVAL_MS, SAVE_ON_DRIFT_MS] = [10_000, 500] as const;
 
 const hmac: HmacSha256 = (key, bytes) => createHmac('sha256', key).update(bytes).digest();
@@ -45,11 +45,11 @@ interface InstanceHmacState {
   keys: readonly HmacKey[];
   signing: HmacKey | null;
   tolerance: ClockTolerance;
-  /** All that listen are of ours. */
+  /** True if all peers are lvsctl directors. */
   allPeersManaged: boolean;
   clock: SigningClock | undefined;
   readonly senders: Map<Address, SenderState>;
-  /** CLOCK_MONOTONIC ms. */
+  /** When an advertisement that only the previous settings allow was last accepted (CLOCK_MONOTONIC ms). */
   formerKeySeenMs: number | null;
 }
 
@@ -60,7 +60,7 @@ export class HmacAuthenticator {
   readonly #instances = new Map<string, InstanceHmacState>();
   #stored: KeyRotations = {};
   #savedAtMs = Number.NEGATIVE_INFINITY;
-  /** What was kept last, by instance and source. */
+  /** The offsets saved last, keyed by instance and source. */
   readonly #savedOffsets = new Map<string, number>();
 
   constructor(clock: Clock, log: Log, offsetStore: ClockOffsetStore | undefined) {
@@ -69,7 +69,7 @@ export class HmacAuthenticator {
     this.#offsetStore = offsetStore;
   }
 
-  /** Another configuration: what it does not name is kept until {@link keep}, for its last words. */
+  /** Removed instances stay until {@link retainOnly} is called, so that their final advertisement is still signed. */
   configure(config: Config, self: string): void {
     for (const instance of config.instances) {
       if (!instance.speakers.some(({ director }) => director === self)) continue;
@@ -84,7 +84,10 @@ export class HmacAuthenticator {
     }
   }
 
-  /** What the supervisor has stored; it holds for what is configured now and later. */
+  /**
+   * Applies the rotation state stored by the supervisor to the current instances, and remembers it for later
+   * configurations.
+   */
   setKeyRotations(rotations: KeyRotations): void {
     this.#stored = rotations;
     for (const [name, state] of this.#instances) {
@@ -93,7 +96,7 @@ export class HmacAuthenticator {
     }
   }
 
-  /** Forgets instances that are no longer there. */
+  /** Removes the state of all other instances. */
   retainOnly(instances: ReadonlySet<string>): void {
     for (const name of this.#instances.keys()) if (!instances.has(name)) this.#instances.delete(name);
   }
@@ -109,7 +112,7 @@ export class HmacAuthenticator {
     return verifyHmac(signed, guard, this.#readClocks(), hmac);
   };
 
-  /** Remembers what came of a packet. */
+  /** Updates the sender's replay protection state after a packet has been validated. */
   recordPacket(source: Address, accepted: Exclude<Acceptance, { verdict: 'foreign' }>): void {
     const state = this.#instances.get(accepted.instance);
     if (state === undefined || state.keys.length === 0) return;
@@ -132,7 +135,10 @@ export class HmacAuthenticator {
     };
   };
 
-  /** null: nothing is signed. @param offsetMs of the wall clock from the monotonic one */
+  /**
+   * Returns null if the instance does not use HMAC.
+   * @param offsetMs - wall-clock time minus monotonic time
+   */
   report(instance: string, offsetMs: number): HmacReport | null {
     const state = this.#instances.get(instance);
     if (state === undefined || state.keys.length === 0) return null;
@@ -147,7 +153,7 @@ export class HmacAuthenticator {
     };
   }
 
-  /** The next process goes on from here. */
+  /** Saves the clock offsets for the next process. */
   stop(): void {
     if (this.#savedAtMs !== Number.NEGATIVE_INFINITY) this.#saveOffsets();
   }
@@ -163,7 +169,7 @@ export class HmacAuthenticator {
     state.keys = listAcceptedSettings(rotation).flatMap((item) => getHmacKey(item) ?? []);
   }
 
-  /** One that goes on where an earlier process stopped, if there was one. */
+  /** Continues from the clock offsets that a previous process saved, if any. */
   #createState(name: string): InstanceHmacState {
     const saved = this.#offsetStore?.read(this.#clock.now());
     const own = saved?.signing[name];

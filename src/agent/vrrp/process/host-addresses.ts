@@ -1,23 +1,26 @@
-/** What a change of the host's addresses means for the loop. Pure. */
+/** Queries on the host's addresses that the event loop uses to react to network changes. Pure. */
 
 import { isLinkLocal } from '../../../model/address.ts';
 import type { InstanceSetup, VirtualAddress } from '../protocol/instance-setup.ts';
 import type { InterfaceState } from '../protocol/tracking.ts';
 import { excludeVirtualMacLinks, listUsableAddresses, type NetworkSnapshot } from './network-snapshot.ts';
 
-/** Its own, that is none of `vips` and on no interface of ours, as `interface address/length`. */
+/**
+ * Returns the host's own addresses as `interface address/length`. Excludes VIPs and addresses on virtual MAC
+ * interfaces.
+ */
 export function listOwnAddresses(host: NetworkSnapshot, vips: ReadonlySet<string>): Set<string> {
   const own = listUsableAddresses(excludeVirtualMacLinks(host)).filter(({ address }) => !vips.has(address));
   return new Set(own.map((item) => `${item.interface} ${item.address}/${item.prefixLength}`));
 }
 
-/** Whether it has an address where it belongs. */
+/** Returns a function that tests whether a VIP is present on its interface. */
 export function createPresenceCheck(host: NetworkSnapshot): (address: VirtualAddress) => boolean {
   const present = new Set(listUsableAddresses(host).map((item) => `${item.interface} ${item.address}`));
   return (address) => present.has(`${address.interface} ${address.address}`);
 }
 
-/** Whether an instance spoke from a link-local address that is no longer there. */
+/** Whether an instance's source address is a link-local address that no longer exists. */
 export function hasLostLinkLocal(
   interfaces: Readonly<Record<string, InterfaceState>>,
   setups: readonly InstanceSetup[],

@@ -1,4 +1,4 @@
-/** What the VRRP process tells the supervisor of its instances. Pure. */
+/** Builds the per-instance status that the VRRP process reports to the supervisor. Pure. */
 import type { Clock } from '../../kernel/clock.ts';
 import type { Instance } from '../protocol/instance-state.ts';
 import type { Router } from '../protocol/router.ts';
@@ -9,7 +9,7 @@ import type { InstanceLastPackets } from './last-packets.ts';
 import type { PacketReceiver } from './packet-receiver.ts';
 import type { UnknownRouterEntry } from './unknown-router-table.ts';
 
-/** @param clock turns the machine's monotonic times into epoch ones. */
+/** @param clock - used to convert monotonic times to epoch times */
 export function buildInstanceReports(
   router: Router,
   { lastPackets, unknownRouters }: Pick<PacketReceiver, 'lastPackets' | 'unknownRouters'>,

@@ -1,4 +1,4 @@
-/** Reads interfaces and addresses whenever the kernel says that they changed: many events, one reading. */
+/** Rereads interfaces and addresses when the kernel reports a change. A burst of events causes one read. */
 import type { Addresses } from '../../kernel/addresses.ts';
 import { createChangeLogger, type Log } from './journal-log.ts';
 import type { NetworkSnapshot } from './network-snapshot.ts';
@@ -7,7 +7,7 @@ export interface InterfaceWatcherOptions {
   readonly addresses: Addresses;
   readonly log: Log;
   readonly afterInput: (fn: () => void) => void;
-  /** An address that comes and is one of these needs no reading: we put it there, or renewed it. */
+  /** A new-address event for a VIP needs no read, because this process added or renewed the address. */
   readonly isVip: (address: string) => boolean;
   readonly onChange: (host: NetworkSnapshot) => void;
 }
@@ -51,7 +51,7 @@ export class InterfaceWatcher {
     });
   }
 
-  /** A reading that fails is told, and made up for at the next event; what is held stays held. */
+  /** A failed read is logged and retried at the next kernel event. The VIPs stay in place. */
   #readAndNotify(): void {
     try {
       this.#options.onChange(this.read());

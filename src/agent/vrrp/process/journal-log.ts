@@ -1,7 +1,4 @@
-/**
- * Lines for the journal: `<priority>message key=value …` on stdout (sd-daemon(3)). Which words stand in them is decided by the
- * callers; how they are written, here only.
- */
+/** Formats log lines for the systemd journal: `<priority>message key=value …` on stdout (sd-daemon(3)). */
 export type Level = 'error' | 'warning' | 'notice' | 'info' | 'debug';
 
 export type Fields = Readonly<Record<string, string | number | boolean | null>>;
@@ -24,10 +21,16 @@ function oneLine(text: string): string {
   return text.replace(/[\s\p{Cc}]+/gu, ' ');
 }
 
-/** Things remembered by {@link onChange}: keys can hold addresses of packets, and those are for anybody to choose. */
+/**
+ * Limits the memory of {@link createChangeLogger}. Keys can contain packet source addresses, which any sender can
+ * choose.
+ */
 const MAX_LOG_KEYS = 256;
 
-/** Says a thing when it changes, not every time: one warning for a failure that repeats with each advertisement. */
+/**
+ * Returns a logger that logs only when the message for a key changes, so that a failure that repeats with every
+ * advertisement is logged once. An undefined message means that the failure has ended.
+ */
 export function createChangeLogger(
   log: Log,
 ): (key: string, level: Level, message: string | undefined, fields?: Fields) => void {

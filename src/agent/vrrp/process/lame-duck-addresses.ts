@@ -1,6 +1,7 @@
 /**
- * Addresses of a lame duck: on the loopback, where nobody is told of them and (with arp_ignore 1) nobody is answered for them,
- * yet packets that another director sends here are still ours. The kernel ends them by itself.
+ * Moves the VIPs of a lame duck (a former MASTER that still serves its old connections) to the loopback. There they are
+ * not announced and, with arp_ignore=1, get no ARP replies, but packets relayed by the new MASTER are still accepted.
+ * The kernel removes them when their lifetime expires.
  */
 
 import { type Address, getHostPrefix } from '../../../model/address.ts';
@@ -22,7 +23,7 @@ export class LameDuckAddresses {
     this.#logChange = createChangeLogger(log);
   }
 
-  /** First here, then off their interfaces, so that at no moment the host does not know them. */
+  /** Adds the VIPs to the loopback before removing them from their interfaces, so that they are local at all times. */
   moveToLoopback(addresses: readonly VirtualAddress[], validSeconds: number): void {
     const permanent = this.#listPermanentAddresses();
     for (const address of addresses) {
@@ -36,7 +37,7 @@ export class LameDuckAddresses {
   }
 
   removeFromLoopback(addresses: readonly VirtualAddress[]): void {
-    this.#virtual.awaitUsable(addresses); // where they are back on their interfaces
+    this.#virtual.awaitUsable(addresses); // Wait until the VIPs are usable on their interfaces, if they were added back.
     const permanent = this.#listPermanentAddresses();
     for (const address of addresses) {
       if (address.interface === LOOPBACK || permanent.has(address.address)) continue;
@@ -46,7 +47,10 @@ export class LameDuckAddresses {
     }
   }
 
-  /** What is there for ever is somebody else's: a realserver's own VIP, on a director that is both. */
+  /**
+   * A permanent loopback address belongs to something else, such as the realserver role on a host that is also a
+   * director.
+   */
   #listPermanentAddresses(): ReadonlySet<Address> {
     try {
       const loopback = this.#kernel.links().find(({ name }) => name === LOOPBACK)?.index;
@@ -59,7 +63,7 @@ export class LameDuckAddresses {
   }
 }
 
-/** Never taken as the source of what the host sends to others. */
+/** With host scope, the address is never chosen as the source of outgoing traffic. */
 function toLoopbackAddress({ address }: VirtualAddress) {
   return { interface: LOOPBACK, address, prefixLength: getHostPrefix(address), scope: 'host' } as const;
 }

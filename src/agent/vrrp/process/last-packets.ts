@@ -1,6 +1,6 @@
 /**
- * Whom each instance has heard last, and whom it did not believe: for people who look for the cause of a split brain. The
- * machine needs none of it. One entry an instance and reason, whatever is sent to us.
+ * The last accepted and the last dropped packets of each instance, for diagnosing a split brain. The state machine does
+ * not use them. Memory is bounded: one entry per instance and drop reason.
  */
 
 import type { Address } from '../../../model/address.ts';
@@ -8,14 +8,14 @@ import type { DropReason } from '../protocol/packet-validation.ts';
 
 interface PacketInfo {
   readonly source: Address;
-  /** Monotonic. */
+  /** Monotonic clock. */
   readonly atMs: number;
 }
 
 export interface InstanceLastPackets {
-  /** The last advertisement that counted. */
+  /** The last accepted advertisement. */
   readonly accepted: (PacketInfo & { readonly priority: number }) | null;
-  /** The last one dropped, by reason. */
+  /** The last dropped packet for each drop reason. */
   readonly dropped: Readonly<Partial<Record<DropReason, PacketInfo>>>;
 }
 
@@ -37,7 +37,7 @@ export class LastPackets {
     this.#byInstance.set(instance, { ...before, dropped: { ...before.dropped, [reason]: { source, atMs } } });
   }
 
-  /** Forgets instances that are no longer there. */
+  /** Removes the entries of all other instances. */
   retainOnly(instances: ReadonlySet<string>): void {
     for (const name of this.#byInstance.keys()) if (!instances.has(name)) this.#byInstance.delete(name);
   }

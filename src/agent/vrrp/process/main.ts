@@ -1,4 +1,4 @@
-/** The VRRP process put together: loop, link to the supervisor, configuration file, signals. */
+/** Assembles the VRRP process: event loop, supervisor socket, configuration file and watchdog. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Config } from '../../../model/config/config.ts';
@@ -15,11 +15,11 @@ export interface VrrpProcessPaths {
   /** `{generation, hash, self, config}`, written by the supervisor. */
   readonly config: string;
   readonly socket: string;
-  /** There when systemd stops us, not when it restarts us. */
+  /** Marker file that exists when systemd stops the process, but not when it restarts it. */
   readonly handover: string;
-  /** How advertisements are protected, written by the supervisor, too. */
+  /** HMAC key rotation state, written by the supervisor. */
   readonly protections: string;
-  /** Whether a recording starts with the process. */
+  /** Whether to start a recording at start-up. */
   readonly record?: boolean;
 }
 
@@ -30,7 +30,10 @@ interface AgentConfigFile {
 
 const REPORT_INTERVAL_MS = 1_000;
 
-/** @returns stops: called with whether the roles are given away; resolves when they are, and all is closed. */
+/**
+ * @returns a stop function. Its argument says whether to hand over the MASTER roles. It resolves when shutdown is
+ * complete.
+ */
 export function startVrrpProcess(
   paths: VrrpProcessPaths,
   dependencies: LoopDependencies,
@@ -77,21 +80,21 @@ export function startVrrpProcess(
   manager.ready();
   return async (release) => {
     manager.stopping();
-    await loop.stop(release); // it goes on reporting, and feeding the watchdog, while it waits for successors
+    await loop.stop(release); // Reports and watchdog pings continue while the loop waits for successors.
     cancel();
     await recording.end('stopped');
     link.close();
   };
 }
 
-/** Whether this stop is for good: the unit's ExecStop leaves a mark. */
+/** Whether this is a real stop rather than a restart. The unit's ExecStop creates the marker file. */
 export function isHandoverRequested({ handover }: VrrpProcessPaths): boolean {
   return existsSync(handover);
 }
 
 /**
- * A director of several may have been away while the others were given another configuration: it adopts what it holds already,
- * and takes nothing more before its supervisor has told who is held, two seconds at most.
+ * A director with peers may have missed a configuration change while it was down. It keeps the VIPs that it adopts, but
+ * takes no other MASTER role until the supervisor has sent the current holds, or for at most two seconds.
  */
 function holdUntilSupervisorReports(loop: VrrpLoop, { config }: VrrpProcessPaths, { clock }: LoopDependencies): void {
   if (!existsSync(join(dirname(config), 'exchange.key'))) return;
@@ -100,7 +103,10 @@ function holdUntilSupervisorReports(loop: VrrpLoop, { config }: VrrpProcessPaths
   loop.handleMessage({ type: 'holds', holds: [{ instance: null, reason, untilMs, endsAlone: false }] });
 }
 
-/** @returns why the old configuration stays in force, or null. A file that is not there yet is no error: one will be sent. */
+/**
+ * A missing file is not an error: the supervisor will write one.
+ * @returns the reason why the configuration was rejected, or null
+ */
 function loadConfig(loop: VrrpLoop, paths: VrrpProcessPaths, { log }: LoopDependencies): string | null {
   try {
     const file = readJson(paths.config);
@@ -119,7 +125,7 @@ function loadConfig(loop: VrrpLoop, paths: VrrpProcessPaths, { log }: LoopDepend
   }
 }
 
-/** One that cannot be read changes nothing: what was known of it goes on. */
+/** If the file cannot be read, the current key rotation state stays in use. */
 function loadKeyRotations(
   loop: VrrpLoop,
   { config, protections }: VrrpProcessPaths,

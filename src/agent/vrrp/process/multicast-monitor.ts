@@ -1,6 +1,6 @@
 /**
- * What is said by multicast where our instances speak by unicast: else nobody would know that somebody on the link uses the same
- * VRID. A socket an interface and family, which never sends.
+ * Listens to the VRRP multicast group on behalf of unicast instances, to detect another router on the link that uses
+ * the same VRID. There is one receive-only socket per interface and address family.
  */
 import type { VrrpNetwork, VrrpSocket } from '../../kernel/vrrp-socket.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
@@ -24,7 +24,7 @@ export class MulticastMonitor {
     this.#logChange = createChangeLogger(log);
   }
 
-  /** Opens what is missing, closes what nobody needs. */
+  /** Opens the missing sockets and closes the unused ones. */
   update(setups: readonly InstanceSetup[]): void {
     const wanted = Map.groupBy(setups.filter(isUnicast), toSocketKey);
     for (const [key, { socket }] of this.#open) {
@@ -50,7 +50,7 @@ export class MulticastMonitor {
       { interface: interfaceName, family, source, transport: 'multicast', group },
       {
         onPacket: (packet) => {
-          // what is sent to us comes to the socket that speaks, too
+          // Ignore unicast packets: the instance's own socket receives them too.
           if (packet.destination === group) this.#onPacket(packet, this.#open.get(key)?.setups ?? []);
         },
         onError: ({ message }) =>

@@ -1,4 +1,4 @@
-/** The kernel's links and addresses in the terms of src/agent/vrrp/protocol. Pure. */
+/** Converts a snapshot of the kernel's links and addresses to the types that the VRRP protocol code uses. Pure. */
 import type { KernelAddress, Link } from '../../kernel/addresses.ts';
 import type { FoundAddress } from '../protocol/address-adoption.ts';
 import type { HostAddress } from '../protocol/resolve-setups.ts';
@@ -9,17 +9,17 @@ export interface NetworkSnapshot {
   readonly addresses: readonly KernelAddress[];
 }
 
-/** What an interface begins with that we made for a virtual MAC (IFLA_IFALIAS); the virtual router's VRID follows. */
+/** Prefix of the alias (IFLA_IFALIAS) of the virtual MAC interfaces that lvs-agent creates. The VRID follows it. */
 export const VIRTUAL_MAC_ALIAS_PREFIX = 'lvs-agent: virtual router ';
 
-/** Whether we made it. */
+/** Whether lvs-agent created this link for a virtual MAC. */
 export function isVirtualMacLink({ alias }: Link): boolean {
   return alias.startsWith(VIRTUAL_MAC_ALIAS_PREFIX);
 }
 
 /**
- * Up means: set up, and with a carrier.
- * @param problems by interface, why it cannot be used although it may be up
+ * An interface counts as up if it is administratively up and has a carrier.
+ * @param problems - by interface name, the reason why the interface is unusable even if it is up
  */
 export function toInterfaceStates(
   { links, addresses }: NetworkSnapshot,
@@ -40,7 +40,7 @@ export function toInterfaceStates(
   ]);
 }
 
-/** The host's own interfaces and addresses, without those for virtual MACs: whatever is on these is no address of the host. */
+/** Removes the virtual MAC interfaces and their addresses, which do not count as the host's own. */
 export function excludeVirtualMacLinks({ links, addresses }: NetworkSnapshot): NetworkSnapshot {
   const virtual = new Set(links.filter(isVirtualMacLink).map(({ index }) => index));
   return {
@@ -49,7 +49,7 @@ export function excludeVirtualMacLinks({ links, addresses }: NetworkSnapshot): N
   };
 }
 
-/** Usable addresses whose interface is known, with its name. */
+/** Returns the usable addresses with their interface names. Skips addresses whose interface is unknown. */
 export function listUsableAddresses({ links, addresses }: NetworkSnapshot): (HostAddress & FoundAddress)[] {
   const names = new Map(links.map(({ index, name }) => [index, name]));
   return addresses.filter(isUsable).flatMap(({ ifindex, address, prefixLength, validSeconds, refreshedAtMs }) => {
@@ -58,7 +58,7 @@ export function listUsableAddresses({ links, addresses }: NetworkSnapshot): (Hos
   });
 }
 
-/** An IPv6 address answers and speaks only when duplicate address detection is done with it (RFC 4862 section 5.4). */
+/** An IPv6 address is usable only after duplicate address detection has succeeded (RFC 4862 section 5.4). */
 function isUsable({ tentative, dadFailed }: KernelAddress): boolean {
   return !tentative && !dadFailed;
 }

@@ -1,4 +1,4 @@
-/** Packets that came in: what is accepted becomes an event of the router, what is not is counted and told. */
+/** Validates incoming VRRP packets and turns them into router events. Dropped packets are counted and logged. */
 
 import type { Address } from '../../../model/address.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -15,7 +15,7 @@ import { UnknownRouterTable } from './unknown-router-table.ts';
 type InstanceAcceptance = Exclude<Acceptance, { verdict: 'foreign' }>;
 
 export class PacketReceiver {
-  /** The last of each source, for the report. */
+  /** Included in the instance report. */
   readonly lastPackets = new LastPackets();
   readonly unknownRouters = new UnknownRouterTable();
   readonly #clock: Clock;
@@ -28,13 +28,13 @@ export class PacketReceiver {
     this.#logChange = createChangeLogger(log);
   }
 
-  /** Forgets instances that are no longer there. */
+  /** Removes the entries of all other instances. */
   retainOnly(instances: ReadonlySet<string>): void {
     this.lastPackets.retainOnly(instances);
     this.unknownRouters.retainOnly(instances);
   }
 
-  /** @returns what the router is to know of it; undefined of a packet that is not for any instance here */
+  /** @returns the router event for the packet, or undefined if the packet is not for a local instance */
   receive(packet: VrrpPacket, setups: readonly InstanceSetup[]): RouterEvent | undefined {
     const accepted = acceptPacket(packet, setups, this.#signatures.authenticate);
     if (accepted.verdict === 'foreign') return undefined;

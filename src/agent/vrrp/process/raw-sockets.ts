@@ -1,6 +1,6 @@
 /**
- * The raw sockets of all instances: one for each interface and way of sending, shared by the virtual routers on it; and one to
- * send from the virtual MAC where an instance has it.
+ * Manages the raw VRRP sockets. Instances with the same interface and transport share one socket. An instance that
+ * sends from a virtual MAC has an additional send-only socket.
  */
 
 import type { Address } from '../../../model/address.ts';
@@ -16,7 +16,7 @@ interface OpenSocket {
 
 export type OnPacket = (packet: VrrpPacket, setups: readonly InstanceSetup[]) => void;
 
-/** Makes the trailer of one advertisement; undefined: it goes without. */
+/** Returns a function that builds the HMAC trailer of one advertisement, or undefined if the instance does not sign. */
 export type Sign = (instance: string, source: Address) => ((message: Uint8Array) => Uint8Array) | undefined;
 
 export class VrrpSockets {
@@ -33,7 +33,7 @@ export class VrrpSockets {
     this.#logChange = createChangeLogger(log);
   }
 
-  /** Opens what is missing, closes what nobody needs. */
+  /** Opens the missing sockets and closes the unused ones. */
   update(setups: readonly InstanceSetup[]): void {
     const withSource = setups.filter(hasSource);
     const wanted = Map.groupBy(withSource, (setup) => toSocketKey(toSocketOptions(setup)));
@@ -52,8 +52,8 @@ export class VrrpSockets {
   }
 
   /**
-   * To the group, or to each peer. Failures are logged when they begin; an advertisement is never worth more.
-   * @param isVirtual from the virtual MAC, if the instance does that; failing that from the base interface all the same.
+   * Sends to the multicast group or to each unicast peer. A failure is logged once and not retried.
+   * @param isVirtual - send from the virtual MAC if the instance has one; falls back to the base interface on failure
    */
   send(setup: InstanceSetup, advertisement: Advertisement, isVirtual: boolean): void {
     if (!hasSource(setup)) return;
@@ -100,7 +100,10 @@ export class VrrpSockets {
   }
 }
 
-/** One advertisement is signed once, to however many it goes: without its checksum it is the same for all. */
+/**
+ * Signs an advertisement once for all destinations. The HMAC excludes the checksum, which is the only field that
+ * differs.
+ */
 function memoizeTrailer(sign: ReturnType<Sign>): ReturnType<Sign> {
   let trailer: Uint8Array | undefined;
   if (sign === undefined) return undefined;
@@ -112,7 +115,7 @@ function memoizeTrailer(sign: ReturnType<Sign>): ReturnType<Sign> {
 
 type SetupWithSource = InstanceSetup & { readonly source: Address };
 
-/** Without an address there is nothing to speak from; the machine has a fault then (src/agent/vrrp/protocol/tracking.ts). */
+/** An instance without a source address cannot send. It is in FAULT (see tracking.ts). */
 function hasSource(setup: InstanceSetup): setup is SetupWithSource {
   return setup.source !== null;
 }
@@ -127,7 +130,7 @@ function toSocketOptions({
   return { interface: interfaceName, family, source, transport, group };
 }
 
-/** None where it has no virtual MAC, or sends from the base interface. */
+/** Returns an empty list if the instance has no virtual MAC or sends from the base interface. */
 function toVirtualMacSocketOptions(setup: SetupWithSource): VrrpSocketOptions[] {
   const { virtualMac } = setup;
   if (virtualMac?.transmitFrom !== 'virtual') return [];

@@ -1,7 +1,7 @@
 /**
- * Records what the router goes through (src/agent/vrrp/protocol/recording-format.ts) in files below the state folder, for root alone. Bounded: a
- * recording ends by itself when it is full or the disk does not keep up, and only the newest files are kept. The loop is never
- * waited for by the disk: lines are handed to a stream, and what it cannot take ends the recording.
+ * Writes a recording of the router's steps (recording-format.ts) to a file that only root can read. Disk use is
+ * bounded: a recording has a maximum size, and only the newest files are kept. Writes never block the event loop: if
+ * the disk cannot keep up, the recording ends.
  */
 import { createWriteStream, mkdirSync, openSync, readdirSync, rmSync, type WriteStream } from 'node:fs';
 import { join } from 'node:path';
@@ -10,13 +10,13 @@ import { createRecordingSerializer, type RecordingEnd, type RecordingLine } from
 import type { Router, RouterEvent } from '../protocol/router.ts';
 import type { Log } from './journal-log.ts';
 
-/** Some 50,000 advertisements. */
+/** About 50,000 advertisements. */
 const MAX_RECORDING_BYTES = 16 * 1024 * 1024;
-/** What may wait for the disk. */
+/** Maximum amount of data waiting to be written. */
 const MAX_BACKLOG_BYTES = 1024 * 1024;
-/** Recordings kept, the one that runs included. */
+/** Includes the current recording. */
 const MAX_RECORDINGS = 8;
-/** The process that ends waits no longer for the disk: its successor has to be there within the patience of its peers. */
+/** Maximum wait for the disk at exit. The next process must start before the peers' master_down timers expire. */
 const FLUSH_TIMEOUT_MS = 200;
 
 const RECORDING_FILE_NAME = /^\d{4}-[\dTZ-]+\.jsonl$/;
@@ -24,7 +24,7 @@ const RECORDING_FILE_NAME = /^\d{4}-[\dTZ-]+\.jsonl$/;
 export interface RecorderOptions {
   readonly folder: string;
   readonly log: Log;
-  /** Names the file. */
+  /** Start time, used as the file name. */
   readonly wallMs: number;
   readonly longestBytes?: number;
 }
@@ -39,7 +39,7 @@ export class Recorder {
   #bytes = 0;
   #isEnded = false;
 
-  /** @throws the error of a folder or file that cannot be made */
+  /** @throws if the folder or the file cannot be created */
   constructor(
     { folder, log, wallMs, longestBytes = MAX_RECORDING_BYTES }: RecorderOptions,
     router: Router,
@@ -70,7 +70,7 @@ export class Recorder {
     return this.#isEnded;
   }
 
-  /** @param router as the step left it */
+  /** @param router - the state after the step */
   step(event: RouterEvent, effects: readonly Effect[], atMs: number, router: Router): void {
     if (this.#isEnded) return;
     this.#writeLine({ type: 'step', atMs, event, effects });
@@ -78,7 +78,7 @@ export class Recorder {
     else if (this.#stream.writableLength > MAX_BACKLOG_BYTES) this.#end('behind', atMs, router);
   }
 
-  /** @returns when all is written, or a fifth of a second is over */
+  /** Resolves when all data is written, or after {@link FLUSH_TIMEOUT_MS}. */
   async end(reason: RecordingEnd['reason'], atMs: number, router: Router): Promise<void> {
     if (!this.#isEnded) this.#end(reason, atMs, router);
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -101,7 +101,7 @@ export class Recorder {
   }
 }
 
-/** Makes room for one more; a file that is none of ours stays. */
+/** Deletes the oldest recordings to make room for a new one. Other files in the folder are left alone. */
 function prune(folder: string): void {
   const old = readdirSync(folder)
     .filter((name) => RECORDING_FILE_NAME.test(name))

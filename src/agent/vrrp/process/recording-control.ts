@@ -1,4 +1,6 @@
-/** Starts and ends recordings of the loop, one at a time, as the command line or the supervisor asks. */
+/**
+ * Starts and stops recordings on request from the command line or the supervisor. Only one recording runs at a time.
+ */
 import type { FromVrrp } from '../protocol/supervisor-messages.ts';
 import type { VrrpLoop } from './event-loop.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
@@ -31,7 +33,7 @@ export class RecordingControl {
     }
   }
 
-  /** @param reason `stopped` when the process ends */
+  /** @param reason - `asked` on request, `stopped` when the process exits */
   async end(reason: 'asked' | 'stopped'): Promise<RecordingReply> {
     const recorder = this.#recorder;
     if (recorder === undefined) return buildReply(undefined, 'nothing is recorded');

@@ -1,10 +1,14 @@
 /**
- * The VRRP process's end of what keeps two of it (src/agent/native/twin.c): one works, the other is loaded and waits on its
- * standard input, so that a process that dies is replaced within milliseconds instead of the time that Node takes to start.
+ * Standby side of the protocol with src/native/twin.c, which runs two VRRP processes. One is active; the other is fully
+ * loaded and waits on standard input. A crashed process is therefore replaced in milliseconds, without Node's start-up
+ * time.
  */
 import type { Duplex } from 'node:stream';
 
-/** Says that we are loaded and resolves when it is our turn. Never resolves when whoever gives turns is gone: `onEnd` is called. */
+/**
+ * Reports readiness and resolves when this process is activated. If the parent exits first, calls `onEnd` and never
+ * resolves.
+ */
 export function waitForActivation(twin: Duplex, onEnd: () => void): Promise<void> {
   return new Promise((resolve) => {
     twin.on('error', onEnd);
@@ -12,7 +16,7 @@ export function waitForActivation(twin: Duplex, onEnd: () => void): Promise<void
     twin.once('data', () => {
       twin.removeListener('end', onEnd);
       twin.removeListener('error', onEnd);
-      // From here on it may close as it likes, and keeps nobody from ending.
+      // After activation, ignore errors and input on this stream, so that it cannot block the exit.
       twin.on('error', () => undefined);
       twin.resume();
       resolve();

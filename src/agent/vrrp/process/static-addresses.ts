@@ -1,4 +1,7 @@
-/** Addresses that a director holds by itself, without VRRP: there while the process lives, gone a minute after it died for good. */
+/**
+ * VIPs that a director holds without VRRP. They are renewed while the process runs, and expire within a minute if it
+ * dies and is not restarted.
+ */
 import type { Clock } from '../../kernel/clock.ts';
 import type { VirtualAddress } from '../protocol/instance-setup.ts';
 import type { VirtualAddresses } from './virtual-addresses.ts';
@@ -27,18 +30,21 @@ export class StaticAddresses {
     this.#scheduleRenewal();
   }
 
-  /** Puts back what someone deleted. @param present whether the kernel has it. */
+  /**
+   * Adds back addresses that another program deleted.
+   * @param isPresent - whether the kernel has the address
+   */
   restoreMissing(isPresent: (address: VirtualAddress) => boolean): void {
     const missing = this.#held.filter((address) => !isPresent(address));
     this.#addresses.addOrRenew(missing, LIFETIME_SECONDS);
     this.#addresses.announce(missing, 1, 0);
   }
 
-  /** @param release whether the addresses go, or stay for the next process. */
+  /** @param release - true removes the addresses; false leaves them for the next process */
   stop(release: boolean): void {
     this.#cancel();
     const held = this.#held;
-    this.#held = []; // what goes now is not to come back
+    this.#held = []; // Cleared first, so that the released addresses are not restored.
     if (release) this.#addresses.release(held);
   }
 

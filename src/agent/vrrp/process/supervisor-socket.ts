@@ -1,4 +1,7 @@
-/** The VRRP process's end of its link to the supervisor (src/agent/vrrp/protocol/supervisor-messages.ts): a Unix socket, newline-delimited JSON, mode 0600. */
+/**
+ * The Unix socket (mode 0600) on which the VRRP process exchanges newline-delimited JSON with the supervisor. The
+ * messages are defined in supervisor-messages.ts.
+ */
 import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
@@ -7,14 +10,14 @@ import type { FromVrrp, ToVrrp, TrackerState } from '../protocol/supervisor-mess
 import type { Hold } from '../protocol/takeover-hold.ts';
 import type { Log } from './journal-log.ts';
 
-/** A configuration is one line: a thousand services take about a megabyte. */
+/** A configuration is sent as one line. 1,000 services take about 1 MB. */
 const MAX_LINE_LENGTH = 16 * 1024 * 1024;
-/** A supervisor that does not read is cut off rather than remembered. */
+/** A supervisor that stops reading is disconnected, so that the write buffer stays bounded. */
 const MAX_BACKLOG_BYTES = 1024 * 1024;
 
 export interface LinkHandlers {
   onMessage(message: ToVrrp, reply: (message: FromVrrp) => void): void;
-  /** What a new connection is told first. */
+  /** Returns the first message to send on a new connection. */
   greeting(): FromVrrp;
 }
 
@@ -24,7 +27,7 @@ export class LinkServer {
   readonly #handlers: LinkHandlers;
   readonly #log: Log;
 
-  /** Listens on `path`; a socket that a dead process left there is replaced. */
+  /** Listens on `path`, replacing a socket file left by a previous process. */
   constructor(path: string, handlers: LinkHandlers, log: Log) {
     this.#handlers = handlers;
     this.#log = log;
@@ -37,7 +40,7 @@ export class LinkServer {
     process.umask(mask);
   }
 
-  /** @returns whether anybody is connected. */
+  /** @returns whether any client is connected */
   broadcast(message: FromVrrp): boolean {
     for (const client of this.#clients) this.#write(client, message);
     return this.#clients.size > 0;
@@ -56,7 +59,7 @@ export class LinkServer {
       () => socket.destroy(),
     );
     socket.on('data', lines);
-    socket.on('error', () => undefined); // 'close' follows
+    socket.on('error', () => undefined); // A 'close' event follows.
     socket.on('close', () => this.#clients.delete(socket));
     this.#write(socket, this.#handlers.greeting());
   }
@@ -73,7 +76,7 @@ export class LinkServer {
   }
 }
 
-/** Puts lines together from pieces, in time that grows with their length and no faster. */
+/** Assembles lines from chunks in linear time. */
 function createLineReader(onLine: (line: string) => void, onTooLong: () => void): (text: string) => void {
   let pieces: string[] = [];
   let length = 0;
@@ -99,7 +102,7 @@ const holdsSchema: Schema<readonly Hold[]> = list(
   }),
 );
 
-/** The message in a line, or undefined for one of another release, a broken one, or none. */
+/** Returns undefined if the line is malformed or has an unknown type (for example, from another release). */
 export function parseMessage(line: string): ToVrrp | undefined {
   let value: unknown;
   try {

@@ -1,10 +1,11 @@
 /**
- * How late the loop is: from when it should have run to when it did. A director whose adverts are late loses the role without
- * anything being broken, so what it measured is told with every report, and a whole interval of silence in the journal.
+ * Measures timer lag: the time between a deadline and the moment the event loop runs. Late advertisements can cost a
+ * healthy director its MASTER role, so every report includes the lag, and a lag of one advertisement interval or more
+ * is logged.
  */
 import type { Log } from './journal-log.ts';
 
-/** Between two lines, unless it was worse than ever. */
+/** Minimum time between two warnings, unless the lag is a new maximum. */
 const MIN_LOG_INTERVAL_MS = 10_000;
 
 export class TimerLag {
@@ -19,8 +20,8 @@ export class TimerLag {
   }
 
   /**
-   * @param dueMs when the loop should have run; what comes before is not late, what comes again is told once
-   * @param intervalMs the shortest interval of advertisements; nothing is said of what is shorter
+   * @param dueMs - when the loop should have run; each deadline is logged at most once
+   * @param intervalMs - the shortest advertisement interval; a shorter lag is not logged
    */
   record(dueMs: number, nowMs: number, intervalMs: number): void {
     const lagMs = Math.max(0, nowMs - dueMs);
@@ -39,7 +40,7 @@ export class TimerLag {
     this.#log('warning', `the VRRP process did not run for ${silentMs} ms`, { silentMs, worstMs });
   }
 
-  /** Milliseconds, to a hundredth. */
+  /** In milliseconds, rounded to two decimals. */
   get measured(): { readonly last: number; readonly worst: number } {
     return { last: Math.round(this.#last * 100) / 100, worst: Math.round(this.#worst * 100) / 100 };
   }

@@ -1,18 +1,18 @@
-/** Strangers that were heard lately, a few of each instance, whatever is sent to us. */
+/** Recently seen unknown or mismatched VRRP routers, with a bounded number of entries per instance. */
 import type { UnknownRouter } from '../protocol/unknown-router.ts';
 
-/** One that was silent for so long is over. */
+/** An entry expires when its router has been silent for this long. */
 const EXPIRY_MS = 60_000;
 /**
- * A director that says something else is told of when that lasts: while a configuration goes round, one director has it before
- * the others, and that is nothing to be alarmed about.
+ * A known peer is reported only if its mismatch lasts this long. A short mismatch is normal while a new configuration
+ * is applied to one director after another.
  */
 const MISMATCH_GRACE_MS = 60_000;
-/** Of each instance; the one that was silent longest makes room. */
+/** When the table is full, the entry that has been silent longest is evicted. */
 const MAX_ROUTERS_PER_INSTANCE = 8;
 
 export interface UnknownRouterEntry extends UnknownRouter {
-  /** Monotonic. */
+  /** When the router was first seen, on the monotonic clock. */
   readonly sinceMs: number;
   readonly atMs: number;
 }
@@ -20,7 +20,6 @@ export interface UnknownRouterEntry extends UnknownRouter {
 export class UnknownRouterTable {
   readonly #byInstance = new Map<string, readonly UnknownRouterEntry[]>();
 
-  /** @param of - an instance */
   list(instance: string, nowMs: number): UnknownRouterEntry[] {
     return this.#listUnexpired(instance, nowMs).filter(
       ({ isKnown, sinceMs }) => !isKnown || nowMs - sinceMs >= MISMATCH_GRACE_MS,
@@ -34,7 +33,7 @@ export class UnknownRouterTable {
     this.#byInstance.set(instance, [...others, { ...router, sinceMs: before?.sinceMs ?? nowMs, atMs: nowMs }]);
   }
 
-  /** Forgets instances that are no longer there. */
+  /** Removes the entries of all other instances. */
   retainOnly(instances: ReadonlySet<string>): void {
     for (const name of this.#byInstance.keys()) if (!instances.has(name)) this.#byInstance.delete(name);
   }

@@ -1,4 +1,4 @@
-/** Puts virtual addresses into the kernel, renews and announces them, and takes them out. */
+/** Adds VIPs to the kernel, renews their lifetimes, announces them and removes them. */
 import type { Addresses } from '../../kernel/addresses.ts';
 import type { VirtualAddress } from '../protocol/instance-setup.ts';
 import type { Announcer } from './garp-announcer.ts';
@@ -15,7 +15,7 @@ export class VirtualAddresses {
     this.#logChange = createChangeLogger(log);
   }
 
-  /** Adds them, or renews those that are there. */
+  /** Adds the addresses. For an address that already exists, this renews its lifetime. */
   addOrRenew(addresses: readonly VirtualAddress[], validSeconds: number): void {
     for (const address of addresses) {
       const error = this.#kernel.add({ ...address, validSeconds });
@@ -31,7 +31,7 @@ export class VirtualAddresses {
     }
   }
 
-  /** See {@link Addresses.awaitUsable}. Where it waits in vain a role is taken or left all the same, with a warning. */
+  /** See {@link Addresses.awaitUsable}. A timeout only logs a warning: the state transition continues. */
   awaitUsable(addresses: readonly VirtualAddress[]): void {
     const what = `local route of ${addresses.map(({ address }) => address).join(', ')}`;
     const isUsable = this.#kernel.awaitUsable(addresses);
@@ -42,7 +42,7 @@ export class VirtualAddresses {
     );
   }
 
-  /** @param intervalMs the least time between two announcements on one interface */
+  /** @param intervalMs - minimum time between two announcements on one interface */
   announce(addresses: readonly VirtualAddress[], rounds: number, intervalMs: number): void {
     this.awaitUsable(addresses);
     this.#announcer.announce(addresses, rounds, intervalMs);

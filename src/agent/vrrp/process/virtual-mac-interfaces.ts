@@ -1,6 +1,7 @@
 /**
- * Interfaces with a virtual MAC: there while their instance is, up while it holds its addresses, so that a BACKUP neither answers
- * for that MAC nor hears what is sent to it. They bear our mark, and what does not bear it is never touched.
+ * Manages the macvlan interfaces that carry virtual MACs. An interface exists while its instance is configured, and is
+ * up only while the instance holds its VIPs, so that a BACKUP neither answers for the MAC nor receives its traffic.
+ * Interfaces without lvs-agent's alias are never changed.
  */
 import { VIRTUAL_INTERFACE_IPV4_SYSCTLS } from '../../../model/config/virtual-mac.ts';
 import type { Link } from '../../kernel/addresses.ts';
@@ -14,7 +15,7 @@ export class VirtualInterfaces {
   readonly #macvlans: Macvlans;
   readonly #log: Log;
   readonly #logChange: ReturnType<typeof createChangeLogger>;
-  /** Ours, as they were when the host was read last, and as we set them since. */
+  /** Up/down state of our interfaces: from the last snapshot, plus the changes made since. */
   #up = new Map<string, boolean>();
   #indexes: readonly number[] = [];
   #problems: Readonly<Record<string, string>> = {};
@@ -25,14 +26,15 @@ export class VirtualInterfaces {
     this.#logChange = createChangeLogger(log);
   }
 
-  /** By name, why one cannot be used. */
+  /** By interface name, the reason why the interface is unusable. */
   get problems(): Readonly<Record<string, string>> {
     return this.#problems;
   }
 
   /**
-   * Makes what the setups want and takes away what they do not.
-   * @param read the host, again. @returns the host as it is now. @throws what `read` throws
+   * Creates the interfaces that the setups need and removes the others.
+   * @param read - takes a new snapshot; its errors are passed on
+   * @returns the snapshot after the changes
    */
   update(setups: readonly InstanceSetup[], host: NetworkSnapshot, read: () => NetworkSnapshot): NetworkSnapshot {
     const wanted = new Map(setups.flatMap(toMacvlans).map((macvlan) => [macvlan.name, macvlan]));
@@ -51,17 +53,20 @@ export class VirtualInterfaces {
     return now;
   }
 
-  /** Sets up those of instances that hold their addresses. */
+  /** Brings up the interfaces of instances that hold their VIPs. */
   bringUpActive({ instances }: Router): void {
     for (const { setup, holdsAddresses } of Object.values(instances)) if (holdsAddresses) this.#set(setup, true);
   }
 
-  /** Sets down those of the others. One whose instance is not there yet stays as it was found: it may be about to be adopted. */
+  /**
+   * Brings down the interfaces of the other instances. An interface without an instance is left as it is, because it
+   * may be about to be adopted.
+   */
   bringDownInactive({ instances }: Router): void {
     for (const { setup, holdsAddresses } of Object.values(instances)) if (!holdsAddresses) this.#set(setup, false);
   }
 
-  /** @param release takes them away; else they stay for the next process. */
+  /** @param release - true removes the interfaces; false leaves them for the next process */
   stop(release: boolean): void {
     if (release) for (const index of this.#indexes) this.#macvlans.remove(index);
     this.#macvlans.close();
@@ -76,7 +81,7 @@ export class VirtualInterfaces {
     if (error === undefined) this.#up.set(name, up);
   }
 
-  /** @returns problems by name, and whether any was made. */
+  /** @returns the problems by interface name, and whether any interface was created */
   #createMissing(wanted: readonly Macvlan[], host: NetworkSnapshot): [Record<string, string>, boolean] {
     const problems: Record<string, string> = {};
     let hasCreated = false;
@@ -84,7 +89,7 @@ export class VirtualInterfaces {
       const { name, base, mac } = macvlan;
       const problem = findConflict(macvlan, host);
       if (problem !== undefined) problems[name] = problem;
-      // without its base there is nothing to make it on, and the instance has that fault
+      // A missing base interface is already reported as a fault of the instance.
       if (problem !== undefined || hasLink(host, name) || !hasLink(host, base)) continue;
       const error = this.#macvlans.add(macvlan);
       if (error !== undefined) problems[name] = error.message;
@@ -109,19 +114,25 @@ function toMacvlans({ virtualMac, interface: base, vrid, family }: InstanceSetup
   return [{ name: virtualMac.interface, base, mac: virtualMac.mac, alias, ipv4: VIRTUAL_INTERFACE_IPV4_SYSCTLS }];
 }
 
-/** Whether a link is what we would make. */
+/** Whether an existing link has the wanted settings. */
 function matchesMacvlan({ alias, mac, macvlan }: Link, wanted: Macvlan | undefined, host: NetworkSnapshot): boolean {
   if (wanted === undefined || alias !== wanted.alias || mac !== wanted.mac) return false;
   return macvlan?.isVepa === true && macvlan.baseIndex === findBaseIndex(wanted, host);
 }
 
-/** What a macvlan on this base lies on: one on top of another lies on what that lies on (drivers/net/macvlan.c). */
+/**
+ * Returns the index of the real parent. The kernel attaches a macvlan on top of another macvlan to the lower one's
+ * parent (drivers/net/macvlan.c).
+ */
 function findBaseIndex({ base }: Macvlan, { links }: NetworkSnapshot): number | undefined {
   const found = links.find(({ name }) => name === base);
   return found?.macvlan?.baseIndex ?? found?.index;
 }
 
-/** What is there, not ours, and in the way: the kernel sets up no second one of a MAC on one base. */
+/**
+ * Describes another program's interface that has the same name or MAC. The kernel does not bring up two macvlans with
+ * the same MAC on one parent.
+ */
 function findConflict(wanted: Macvlan, host: NetworkSnapshot): string | undefined {
   const { name, mac } = wanted;
   const present = host.links.find((link) => link.name === name);

@@ -1,4 +1,4 @@
-/** What a process that starts finds of its addresses in the kernel: did its predecessor hold them a moment ago? */
+/** Decides at start-up, from the addresses in the kernel, whether the previous process held the VIPs a moment ago. */
 import type { Address } from '../../../model/address.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 import type { FoundAddressState } from './instance-state.ts';
@@ -7,12 +7,12 @@ import { addressLifetimeSeconds, masterDownMs } from './timer-intervals.ts';
 export interface FoundAddress {
   readonly interface: string;
   readonly address: Address;
-  /** null: for ever, so not put there by us. */
+  /** null means permanent, so the VRRP process did not add the address. */
   readonly validSeconds: number | null;
   readonly refreshedAtMs: number;
 }
 
-/** What the kernel has of a process before this one, by instance; `silentMs` where it was a lame duck only. */
+/** What the previous process left in the kernel, by instance. `silentMs` is the remaining lame-duck time, if any. */
 export interface InheritedAddresses {
   readonly found: Readonly<Record<string, FoundAddressState>>;
   readonly silentMs: Readonly<Record<string, number>>;
@@ -34,8 +34,10 @@ export function findInheritedAddresses(
 }
 
 /**
- * `fresh`: all that are advertised are there with a lifetime like ours, renewed less than three advertisement intervals ago
- * (nobody can have taken over meanwhile: a successor waits longer). `stale`: some are there. `absent`: none.
+ * `fresh`: all advertised VIPs are present, have a lifetime that this process could have set, and were renewed less
+ * than three advertisement intervals ago. No BACKUP can have taken over in that time.
+ * `stale`: some VIPs are present, but are not fresh.
+ * `absent`: no VIP is present.
  */
 export function classifyFoundAddresses(
   setup: InstanceSetup,
@@ -59,7 +61,10 @@ export function classifyFoundAddresses(
   return fresh ? 'fresh' : 'stale';
 }
 
-/** For how long yet a predecessor left its addresses on the loopback as a lame duck (hand-over.ts); undefined: it did not. */
+/**
+ * Returns the remaining lifetime of VIPs that the previous process left on the loopback as a lame duck (hand-over.ts),
+ * or undefined if there are none.
+ */
 function getLameDuckRemainingMs(setup: InstanceSetup, kernel: readonly FoundAddress[]): number | undefined {
   const moved = setup.addresses
     .filter(({ interface: interfaceName }) => interfaceName !== 'lo')

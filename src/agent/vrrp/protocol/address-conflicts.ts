@@ -1,27 +1,33 @@
-/** Who has an address that is to be ours: neighbours that answered, told apart. Pure. */
+/** Uses the replies to duplicate address probes to find hosts that already use a VIP. Pure. */
 import { type Address, getFamily } from '../../../model/address.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 import type { TrackedState } from './tracking.ts';
 import { getProbeInterface } from './virtual-mac.ts';
 
-/** A neighbour says that it has an address; one of our own MACs never does. */
+/**
+ * A neighbour's claim (by ARP or neighbour discovery) to have an address. Claims from this host's own MACs are filtered
+ * out earlier.
+ */
 export interface Claim {
   readonly interface: string;
   readonly address: Address;
-  /** null: it does not say under which MAC. */
+  /** null if the packet contains no MAC. */
   readonly mac: string | null;
 }
 
-/** What is asked for on one interface. */
+/** The addresses to probe on one interface. */
 export interface ProbeTargets {
   readonly interface: string;
-  /** To be ours. */
+  /** The VIPs to check for conflicts. */
   readonly wanted: readonly Address[];
-  /** Whose answers tell who is who: one of our own, and those of the other directors. */
+  /**
+   * One local address and the other directors' addresses. Their replies reveal the MACs of proxy ARP routers and of
+   * directors.
+   */
   readonly identifying: readonly Address[];
 }
 
-/** @param vips of every instance: on them nobody is known */
+/** @param vips - the VIPs of all instances; they move between hosts, so they cannot identify one */
 export function listProbeTargets(
   addresses: readonly Address[],
   setup: InstanceSetup,
@@ -38,8 +44,9 @@ export function listProbeTargets(
 }
 
 /**
- * Those who claim a wanted address and are neither a director nor a router that answers for every address. A director is known
- * by the MAC that answers for an address of its own, or by the virtual one, the router by the one that answers for ours.
+ * Returns the claims to a VIP that come from neither a director nor a proxy ARP router. A director is recognised by the
+ * virtual MAC or by the MAC that answers for its own address. A proxy ARP router is recognised because it also answers
+ * for this host's address.
  */
 export function findConflictingHosts(
   claims: readonly Claim[],
@@ -58,10 +65,10 @@ function toHostKey({ interface: interfaceName, mac }: Claim): string {
   return `${interfaceName} ${mac}`;
 }
 
-/** Of the addresses of one owner. */
+/** Maximum number of addresses listed per conflicting host. */
 const MAX_ADDRESSES_SHOWN = 3;
 
-/** One sentence an owner and interface. */
+/** Returns one fault message per conflicting host and interface. */
 export function formatConflictFaults(conflicts: readonly Claim[]): string[] {
   return [...Map.groupBy(conflicts, toHostKey).values()].map((claims) => {
     const { interface: interfaceName = '', mac = null } = claims[0] ?? {};

@@ -1,4 +1,4 @@
-/** What is watched becomes priorities, gates and faults of the instances. */
+/** Applies the current tracker states to all instances as priority, gate and fault events. */
 
 import { canServe } from './can-serve.ts';
 import type { Instance } from './instance-state.ts';
@@ -20,7 +20,7 @@ export function applyTracking(draft: RouterDraft): void {
   }
 }
 
-/** Its own faults, or those of the rest of its sync group. */
+/** Returns the instance's own faults or, if it has none, those of the other members of its sync group. */
 function listFaults(
   draft: RouterDraft,
   { setup }: Instance,

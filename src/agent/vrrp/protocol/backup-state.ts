@@ -1,4 +1,7 @@
-/** The Backup state: RFC 9568 section 6.4.2, the branches in its order; additions of ours marked. */
+/**
+ * The Backup state (RFC 9568 section 6.4.2), with the branches in RFC order. Behaviour beyond the RFC is marked
+ * "Extension".
+ */
 
 import { awaitRelay, getRelayWaitEndMs, prepareRelay } from './hand-over-relay.ts';
 import type { EventOf, Instance, Step } from './instance-state.ts';
@@ -9,10 +12,10 @@ import { skewMs } from './timer-intervals.ts';
 export function onBackupAdvertisement(instance: Instance, event: EventOf<'advertisement'>, nowMs: number): Step {
   const { priority, advertIntervalMs } = event.advertisement;
   const updated = recordAdvertisement(instance, event, nowMs);
-  // the MASTER gives up: wait the skew only
+  // The MASTER is resigning: wait only for the skew time.
   if (priority === 0) {
     const { setup, relay } = updated;
-    // ours: it says so again each interval; the time runs from the first
+    // Extension: during a hand-over the MASTER repeats priority 0 every interval. Only the first one starts the timer.
     if (relay?.to === event.source && relay.handsOver) return noEffects(updated);
     const dueMs = nowMs + skewMs(setup.version, updated.priority, updated.masterAdvertMs);
     const waiting = chain(releaseAddresses(updated), (next) =>
@@ -22,7 +25,7 @@ export function onBackupAdvertisement(instance: Instance, event: EventOf<'advert
       ? chain(waiting, (next) => prepareRelay(next, event.source, dueMs, nowMs))
       : waiting;
   }
-  // not pre-empting, or not better: it is the MASTER
+  // Accept the sender as MASTER if its priority is at least ours, or if we may not preempt it.
   if (priority >= updated.priority || !mayPreempt(updated, nowMs)) {
     const masterAdvertMs = updated.setup.version === 3 ? advertIntervalMs : updated.setup.advertIntervalMs;
     const preemptFromMs = priority >= updated.priority ? null : getPreemptFromMs(updated, nowMs);
@@ -38,11 +41,14 @@ export function onBackupAdvertisement(instance: Instance, event: EventOf<'advert
       noEffects({ ...next, masterDownAtMs: nowMs + getMasterDownMs(next) }),
     );
   }
-  // pre-empt: discard, the timer runs on
+  // Preempt: discard the advertisement and let the timer run.
   return updated.waitingFor === null ? prepareRelay(updated, event.source, null, nowMs) : noEffects(updated);
 }
 
-/** Ours: whoever got the role on request and then fails what it tracks is no longer the one that was wished for. */
+/**
+ * Extension: after a requested hand-over, this instance may preempt again once the new MASTER's priority drops (a
+ * tracker has failed there).
+ */
 function recordAdvertisement(
   instance: Instance,
   { advertisement, source }: EventOf<'advertisement'>,
@@ -51,18 +57,21 @@ function recordAdvertisement(
   const updated = { ...instance, advertsReceived: instance.advertsReceived + 1, heardAtMs: nowMs };
   const { priority } = advertisement;
   if (priority === 0) return updated;
-  // of two that both take themselves for MASTER one is weaker from the start
+  // Compare only with the same sender: in a split brain, a second MASTER's lower priority is not a drop.
   const before = source === updated.master ? (updated.masterPriority ?? 0) : 0;
   return { ...updated, masterPriority: priority, yielded: updated.yielded && priority >= before };
 }
 
-/** The owner of the addresses always may (RFC 9568 section 6.1, Preempt_Mode), unless it gave the role away. */
+/**
+ * The address owner (priority 255) always preempts (RFC 9568 section 6.1, Preempt_Mode), unless it handed over the role
+ * on request.
+ */
 function mayPreempt(instance: Instance, nowMs: number): boolean {
   const { setup, priority, yielded } = instance;
   return (setup.preempt || priority === 255) && !yielded && nowMs >= getPreemptFromMs(instance, nowMs);
 }
 
-/** preempt_delay (ours, as keepalived's): counted from when a lower-priority MASTER is first heard. */
+/** Extension, as in keepalived: preempt_delay starts with the first advertisement from a lower-priority MASTER. */
 function getPreemptFromMs({ preemptFromMs, setup }: Instance, nowMs: number): number {
   return preemptFromMs ?? nowMs + setup.preemptDelayMs;
 }
@@ -71,18 +80,18 @@ function getPreemptFromMs({ preemptFromMs, setup }: Instance, nowMs: number): nu
 export function onBackupTimer(instance: Instance, _event: EventOf<'time'>, nowMs: number): Step {
   const { masterDownAtMs, setup } = instance;
   if (masterDownAtMs === null || nowMs < masterDownAtMs) return noEffects(instance);
-  // ours: not eligible yet; listen one interval more
+  // Extension: not yet allowed to become MASTER, so wait one more interval.
   if (instance.waitingFor !== null)
     return noEffects({ ...instance, master: null, masterDownAtMs: nowMs + instance.masterAdvertMs });
-  // ours: whoever hands over to us serves meanwhile
+  // Extension: wait for the relay. The old MASTER keeps serving in the meantime.
   const untilMs = getRelayWaitEndMs(instance, nowMs);
   if (untilMs !== undefined) return awaitRelay(instance, masterDownAtMs, untilMs);
-  // ours: a sync group goes as a whole
+  // Extension: the members of a sync group become MASTER together.
   if (setup.syncGroup !== null) return noEffects({ ...instance, masterDownAtMs: null, wantsMaster: true });
   return becomeMaster(instance, nowMs, describeTakeover(instance));
 }
 
-/** Ours: every member of its sync group wants the role. */
+/** Extension: called when every member of the sync group is ready to become MASTER. */
 export function promoteBackup(instance: Instance, _event: EventOf<'promote'>, nowMs: number): Step {
   return becomeMaster(
     instance,
@@ -96,7 +105,7 @@ function describeTakeover({ master, relay }: Instance): string {
   return master === null ? 'nobody else advertises' : `${master} is not heard any more`;
 }
 
-/** The running timer moves by the difference of the skews (keepalived's vrrp_set_effective_priority). */
+/** Shifts the running timer by the difference in skew time (as keepalived's vrrp_set_effective_priority does). */
 export function onBackupPriorityChange(instance: Instance, { priority }: EventOf<'priority'>): Step {
   const { masterDownAtMs, setup, masterAdvertMs } = instance;
   const shiftMs =
@@ -109,8 +118,8 @@ export function onBackupPriorityChange(instance: Instance, { priority }: EventOf
 }
 
 /**
- * Ours: somebody who has the key advertises, and its clock is so far from ours that it is not believed. That one of the two clocks
- * is wrong is no reason for a second MASTER.
+ * Extension: a peer with the correct key is advertising, but its packets are dropped because of clock skew. A wrong
+ * clock must not cause a second MASTER.
  */
 export function postponeTakeover(instance: Instance, nowMs: number): Instance {
   const waitsUntilMs = Math.max(instance.masterDownAtMs ?? 0, nowMs + getMasterDownMs(instance));

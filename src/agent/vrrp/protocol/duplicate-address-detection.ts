@@ -37,32 +37,35 @@ import { PROBE_COUNT, PROBE_INTERVAL_MS, PROBE_ROUND_MS } from './timer-interval
 import type { Eligibility, TrackedState } from './tracking.ts';
 import { getProbeInterface } from './virtual-mac.ts';
 
-/** Of an instance that may not serve before its addresses are found free. */
+/** State of an instance that may not become MASTER until its VIPs are confirmed to be unused. */
 export interface Probing {
   readonly addresses: readonly Address[];
-  /** When the first probe of all was sent: heard since then is nobody who advertises. null: not begun. */
+  /** When the first probe was sent, or null if probing has not started. No advertisement has arrived since. */
   readonly sinceMs: number | null;
-  /** Of the round that runs. */
+  /** Number of probes sent in the current round. */
   readonly sent: number;
-  /** Of the round that runs: the next probe, its end, or, after an answer, the end of the silence. null: none runs. */
+  /**
+   * Next deadline of the current round: a probe, the end of the round or, after a reply, the end of master_down. null
+   * between rounds.
+   */
   readonly nextAtMs: number | null;
-  /** The next round begins no sooner. */
+  /** Earliest start of the next round. */
   readonly againAtMs: number;
-  /** Of the round that runs; of VIPs, and of addresses whose answers tell who is who. */
+  /** Replies received in the current round, for VIPs and for identifying addresses. */
   readonly claims: readonly Claim[];
-  /** Foreign owners, by the last round that is over. */
+  /** Conflicting hosts found by the last completed round. */
   readonly owners: readonly Claim[];
 }
 
 const MIN_RETRY_INTERVAL_MS = 3_000;
-/** Whatever is sent to us. */
+/** Limits memory use under a flood of replies. */
 const MAX_CLAIMS = 256;
 
 export function newProbing(addresses: readonly Address[], nowMs: number): Probing {
   return { addresses, sinceMs: null, sent: 0, nextAtMs: null, againAtMs: nowMs, claims: [], owners: [] };
 }
 
-/** One step of every instance that probes, where one is due. */
+/** Advances probing for every instance whose next step is due. */
 export function advanceProbes(draft: RouterDraft): void {
   for (const [name, probing] of Object.entries(draft.probing)) {
     const instance = draft.get(name);
@@ -71,14 +74,17 @@ export function advanceProbes(draft: RouterDraft): void {
   }
 }
 
-/** Somebody advertises: whoever answers for the addresses is that MASTER. @returns whether it had been asked who that is */
+/**
+ * Stops probing after an advertisement, because replies for the VIPs now come from the MASTER.
+ * @returns whether the instance was probing
+ */
 export function stopProbing(draft: RouterDraft, name: string): boolean {
   const isProbing = Object.hasOwn(draft.probing, name);
   setProbing(draft, name, undefined);
   return isProbing;
 }
 
-/** Somebody says that it has an address: of those that were asked for it is remembered. */
+/** Stores a claim if its address is being probed. */
 export function recordClaim(draft: RouterDraft, claim: Claim): void {
   for (const [name, probing] of Object.entries(draft.probing)) {
     const isKnown = probing.claims.some((candidate) => isSameClaim(candidate, claim));
@@ -98,14 +104,17 @@ function getProbeTargets(draft: RouterDraft, name: string, { addresses }: Probin
   return listProbeTargets(addresses, instance.setup, draft.around, vips);
 }
 
-/** @param probing - undefined: it has nothing more to ask */
+/** @param probing - undefined ends probing for the instance */
 function setProbing(draft: RouterDraft, name: string, probing: Probing | undefined): void {
   if (probing === draft.probing[name]) return;
   const { [name]: _before, ...others } = draft.probing;
   draft.probing = probing === undefined ? others : { ...others, [name]: probing };
 }
 
-/** What it makes of an instance's standing: a foreign owner is a fault, what is not known yet a gate. */
+/**
+ * Adds the probe results to an instance's eligibility: a conflict is a fault, and an unfinished probe closes the start
+ * gate.
+ */
 export function applyProbeResults(
   eligibility: Eligibility,
   probing: Probing | undefined,
@@ -117,12 +126,12 @@ export function applyProbeResults(
   return { ...eligibility, waitingFor: eligibility.waitingFor ?? 'what neighbours answer to probes for its addresses' };
 }
 
-/** When its next step is due, or null: the interface is waited for. */
+/** Returns when the next probing step is due, or null while the interface is down. */
 export function getProbingDeadlineMs(probing: Probing, instance: Instance, around: TrackedState): number | null {
   return probing.nextAtMs ?? getRoundStartMs(probing, instance, around);
 }
 
-/** Where somebody may answer now. */
+/** Returns the links on which probe replies are currently expected. */
 export function listProbedLinks({
   probing = {},
   instances,
@@ -136,7 +145,7 @@ export function listProbedLinks({
   return [...byKey.values()];
 }
 
-/** @returns undefined when its addresses are free, or no longer ours */
+/** @returns undefined when the addresses are unused or no longer belong to the instance */
 function advance(draft: RouterDraft, probing: Probing, instance: Instance): Probing | undefined {
   const { nowMs, around } = draft;
   const targets = getProbeTargets(draft, instance.setup.name, probing);
@@ -164,13 +173,15 @@ function finishRound(
   owners: readonly Claim[],
 ): Probing | undefined {
   if (owners.length === 0) return undefined;
-  const silentAtMs = (probing.sinceMs ?? nowMs) + getMasterDownMs(instance); // whoever is MASTER has advertised by then
+  const silentAtMs = (probing.sinceMs ?? nowMs) + getMasterDownMs(instance); // A MASTER would have advertised by this time.
   if (nowMs < silentAtMs) return { ...probing, nextAtMs: silentAtMs };
   const againAtMs = nowMs + Math.max(getMasterDownMs(instance), MIN_RETRY_INTERVAL_MS);
   return { ...probing, sent: 0, nextAtMs: null, againAtMs, claims: [], owners };
 }
 
-/** So that the round is over when the link counts as up: what is switched on with it has had the most time to forward frames. */
+/**
+ * Times the round to end when the link-up delay ends, which gives switches the most time to start forwarding frames.
+ */
 function getRoundStartMs({ againAtMs }: Probing, { setup }: Instance, { interfaces }: TrackedState): number | null {
   const { upSinceMs = null } = interfaces[setup.interface] ?? {};
   if (upSinceMs === null) return null;

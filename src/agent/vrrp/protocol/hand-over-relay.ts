@@ -1,7 +1,7 @@
 /**
- * The successor's half of the planned hand-over (hand-over.ts): before it takes over from a director that serves on, packets
- * of connections that only that one knows must find their way to it. The supervisor prepares this; it is waited for while
- * waiting costs nothing.
+ * The successor's side of the planned hand-over (hand-over.ts). Before it takes over from a director that is still
+ * serving, the supervisor sets up a relay that forwards existing connections to that director. The successor waits for
+ * the relay only while the old MASTER is alive.
  */
 import type { Address } from '../../../model/address.ts';
 import { RELAY_TIMEOUT_MS } from './hand-over.ts';
@@ -9,7 +9,10 @@ import type { EventOf, Instance, Step } from './instance-state.ts';
 import { isManagedPeer } from './peers.ts';
 import { getMasterDownMs, noEffects } from './state-transitions.ts';
 
-/** @param dueMs when it takes over from a MASTER that hands over; null: it is to be pre-empted when the timer says so. */
+/**
+ * @param dueMs - when to take over from a MASTER that is handing over; null when preempting, where the master_down
+ * timer decides
+ */
 export function prepareRelay(instance: Instance, to: Address, dueMs: number | null, nowMs: number): Step {
   const { setup, relay } = instance;
   if (!isManagedPeer(setup, to)) return noEffects(instance);
@@ -25,17 +28,17 @@ export function prepareRelay(instance: Instance, to: Address, dueMs: number | nu
   };
 }
 
-/** @returns until when, or undefined: it is not waited for, or no longer. */
+/** Returns the time until which to wait for the relay, or undefined if there is no need to wait. */
 export function getRelayWaitEndMs(instance: Instance, nowMs: number): number | undefined {
   const { relay, heardAtMs } = instance;
   if (relay === null || relay.isReady) return undefined;
-  // it speaks each interval while it serves: one that has gone silent has died
+  // The old MASTER advertises every interval while it serves, so silence for master_down means that it is dead.
   const masterDownAtMs = (heardAtMs ?? nowMs) + getMasterDownMs(instance);
   const untilMs = Math.min(relay.patienceEndsMs, masterDownAtMs);
   return nowMs < untilMs ? untilMs : undefined;
 }
 
-/** The Active_Down_Timer fired at `firedMs`: it is looked at again at `untilMs`, or when the relay is ready. */
+/** Postpones the Active_Down_Timer, which fired at `firedMs`, until `untilMs` or until the relay is ready. */
 export function awaitRelay(instance: Instance, firedMs: number, untilMs: number): Step {
   const { relay } = instance;
   if (relay === null) return noEffects(instance);

@@ -18,30 +18,33 @@ import { hasNoPeers, isManagedPeer } from './peers.ts';
 import { becomeBackup, becomeInactive, chain, noEffects, releaseAddresses, resign, send } from './state-transitions.ts';
 import { masterDownMs } from './timer-intervals.ts';
 
-/** A relay is an entry in a table; a second more goes by until the kernel has forgotten connections that have ended. */
+/**
+ * Time allowed for the supervisor to set up a relay: an IPVS table entry, plus a second for the kernel to expire closed
+ * connections.
+ */
 export const RELAY_TIMEOUT_MS = 3_000;
-/** Long downloads and idle connections; whoever watches the table ends it earlier. */
+/** Long enough for downloads and idle connections. The supervisor ends it earlier when no connections remain. */
 const LAME_DUCK_MS = 600_000;
-/** Nobody is left to end it but the kernel. */
+/** Shorter, because after a stop only the address lifetime can end the lame-duck period. */
 const LAME_DUCK_AFTER_STOP_MS = 60_000;
-/** Whoever stops the process waits for it; its unit allows twice as much. */
+/** Maximum hand-over time during a stop. The systemd unit's timeout is twice as long. */
 const STOP_TIMEOUT_MS = 5_000;
 
 type HandOverPlan = Pick<HandingOver, 'towards' | 'cause' | 'yielded' | 'otherwise'>;
 
-/** By when any other speaker would have taken over, even one that heard no priority 0 at all. */
+/** Returns the time by which any peer would have taken over, even one that missed every priority-0 advertisement. */
 export function getHandOverDeadlineMs({ setup }: Instance, nowMs: number): number {
   return nowMs + masterDownMs(setup.version, 1, setup.advertIntervalMs) + RELAY_TIMEOUT_MS;
 }
 
-/** MASTER gives the role away and serves on meanwhile; where nobody else speaks there is nothing to wait for. */
+/** Starts a hand-over, during which the MASTER keeps serving. Without peers, it resigns immediately. */
 export function handOver(instance: Instance, plan: HandOverPlan, nowMs: number): Step {
   if (hasNoPeers(instance.setup))
     return chain(resign(instance, nowMs), (next) => leaveMaster(next, plan, nowMs, plan.cause));
   return beginHandOver(instance, plan, getHandOverDeadlineMs(instance, nowMs), nowMs);
 }
 
-/** One that hands over already only gets another plan. */
+/** If a hand-over is already running, only its plan is replaced. */
 function beginHandOver(instance: Instance, plan: HandOverPlan, byMs: number, nowMs: number): Step {
   const { setup, handingOver: before } = instance;
   const latestMs = plan.towards === 'INIT' ? nowMs + STOP_TIMEOUT_MS : Number.POSITIVE_INFINITY;
@@ -63,7 +66,10 @@ function beginHandOver(instance: Instance, plan: HandOverPlan, byMs: number, now
   };
 }
 
-/** Asked for by a person: without anybody to take it, it stays. Who listens to a multicast group is not known. */
+/**
+ * Handles a requested hand-over: the instance stays MASTER if no peer takes over. With multicast it always tries,
+ * because unknown peers may be listening.
+ */
 export function onHandOverRequest(instance: Instance, event: EventOf<'hand-over'>, nowMs: number): Step {
   const { cause, deadlineMs } = event;
   const { setup, handingOver } = instance;
@@ -73,7 +79,10 @@ export function onHandOverRequest(instance: Instance, event: EventOf<'hand-over'
   return beginHandOver(instance, { towards: 'BACKUP', cause, yielded: true, otherwise: 'go-on' }, deadlineMs, nowMs);
 }
 
-/** The successor speaks: a director of ours relays what it does not know, another does not. */
+/**
+ * Steps down after the successor has advertised. Becomes a lame duck only if the successor is an lvsctl director,
+ * because other routers do not relay connections.
+ */
 export function stepDownFor(instance: Instance, successor: Address, cause: string, nowMs: number): Step {
   const plan = instance.handingOver;
   const fullCause = plan === null ? cause : `handed over (${plan.cause}): ${cause}`;
@@ -87,14 +96,15 @@ export function stepDownFor(instance: Instance, successor: Address, cause: strin
 }
 
 /**
- * As keepalived's vrrp_higher_prio_send_advert: having let go of the addresses it says once more that it had them, or the winner
- * may never know that there were two, and leave neighbours believing the loser. One that handed over has said so.
+ * Sends one more advertisement after releasing the VIPs, like keepalived's vrrp_higher_prio_send_advert. Otherwise the
+ * winner may never notice the split brain and would not correct the neighbours' ARP caches. This is not needed after a
+ * hand-over.
  */
 function sendFinalAdvertisement(instance: Instance, nowMs: number): Step {
   return instance.handingOver === null ? send(instance, nowMs) : noEffects(instance);
 }
 
-/** Another member of the sync group was told so by its successor. */
+/** Steps down because a successor has taken over another member of the sync group. */
 export function onGroupTakenOver(instance: Instance, { cause }: EventOf<'silence'>, nowMs: number): Step {
   const resigned = instance.handingOver === null ? send(instance, nowMs, 0) : noEffects(instance);
   return chain(
@@ -103,7 +113,7 @@ export function onGroupTakenOver(instance: Instance, { cause }: EventOf<'silence
   );
 }
 
-/** The deadline of the hand-over, or undefined while it is still to come. */
+/** Ends a hand-over whose deadline has passed. Returns undefined if there is nothing to end. */
 export function checkHandOverTimeout(instance: Instance, nowMs: number): Step | undefined {
   const plan = instance.handingOver;
   if (plan === null || nowMs < plan.deadlineMs) return undefined;
@@ -113,7 +123,7 @@ export function checkHandOverTimeout(instance: Instance, nowMs: number): Step | 
   return cancelHandOver(instance, cause, nowMs);
 }
 
-/** The hand-over is called off: it advertises its own priority again. */
+/** Cancels the hand-over and advertises the normal priority again. */
 export function cancelHandOver(instance: Instance, cause: string, nowMs: number): Step {
   const { advertIntervalMs, garp } = instance.setup;
   const announceRefreshAtMs = garp.refreshMs > 0 ? nowMs + garp.refreshMs : null;
@@ -121,21 +131,21 @@ export function cancelHandOver(instance: Instance, cause: string, nowMs: number)
   return chain(send(next, nowMs), (sent) => reportStillMaster(sent, cause));
 }
 
-/** Its sync group rises as a whole before anybody has taken this member over. */
+/** Handles the sync group becoming MASTER again before any peer has taken over this member. */
 export function onHandOverCancelled(instance: Instance, { cause }: EventOf<'go-on'>, nowMs: number): Step {
   return instance.handingOver === null ? noEffects(instance) : cancelHandOver(instance, cause, nowMs);
 }
 
-/** What went wrong is mended before anybody took over. */
+/** Handles faults that clear during a hand-over, before any peer has taken over. */
 export function onMasterFaultsCleared(instance: Instance): Step {
   const plan = instance.handingOver;
   if (plan?.towards !== 'FAULT') return noEffects(instance);
-  // a sync group is not left half here, half there
+  // A sync group member must still release its VIPs, so that the group is not split between directors.
   const otherwise = instance.setup.syncGroup === null ? 'go-on' : 'let-go';
   return noEffects({ ...instance, handingOver: { ...plan, towards: 'BACKUP', otherwise } });
 }
 
-/** Where the way out of MASTER leads. */
+/** Enters the state that the hand-over plan names, or BACKUP if there is no plan. */
 export function leaveMaster(
   instance: Instance,
   plan: Pick<HandingOver, 'towards' | 'yielded'> | null,
@@ -161,7 +171,7 @@ function becomeLameDuck(instance: Instance, nowMs: number): Step {
   return moveToLoopback(instance, nowMs, isStopping ? LAME_DUCK_AFTER_STOP_MS : LAME_DUCK_MS);
 }
 
-/** A lame duck that stops leaves its addresses to the kernel, for a while. */
+/** When a lame duck stops, its VIPs stay on the loopback with a shorter lifetime until the kernel removes them. */
 export function shortenLameDuck(instance: Instance, nowMs: number): Step {
   if (instance.lameDuck === null) return noEffects(instance);
   return moveToLoopback(instance, nowMs, Math.min(LAME_DUCK_AFTER_STOP_MS, instance.lameDuck.untilMs - nowMs));

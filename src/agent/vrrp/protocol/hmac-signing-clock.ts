@@ -1,22 +1,23 @@
 /**
- * The time that a sender writes into its signed advertisements. It must grow with each one, or receivers take it for a repetition,
- * and be near everybody's wall clock, or they take it for an old one. A wall clock that is set does neither. So this one runs with
- * the monotonic clock, which the next process of the same boot shares, and approaches the wall clock in steps that a receiver
- * follows (freshness.ts): forward by a quarter of its window with each advertisement, back by running at half speed. Pure.
+ * The clock for the timestamps in signed advertisements. Timestamps must always increase, or receivers drop them as
+ * replays. They must also stay close to the wall clock, or receivers drop them as stale. Because a wall clock can be
+ * stepped, this clock follows the monotonic clock (shared by all processes of one boot) and approaches the wall clock
+ * gradually, so that receivers can follow (replay-protection.ts). It moves forward by up to a quarter of the window per
+ * advertisement, and back by running at half speed. Pure.
  */
 import { aheadMs, incrementSequence, isAfter, sequenceAt } from './hmac-sequence.ts';
 
-/** Nobody follows a sender that has said nothing for so long: the wall clock counts again. */
+/** After this long without sending, no receiver is tracking this clock, so it resets to the wall clock. */
 const IDLE_RESET_MS = 60_000;
-/** Not made up for by running slowly: such a clock was wrong from the start. */
+/** A clock that is further ahead than this is stepped back instead of slowed down. */
 export const MAX_SLEW_MS = 86_400_000;
 
 export interface SigningClock {
-  /** Epoch ms less CLOCK_MONOTONIC ms. */
+  /** Signing time (epoch ms) minus CLOCK_MONOTONIC ms. */
   readonly offsetMs: number;
-  /** When it was last asked, CLOCK_MONOTONIC ms. */
+  /** When the clock was last read (CLOCK_MONOTONIC ms). */
   readonly atMs: number;
-  /** The last sequence it gave; null: by an earlier process. */
+  /** The last sequence number issued, or null if a previous process issued it. */
   readonly last: bigint | null;
 }
 
@@ -27,7 +28,10 @@ export interface ClockReading {
   readonly wallMs: number;
 }
 
-/** @param followed whether all receivers follow; else (keepalived) a time too far ahead of the wall clock is given up at once */
+/**
+ * @param allPeersManaged - whether all receivers are lvsctl directors. If not (keepalived), a clock that is more than
+ * the window ahead is stepped back immediately.
+ */
 export function nextSequence(
   clock: SigningClock | undefined,
   { nowMs, wallMs }: ClockReading,
@@ -38,7 +42,7 @@ export function nextSequence(
   const timeMs = nowMs + offsetMs;
   const stamp = sequenceAt(timeMs);
   const last = clock?.last ?? null;
-  // one that went so far back is out of everybody's window: to go on counting from there would not bring it in again
+  // After a large step back, the last number is outside every receiver's window, so do not continue counting from it.
   const grows = last === null || isAfter(stamp, last) || aheadMs(last, timeMs) > windowMs;
   const sequence = grows ? stamp : incrementSequence(last);
   return { clock: { offsetMs, atMs: nowMs, last: sequence }, sequence };

@@ -1,6 +1,7 @@
 /**
- * Whether an advertisement is of somebody who has the key, and fresh: draft-cassen-vrrp-auth-hmac-01, in keepalived's order but for
- * one thing, the signature is looked at before the time, so that a director whose clock is off is told from a stranger. Pure.
+ * Verifies the HMAC and the freshness of an advertisement (draft-cassen-vrrp-auth-hmac-01). Unlike keepalived, it
+ * checks the signature before the timestamp, to distinguish a director with a wrong clock from a sender without the
+ * key. Pure.
  */
 
 import type { Address } from '../../../model/address.ts';
@@ -17,9 +18,9 @@ export type HmacDropReason =
   | 'hmac-stale'
   | 'hmac-replayed';
 
-/** What an instance believes, and whom it has heard so far. */
+/** The keys and modes that an instance accepts, and its replay protection state. */
 export interface HmacPolicy {
-  /** The wanted one first; more than one of a number are tried in turn. */
+  /** The configured key comes first. Keys with the same ID are tried in order. */
   readonly keys: readonly HmacKey[];
   readonly unsigned: 'believed' | 'refused';
   readonly tolerance: ClockTolerance;
@@ -35,7 +36,7 @@ export interface SignedMessage {
 export type Authenticity =
   | {
       readonly authentic: true;
-      /** null: not signed. */
+      /** null if the advertisement is unsigned. */
       readonly key: HmacKey | null;
       readonly sender: SenderState | undefined;
       readonly notes: readonly string[];
@@ -43,7 +44,7 @@ export type Authenticity =
   | {
       readonly authentic: false;
       readonly reason: HmacDropReason;
-      /** Somebody who has the key is there all the same: no reason to take over. */
+      /** True if the packet still proves that a sender with the key is alive, so a BACKUP must not take over. */
       readonly isAlive: boolean;
       readonly sender: SenderState | undefined;
     };
@@ -77,7 +78,7 @@ function reject(reason: HmacDropReason): Authenticity {
   return { authentic: false, reason, isAlive: false, sender: undefined };
 }
 
-/** Before it fails: at half of what is tolerated. */
+/** Warns at half the tolerated clock skew, before packets start to be dropped. */
 function listClockSkewWarnings(
   { aheadMs }: Extract<Freshness, { fresh: true }>,
   { windowMs }: ClockTolerance,

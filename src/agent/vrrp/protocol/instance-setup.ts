@@ -1,9 +1,9 @@
-/** What one virtual router of one director is set up with. All of it is plain JSON, as the rest of an instance. */
+/** The settings of one VRRP instance on one director. Plain JSON, because recordings contain it. */
 
 import type { Address, Family } from '../../../model/address.ts';
 import type { GarpConfig } from '../../../model/config/vrrp-instance.ts';
 
-/** An address that the instance moves, on the interface that was found for it. */
+/** A VIP of the instance, with its resolved interface. */
 export interface VirtualAddress {
   readonly address: Address;
   readonly prefixLength: number;
@@ -13,10 +13,10 @@ export interface VirtualAddress {
   readonly broadcast: Address | null;
 }
 
-/** RFC 9568 section 7.3: an interface with the virtual router's own MAC address, on top of the instance's. */
+/** An interface with the virtual router MAC address (RFC 9568 section 7.3), on top of the instance's interface. */
 export interface VirtualMac {
   readonly interface: string;
-  /** `00:00:5e:00:01:33`. */
+  /** For example `00:00:5e:00:01:33`. */
   readonly mac: string;
   readonly transmitFrom: 'virtual' | 'base';
 }
@@ -27,25 +27,33 @@ export interface InstanceSetup {
   readonly version: 2 | 3;
   readonly family: Family;
   readonly interface: string;
-  /** Source of our advertisements, which settles a tie of priorities. null: the interface has no link-local address yet. */
+  /**
+   * Source address of advertisements, which also breaks priority ties. null if the interface has no link-local address
+   * yet.
+   */
   readonly source: Address | null;
-  /** The interface that its addresses are on instead of `interface`; absent: none. */
+  /** If present, the VIPs are on this interface instead of `interface`. */
   readonly virtualMac?: VirtualMac;
-  /** 1–255; 255 owns the addresses. */
+  /** 1–255; 255 marks the address owner. */
   readonly basePriority: number;
-  /** In the advertisement, in this order. */
+  /** The VIPs listed in advertisements, in this order. */
   readonly advertised: readonly Address[];
-  /** Everything that moves: the advertised and the extra ones. */
+  /** All VIPs of the instance: the advertised ones and the extra ones. */
   readonly addresses: readonly VirtualAddress[];
   readonly transport: 'unicast' | 'multicast';
   readonly group: Address;
-  /** The others that speak for this virtual router. Unicast: whom we send to, and from whom we accept. */
+  /**
+   * The other routers of this virtual router. With unicast, these are the destinations and the only accepted sources.
+   */
   readonly peers: readonly Address[];
-  /** Own addresses of the other directors, on whatever interface, and of foreign peers: who answers for these is no stranger. */
+  /**
+   * All addresses of the other directors and of foreign peers. A host that uses one of them is not reported as unknown
+   * or conflicting.
+   */
   readonly neighbours: readonly Address[];
-  /** Those of the peers that are directors like us, and hand over as we do (hand-over.ts). */
+  /** The peers that are lvsctl directors and therefore support the planned hand-over (hand-over.ts). */
   readonly managed: readonly Address[];
-  /** Directors like us that speak from a link-local address, which only they know. */
+  /** Number of other lvsctl directors whose source address is unknown here because it is link-local. */
   readonly unnamed: number;
   readonly advertIntervalMs: number;
   readonly checksum: 'pseudo-header' | 'plain';
@@ -61,16 +69,19 @@ export interface InstanceSetup {
     readonly files: readonly Tracker[];
   };
   readonly startAfter: { readonly linkUpMs: number; readonly verdicts: boolean };
-  /** The sync group it belongs to, or null. */
+  /** Name of the instance's sync group, or null. */
   readonly syncGroup: string | null;
 }
 
-/** weight 0: down means FAULT; positive: added while up; negative: added (so taken off) while down. `reverse` turns up and down round. */
+/**
+ * With weight 0, down causes FAULT. A positive weight is added to the priority while up, a negative weight while down.
+ * `reverse` swaps up and down.
+ */
 export interface Tracker {
-  /** Of a file, its path. */
+  /** For a file tracker, the path. */
   readonly name: string;
   readonly weight: number;
   readonly reverse: boolean;
-  /** What counts until something is known of it, if that is not to be waited for. */
+  /** The state assumed until the first result. If absent, the instance waits for that result. */
   readonly start?: 'up' | 'down';
 }

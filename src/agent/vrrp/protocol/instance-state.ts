@@ -1,7 +1,7 @@
 /**
- * One virtual router of one director: what it is now, what may happen to it and what it wants done.
- * All of it is plain JSON, so that a journal of events replays to the same effects. Every time is the caller's monotonic
- * clock in milliseconds; nothing here reads a clock.
+ * The state, events and effects of one VRRP instance. All are plain JSON, so that recorded events replay to the same
+ * effects; their field names are therefore part of the recording format. Times are in milliseconds on the caller's
+ * monotonic clock.
  */
 import type { Address } from '../../../model/address.ts';
 import type { Advertisement } from '../../wire/vrrp.ts';
@@ -9,29 +9,32 @@ import type { InstanceSetup, VirtualAddress } from './instance-setup.ts';
 
 export type InstanceStateName = 'INIT' | 'BACKUP' | 'MASTER' | 'FAULT';
 
-/** A MASTER that has sent priority 0 and serves on until a successor speaks, or until nobody has by the deadline. */
+/** State of a MASTER that has sent priority 0 and keeps serving until a successor advertises or the deadline passes. */
 export interface HandingOver {
   readonly sinceMs: number;
   readonly deadlineMs: number;
   readonly cause: string;
-  /** What it is afterwards. */
+  /** The state to enter after the hand-over. */
   readonly towards: 'BACKUP' | 'FAULT' | 'INIT';
-  /** It does not pre-empt its successor. */
+  /** If true, the instance will not preempt its successor. */
   readonly yielded: boolean;
-  /** When nobody takes it: be MASTER as before, or let go all the same. */
+  /** What to do if no peer takes over: stay MASTER (`go-on`) or release the VIPs anyway (`let-go`). */
   readonly otherwise: 'go-on' | 'let-go';
 }
 
-/** What a BACKUP waits for before it takes over from a director that still serves: packets of connections that only that one knows. */
+/**
+ * Before a BACKUP takes over from a director that is still serving, it waits for a relay that forwards existing
+ * connections to that director.
+ */
 export interface Relay {
-  /** The MASTER that it takes over from. */
+  /** Address of the current MASTER. */
   readonly to: Address;
-  /** It has sent priority 0; else it is to be pre-empted. */
+  /** True if that MASTER has sent priority 0; false if it is being preempted. */
   readonly handsOver: boolean;
   readonly isReady: boolean;
-  /** Later it takes over all the same. */
+  /** Timeout: after this time the BACKUP takes over without the relay. */
   readonly patienceEndsMs: number;
-  /** When it would have taken over if the relay had been ready; null: not known yet. */
+  /** When the BACKUP would have taken over had the relay been ready; null if not known yet. */
   readonly dueMs: number | null;
 }
 
@@ -39,64 +42,73 @@ export interface Instance {
   readonly setup: InstanceSetup;
   readonly state: InstanceStateName;
   readonly sinceMs: number;
-  /** Why it came into this state, one sentence. */
+  /** Human-readable reason for the current state. */
   readonly cause: string;
-  /** Effective: base and weights of trackers. */
+  /** Effective priority: the base priority plus tracker weights. */
   readonly priority: number;
   readonly faults: readonly string[];
-  /** Why it may not become MASTER yet, or null. */
+  /** What the instance is waiting for before it may become MASTER, or null. */
   readonly waitingFor: string | null;
-  /** RFC 9568 Active_Adver_Interval: that of the MASTER in version 3, our own in version 2. */
+  /** Active_Adver_Interval of RFC 9568: the MASTER's interval in version 3, the local one in version 2. */
   readonly masterAdvertMs: number;
   /** Source of the last accepted advertisement. */
   readonly master: Address | null;
-  /** When, as BACKUP, it last accepted one; null: never. */
+  /** When the instance last accepted an advertisement as BACKUP, or null. */
   readonly heardAtMs: number | null;
-  /** RFC Active_Down_Timer; null when it does not run. */
+  /** The RFC's Active_Down_Timer; null when stopped. */
   readonly masterDownAtMs: number | null;
-  /** RFC Adver_Timer; null when it does not run. */
+  /** The RFC's Adver_Timer; null when stopped. */
   readonly advertAtMs: number | null;
   readonly lastAdvertMs: number | null;
-  /** The interval that it told, by which the others wait since then. */
+  /** The interval in the last advertisement sent. Peers compute their timeout from it. */
   readonly toldIntervalMs: number;
   readonly addressRefreshAtMs: number | null;
-  /** Rounds of announcements to come, ascending. */
+  /** Times of the scheduled announcement rounds, in ascending order. */
   readonly announceAtMs: readonly number[];
   readonly announceRefreshAtMs: number | null;
-  /** When it last began to win its addresses back from another MASTER, and when the closing rounds of that are due. */
+  /**
+   * When the VIPs were last announced in response to a second MASTER. `reclaimAtMs` is when the follow-up announcement
+   * is due.
+   */
   readonly reclaimedMs: number | null;
   readonly reclaimAtMs: number | null;
-  /** A sync group takes over as a whole: this member would. */
+  /** This sync group member is ready to become MASTER and is waiting for the other members. */
   readonly wantsMaster: boolean;
-  /** Not before this may a lower-priority MASTER be pre-empted; null: none was heard. */
+  /** Earliest time to preempt a lower-priority MASTER; null if none has been seen. */
   readonly preemptFromMs: number | null;
-  /** It gave the role away on request: it does not pre-empt until no MASTER is left, or the MASTER has lost priority since. */
+  /**
+   * The role was handed over on request. The instance does not preempt until the new MASTER disappears or its priority
+   * drops.
+   */
   readonly yielded: boolean;
-  /** BACKUP only: what the MASTER said of itself last. */
+  /** BACKUP only: the priority that the MASTER advertised last. */
   readonly masterPriority: number | null;
-  /** Our addresses may be in the kernel, on their interfaces. */
+  /** Whether the VIPs may be present on their interfaces. */
   readonly holdsAddresses: boolean;
   /** MASTER only. */
   readonly handingOver: HandingOver | null;
-  /** Our addresses are on the loopback, silent: packets of connections that only we know still find us. */
+  /**
+   * Set while the VIPs are on the loopback, unannounced, so that relayed packets of existing connections are still
+   * accepted.
+   */
   readonly lameDuck: { readonly untilMs: number } | null;
   /** BACKUP only. */
   readonly relay: Relay | null;
   readonly advertsSent: number;
   readonly advertsReceived: number;
-  /** Changes of state so far. */
+  /** Number of state transitions. */
   readonly transitions: number;
-  /** Packets that were not believed, by reason. */
+  /** Number of dropped packets, by reason. */
   readonly dropped: Readonly<Record<string, number>>;
 }
 
-/** What the kernel had of our addresses when the process started: renewed lately, left over, or nothing. */
+/** State of the VIPs in the kernel at start-up: recently renewed, left over, or not present. */
 export type FoundAddressState = 'fresh' | 'stale' | 'absent';
 
 export type InstanceEvent =
   /**
-   * `isMoved`: what is found is known to the neighbours at another MAC; `silentMs`: for how long yet a predecessor left the
-   * addresses on the loopback.
+   * `isMoved`: the VIPs are moving to another MAC, so they must be announced.
+   * `silentMs`: remaining lame-duck time of VIPs that the previous process left on the loopback.
    */
   | {
       readonly type: 'startup';
@@ -105,8 +117,8 @@ export type InstanceEvent =
       readonly silentMs?: number;
     }
   /**
-   * With `release` the role is given away; without, everything stays as it is for the next process to adopt.
-   * `awaitSuccessor`: it serves on until another has taken it.
+   * `release`: give up the role. Otherwise the VIPs stay for the next process to adopt.
+   * `awaitSuccessor`: keep serving until a peer has taken over.
    */
   | {
       readonly type: 'shutdown';
@@ -115,30 +127,30 @@ export type InstanceEvent =
       readonly awaitSuccessor?: boolean;
     }
   | { readonly type: 'advertisement'; readonly advertisement: Advertisement; readonly source: Address }
-  /** `isAlive`: by somebody who has the key and is there, although it is not believed. */
+  /** `isAlive`: the packet was dropped, but proves that a peer with the HMAC key is alive. */
   | { readonly type: 'dropped'; readonly reason: string; readonly isAlive?: true; readonly source?: Address }
-  /** Timers are looked at. */
+  /** Runs the timers that are due. */
   | { readonly type: 'time' }
   | { readonly type: 'priority'; readonly priority: number }
-  /** `canServe`: the interfaces of its addresses work all the same, so a MASTER may wait for its successor. */
+  /** `canServe`: the VIP interfaces still work, so a MASTER can keep serving until a successor takes over. */
   | { readonly type: 'faults'; readonly faults: readonly string[]; readonly canServe?: boolean }
   | { readonly type: 'gate'; readonly waitingFor: string | null }
-  /** The sync group becomes MASTER as a whole. */
+  /** The whole sync group becomes MASTER. */
   | { readonly type: 'promote' }
-  /** The sync group rises, and this member, which was to be handed over, has not been taken by anybody. */
+  /** Cancels this member's hand-over, because its sync group is becoming MASTER again. */
   | { readonly type: 'go-on'; readonly cause: string }
   | { readonly type: 'demote'; readonly cause: string; readonly yielded: boolean }
-  /** Asked for: another may take it, and if nobody has by `deadlineMs` nothing has changed. */
+  /** Requested hand-over. If no peer takes over by `deadlineMs`, the instance stays MASTER. */
   | { readonly type: 'hand-over'; readonly cause: string; readonly deadlineMs: number }
-  /** The successor has the rest of the sync group. */
+  /** A successor has taken over the rest of the sync group, so this member becomes a lame duck. */
   | { readonly type: 'silence'; readonly cause: string }
-  /** No connection of its addresses is left, or all are known to the successor. */
+  /** No connections to the VIPs remain, or the successor knows them all. */
   | { readonly type: 'end-lame-duck' }
-  /** What {@link Relay} waits for. */
+  /** The supervisor has set up the {@link Relay}. */
   | { readonly type: 'relay-ready' }
-  /** Someone deleted addresses of ours. */
+  /** Another program has deleted VIPs of this instance. */
   | { readonly type: 'addresses-removed'; readonly addresses: readonly Address[] }
-  /** Another configuration of the same virtual router. */
+  /** New settings for the same virtual router. */
   | { readonly type: 'setup'; readonly setup: InstanceSetup };
 
 export type EventOf<Type extends InstanceEvent['type']> = Extract<InstanceEvent, { type: Type }>;
@@ -147,28 +159,33 @@ export type Effect =
   | {
       readonly type: 'send';
       readonly instance: string;
-      /** Where: the instance may be on another one by the time its last word is sent. */
+      /**
+       * Explicit, because a new configuration may move the instance to another interface before this packet is sent.
+       */
       readonly interface: string;
       readonly advertisement: Advertisement;
     }
-  /** Adding one that is there renews its lifetime. */
+  /** Adding an existing address renews its lifetime. */
   | AddressesEffect<'add-addresses'>
   | AddressesEffect<'refresh-addresses'>
   | { readonly type: 'delete-addresses'; readonly instance: string; readonly addresses: readonly VirtualAddress[] }
-  /** Onto the loopback, for so long, and then off their interfaces; nobody is told. */
+  /** Moves the VIPs from their interfaces to the loopback, without announcing them. */
   | AddressesEffect<'silence-addresses'>
-  /** Off the loopback. */
+  /** Removes the VIPs from the loopback. */
   | { readonly type: 'unsilence-addresses'; readonly instance: string; readonly addresses: readonly VirtualAddress[] }
-  /** Answered by a `relay-ready` event. */
+  /** The reply is a `relay-ready` event. */
   | { readonly type: 'prepare-relay'; readonly instance: string; readonly to: Address }
-  /** A hand-over has begun, or nobody took the role and it goes on. Where it ends otherwise, a transition says so. */
+  /**
+   * A hand-over has started (`begun`), or has ended with the instance still MASTER (`kept`). Other outcomes appear as
+   * transitions.
+   */
   | {
       readonly type: 'hand-over';
       readonly instance: string;
       readonly outcome: 'begun' | 'kept';
       readonly cause: string;
     }
-  /** Gratuitous ARP (or unsolicited neighbour advertisements): so many rounds from now on, with the least time between two. */
+  /** Sends `rounds` rounds of gratuitous ARP or unsolicited neighbour advertisements, at least `intervalMs` apart. */
   | {
       readonly type: 'announce';
       readonly instance: string;
@@ -176,7 +193,7 @@ export type Effect =
       readonly rounds: number;
       readonly intervalMs: number;
     }
-  /** Asks the neighbours on an interface who has these addresses (src/agent/vrrp/protocol/duplicate-address-detection.ts). */
+  /** Sends duplicate address probes on an interface (duplicate-address-detection.ts). */
   | {
       readonly type: 'probe';
       readonly instance: string;
@@ -190,7 +207,7 @@ export type Effect =
       readonly to: InstanceStateName;
       readonly cause: string;
     }
-  /** An event that this state does not know: a mistake of ours, nothing was changed. */
+  /** The event is not valid in this state and was ignored. This indicates a bug. */
   | {
       readonly type: 'unexpected';
       readonly instance: string;
@@ -210,7 +227,7 @@ export interface Step {
   readonly effects: readonly Effect[];
 }
 
-/** An instance that nothing has happened to yet. */
+/** Creates an instance in the INIT state. */
 export function newInstance(setup: InstanceSetup, nowMs: number): Instance {
   return {
     setup,

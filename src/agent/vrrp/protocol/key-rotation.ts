@@ -1,32 +1,34 @@
 /**
- * How the advertisements of an instance are protected, and how that changes while directors get another configuration one after
- * another. Whoever has it already goes on sending as before and believes both, until all others have it too; then it sends as the
- * configuration says, and when the former kind has not been heard for a while, only that is believed. So a new key, or signing
- * that begins or ends, loses no advertisement, and nobody falls silent. Pure.
+ * HMAC key rotation. Directors receive a new configuration one at a time, so a change of key or mode has three phases:
+ * 1. A director with the new settings still sends with the old ones, and accepts both.
+ * 2. When all directors have the new settings, it sends with them.
+ * 3. When the old settings have not been seen for a while, it accepts only the new ones.
+ *
+ * No advertisement is dropped when the key changes or when signing is turned on or off. Pure.
  */
 import { type HmacKey, parseHmacKey } from '../../../model/config/hmac-key.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 
-/** null: none, nothing is signed. The modes are keepalived's. */
+/** null means that HMAC is off. The modes are the same as in keepalived. */
 export type HmacSettings = {
-  /** receive: believes signed ones, too; permissive: sends them; enforce: believes no other. */
+  /** receive: also accepts signed advertisements. permissive: also sends them. enforce: also rejects unsigned ones. */
   readonly mode: 'receive' | 'permissive' | 'enforce';
   readonly key: string;
 } | null;
 
 export interface KeyRotation {
-  /** What the configuration says. */
+  /** The configured settings. */
   readonly wanted: HmacSettings;
-  /** What is sent: all who listen understand it. */
+  /** The settings used for sending, which all peers accept. */
   readonly sends: HmacSettings;
-  /** What others may still send. */
+  /** Earlier settings that peers may still send with. */
   readonly former: readonly HmacSettings[];
 }
 
-/** By instance. */
+/** Keyed by instance name. */
 export type KeyRotations = Readonly<Record<string, KeyRotation>>;
 
-/** @param before of the configuration before; undefined: there was none */
+/** @param before - the rotation state under the previous configuration, or undefined if there was none */
 export function startRotation(before: KeyRotation | undefined, wanted: HmacSettings): KeyRotation {
   if (before === undefined) return { wanted, sends: wanted, former: [] };
   if (isSameSettings(before.wanted, wanted)) return before;
@@ -34,12 +36,12 @@ export function startRotation(before: KeyRotation | undefined, wanted: HmacSetti
   return { wanted, sends: before.sends, former };
 }
 
-/** Everybody understands what is wanted. */
+/** Phase 2: all peers accept the configured settings, so send with them. */
 export function switchToWantedKey(rotation: KeyRotation): KeyRotation {
   return { ...rotation, sends: rotation.wanted };
 }
 
-/** Nobody sends anything else any more. */
+/** Phase 3: no peer uses the earlier settings any more, so stop accepting them. */
 export function finishRotation(rotation: KeyRotation): KeyRotation {
   return { ...rotation, sends: rotation.wanted, former: [] };
 }
@@ -48,17 +50,17 @@ export function isSendingWantedKey({ wanted, sends }: KeyRotation): boolean {
   return isSameSettings(wanted, sends);
 }
 
-/** What is believed, the wanted first. */
+/** Returns all accepted settings, the configured ones first. */
 export function listAcceptedSettings({ wanted, former }: KeyRotation): readonly HmacSettings[] {
   return [wanted, ...former];
 }
 
-/** What to sign with; null: nothing is signed. */
+/** Returns null if advertisements are sent unsigned. */
 export function getSigningKey({ sends }: KeyRotation): HmacKey | null {
   return sends === null || sends.mode === 'receive' ? null : getHmacKey(sends);
 }
 
-/** null: of a protection without a key, or with none that can be used. */
+/** Returns null if HMAC is off or the key is invalid. */
 export function getHmacKey(settings: HmacSettings): HmacKey | null {
   const key = settings === null ? null : parseHmacKey(settings.key);
   return key === null || 'problem' in key ? null : key;
@@ -68,12 +70,12 @@ function isSameSettings(item: HmacSettings, other: HmacSettings): boolean {
   return item?.mode === other?.mode && item?.key === other?.key;
 }
 
-/** Of an instance as it is configured. */
+/** Returns the HMAC settings of an instance configuration. */
 export function getHmacSettings({ hmac }: Pick<InstanceConfig, 'hmac'>): HmacSettings {
   return hmac === null ? null : { mode: hmac.mode, key: hmac.key.value };
 }
 
-/** Whether one signed with `key` (null: unsigned) is believed for the sake of those that have not changed yet only. */
+/** Whether a packet signed with `key` (null if unsigned) is accepted only because of earlier settings. */
 export function isFormerKey({ wanted }: KeyRotation, key: HmacKey | null): boolean {
   if (wanted === null) return key !== null;
   if (key === null) return wanted.mode === 'enforce';

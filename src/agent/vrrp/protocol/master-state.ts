@@ -1,4 +1,7 @@
-/** The Active state, which we call MASTER: RFC 9568 section 6.4.3, the branches in its order; additions of ours marked. */
+/**
+ * The MASTER state (Active in RFC 9568 section 6.4.3), with the branches in RFC order. Behaviour beyond the RFC is
+ * marked "Extension".
+ */
 import { type Address, compareAddresses } from '../../../model/address.ts';
 import { cancelHandOver, checkHandOverTimeout, handOver, stepDownFor } from './hand-over.ts';
 import type { EventOf, Instance, Step } from './instance-state.ts';
@@ -11,33 +14,36 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
   const { setup } = updated;
   const { priority, advertIntervalMs } = event.advertisement;
   if (updated.handingOver !== null && priority === 0) return onMutualHandOver(updated, event.source, nowMs);
-  // the other gives up: say that we are here
+  // Another MASTER is resigning: advertise immediately.
   if (priority === 0) return chain(advertiseNow(updated, nowMs), (next) => reclaim(next, nowMs));
-  // higher priority, or the same and a higher address: it wins
+  // The higher priority wins. On a tie, the higher address wins.
   const higher =
     priority > updated.priority || (priority === updated.priority && isHigherAddress(event.source, setup.source));
-  // ours: whoever speaks while we hand over is the successor
+  // Extension: during a hand-over, any router that advertises is the successor.
   if (higher || updated.handingOver !== null) {
     const masterAdvertMs = setup.version === 3 ? advertIntervalMs : setup.advertIntervalMs;
     const cause = `${event.source} advertises priority ${priority}, ours is ${updated.priority}`;
     return stepDownFor({ ...updated, masterAdvertMs, master: event.source }, event.source, cause, nowMs);
   }
-  // lower: RFC 9568 answers at once
+  // Lower priority: RFC 9568 requires an immediate advertisement.
   return chain(advertiseNow(updated, nowMs), (next) => reclaim(next, nowMs));
 }
 
-/** Ours: each would wait for the other, and both keep the addresses meanwhile. So one that may stay says that it does. */
+/**
+ * Extension: two MASTERs that both hand over would wait for each other while both hold the VIPs. One that is allowed to
+ * stay cancels its hand-over.
+ */
 function onMutualHandOver(instance: Instance, other: Address, nowMs: number): Step {
   if (instance.handingOver?.otherwise !== 'go-on') return noEffects(instance);
   return chain(cancelHandOver(instance, `${other} gives the role away, too`, nowMs), (next) => reclaim(next, nowMs));
 }
 
-/** One without an address to speak from cannot insist. */
+/** An instance without a source address always loses the tie. */
 function isHigherAddress(theirs: Address, ours: Address | null): boolean {
   return ours === null || compareAddresses(theirs, ours) > 0;
 }
 
-/** An advertisement out of turn, which sets the Adver_Timer anew. */
+/** Sends an advertisement immediately and restarts the Adver_Timer. */
 function advertiseNow(instance: Instance, nowMs: number): Step {
   return chain(send(instance, nowMs), (next) =>
     noEffects({ ...next, advertAtMs: nowMs + next.setup.advertIntervalMs }),
@@ -45,9 +51,9 @@ function advertiseNow(instance: Instance, nowMs: number): Step {
 }
 
 /**
- * Ours, `garp.lower_priority`: there was another MASTER, so neighbours may take our addresses for its own. They hear from us at
- * once, and again when it has been silent for a while: what it sent last is outlived. One that does not give up and keeps talking
- * is not answered with a burst each time.
+ * Extension (`garp.lower_priority`): after a second MASTER was seen, neighbours may have its MAC in their ARP caches.
+ * Announce the VIPs now, and again after it has been silent for a while, to override its last announcement. The bursts
+ * are rate-limited in case it keeps advertising.
  */
 function reclaim(instance: Instance, nowMs: number): Step {
   const { garp, advertIntervalMs } = instance.setup;
@@ -60,7 +66,9 @@ function reclaim(instance: Instance, nowMs: number): Step {
   return { instance: { ...instance, reclaimedMs: nowMs, reclaimAtMs }, effects: [announce(instance, count)] };
 }
 
-/** RFC 9568 section 6.4.3, the Adver_Timer; and ours: the end of a hand-over, lifetimes and announcements. */
+/**
+ * Runs the Adver_Timer (RFC 9568 section 6.4.3). Extensions: hand-over timeout, VIP lifetime renewal and announcements.
+ */
 export function onMasterTimer(instance: Instance, _event: EventOf<'time'>, nowMs: number): Step {
   const ended = checkHandOverTimeout(instance, nowMs);
   if (ended !== undefined) return ended;
@@ -70,12 +78,12 @@ export function onMasterTimer(instance: Instance, _event: EventOf<'time'>, nowMs
   );
 }
 
-/** On a fixed grid: lateness does not add up, and turns that were missed altogether are not made up for. */
+/** Advertisements follow a fixed schedule, so delays do not accumulate. Missed advertisements are skipped. */
 function advertiseIfDue(instance: Instance, nowMs: number): Step {
   const { advertAtMs, setup, handingOver, priority } = instance;
   if (advertAtMs === null || nowMs < advertAtMs) return noEffects(instance);
   const next = { ...instance, advertAtMs: nextOnGrid(advertAtMs, setup.advertIntervalMs, nowMs) };
-  return send(next, nowMs, handingOver === null ? priority : 0); // a lost priority 0 costs an interval, no more
+  return send(next, nowMs, handingOver === null ? priority : 0); // Priority 0 is repeated, so a lost packet costs only one interval.
 }
 
 function renewAddressesIfDue(instance: Instance, nowMs: number): Step {
@@ -97,7 +105,7 @@ function announceIfDue(instance: Instance, nowMs: number): Step {
   const refresh = announceRefreshAtMs !== null && nowMs >= announceRefreshAtMs;
   const reclaims = reclaimAtMs !== null && nowMs >= reclaimAtMs;
   const again = announceAtMs.filter((atMs) => atMs <= nowMs).length;
-  // causes that meet are not added up
+  // If several announcements are due at once, use the largest count instead of the sum.
   const rounds = Math.max(again, refresh ? garp.refreshCount : 0, reclaims ? garp.lowerPriority.count : 0);
   if (rounds === 0) return noEffects(instance);
   const nextRefreshMs = refresh ? nextOnGrid(announceRefreshAtMs, garp.refreshMs, nowMs) : announceRefreshAtMs;
@@ -116,7 +124,7 @@ function nextOnGrid(atMs: number, intervalMs: number, nowMs: number): number {
   return atMs + intervalMs * (Math.floor((nowMs - atMs) / intervalMs) + 1);
 }
 
-/** One that hands over already does so for a reason of its own, and no longer goes on when nobody takes it. */
+/** A hand-over that is already running keeps its cause, but now releases the VIPs even if no peer takes over. */
 export function demoteMaster(instance: Instance, { cause, yielded }: EventOf<'demote'>, nowMs: number): Step {
   const { handingOver } = instance;
   if (handingOver !== null) return noEffects({ ...instance, handingOver: { ...handingOver, otherwise: 'let-go' } });

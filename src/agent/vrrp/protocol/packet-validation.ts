@@ -1,6 +1,6 @@
 /**
- * Which packets are believed: RFC 9568 section 7.1 and RFC 3768 section 7.1, in the order of keepalived's vrrp_check_packet.
- * A packet that is not is counted by its reason and has no other effect.
+ * Validates received packets as in RFC 9568 section 7.1 and RFC 3768 section 7.1, in the order of keepalived's
+ * vrrp_check_packet. A dropped packet is counted by reason and has no other effect.
  */
 
 import { type Address, getFamily } from '../../../model/address.ts';
@@ -36,26 +36,32 @@ export type Acceptance =
       readonly instance: string;
       readonly advertisement: Advertisement;
       readonly notes: readonly string[];
-      /** Where advertisements are signed: what is known now of who sent this one, and the key it used. */
+      /** Present if the instance uses HMAC: the sender's updated state and the key that it used. */
       readonly signed?: { readonly sender: SenderState | undefined; readonly key: HmacKey | null };
     }
   | {
       readonly verdict: 'dropped';
       readonly instance: string;
       readonly reason: DropReason;
-      /** Not believed, but of somebody who has the key and is there: see authenticity.ts. */
+      /**
+       * The timestamp was rejected, but the signature proves that a sender with the key is alive. See
+       * hmac-verification.ts.
+       */
       readonly isAlive?: true;
       readonly sender?: SenderState;
-      /** Where it has a readable one: for whoever wants to know what strangers say. */
+      /** Present if the packet could be parsed. Used to report unknown routers. */
       readonly advertisement?: Advertisement;
     }
-  /** For none of our virtual routers: another VRID, or too broken to tell. */
+  /** Not for a local instance: the packet has another VRID, or is too damaged to have one. */
   | { readonly verdict: 'foreign'; readonly reason: DropReason | 'vrid' };
 
-/** Of an instance's packet; undefined: its advertisements are not signed. */
+/** Verifies a packet's HMAC. Returns undefined if the instance does not use HMAC. */
 export type Authenticate = (instance: string, signed: SignedMessage) => Authenticity | undefined;
 
-/** @param setups the instances that listen where the packet came in. Never throws. */
+/**
+ * Never throws.
+ * @param setups - the instances on the socket that received the packet
+ */
 export function acceptPacket(
   packet: ReceivedPacket,
   setups: readonly InstanceSetup[],
@@ -78,7 +84,7 @@ export function acceptPacket(
   return result.verdict === 'dropped' ? { ...result, advertisement } : result;
 }
 
-/** Of one that has come as it should. */
+/** Checks the signature and content of a packet whose IP header is valid. */
 function validateAdvertisement(
   advertisement: Advertisement,
   signed: SignedMessage,
@@ -87,7 +93,7 @@ function validateAdvertisement(
 ): Acceptance {
   const instance = setup.name;
   const authenticity = authenticate(instance, signed);
-  // one that does not know of signatures sees a packet that is too long
+  // To an instance without HMAC, the trailer makes the packet too long.
   if (authenticity === undefined && signed.trailer !== null) return { verdict: 'dropped', instance, reason: 'length' };
   if (authenticity?.authentic === false) return dropUnauthenticated(instance, authenticity);
   const problem = checkContent(advertisement, setup);
@@ -117,7 +123,10 @@ function dropUnauthenticated(
   };
 }
 
-/** TTL 255 proves that no router was passed (RFC 9568 section 5.1.1.3); unicast peers may be further away, but must be known. */
+/**
+ * TTL 255 proves that a multicast packet has not crossed a router (RFC 9568 section 5.1.1.3). Unicast packets may be
+ * routed, but must come from a known peer.
+ */
 function checkIpHeader(packet: ReceivedPacket, setup: InstanceSetup): DropReason | undefined {
   const multicast = packet.destination === setup.group;
   if (multicast !== (setup.transport === 'multicast')) return 'transport';
@@ -127,7 +136,7 @@ function checkIpHeader(packet: ReceivedPacket, setup: InstanceSetup): DropReason
   return undefined;
 }
 
-/** Version 2 refuses another interval (RFC 3768 section 7.1), version 3 learns it (RFC 9568 section 6.1). */
+/** Version 2 rejects a different interval (RFC 3768 section 7.1). Version 3 adopts it (RFC 9568 section 6.1). */
 function checkContent(advertisement: Advertisement, setup: InstanceSetup): DropReason | undefined {
   if (advertisement.version !== setup.version) return 'version-mismatch';
   if (setup.version === 3) return undefined;
@@ -138,8 +147,9 @@ function checkContent(advertisement: Advertisement, setup: InstanceSetup): DropR
 }
 
 /**
- * What an operator should know although the packet counts: RFC 9568 section 7.1 leaves addresses and interval to the
- * configuration, and its erratum 8298 a second owner, who would else be ignored for ever.
+ * Returns warnings about an accepted packet. RFC 9568 section 7.1 treats different addresses or intervals as
+ * configuration errors to be logged. Erratum 8298 does the same for a second address owner, which would otherwise never
+ * be noticed.
  */
 function listMismatchWarnings(advertisement: Advertisement, setup: InstanceSetup): string[] {
   const theirs = [...advertisement.addresses].sort().join(' ');

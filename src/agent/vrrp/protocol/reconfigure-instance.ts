@@ -1,11 +1,14 @@
-/** A new configuration of a virtual router that runs: what can change in place changes in place, and no packet tells of it. */
+/** Applies new settings to a running instance in place, without sending an advertisement. */
 
 import type { InstanceSetup, VirtualAddress } from './instance-setup.ts';
 import type { Effect, EventOf, Instance, Step } from './instance-state.ts';
 import { announce, getVipLifetimeSeconds } from './state-transitions.ts';
 import { addressRefreshMs } from './timer-intervals.ts';
 
-/** Whether `after` is the same virtual router as `before`, seen from the network: else the old one ends and a new one starts. */
+/**
+ * Whether both setups are the same virtual router on the network. If not, the old instance is stopped and a new one is
+ * started.
+ */
 export function isSameRouter(before: InstanceSetup, after: InstanceSetup): boolean {
   return (
     before.vrid === after.vrid &&
@@ -16,27 +19,28 @@ export function isSameRouter(before: InstanceSetup, after: InstanceSetup): boole
 }
 
 /**
- * Whether a MASTER that becomes another virtual router goes on as its MASTER: its addresses stay where they are, so that clients
- * notice nothing. The others must have changed before it and be held (hold.ts), because they hear nobody until it follows.
+ * Whether a MASTER can stay MASTER, with its VIPs in place, when it becomes a different virtual router. The other
+ * directors must be changed first and be held (takeover-hold.ts), because they accept no advertisement until the MASTER
+ * changes too.
  */
 export function canKeepAddresses(before: InstanceSetup, after: InstanceSetup): boolean {
   const isSame = (address: VirtualAddress): boolean => contains(after.addresses, address);
   return before.addresses.length === after.addresses.length && mapToNewVirtualMac(before, after).every(isSame);
 }
 
-/** Whether its addresses come to another MAC with that: with a virtual MAC the VRID is in it. */
+/** Whether the VIPs move to another MAC. A virtual MAC contains the VRID, so it changes with it. */
 export function changesMac(before: InstanceSetup, after: InstanceSetup): boolean {
   return before.virtualMac !== undefined && before.virtualMac.mac !== after.virtualMac?.mac;
 }
 
-/** The addresses, as if they were on the other's virtual MAC already. */
+/** Returns the addresses as they would be on the virtual MAC interface of `after`. */
 function mapToNewVirtualMac({ addresses, virtualMac }: InstanceSetup, after: InstanceSetup): readonly VirtualAddress[] {
   const [from, to] = [virtualMac?.interface, after.virtualMac?.interface];
   if (from === undefined || to === undefined) return addresses;
   return addresses.map((address) => (address.interface === from ? { ...address, interface: to } : address));
 }
 
-/** Timers already running keep their moment; a MASTER advertises on the new grid from its next turn. */
+/** Running timers keep their deadlines. A MASTER uses the new interval from its next advertisement. */
 export function reconfigureInstance(instance: Instance, { setup }: EventOf<'setup'>, nowMs: number): Step {
   const next: Instance = {
     ...instance,
@@ -72,14 +76,15 @@ export function reconfigureInstance(instance: Instance, { setup }: EventOf<'setu
   };
 }
 
-/** preempt_delay counts from the configuration that asks for it. */
+/** preempt_delay restarts when the preemption settings change. */
 function hasPreemptChanged({ setup: before }: Instance, { preempt, preemptDelayMs }: InstanceSetup): boolean {
   return before.preempt !== preempt || before.preemptDelayMs !== preemptDelayMs;
 }
 
 /**
- * The interval of a MASTER that was heard stays in version 3; else it is our own (RFC 9568 section 6.4.1, RFC 3768 section 6.1).
- * A member that waited for its sync group, and now has none, has waited long enough.
+ * In version 3, an interval learned from the MASTER is kept; otherwise the local interval applies (RFC 9568 section
+ * 6.4.1, RFC 3768 section 6.1). A member that was waiting for a sync group that no longer exists takes over
+ * immediately.
  */
 function reconfigureNonMaster(instance: Instance, nowMs: number): Instance {
   const { setup, master, masterAdvertMs, wantsMaster } = instance;
@@ -88,7 +93,7 @@ function reconfigureNonMaster(instance: Instance, nowMs: number): Instance {
   return wantsMaster && setup.syncGroup === null ? { ...next, wantsMaster: false, masterDownAtMs: nowMs } : next;
 }
 
-/** The MASTER that was heard, as long as its advertisements are still believed: else it is heard when it speaks anew. */
+/** Returns the known MASTER if the new settings still accept its advertisements, otherwise null. */
 function getMasterIfStillAccepted(
   { setup: before, master }: Instance,
   after: InstanceSetup,
@@ -101,7 +106,7 @@ function getMasterIfStillAccepted(
   return isAccepted ? master : null;
 }
 
-/** Addresses that we hold, or have on the loopback as a lame duck, and that are no longer ours. */
+/** Returns effects that remove VIPs that are no longer configured from their interfaces and from the loopback. */
 function removeObsoleteAddresses(
   { holdsAddresses, lameDuck, setup: before }: Instance,
   setup: InstanceSetup,
@@ -115,7 +120,7 @@ function removeObsoleteAddresses(
   ];
 }
 
-/** Label, scope and broadcast can change without the address going away. */
+/** Ignores label, scope and broadcast, which can change without removing the address. */
 function contains(list: readonly VirtualAddress[], address: VirtualAddress): boolean {
   return list.some(
     (other) =>

@@ -1,4 +1,4 @@
-/** A configuration goes in force: virtual routers end, change and begin. */
+/** Applies a new configuration to the router by stopping, updating and starting instances. */
 import type { Address } from '../../../model/address.ts';
 import { applyTracking } from './apply-tracking.ts';
 import { newProbing, type Probing } from './duplicate-address-detection.ts';
@@ -11,10 +11,7 @@ import type { RouterDraft } from './router-draft.ts';
 import { getFoundStateInGroup } from './sync-group.ts';
 import { assumeScriptsHealthy } from './tracking.ts';
 
-/**
- * What the kernel has of each instance's addresses, for how long yet a lame duck's are on the loopback, and whether neighbours are
- * asked for what it has not: all looked at for new instances only.
- */
+/** `found`, `silentMs` and `probes` apply to new instances only. See the `config` event in router.ts. */
 export function reconfigureRouter(
   draft: RouterDraft,
   { setups, found: inKernel, silentMs = {}, probes = false }: Extract<RouterEvent, { type: 'config' }>,
@@ -33,7 +30,7 @@ export function reconfigureRouter(
   }
   for (const setup of added) draft.put(newInstance(setup, draft.nowMs));
   if (probes) {
-    // a lame duck has them on its loopback still
+    // Do not probe for a lame duck: its VIPs are still on its loopback.
     const unseen = added.filter(
       (setup) => silentMs[setup.name] === undefined && getFoundStateInGroup(draft, setup, setups, found) === 'absent',
     );
@@ -49,7 +46,7 @@ export function reconfigureRouter(
   }
 }
 
-/** Addresses that an instance of this process had are its own, whatever they are called now. */
+/** Skips addresses that already belonged to any instance of this process. */
 function startProbing(
   setups: readonly InstanceSetup[],
   known: ReadonlySet<Address>,
@@ -62,7 +59,10 @@ function startProbing(
   return Object.fromEntries(added);
 }
 
-/** Ends virtual routers that are none of these. @returns by name, those that go on, as MASTER, as another virtual router */
+/**
+ * Stops the instances that were removed or have become a different virtual router.
+ * @returns by name, the old setups of MASTERs that keep their VIPs as a different virtual router
+ */
 function removeObsoleteInstances(
   draft: RouterDraft,
   setups: readonly InstanceSetup[],

@@ -1,7 +1,7 @@
 /**
- * The record of one router: its state when the record began, every event with its monotonic time and the effects that came of it,
- * and its state at the end; a line of JSON each. Played again through stepRouter, the same effects come out, bit for bit. The
- * input.jsonl and output.jsonl of a conformance case (test/agent/vrrp/protocol/conformance) are the two halves of such steps. Pure.
+ * The file format of a router recording, with one JSON object per line: the initial state, each event with its
+ * monotonic time and effects, and the final state. Replaying the events through stepRouter produces the same effects. A
+ * conformance case stores the same steps, split into input.jsonl and output.jsonl. Pure.
  */
 import type { Effect } from './instance-state.ts';
 import type { Router, RouterEvent } from './router.ts';
@@ -22,21 +22,24 @@ export interface RecordedStep {
   readonly effects: readonly Effect[];
 }
 
-/** A recording without an end is of a process that died, or of a disk that did. */
+/** This line is missing if the process crashed or the disk failed. */
 export interface RecordingEnd {
   readonly type: 'end';
   readonly atMs: number;
-  /** `full`: as long as it may get; `behind`: the disk did not keep up. */
+  /**
+   * `asked`: stopped on request. `stopped`: the process exited. `full`: size limit reached. `behind`: the disk was too
+   * slow.
+   */
   readonly reason: 'asked' | 'stopped' | 'full' | 'behind';
   readonly router: Router;
 }
 
-/** Where passwords and keys stand in setups and advertisements. */
+/** Names of the fields that hold passwords and keys in setups and advertisements. */
 const SECRET_KEYS: ReadonlySet<string> = new Set(['password', 'pass', 'key', 'secret', 'data']);
 
 /**
- * Writes lines without secrets: each stands as `masked-1`, `masked-2` …, the same one always by the same number. The router
- * tells secrets apart and asks no more of them, so what is masked replays to what is masked.
+ * Returns a serializer that replaces each distinct secret with `masked-1`, `masked-2` and so on. The router only
+ * compares secrets for equality, so a masked recording still replays.
  */
 export function createRecordingSerializer(): (line: RecordingLine) => string {
   const masks = new Map<string, string>();

@@ -1,38 +1,40 @@
 /**
- * Whether a signed advertisement is fresh, or an old one that somebody sends again. What a sender said last is remembered, and
- * nothing counts that does not come after it. How old the first may be is told by our own wall clock; from then on the sender's
- * time is followed by the monotonic clock, so that neither side's wall clock, set by whatever amount, makes us deaf to a MASTER
- * that is alive. Pure.
+ * Replay protection for signed advertisements. A packet is accepted only if its sequence number is higher than the
+ * sender's last one. The first packet of a sender is checked against the local wall clock. After that, the sender's
+ * time is also tracked with the monotonic clock, so that a wall-clock step on either side does not cause a live
+ * MASTER's packets to be dropped. Pure.
  */
 import { aheadMs, isAfter, sequenceAt } from './hmac-sequence.ts';
 import { type ClockReading, MAX_SLEW_MS } from './hmac-signing-clock.ts';
 
-/** What is known of one sender. */
+/** Replay protection state for one sender. */
 export interface SenderState {
-  /** Of the last advertisement that counted; null: none has. */
+  /** Sequence number of the last accepted advertisement, or null if there is none. */
   readonly lastSequence: bigint | null;
-  /** Its time less our monotonic one, ms, by then. */
+  /** The sender's time minus the local monotonic time at that advertisement, in ms. */
   readonly offsetMs: number;
-  /** When that was, CLOCK_MONOTONIC ms. */
+  /** When that advertisement was received (CLOCK_MONOTONIC ms). */
   readonly receivedMs: number;
-  /** Of the last one that was too old or too new, if any. */
+  /** Sequence number of the last advertisement that was outside the time window, if any. */
   readonly lastStaleSequence: bigint | null;
 }
 
 export interface ClockTolerance {
-  /** How far a time may be from ours. */
+  /** Maximum difference between the sender's time and ours. */
   readonly windowMs: number;
-  /** Between two advertisements of a sender that is alive. */
+  /** The advertisement interval. */
   readonly intervalMs: number;
-  /** How far a sender's time must have been ahead of our wall clock before it may go back: see {@link setBackMs}. */
+  /**
+   * How far ahead of our wall clock a sender must have been before it may step back. See {@link getSetBackThresholdMs}.
+   */
   readonly setBackMs: number;
 }
 
 /**
- * Directors of ours go back only by a day and more (signing-clock.ts), and half of that is asked of them: whoever repeats what he
- * overheard of one whose clock was ahead has nothing as old. keepalived goes back whenever its time is out of the window, and
- * receivers of its kind believe it then.
- * @param followed whether all senders are directors of ours
+ * lvsctl directors step their signing clock back only by a day or more (hmac-signing-clock.ts). Requiring half of that
+ * stops an attacker from replaying packets of a director whose clock was only slightly ahead. keepalived steps back
+ * whenever its time is outside the window, so with keepalived peers the threshold is the window.
+ * @param allPeersManaged - whether all senders are lvsctl directors
  */
 export function getSetBackThresholdMs(allPeersManaged: boolean, windowMs: number): number {
   return allPeersManaged ? MAX_SLEW_MS / 2 : windowMs;
@@ -41,18 +43,18 @@ export function getSetBackThresholdMs(allPeersManaged: boolean, windowMs: number
 export type Freshness =
   | {
       readonly fresh: true;
-      readonly sender: SenderState /** Of its time from our wall clock. */;
+      readonly sender: SenderState /** Sender's time minus our wall clock. */;
       readonly aheadMs: number;
     }
   | {
       readonly fresh: false;
       readonly reason: 'hmac-stale' | 'hmac-replayed';
-      /** Nobody can have heard it before: it is of somebody who has the key now, whatever its clock says. */
+      /** True if the sequence number is new, so a sender with the key is alive even though its clock is wrong. */
       readonly isAlive: boolean;
       readonly sender: SenderState | undefined;
     };
 
-/** @param sequence of an advertisement whose signature is right */
+/** @param sequence - from an advertisement whose signature is valid */
 export function checkFreshness(
   sender: SenderState | undefined,
   sequence: bigint,
@@ -82,14 +84,18 @@ export function checkFreshness(
   };
 }
 
-/** As an earlier process of this boot left it: nothing counts that was sent before. @param atMs CLOCK_MONOTONIC ms by then */
+/**
+ * Restores the state that a previous process saved, so that packets sent before the save are rejected.
+ * @param atMs - when the state was saved (CLOCK_MONOTONIC ms)
+ */
 export function restoreSenderState(offsetMs: number, atMs: number): SenderState {
   return { lastSequence: sequenceAt(atMs + offsetMs), offsetMs, receivedMs: atMs, lastStaleSequence: null };
 }
 
 /**
- * A sender's clock was far ahead, and was set (signing-clock.ts, and keepalived since 2.4.3): what it says now is of today, what it
- * said last is not, and it has stopped saying that.
+ * Whether the sender's clock was far ahead and has been corrected (see hmac-signing-clock.ts; keepalived does this
+ * since 2.4.3). Its last accepted time must be far in the future, and no packet may have been accepted for 1.5
+ * intervals.
  */
 function wasSetBack(
   sender: SenderState | undefined,

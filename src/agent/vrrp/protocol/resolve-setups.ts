@@ -1,4 +1,7 @@
-/** The part of a Config that one director's VRRP process needs, with what only the director knows: which interface has which network. */
+/**
+ * Builds one director's VRRP instance setups from the cluster configuration and the director's own addresses, which
+ * determine the interface of each VIP.
+ */
 
 import { type Address, getFamily, getHostPrefix, isInNetwork, isLinkLocal } from '../../../model/address.ts';
 import type { Config, DirectorConfig, VipConfig } from '../../../model/config/config.ts';
@@ -7,7 +10,7 @@ import type { InstanceConfig, VrrpRouterConfig } from '../../../model/config/vrr
 import type { InstanceSetup, Tracker, VirtualAddress } from './instance-setup.ts';
 import { moveToVirtualMac, resolveVirtualMac } from './virtual-mac.ts';
 
-/** An address of the director, usable, as the kernel has it. */
+/** A usable address of the director, as read from the kernel. */
 export interface HostAddress {
   readonly interface: string;
   readonly address: Address;
@@ -16,11 +19,11 @@ export interface HostAddress {
 
 export interface Setups {
   readonly instances: readonly InstanceSetup[];
-  /** Held without VRRP. */
+  /** VIPs that the director holds without VRRP. */
   readonly held: readonly VirtualAddress[];
 }
 
-/** @param self the director's name in the topology; one that takes no part has no instances. */
+/** @param self - the director's name in the topology; a director that is in no instance gets an empty list */
 export function resolveSetups(config: Config, self: string, host: readonly HostAddress[]): Setups {
   const own = host.filter(({ address }) => !listAllVips(config).has(address));
   const director = config.directors.find(({ name }) => name === self);
@@ -35,7 +38,7 @@ export function resolveSetups(config: Config, self: string, host: readonly HostA
   };
 }
 
-/** Every address that moves: never taken for a host's own. */
+/** Returns every VIP in the configuration. These never count as a host's own addresses. */
 export function listAllVips(config: Config): ReadonlySet<Address> {
   const moved = config.instances.flatMap(({ vips, extraVips }) => [...vips, ...extraVips]);
   return new Set([...moved, ...config.directors.flatMap(({ vips }) => vips)].map(({ address }) => address));
@@ -95,7 +98,7 @@ function listNeighbourAddresses(
   return [...new Set([...sources, ...foreignPeers, ...dips.map(({ address }) => address)])];
 }
 
-/** What keepalived and FRR send from, too: the first one that is no VIP (RFC 9568 section 5.1.2.1). */
+/** Uses the first link-local address that is not a VIP, as keepalived and FRR do (RFC 9568 section 5.1.2.1). */
 function findLinkLocalAddress(interfaceName: string, own: readonly HostAddress[]): Address | null {
   return (
     own.find((hostAddress) => hostAddress.interface === interfaceName && isLinkLocal(hostAddress.address))?.address ??
@@ -126,8 +129,8 @@ function resolveStaticVips({ vips, dips }: DirectorConfig, own: readonly HostAdd
 }
 
 /**
- * On the interface it names; else on the one whose network contains it, the narrowest first; else on `fallback`. Every interface
- * is in the link-local network: such an address goes on `fallback`.
+ * Chooses the VIP's interface: the configured one, else the one with the most specific network that contains the VIP,
+ * else `fallback`. A link-local VIP matches every interface, so it uses `fallback`.
  */
 function resolveVip(vip: VipConfig, own: readonly HostAddress[], fallback: string): VirtualAddress {
   const { address, prefixLength, label, scope, broadcast } = vip;

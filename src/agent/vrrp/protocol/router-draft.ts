@@ -1,6 +1,6 @@
 /**
- * One event's way through the instances of a router: a cursor over a copy of it, which gathers effects. The steps of the way are
- * functions of it: router-config.ts, watch.ts, sync-group.ts.
+ * A mutable copy of the router that is used while one event is processed, and that collects the effects. The processing
+ * steps that work on it are in reconfigure-router.ts, apply-tracking.ts and sync-group.ts.
  */
 
 import { applyProbeResults, type Probing } from './duplicate-address-detection.ts';
@@ -14,7 +14,7 @@ export class RouterDraft {
   readonly nowMs: number;
   around: TrackedState;
   holds: readonly Hold[];
-  /** By instance: those that ask who has their addresses. */
+  /** Duplicate address detection state, by instance name. */
   probing: Readonly<Record<string, Probing>>;
   readonly effects: Effect[] = [];
   readonly #instances: Map<string, Instance>;
@@ -27,7 +27,7 @@ export class RouterDraft {
     this.#instances = new Map(Object.entries(router.instances));
   }
 
-  /** All, as they are now: a copy, so that one may change while it is walked through. */
+  /** Returns a copy of the list, so that callers can change instances while they iterate. */
   get instances(): readonly Instance[] {
     return [...this.#instances.values()];
   }
@@ -44,7 +44,7 @@ export class RouterDraft {
     this.#instances.delete(name);
   }
 
-  /** Steps one instance; one that is not there is passed over. */
+  /** Sends an event to one instance. Does nothing if the instance does not exist. */
   dispatch(name: string, event: InstanceEvent): void {
     const instance = this.#instances.get(name);
     if (instance === undefined) return;
@@ -57,7 +57,7 @@ export class RouterDraft {
     for (const name of this.#instances.keys()) this.dispatch(name, event);
   }
 
-  /** As its surroundings, the holds and its neighbours have it. */
+  /** See {@link computeEligibility}. */
   getEligibility(instance: Instance): Eligibility {
     return computeEligibility(this, instance, this.nowMs);
   }
@@ -69,7 +69,7 @@ export class RouterDraft {
   }
 }
 
-/** As its surroundings, the holds and its neighbours have an instance. */
+/** Combines trackers, duplicate address detection and holds into an instance's priority, faults and start gate. */
 export function computeEligibility(router: Omit<Router, 'instances'>, instance: Instance, nowMs: number): Eligibility {
   const { around, holds, probing = {} } = router;
   const eligibility = applyProbeResults(

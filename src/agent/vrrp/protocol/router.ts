@@ -1,6 +1,7 @@
 /**
- * All instances of one director together: routes events to them, keeps sync groups whole, and turns what is watched into
- * priorities, faults and gates. Pure like the machine; the state is JSON, the effects are data, time is an argument.
+ * The router holds all VRRP instances of one director. It routes events to them, keeps sync groups consistent, and
+ * turns tracker states into priorities, faults and start gates. Pure: state and effects are JSON, and the time is an
+ * argument.
  */
 import type { Address } from '../../../model/address.ts';
 import type { Advertisement } from '../../wire/vrrp.ts';
@@ -33,14 +34,16 @@ export interface Router {
   readonly instances: Readonly<Record<string, Instance>>;
   readonly around: TrackedState;
   readonly holds: readonly Hold[];
-  /** By instance: those that ask who has their addresses; a recording of an earlier release has none. */
+  /** Duplicate address detection state, by instance name. Missing in recordings of older releases. */
   readonly probing?: Readonly<Record<string, Probing>>;
 }
 
 export type RouterEvent =
   /**
-   * Also the first one. `found`: what the kernel has of each instance's addresses, `silentMs`: for how long yet a lame duck's
-   * are on the loopback, `probes`: whether neighbours are asked for what was not found; all looked at for new instances only.
+   * Also carries the first configuration. These fields apply to new instances only:
+   * `found`: the state of each instance's VIPs in the kernel.
+   * `silentMs`: the remaining lame-duck time of VIPs on the loopback.
+   * `probes`: whether to run duplicate address detection for VIPs that were not found.
    */
   | {
       readonly type: 'config';
@@ -57,7 +60,7 @@ export type RouterEvent =
       readonly files?: Readonly<Record<string, TrackerState>>;
     }
   | { readonly type: 'ready' }
-  /** All that hold from now on. */
+  /** Replaces all holds. */
   | { readonly type: 'holds'; readonly holds: readonly Hold[] }
   | { readonly type: 'time' }
   | {
@@ -73,7 +76,7 @@ export type RouterEvent =
       readonly isAlive?: true;
       readonly source?: Address;
     }
-  /** A neighbour says that it has an address. */
+  /** A neighbour claims to have an address. */
   | ({ readonly type: 'claim' } & Claim)
   | { readonly type: 'yield'; readonly instance: string }
   | { readonly type: 'relay-ready'; readonly instance: string }
@@ -91,7 +94,7 @@ export function newRouter(startedAtMs: number): Router {
   return { instances: {}, around, holds: [], probing: {} };
 }
 
-/** The one way in. Never throws; an event for an instance that is not there changes nothing. */
+/** Applies one event to the router. Never throws. An event for an unknown instance is ignored. */
 export function stepRouter(router: Router, event: RouterEvent, nowMs: number): RouterStep {
   const draft = new RouterDraft(router, nowMs);
   handleEvent(draft, event);
@@ -99,7 +102,7 @@ export function stepRouter(router: Router, event: RouterEvent, nowMs: number): R
   return draft.result();
 }
 
-/** The next moment at which a `time` event is due, or null. */
+/** Returns when the next `time` event is due, or null. */
 export function nextDeadlineMs(router: Router, nowMs: number): number | null {
   const deadlines = Object.values(router.instances).flatMap((instance) => [
     instanceDeadlineMs(instance),
@@ -116,7 +119,7 @@ function getProbeDeadlineMs({ probing = {}, around }: Router, instance: Instance
   return own === undefined ? null : getProbingDeadlineMs(own, instance, around);
 }
 
-/** Whether every instance has ended: after a `stop` that waits for successors. */
+/** Whether all instances have stopped. After a `stop` event, this can take until successors have taken over. */
 export function hasStopped(router: Router): boolean {
   return Object.values(router.instances).every(({ state }) => state === 'INIT');
 }
@@ -150,7 +153,7 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
       draft.dispatchToAll({ type: 'time' });
       break;
     case 'advertisement':
-      if (stopProbing(draft, event.instance)) applyTracking(draft); // it waits for no answers any more when it hears this
+      if (stopProbing(draft, event.instance)) applyTracking(draft); // Stopping the probes opens the gate, which must happen before the advertisement is handled.
       draft.dispatch(event.instance, event);
       break;
     case 'claim':
@@ -176,12 +179,12 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
   }
 }
 
-/** Neighbours and watched things, then sync groups, until nothing changes any more. */
+/** Runs after each event: advances probes, applies trackers and aligns sync groups. */
 function reconcile(draft: RouterDraft): void {
   advanceProbes(draft);
   applyTracking(draft);
   alignSyncGroups(draft);
-  applyTracking(draft); // one that was MASTER and no longer is may be held
+  applyTracking(draft); // Again, because holds now apply to an instance that has just left MASTER.
 }
 
 function onAddressesRemoved(draft: RouterDraft, interfaceName: string, addresses: readonly Address[]): void {

@@ -51,7 +51,7 @@ type Handlers = {
   readonly [Type in InstanceEvent['type']]?: (instance: Instance, event: EventOf<Type>, nowMs: number) => Step;
 };
 
-/** What of a hand-over is news to one state only. */
+/** Hand-over events that concern only some states. The other states ignore them. */
 const IGNORED_HAND_OVER_EVENTS: Handlers = {
   'hand-over': noEffects,
   silence: noEffects,
@@ -60,7 +60,7 @@ const IGNORED_HAND_OVER_EVENTS: Handlers = {
   'end-lame-duck': noEffects,
 };
 
-/** What each state answers to; an event that is not listed is refused and changes nothing. */
+/** Event handlers by state. An unlisted event produces an `unexpected` effect and changes nothing. */
 const HANDLERS: Readonly<Record<InstanceStateName, Handlers>> = {
   INIT: {
     ...IGNORED_HAND_OVER_EVENTS,
@@ -124,7 +124,7 @@ const HANDLERS: Readonly<Record<InstanceStateName, Handlers>> = {
   },
 };
 
-/** The one way in. Never throws; the same arguments always give the same step. */
+/** Applies one event to an instance. Deterministic, and never throws. */
 export function step(instance: Instance, event: InstanceEvent, nowMs: number): Step {
   const steppedDown = stepDownIfStalled(instance, event, nowMs);
   if (steppedDown !== undefined) return chain(steppedDown, (next) => step(next, event, nowMs));
@@ -136,7 +136,7 @@ export function step(instance: Instance, event: InstanceEvent, nowMs: number): S
   return { instance, effects: [{ type: 'unexpected', instance: setup.name, state, event: event.type }] };
 }
 
-/** The next moment at which a `time` event is due, or null. */
+/** Returns when the next `time` event is due, or null. */
 export function nextDeadlineMs(instance: Instance): number | null {
   const timers = [
     instance.masterDownAtMs,
@@ -152,16 +152,17 @@ export function nextDeadlineMs(instance: Instance): number | null {
 }
 
 /**
- * Ours: a MASTER that could not advertise for a whole master_down has been replaced already. It steps down before it sends
- * anything, instead of fighting its successor; a release must still go through. A successor would speak within one interval:
- * where nobody does, there is none, and clients shall not wait for a whole master_down more.
+ * Extension: a MASTER that has not advertised for master_down has probably been replaced. It steps down before sending
+ * anything, so that it does not compete with its successor. A shutdown is exempt, so that priority 0 is still sent. The
+ * instance then waits only one interval plus the skew time: a successor would advertise by then, and without one the
+ * outage should be short.
  */
 function stepDownIfStalled(instance: Instance, event: InstanceEvent, nowMs: number): Step | undefined {
   const { state, lastAdvertMs, toldIntervalMs, setup, priority } = instance;
   if (state !== 'MASTER' || lastAdvertMs === null || event.type === 'shutdown') return undefined;
   const limitMs = masterDownMs(setup.version, priority, toldIntervalMs);
   const silentMs = nowMs - lastAdvertMs;
-  // nobody to have taken over: clients wait for this one
+  // An instance without peers cannot have been replaced, so it stays MASTER.
   if (silentMs <= limitMs || (setup.transport === 'unicast' && hasNoPeers(setup))) return undefined;
   const cause = `stalled: nothing was sent for ${Math.round(silentMs)} ms, longer than master_down (${Math.round(limitMs)} ms)`;
   const waitMs = toldIntervalMs + skewMs(setup.version, priority, toldIntervalMs);
@@ -183,19 +184,22 @@ function onStartup(instance: Instance, { found, silentMs, isMoved = false }: Eve
   const { setup, faults: startupFaults } = instance;
   if (startupFaults.length > 0)
     return chain(releaseAddresses(updated), (next) => becomeInactive(next, 'FAULT', nowMs, startupFaults.join(', ')));
-  if (found === 'fresh') return adoptMaster(updated, nowMs, isMoved); // ours: hitless restart
-  // the owner of the addresses does not wait
+  if (found === 'fresh') return adoptMaster(updated, nowMs, isMoved); // Extension: hitless restart.
+  // The address owner becomes MASTER immediately.
   if (updated.priority === 255 && setup.syncGroup === null && updated.waitingFor === null)
     return becomeMaster(updated, nowMs, 'owner of the addresses (priority 255)');
-  // ours: someone of us was MASTER a moment ago; if nobody speaks for one interval, it goes on
+  // Extension: leftover VIPs show that this director was MASTER recently, so wait only one interval for another MASTER.
   if (found === 'stale') return becomeBackup(updated, nowMs, 'started, addresses left over', setup.advertIntervalMs);
   return becomeBackup(updated, nowMs, 'started', updated.priority === 255 ? 0 : undefined);
 }
 
-/** RFC 9568 section 6.4.2 and 6.4.3: the Shutdown event; ours: without `release` for the next process to adopt. */
+/**
+ * The Shutdown event of RFC 9568 sections 6.4.2 and 6.4.3. Extension: without `release`, the VIPs stay for the next
+ * process to adopt.
+ */
 function onShutdown(instance: Instance, event: EventOf<'shutdown'>, nowMs: number): Step {
   const { release, cause, awaitSuccessor = false } = event;
-  if (!release) return noEffects(becomeInactive(instance, 'INIT', nowMs, cause).instance); // nothing that anybody could notice
+  if (!release) return noEffects(becomeInactive(instance, 'INIT', nowMs, cause).instance); // No effects: a restart is invisible to the network.
   if (instance.state === 'MASTER' && awaitSuccessor)
     return handOver(instance, { towards: 'INIT', cause, yielded: false, otherwise: 'let-go' }, nowMs);
   const released = instance.state === 'MASTER' ? resign(instance, nowMs) : releaseAddresses(instance);
@@ -208,8 +212,8 @@ function countDrop(instance: Instance, { reason }: EventOf<'dropped'>): Step {
 }
 
 /**
- * Ours: a successor whose clock is too far from ours to be believed is there all the same, and has the key; what waits for it in
- * vain would take the role back from it.
+ * Extension: during a hand-over, a successor with the correct key counts even if clock skew causes its packets to be
+ * dropped. Otherwise the hand-over would time out and this instance would compete with the successor.
  */
 function onMasterPacketDropped(instance: Instance, event: EventOf<'dropped'>, nowMs: number): Step {
   const { instance: counted } = countDrop(instance, event);
@@ -232,8 +236,8 @@ function setGate(instance: Instance, { waitingFor }: EventOf<'gate'>): Step {
 }
 
 /**
- * One that may not take over lets a relay end, which is prepared anew when it may. A member that would, and only waits for the rest
- * of its sync group, no longer does: it listens on, an interval at a time.
+ * When the gate closes, any relay is dropped; it is requested again once the gate opens. A sync group member that was
+ * ready to become MASTER goes back to waiting, one interval at a time.
  */
 function onBackupGateChange(instance: Instance, event: EventOf<'gate'>, nowMs: number): Step {
   if (event.waitingFor === null) return setGate(instance, event);
@@ -242,7 +246,7 @@ function onBackupGateChange(instance: Instance, event: EventOf<'gate'>, nowMs: n
   return setGate({ ...instance, relay: null, wantsMaster: false, masterDownAtMs: atMs }, event);
 }
 
-/** Ours: something that it cannot do without is gone. A MASTER says so while it still can. */
+/** Extension: a fault leads to FAULT. A MASTER first sends priority 0, or hands over if it can still serve. */
 function onFaults(instance: Instance, event: EventOf<'faults'>, nowMs: number): Step {
   const updated: Instance = { ...instance, faults: event.faults };
   const isMaster = instance.state === 'MASTER';

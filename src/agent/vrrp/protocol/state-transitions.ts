@@ -1,10 +1,9 @@
-/** The moves between states, each with the actions that the RFC ties to it; machine.ts says when they are made. */
+/** State transitions and the actions that the RFC requires for each. state-machine.ts decides when they happen. */
 import type { Address } from '../../../model/address.ts';
 import type { Advertisement } from '../../wire/vrrp.ts';
 import type { Effect, Instance, InstanceStateName, Step } from './instance-state.ts';
 import { addressLifetimeSeconds, addressRefreshMs, masterDownMs } from './timer-intervals.ts';
 
-/** Every timer of the MASTER state off. */
 const MASTER_TIMERS_OFF = {
   advertAtMs: null,
   lastAdvertMs: null,
@@ -17,7 +16,10 @@ const MASTER_TIMERS_OFF = {
   relay: null,
 } as const;
 
-/** The director that was MASTER until now answers for the addresses until it hears us, a moment later: this round is after it. */
+/**
+ * The old MASTER answers ARP for the VIPs until it receives our first advertisement, so one more announcement follows
+ * after this delay.
+ */
 const POST_HAND_OVER_ANNOUNCE_MS = 250;
 
 export function buildAdvertisement(instance: Instance, priority = instance.priority): Advertisement {
@@ -27,7 +29,7 @@ export function buildAdvertisement(instance: Instance, priority = instance.prior
   return { version, vrid, priority, addresses, advertIntervalMs, authentication: version === 2 ? simple : null };
 }
 
-/** Sends an advertisement; priority 0 gives the role away. */
+/** Sends an advertisement. Priority 0 gives up the MASTER role. */
 export function send(instance: Instance, nowMs: number, priority = instance.priority): Step {
   const { name, interface: interfaceName, advertIntervalMs: toldIntervalMs } = instance.setup;
   return {
@@ -38,7 +40,7 @@ export function send(instance: Instance, nowMs: number, priority = instance.prio
   };
 }
 
-/** RFC 9568 section 6.4.2: advertise, take the addresses, announce them, set the Adver_Timer. */
+/** RFC 9568 section 6.4.2: advertise, add the VIPs, announce them and set the Adver_Timer. */
 export function becomeMaster(instance: Instance, nowMs: number, cause: string): Step {
   const taken = chain(send(instance, nowMs), (next) => takeAddresses(next, nowMs));
   return {
@@ -48,8 +50,9 @@ export function becomeMaster(instance: Instance, nowMs: number, cause: string): 
 }
 
 /**
- * The process was restarted and its addresses were renewed just now: it goes on as MASTER, and nobody else notices.
- * @param isMoved unless its addresses come to another MAC: the neighbours are told.
+ * Continues as MASTER after a process restart, with VIPs that were renewed just before. Peers and clients see no
+ * change.
+ * @param isMoved - the VIPs move to another MAC, so they must be announced
  */
 export function adoptMaster(instance: Instance, nowMs: number, isMoved: boolean): Step {
   const kept = (next: Instance): Step => ({ instance: startMasterTimers(next, nowMs), effects: addAddresses(next) });
@@ -58,7 +61,7 @@ export function adoptMaster(instance: Instance, nowMs: number, isMoved: boolean)
   return { instance: enterState(held.instance, 'MASTER', nowMs, cause), effects: held.effects };
 }
 
-/** Holds the addresses and tells the neighbours. */
+/** Adds the VIPs and announces them. */
 function takeAddresses(instance: Instance, nowMs: number): Step {
   const { garp } = instance.setup;
   const again = Array.from({ length: garp.again }, () => nowMs + garp.againAfterMs);
@@ -70,7 +73,7 @@ function takeAddresses(instance: Instance, nowMs: number): Step {
   };
 }
 
-/** Timers of a MASTER from `nowMs` on. */
+/** Starts the MASTER timers and clears the BACKUP state. */
 function startMasterTimers(instance: Instance, nowMs: number): Instance {
   const { advertIntervalMs, garp } = instance.setup;
   return {
@@ -92,8 +95,8 @@ function startMasterTimers(instance: Instance, nowMs: number): Instance {
 }
 
 /**
- * BACKUP with the Active_Down_Timer set (RFC 9568 section 6.4.1 and 6.4.3).
- * @param waitMs a shorter wait than a whole master_down, for addresses left over by a process that died.
+ * Enters BACKUP and sets the Active_Down_Timer (RFC 9568 sections 6.4.1 and 6.4.3).
+ * @param waitMs - overrides master_down, for example when a crashed process left VIPs behind
  */
 export function becomeBackup(instance: Instance, nowMs: number, cause: string, waitMs?: number): Step {
   const next: Instance = {
@@ -108,12 +111,12 @@ export function becomeBackup(instance: Instance, nowMs: number, cause: string, w
   };
 }
 
-/** MASTER gives the role away itself: priority 0 first, so that the others need only wait their skew. */
+/** Gives up the MASTER role. Priority 0 is sent first, so that peers wait only for their skew time. */
 export function resign(instance: Instance, nowMs: number): Step {
   return chain(send(instance, nowMs, 0), releaseAddresses);
 }
 
-/** Deletes the addresses if they may be there. */
+/** Deletes the VIPs if they may be present. */
 export function releaseAddresses(instance: Instance): Step {
   if (!instance.holdsAddresses) return { instance, effects: [] };
   const { name, addresses } = instance.setup;
@@ -123,7 +126,7 @@ export function releaseAddresses(instance: Instance): Step {
   };
 }
 
-/** FAULT and INIT: no timer runs. */
+/** Enters FAULT or INIT and stops the VRRP timers. */
 export function becomeInactive(instance: Instance, state: 'FAULT' | 'INIT', nowMs: number, cause: string): Step {
   const next: Instance = {
     ...instance,
@@ -137,7 +140,7 @@ export function becomeInactive(instance: Instance, state: 'FAULT' | 'INIT', nowM
   return { instance: enterState(next, state, nowMs, cause), effects: [createTransitionEffect(instance, state, cause)] };
 }
 
-/** The addresses on their interfaces, and then no longer on the loopback. */
+/** Adds the VIPs to their interfaces before removing them from the loopback. */
 function addAddresses(instance: Instance): Effect[] {
   const { name, addresses } = instance.setup;
   const added: Effect = {
@@ -149,7 +152,7 @@ function addAddresses(instance: Instance): Effect[] {
   return [added, ...endLameDuck(instance).effects];
 }
 
-/** The addresses go from the loopback, if they are there. */
+/** Removes the VIPs from the loopback if they are there. */
 export function endLameDuck(instance: Instance): Step {
   if (instance.lameDuck === null) return noEffects(instance);
   const { name, addresses } = instance.setup;
@@ -169,17 +172,16 @@ export function getVipLifetimeSeconds({ setup, priority }: Instance): number {
   return addressLifetimeSeconds(masterDownMs(setup.version, priority, setup.advertIntervalMs));
 }
 
-/** master_down with the interval of the MASTER heard last. */
+/** Returns master_down for the interval of the last known MASTER. */
 export function getMasterDownMs({ setup, priority, masterAdvertMs }: Instance): number {
   return masterDownMs(setup.version, priority, masterAdvertMs);
 }
 
-/** Nothing to be done. */
 export function noEffects(instance: Instance): Step {
   return { instance, effects: [] };
 }
 
-/** One step after another: the effects in order. */
+/** Runs two steps in sequence and concatenates their effects. */
 export function chain(first: Step, next: (instance: Instance) => Step): Step {
   const second = next(first.instance);
   return { instance: second.instance, effects: [...first.effects, ...second.effects] };

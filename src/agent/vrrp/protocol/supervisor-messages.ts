@@ -1,7 +1,7 @@
 /**
- * What the VRRP process and the supervisor say to each other: newline-delimited JSON over a Unix stream socket that the
- * VRRP process listens on (/run/lvs-agent/vrrp.sock, mode 0600). Either may be restarted without the other: on connecting, the
- * VRRP process sends a full `report`, the supervisor its `tracking`.
+ * Messages between the VRRP process and the supervisor: newline-delimited JSON over a Unix stream socket on which the
+ * VRRP process listens (/run/lvs-agent/vrrp.sock, mode 0600). Either side can restart on its own and may run a
+ * different release. On connection, the VRRP process sends a full `report` and the supervisor sends `tracking`.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { Hold } from './takeover-hold.ts';
@@ -11,11 +11,11 @@ export type TrackerKind = 'interface' | 'script' | 'service' | 'file';
 
 /** Supervisor → VRRP process. */
 export type ToVrrp =
-  /** The configuration in force has changed; the file has been written already. Secrets are resolved. */
+  /** The configuration has changed and its file is already written. Secrets are resolved. */
   | { readonly type: 'config'; readonly config: Config }
   /**
-   * All trackers at once, by name: scripts by result, services by whether enough realservers live, files by path: down while
-   * they exist. A supervisor of an earlier release tells nothing of files.
+   * The state of all trackers, by name. A service is up while enough realservers are healthy. A file (keyed by path) is
+   * down while it exists. Older supervisors omit `files`.
    */
   | {
       readonly type: 'tracking';
@@ -23,19 +23,19 @@ export type ToVrrp =
       readonly services: Readonly<Record<string, TrackerState>>;
       readonly files?: Readonly<Record<string, TrackerState>>;
     }
-  /** The start gate: IPVS is programmed and the first verdicts are in. */
+  /** Opens the start gate: IPVS is programmed and the first health check results are available. */
   | { readonly type: 'ready' }
-  /** All that keep instances from becoming MASTER; nothing is held that is not in the last of these. */
+  /** The complete list of holds. It replaces the previous list. */
   | { readonly type: 'holds'; readonly holds: readonly Hold[] }
-  /** MASTER of this instance (and of its sync group) hands it over, and keeps it when nobody takes it. */
+  /** Step down: hand over this instance and its sync group. They stay MASTER if no peer takes over. */
   | { readonly type: 'yield'; readonly instance: string }
-  /** How advertisements are protected has changed (src/agent/vrrp/protocol/key-rotation.ts); the file has been written already. */
+  /** The HMAC key rotation state (key-rotation.ts) has changed and its file is already written. */
   | { readonly type: 'protections' }
-  /** The answer to `relay`. */
+  /** Reply to `relay`. */
   | { readonly type: 'relay-ready'; readonly instance: string }
-  /** No connection of its addresses is left here, or the successor knows them all. */
+  /** No connections to the instance's VIPs remain here, or the successor knows them all. */
   | { readonly type: 'end-lame-duck'; readonly instance: string }
-  /** Starts or ends a recording (src/agent/vrrp/protocol/recording-format.ts). */
+  /** Starts or stops a recording (recording-format.ts). */
   | { readonly type: 'record'; readonly on: boolean };
 
 /** One thing that an instance tracks. */
@@ -120,9 +120,9 @@ export interface InstanceReport {
 
 /** VRRP process → supervisor. */
 export type FromVrrp =
-  /** The answer to `config`: in force, or why the old one stays. */
+  /** Reply to `config`. If `error` is set, the previous configuration stays active. */
   | { readonly type: 'configured'; readonly error: string | null }
-  /** The answer to `record`: the file that is written, or was; or why not. */
+  /** Reply to `record`: the path of the recording, or an error. */
   | {
       readonly type: 'recording';
       readonly path: string | null;
@@ -132,14 +132,17 @@ export type FromVrrp =
   /** Sent on connection, at every transition and once a second. */
   | {
       readonly type: 'report';
-      /** Content hash of the release that it runs from; earlier releases do not say. */
+      /** Content hash of the running release. Older releases omit it. */
       readonly release?: string;
       readonly latenessMs: { readonly last: number; readonly worst: number };
       readonly instances: readonly InstanceReport[];
     }
-  /** It is about to take over from the director that has this address: packets of its connections are to go there. */
+  /**
+   * The instance is about to take over from the director at `to`. The supervisor must relay existing connections to
+   * that director.
+   */
   | { readonly type: 'relay'; readonly instance: string; readonly to: string }
-  /** A hand-over has begun, or nobody took it. */
+  /** A hand-over has started (`begun`), or no peer took over (`kept`). */
   | {
       readonly type: 'hand-over';
       readonly instance: string;
@@ -153,6 +156,6 @@ export type FromVrrp =
       readonly to: string;
       readonly cause: string;
       readonly at: number;
-      /** As it advertises from now on; not told by releases of lvsctl 0.1.0 and earlier. */
+      /** The priority after the transition. lvsctl 0.1.0 and earlier omit it. */
       readonly priority?: number;
     };

@@ -1,7 +1,7 @@
 /**
- * Sync groups (ours; no RFC knows them): all members are MASTER or none is. They take over when every member would; a fault
- * of one is a fault of all; when one loses the role the others give it away. A hand-over is one of all members, and when a
- * successor has been heard by one of them, all are silenced.
+ * Sync groups (an extension to the RFC): either all members are MASTER or none is. The group takes over when every
+ * member is ready. A fault of one member is a fault of all, and when one member loses the role the others give it up. A
+ * hand-over covers all members, and all become lame ducks as soon as one receives the successor's advertisement.
  */
 
 import { getHandOverDeadlineMs } from './hand-over.ts';
@@ -9,7 +9,7 @@ import type { InstanceSetup } from './instance-setup.ts';
 import type { FoundAddressState, Instance } from './instance-state.ts';
 import type { RouterDraft } from './router-draft.ts';
 
-/** Keeps every group whole. Each round moves a member one way only, so it ends. */
+/** Brings the members of each group into the same role, in a single pass. */
 export function alignSyncGroups(draft: RouterDraft): void {
   for (const members of listSyncGroups(draft).values()) {
     demoteGroup(draft, members);
@@ -17,7 +17,10 @@ export function alignSyncGroups(draft: RouterDraft): void {
   }
 }
 
-/** Hands an instance over, its sync group as a whole, with one deadline: else one would be taken back while another still waits. */
+/**
+ * Hands over an instance and its whole sync group. All members share one deadline, so that none resumes while another
+ * is still waiting.
+ */
 export function handOverGroup(draft: RouterDraft, name: string): void {
   const instance = draft.get(name);
   if (instance === undefined) return;
@@ -28,7 +31,10 @@ export function handOverGroup(draft: RouterDraft, name: string): void {
     draft.dispatch(setup.name, { type: 'hand-over', cause: 'given away on request', deadlineMs });
 }
 
-/** A sync group that was MASTER goes on as a whole, also when one member is new or had lost its address. */
+/**
+ * If any member of a sync group is still MASTER, all members are adopted, including one that is new or has lost its
+ * VIP.
+ */
 export function getFoundStateInGroup(
   draft: RouterDraft,
   setup: InstanceSetup,
@@ -47,7 +53,7 @@ function listSyncGroups(draft: RouterDraft): Map<string, Instance[]> {
   return Map.groupBy(grouped, ({ setup }) => setup.syncGroup ?? '');
 }
 
-/** One member is not MASTER: none may be. */
+/** If any member is not MASTER, demotes the others. */
 function demoteGroup(draft: RouterDraft, members: readonly Instance[]): void {
   const lost = members.find(({ state }) => state !== 'MASTER');
   if (lost === undefined) return;
@@ -61,12 +67,12 @@ function demoteGroup(draft: RouterDraft, members: readonly Instance[]): void {
 }
 
 /**
- * A member that was to be handed over because another had a fault, and was not taken by anybody before that is mended, rises with
- * the rest: by itself it would wait for its successor to the end, and all would wait for it.
+ * Promotes the group when all members are ready. A member may still be handing over because of another member's fault
+ * that has since cleared. Its hand-over is cancelled, because otherwise the whole group would wait for it to time out.
  */
 function promoteGroup(draft: RouterDraft, members: readonly Instance[]): void {
   const now = members.flatMap(({ setup }) => draft.get(setup.name) ?? []);
-  // a gate may have closed again since it wanted
+  // The gate may have closed again since the member became ready.
   const isReady = ({ wantsMaster, waitingFor }: Instance): boolean => wantsMaster && waitingFor === null;
   if (!now.some(isReady) || !now.every((member) => isReady(member) || isAwaitingSuccessor(member))) return;
   for (const member of now) {

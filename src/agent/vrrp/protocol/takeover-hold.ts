@@ -1,30 +1,37 @@
 /**
- * Holds: an instance that is not MASTER does not become it, whatever its timers say; one that is MASTER is not touched. Ours, no
- * RFC knows it. The supervisor tells all of them at once, so that what is missing from its word no longer holds, and each ends
- * by itself: a supervisor that has died holds nobody for ever. Pure.
+ * Holds (an extension to the RFC) prevent an instance from becoming MASTER. They do not affect an instance that is
+ * already MASTER. The supervisor always sends the complete list, so a hold that is missing from it has ended. Holds can
+ * also expire, so that a dead supervisor does not block an instance permanently. Pure.
  */
 import type { Instance } from './instance-state.ts';
 import { masterDownMs } from './timer-intervals.ts';
 import type { Eligibility } from './tracking.ts';
 
 export interface Hold {
-  /** null: every instance of this director. */
+  /** null applies the hold to every instance of this director. */
   readonly instance: string | null;
-  /** What is waited for, as in "waits for …". */
+  /** What the instance is waiting for, as a noun phrase. Shown in the status. */
   readonly reason: string;
-  /** CLOCK_MONOTONIC ms, which both processes share; null: until it is no longer told. */
+  /**
+   * Expiry time in CLOCK_MONOTONIC ms, which both processes share. If null, the hold lasts until the supervisor removes
+   * it.
+   */
   readonly untilMs: number | null;
   /**
-   * It ends too when nobody was heard for {@link ALONE} × master_down: an old configuration that serves is better than a new one
-   * that does not. Without, it holds also an instance that hears nobody, because it does not understand the MASTER any more.
+   * If true, the hold also ends after {@link ALONE_AFTER_MASTER_DOWNS} × master_down without an advertisement: serving
+   * with an old configuration is better than not serving. If false, the hold continues, as is needed when the instance
+   * cannot accept the MASTER's advertisements during a configuration change.
    */
   readonly endsAlone: boolean;
 }
 
-/** Silence, in master_downs, after which a held instance counts as the only one left. */
+/** After this many master_down intervals of silence, a held instance assumes that no other director is left. */
 const ALONE_AFTER_MASTER_DOWNS = 3;
 
-/** What the holds make of an instance's standing: what else it waits for is told once they have ended. A MASTER waits for nothing. */
+/**
+ * Adds the active holds to an instance's eligibility. Their reasons hide any other wait reason until they end. A MASTER
+ * is never held.
+ */
 export function applyHolds(
   eligibility: Eligibility,
   holds: readonly Hold[],

@@ -1,4 +1,4 @@
-/** What an instance watches, turned into its priority, its faults and whether it may become MASTER yet. */
+/** Computes an instance's priority, faults and start gate from the state of its trackers and interfaces. */
 
 import type { Address } from '../../../model/address.ts';
 import { computeEffectivePriority } from '../../../model/config/vrrp-priority.ts';
@@ -7,31 +7,31 @@ import type { TrackerKind, TrackerState } from './supervisor-messages.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from './timer-intervals.ts';
 import { listVirtualMacFaults } from './virtual-mac.ts';
 
-/** One interface as far as VRRP cares. */
+/** The state and recent history of one interface. */
 export interface InterfaceFacts {
-  /** Up and with a carrier since, monotonic ms; null: down or not there. */
+  /** Since when the interface has been up with a carrier (monotonic ms); null if it is down or missing. */
   readonly upSinceMs: number | null;
   readonly addresses: readonly Address[];
-  /** Why it cannot be used although it may be up, one sentence. */
+  /** Why the interface is unusable even if it is up. */
   readonly problem?: string;
-  /** Addresses that it has lost while it stayed up, and when, monotonic ms. */
+  /** Addresses that were removed while the interface stayed up, with the time of removal (monotonic ms). */
   readonly lostMs?: Readonly<Record<Address, number>>;
 }
 
-/** An interface as the kernel has it now; how long it is up is kept here. */
+/** The current kernel state of an interface, without history. */
 export interface InterfaceState {
   readonly up: boolean;
   readonly addresses: readonly Address[];
   readonly problem?: string;
 }
 
-/** Everything that is watched, by name. */
+/** The state of everything that instances can track, keyed by name. */
 export interface TrackedState {
   readonly interfaces: Readonly<Record<string, InterfaceFacts>>;
   readonly scripts: Readonly<Record<string, TrackerState>>;
   readonly services: Readonly<Record<string, TrackerState>>;
   readonly files: Readonly<Record<string, TrackerState>>;
-  /** IPVS is programmed and the first verdicts are in, or there is nothing to wait for. */
+  /** IPVS is programmed and the first health check results are available, or there is nothing to wait for. */
   readonly ready: boolean;
   readonly startedAtMs: number;
 }
@@ -40,15 +40,15 @@ export interface Eligibility {
   readonly priority: number;
   readonly faults: readonly string[];
   readonly waitingFor: string | null;
-  /** When the gate opens by itself, or null. */
+  /** When the start gate opens without further input, or null. */
   readonly opensAtMs: number | null;
 }
 
 export interface TrackerStatus extends Tracker {
   readonly kind: TrackerKind;
-  /** As it was told: of a file, down while it exists. */
+  /** The reported state, before `reverse` is applied. A file is down while it exists. */
   readonly state: TrackerState;
-  /** As it counts, with `reverse`. */
+  /** The effective state, after `reverse` is applied. */
   readonly isDown: boolean;
 }
 
@@ -74,12 +74,12 @@ function formatTrackerFault({ kind, name, reverse }: TrackerStatus): string {
 }
 
 /**
- * Managers of interfaces take addresses off and put them back when they configure an interface anew (systemd-networkd 252, each
- * time: 14 to 115 ms in virtual machines); an advertisement may be late for it, but nobody else should take over.
+ * Network managers briefly remove addresses when they reconfigure an interface (systemd-networkd 252 always does: 14 to
+ * 115 ms in virtual machines). That may delay an advertisement, but must not cause a failover.
  */
 const ADDRESS_LOSS_GRACE_MS = 200;
 
-/** When the loss of the instance's own address counts as a fault; null: it is there, or its loss counts already. */
+/** Returns when the missing source address becomes a fault, or null if it is present or already a fault. */
 export function getAddressLossDeadlineMs(
   setup: InstanceSetup,
   { interfaces }: TrackedState,
@@ -87,7 +87,7 @@ export function getAddressLossDeadlineMs(
 ): number | null {
   const { interface: name, source, advertIntervalMs } = setup;
   const lostMs = source === null ? undefined : interfaces[name]?.lostMs?.[source];
-  // well before the others miss us
+  // At most two intervals, so that the fault comes before the peers' master_down.
   const deadlineMs = (lostMs ?? Number.NEGATIVE_INFINITY) + Math.min(ADDRESS_LOSS_GRACE_MS, 2 * advertIntervalMs);
   return nowMs < deadlineMs ? deadlineMs : null;
 }
@@ -103,7 +103,10 @@ function listInterfaceFaults(setup: InstanceSetup, tracked: TrackedState, nowMs:
   return [`address ${source} is not on interface ${name}`];
 }
 
-/** Ours, as keepalived's: addresses may be on other interfaces than advertisements. Whoever tracks such a one says what it is worth. */
+/**
+ * Extension, as in keepalived: a VIP interface that is down is a fault, even if advertisements use another interface.
+ * If the interface is tracked explicitly, its tracker weight applies instead.
+ */
 function listVipInterfaceFaults(setup: InstanceSetup, { interfaces }: TrackedState): string[] {
   const { interface: own, addresses, track, virtualMac } = setup;
   const covered = new Set([own, 'lo', virtualMac?.interface, ...track.interfaces.map(({ name }) => name)]);
@@ -113,7 +116,7 @@ function listVipInterfaceFaults(setup: InstanceSetup, { interfaces }: TrackedSta
   );
 }
 
-/** Everything that the instance tracks, with its state. */
+/** Returns all trackers of the instance with their current state. */
 export function listTrackerStatuses({ track }: InstanceSetup, tracked: TrackedState): TrackerStatus[] {
   const links = Object.fromEntries(
     track.interfaces.map(({ name }): [string, TrackerState] => {
@@ -129,7 +132,7 @@ export function listTrackerStatuses({ track }: InstanceSetup, tracked: TrackedSt
   ];
 }
 
-/** An unknown tracker counts as up: before its first result nothing has failed, and a restart of the supervisor changes nothing. */
+/** A tracker without a result does not count as down, so that a supervisor restart causes no failover. */
 function getTrackerStatus(
   kind: TrackerKind,
   tracker: Tracker,
@@ -141,8 +144,9 @@ function getTrackerStatus(
 }
 
 /**
- * Ours: not MASTER before the link has been up for a while (spanning tree), and the first verdicts and results are in. Scripts and
- * files are waited for whatever their weight: a priority that is too high for a moment would pre-empt, and give back at once.
+ * Extension: an instance may not become MASTER until its link has been up for a while (for spanning tree) and the first
+ * check and tracker results have arrived. It waits for scripts and files of any weight, because a briefly too high
+ * priority would cause a preemption followed by a second failover.
  */
 function evaluateStartGate(
   setup: InstanceSetup,
@@ -163,7 +167,7 @@ function evaluateStartGate(
   return { waitingFor: null, opensAtMs: null };
 }
 
-/** How long each interface is up, and which addresses it has lost since, carried over from before. */
+/** Merges the current interface states with their history: up time and recently lost addresses. */
 export function updateInterfaceFacts(
   before: TrackedState['interfaces'],
   after: Readonly<Record<string, InterfaceState>>,
@@ -180,7 +184,7 @@ export function updateInterfaceFacts(
   );
 }
 
-/** What is lost for long is forgotten. */
+/** Losses older than the grace period are dropped. */
 function trackLostAddresses(before: InterfaceFacts | undefined, { addresses }: InterfaceState, nowMs: number) {
   const lost = (before?.addresses ?? []).map((address) => [address, nowMs] as const);
   const earlier = Object.entries(before?.lostMs ?? {}).filter(([, atMs]) => nowMs < atMs + ADDRESS_LOSS_GRACE_MS);
@@ -190,15 +194,17 @@ function trackLostAddresses(before: InterfaceFacts | undefined, { addresses }: I
 }
 
 /**
- * Scripts of instances that were MASTER a moment ago, before this process: what they would start from says nothing against
- * that, and a restart must not move an address.
+ * Returns healthy states for the scripts of adopted instances. A script's configured `start` state must not move the
+ * VIPs when the process restarts.
  */
 export function assumeScriptsHealthy(setups: readonly InstanceSetup[]): Readonly<Record<string, TrackerState>> {
   const scripts = setups.flatMap(({ track }) => track.scripts).filter(({ start }) => start !== undefined);
   return Object.fromEntries(scripts.map(({ name, reverse }) => [name, reverse ? 'down' : 'up']));
 }
 
-/** A result once known stays until another is known: a supervisor that restarts says `unknown` at first. */
+/**
+ * `unknown` does not overwrite a known state, because a restarted supervisor first reports every tracker as `unknown`.
+ */
 export function mergeTrackerStates(
   before: Readonly<Record<string, TrackerState>>,
   after: Readonly<Record<string, TrackerState>>,

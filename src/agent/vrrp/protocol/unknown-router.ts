@@ -1,6 +1,6 @@
 /**
- * Who speaks for our VRID and is none of us, or is and says something else than we do. An operator is told; nothing else comes
- * of it, because anybody on the link can send such a packet (RFC 9568 section 9). Pure.
+ * Detects routers that advertise our VRID but are unknown, or are known peers with a different version or VIP list.
+ * They are only reported, because any host on the link can send such a packet (RFC 9568 section 9). Pure.
  */
 import { type Address, isLinkLocal } from '../../../model/address.ts';
 import type { Advertisement } from '../../wire/vrrp.ts';
@@ -9,17 +9,20 @@ import type { DropReason } from './packet-validation.ts';
 
 export interface UnknownRouter {
   readonly source: Address;
-  /** A director of the topology or one of its peers: it only runs with something else. */
+  /** True for a director or peer of the topology that runs with different settings. */
   readonly isKnown: boolean;
   readonly version: 2 | 3;
   readonly priority: number;
   readonly addresses: readonly Address[];
 }
 
-/** Packets from beyond a router do not speak on this link, and those from our own address are our own, brought back by a loop. */
+/**
+ * These packets do not show another router on this link: they crossed a router, or are our own packets returned by a
+ * network loop.
+ */
 const IGNORED_DROP_REASONS: readonly DropReason[] = ['ttl', 'own-source'];
 
-/** @param reason why the packet was not believed, or null: it was */
+/** @param reason - why the packet was dropped, or null if it was accepted */
 export function detectUnknownRouter(
   source: Address,
   advertisement: Advertisement,
@@ -33,7 +36,9 @@ export function detectUnknownRouter(
   return isKnown && isMatching ? undefined : { source, isKnown, version, priority, addresses };
 }
 
-/** A director's link-local address is known to that director only. */
+/**
+ * The link-local source addresses of other directors are unknown here, so any link-local address may be one of them.
+ */
 function isKnownSource({ neighbours, unnamed }: InstanceSetup, source: Address): boolean {
   return neighbours.includes(source) || (unnamed > 0 && isLinkLocal(source));
 }

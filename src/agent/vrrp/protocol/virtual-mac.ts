@@ -1,18 +1,18 @@
-/** What a virtual MAC makes of an instance: its addresses are on an interface of its own, which must be there. */
+/** Virtual MAC support: the instance's VIPs are on a separate interface, which must exist. */
 
 import { getVirtualInterfaceName, getVirtualMac } from '../../../model/config/virtual-mac.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import type { InstanceSetup, VirtualAddress, VirtualMac } from './instance-setup.ts';
 import type { TrackedState } from './tracking.ts';
 
-/** Null: the instance has none. */
+/** Returns null if the instance does not use a virtual MAC. */
 export function resolveVirtualMac({ virtualMac, family, vrid }: InstanceConfig): VirtualMac | null {
   if (!virtualMac.enabled) return null;
   const { transmitFrom } = virtualMac;
   return { interface: getVirtualInterfaceName(family, vrid), mac: getVirtualMac(family, vrid), transmitFrom };
 }
 
-/** Addresses of the instance's interface are on the one with the virtual MAC instead; those of other interfaces stay there. */
+/** Moves the VIPs of the base interface to the virtual MAC interface. VIPs on other interfaces are unchanged. */
 export function moveToVirtualMac(
   addresses: readonly VirtualAddress[],
   base: string,
@@ -24,7 +24,7 @@ export function moveToVirtualMac(
   );
 }
 
-/** Where neighbours of one of its addresses are met while it does not hold it: a virtual MAC's own interface is down then. */
+/** Probes use the base interface, because the virtual MAC interface is down until the instance holds its VIPs. */
 export function getProbeInterface(
   { interface: base, virtualMac }: InstanceSetup,
   { interface: interfaceName }: VirtualAddress,
@@ -32,7 +32,9 @@ export function getProbeInterface(
   return interfaceName === virtualMac?.interface ? base : interfaceName;
 }
 
-/** Up or down is our own doing; but without it a MASTER would hold its addresses nowhere. */
+/**
+ * A missing or unusable virtual MAC interface is a fault. Being down is not, because this process controls that state.
+ */
 export function listVirtualMacFaults({ virtualMac }: InstanceSetup, { interfaces }: TrackedState): string[] {
   if (virtualMac === undefined) return [];
   const facts = interfaces[virtualMac.interface];

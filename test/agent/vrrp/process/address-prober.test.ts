@@ -1,4 +1,7 @@
-/** Neighbours asked and heard by the loop: what is sent, how long it listens, and who is not believed. */
+/**
+ * Tests duplicate address detection in the event loop: the probes sent, how long it listens, and which replies it
+ * ignores.
+ */
 import { describe, expect, it } from 'vitest';
 import { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
 import { masterDownMs, PROBE_ROUND_MS } from '../../../../src/agent/vrrp/protocol/timer-intervals.ts';
@@ -15,8 +18,8 @@ function startSingleDirector(config = configuration([instance()])): { readonly s
   return { segment, a: segment.host('a', '10.9.0.1', config) };
 }
 
-describe('neighbours of a director that starts', () => {
-  it('are asked by ARP without a sender address, for the VIP, its own address and that of the other director', () => {
+describe('duplicate address detection at start-up', () => {
+  it('sends ARP probes for the VIP, the local address and the address of the other director', () => {
     const { a } = startSingleDirector();
     const probes = a.frames.frames.map(
       (frame) => `${frame.interface} ${Buffer.from(frame.frame.subarray(28)).toString('hex')}`,
@@ -24,7 +27,7 @@ describe('neighbours of a director that starts', () => {
     expect(probes).toEqual(['0a090064', '0a090001', '0a090002'].map((target) => `eth1 00000000000000000000${target}`));
   });
 
-  it('are heard from the first probe until the round is over, each family by itself', () => {
+  it('listens per address family from the first probe until the round ends', () => {
     const config = configuration([instance(), instance6({ name: 'six', vrid: 52 })]);
     const { segment, a } = startSingleDirector(config);
     expect(a.claims.listening).toEqual(['eth1 4', 'eth1 6']);
@@ -34,13 +37,13 @@ describe('neighbours of a director that starts', () => {
     expect(a.claims.listening).toEqual([]);
   });
 
-  it('are not listened to any more when it stops', () => {
+  it('stops listening when the process stops', () => {
     const { a } = startSingleDirector();
     void a.loop.stop(true);
     expect(a.claims.listening).toEqual([]);
   });
 
-  it('that have the VIP keep it in FAULT, say so, and are told in the report', () => {
+  it('enters FAULT, logs and reports a host that uses the VIP', () => {
     const { segment, a } = startSingleDirector();
     a.claims.emit(claim(VIP, FOREIGN));
     segment.clock.advance(DOWN);
@@ -55,7 +58,7 @@ describe('neighbours of a director that starts', () => {
     expect(a.getReport()).toMatchObject({ state: 'MASTER', owners: [] });
   });
 
-  it('are not ourselves, by whichever interface', () => {
+  it('ignores replies from any local interface', () => {
     const { segment, a } = startSingleDirector();
     a.kernel.setLink({ index: 9, name: 'eth9', mac: FOREIGN });
     a.claims.emit(claim(VIP, FOREIGN));
@@ -63,7 +66,7 @@ describe('neighbours of a director that starts', () => {
     expect(a.getReport().state).toBe('MASTER');
   });
 
-  it('that cannot be heard keep nobody from serving: it is told once', () => {
+  it('logs once and continues if it cannot listen for replies', () => {
     const problem = new KernelError({ operation: 'listen to neighbours', target: 'dev eth1', errno: 1 });
     const segment = new Segment();
     const a = segment.host('a', '10.9.0.1', configuration([instance()]), undefined, (machinery) => ({
@@ -75,7 +78,7 @@ describe('neighbours of a director that starts', () => {
     expect(a.lines.filter((line) => line.includes('listen to neighbours'))).toHaveLength(1);
   });
 
-  it('are not there on an interface without a MAC', () => {
+  it('sends no probes on an interface without a MAC', () => {
     const segment = new Segment();
     const config = configuration([instance({ vips: [vip(VIP, { interface: 'lo' })] })]);
     const a = segment.host('a', '10.9.0.1', config);
@@ -84,8 +87,8 @@ describe('neighbours of a director that starts', () => {
   });
 });
 
-describe('two directors that start at once', () => {
-  it('ask both, and one is MASTER as soon as without asking', () => {
+describe('two directors that start at the same time', () => {
+  it('both probe, without delaying the election', () => {
     const segment = new Segment();
     const config = configuration([instance()]);
     const [a, b] = [segment.host('a', '10.9.0.1', config), segment.host('b', '10.9.0.2', config)];
@@ -93,7 +96,7 @@ describe('two directors that start at once', () => {
     expect([a.getReport().state, b.getReport().state]).toEqual(['MASTER', 'BACKUP']);
   });
 
-  it('are both in FAULT while somebody else has the VIP, and serve when it has gone', () => {
+  it('both stay in FAULT while another host uses the VIP, and recover when it is gone', () => {
     const segment = new Segment();
     const config = configuration([instance()]);
     const hosts = [segment.host('a', '10.9.0.1', config), segment.host('b', '10.9.0.2', config)];
@@ -104,7 +107,7 @@ describe('two directors that start at once', () => {
     expect(hosts.map((host) => host.getReport().state)).toEqual(['MASTER', 'BACKUP']);
   });
 
-  it('and only one of them hears the other owner: the other one serves, and ends the FAULT', () => {
+  it('elect the one that sees no conflict, whose advertisement clears the FAULT of the other', () => {
     const segment = new Segment();
     const config = configuration([instance()]);
     const [a, b] = [segment.host('a', '10.9.0.1', config), segment.host('b', '10.9.0.2', config)];
@@ -114,9 +117,9 @@ describe('two directors that start at once', () => {
   });
 });
 
-describe('strangers', () => {
+describe('unknown routers', () => {
   it.each(['multicast', 'unicast'] as const)(
-    'that speak by multicast for the VRID of an instance by %s are in the report, and nothing comes of it',
+    'that use the VRID of a %s instance on multicast are reported and cause no state change',
     (transport) => {
       const segment = new Segment();
       const a = segment.host('a', '10.9.0.1', configuration([instance({ transport })]));

@@ -18,7 +18,7 @@ function createPair(
   return { segment, a, b };
 }
 
-/** a is MASTER. */
+/** Starts two directors and waits until a is MASTER. */
 function electMaster(
   more: Partial<InstanceConfig> = {},
   config?: Parameters<typeof createPair>[1],
@@ -33,7 +33,7 @@ function electMaster(
 const countVipHolders = (...hosts: readonly Host[]): number => hosts.filter((host) => host.has(VIP)).length;
 
 describe('election', () => {
-  it('the higher priority waits a shorter skew and becomes MASTER, announcing the VIP five times', () => {
+  it('makes the higher priority MASTER, which announces the VIP five times', () => {
     const { a, b } = electMaster();
     expect([a.has(VIP), b.has(VIP)]).toEqual([true, false]);
     expect(a.announced().length).toBe(5);
@@ -41,12 +41,12 @@ describe('election', () => {
     expect(a.getReport().cause).toBe('nobody else advertises');
   });
 
-  it('multicast does the same', () => {
+  it('works with multicast', () => {
     const { segment } = electMaster({ transport: 'multicast' });
     expect(new Set(segment.lan.sent.map(({ destination }) => destination))).toEqual(new Set(['224.0.0.18']));
   });
 
-  it('version 2 with a password does the same; another password is dropped and counted', () => {
+  it('works with version 2 and a password, and drops and counts packets with a wrong password', () => {
     const pass = (value: string): Partial<InstanceConfig> => ({
       version: 2,
       authentication: { pass: { source: 'literal', value } },
@@ -61,7 +61,7 @@ describe('election', () => {
     expect(b.lines.filter((line) => line.includes('packets are dropped')).length).toBe(1);
   });
 
-  it('keeps advertisements on a grid of the interval', () => {
+  it('sends advertisements on a fixed schedule without drift', () => {
     const { segment } = electMaster();
     const times = segment.lan.sent.map(({ atMs }) => atMs);
     segment.clock.advance(100_000);
@@ -71,7 +71,7 @@ describe('election', () => {
 });
 
 describe('losing the MASTER', () => {
-  it('a crash: the BACKUP takes over within master_down', () => {
+  it('after a crash, the BACKUP takes over within master_down', () => {
     const { segment, b } = electMaster();
     segment.lan.cut.add('a');
     const last = segment.lan.sent.at(-1)?.atMs ?? 0;
@@ -81,7 +81,7 @@ describe('losing the MASTER', () => {
     expect(b.getReport()).toMatchObject({ state: 'MASTER', cause: '10.9.0.1 is not heard any more' });
   });
 
-  it('a stop for good: priority 0, and the BACKUP waits its skew only', async () => {
+  it('after a stop, the BACKUP receives priority 0 and waits only for its skew time', async () => {
     const { segment, a, b } = electMaster();
     const stopped = a.loop.stop(true);
     segment.clock.advance(610);
@@ -90,7 +90,7 @@ describe('losing the MASTER', () => {
     await stopped;
   });
 
-  it('a split brain heals: the lower gives the VIP back, the winner announces again', () => {
+  it('after a split brain, the lower priority releases the VIP and the winner announces it again', () => {
     const { segment, a, b } = electMaster();
     segment.lan.cut.add('a');
     segment.clock.advance(10_000);
@@ -103,7 +103,7 @@ describe('losing the MASTER', () => {
     expect(a.frames.frames.length).toBeGreaterThan(before);
   });
 
-  it('nobody is pre-empted unless asked', () => {
+  it('a returning director preempts only if preempt is enabled', () => {
     for (const preempt of [false, true]) {
       const { segment, b } = electMaster({ preempt });
       segment.lan.cut.add('a');
@@ -122,8 +122,8 @@ describe('losing the MASTER', () => {
   });
 });
 
-describe('who is heard', () => {
-  it('is told with its time and priority, and stays when it falls silent', () => {
+describe('the report of received packets', () => {
+  it('has the time and priority of the last advertisement, even after the sender stops', () => {
     const { segment, a, b } = electMaster();
     expect(a.getReport()).toMatchObject({ source: '10.9.0.1', lastAdvert: null, lastDropped: {} });
     segment.clock.advance(1000);
@@ -135,7 +135,7 @@ describe('who is heard', () => {
     expect(b.getReport().lastAdvert).toEqual(lastAdvert);
   });
 
-  it('is told of what is dropped, by reason; of an instance that has gone nothing is kept', () => {
+  it('has the last dropped packet per reason, and is cleared when the instance is removed', () => {
     const pass = (value: string): Partial<InstanceConfig> => ({
       version: 2,
       authentication: { pass: { source: 'literal', value } },
@@ -151,8 +151,8 @@ describe('who is heard', () => {
   });
 });
 
-describe('yield', () => {
-  it.each([false, true])('gives the role away and does not take it back (preempt: %s)', (preempt) => {
+describe('a step-down request', () => {
+  it.each([false, true])('hands over the role and does not take it back (preempt: %s)', (preempt) => {
     const { segment, a, b } = electMaster({ preempt });
     a.loop.handleMessage({ type: 'yield', instance: 'public' });
     segment.clock.advance(610);
@@ -164,7 +164,7 @@ describe('yield', () => {
     expect([a.getReport().state, b.getReport().state, countVipHolders(a, b)]).toEqual(['BACKUP', 'MASTER', 1]);
   });
 
-  it('of an unknown instance, or by a BACKUP, changes nothing', () => {
+  it('is ignored for an unknown instance or a BACKUP', () => {
     const { b } = electMaster();
     b.loop.handleMessage({ type: 'yield', instance: 'public' });
     b.loop.handleMessage({ type: 'yield', instance: 'nobody' });
@@ -173,8 +173,8 @@ describe('yield', () => {
   });
 });
 
-describe('addresses', () => {
-  it('have a lifetime that outlives the process by master_down and a second', () => {
+describe('VIPs', () => {
+  it('expire about master_down plus one second after the process stops', () => {
     const { segment, a } = electMaster();
     segment.clock.advance(60_000);
     expect(a.kernel.addresses().find((candidate) => candidate.address === VIP)?.validSeconds).toBeGreaterThanOrEqual(4);
@@ -185,21 +185,21 @@ describe('addresses', () => {
     expect(a.has(VIP)).toBe(false);
   });
 
-  it('come back when someone deletes them, and only while MASTER', () => {
+  it('are restored after deletion, but only on the MASTER', () => {
     const { a, b } = electMaster();
     a.kernel.remove({ interface: 'eth1', address: address(VIP), prefixLength: 32 });
     expect(a.has(VIP)).toBe(true);
     expect(b.has(VIP)).toBe(false);
   });
 
-  it('go on the interface whose network contains them, unless they name one', () => {
+  it('go on the interface whose network contains them, unless an interface is configured', () => {
     const vips = [vip(VIP), vip('10.9.1.100'), vip('192.0.2.1'), vip('10.9.0.101', { interface: 'eth2' })];
     const { a } = electMaster({ vips });
     const where = new Map(a.kernel.addresses().map((item) => [item.address, item.ifindex]));
     expect(vips.map((vipConfig) => where.get(vipConfig.address))).toEqual([2, 3, 2, 3]);
   });
 
-  it('of a director without VRRP are held and renewed, and go when it stops for good', () => {
+  it('held without VRRP are renewed and restored, and are removed on stop', () => {
     const config = configuration([], { directors: [{ name: 'a', dips: [{ interface: 'eth1', address: address('10.9.0.1') }], vips: [vip('10.9.1.2')], ssh: {}, sysctl: {} }] }); // biome-ignore format: short
     const segment = new Segment();
     const a = segment.host('a', '10.9.0.1', config);
@@ -216,7 +216,7 @@ describe('addresses', () => {
 });
 
 describe('adoption after a restart', () => {
-  it('goes on as MASTER at once when its addresses were renewed lately', () => {
+  it('continues as MASTER immediately if the VIPs were renewed recently', () => {
     const { segment, a, b } = electMaster();
     void a.loop.stop(false);
     segment.clock.advance(2500);
@@ -226,7 +226,7 @@ describe('adoption after a restart', () => {
     expect([again.getReport().state, b.getReport().state, b.transitions.length]).toEqual(['MASTER', 'BACKUP', 1]);
   });
 
-  it('goes on as MASTER whatever its scripts start from, until they fail', () => {
+  it('ignores the start state of scripts and stays MASTER until one fails', () => {
     const script = { name: 'x', run: ['/bin/x'], intervalMs: 1000, timeoutMs: 1000, weight: 0, reverse: false, rise: 1, fall: 1, user: 'nobody', start: 'down' as const }; // biome-ignore format: short
     const track = { interfaces: [], scripts: [{ name: 'x', weight: 0 }], services: [], files: [] };
     const config = configuration([instance({ track })], { scripts: [script] });
@@ -247,7 +247,7 @@ describe('adoption after a restart', () => {
     expect(again.getReport()).toMatchObject({ state: 'MASTER', handingOver: { cause: 'tracked script x is down' } });
   });
 
-  it('listens one interval when they are older, and leaves them to a successor', () => {
+  it('waits one interval if the VIPs are stale, and releases them to a successor', () => {
     const { segment, a, b } = electMaster();
     void a.loop.stop(false);
     segment.clock.advance(DOWN + 500);
@@ -261,7 +261,7 @@ describe('adoption after a restart', () => {
 
 describe('the start gate', () => {
   const service = { name: 's' } as never;
-  it('keeps it BACKUP until the link has been up for a while', () => {
+  it('keeps the instance BACKUP until the link has been up for the configured time', () => {
     const { segment, a } = createPair({ startAfter: { linkUpMs: 20_000, verdicts: false } });
     segment.clock.advance(19_000);
     expect(a.getReport()).toMatchObject({ state: 'BACKUP', waitingFor: 'interface eth1 up for 20000 ms' });
@@ -269,7 +269,7 @@ describe('the start gate', () => {
     expect(a.getReport()).toMatchObject({ state: 'MASTER', waitingFor: null });
   });
 
-  it('waits for the first verdicts when there are services, for 10 s at most', () => {
+  it('waits at most 10 s for the first health check results if there are services', () => {
     const config = configuration([instance()], { services: [service] });
     const { segment, a } = createPair({}, config);
     segment.clock.advance(9500);
@@ -290,7 +290,7 @@ describe('trackers', () => {
   const reportScript = (host: Host, state: 'up' | 'down'): void =>
     host.loop.handleMessage({ type: 'tracking', scripts: { x: state }, services: {} });
 
-  it('of weight 0: down is FAULT, and the other takes over at once', () => {
+  it('with weight 0 cause FAULT when down, and the peer takes over immediately', () => {
     const { segment, a, b } = createPair(track(0));
     reportScript(a, 'up');
     reportScript(b, 'up');
@@ -304,7 +304,7 @@ describe('trackers', () => {
     expect(a.getReport().state).toBe('BACKUP');
   });
 
-  it('with a weight: the order of priorities turns, and turns back, when pre-emption is on', () => {
+  it('with a weight move the role to the peer and back if preempt is enabled', () => {
     const { segment, a, b } = createPair({ ...track(-20), preempt: true });
     reportScript(a, 'up');
     reportScript(b, 'up');
@@ -341,7 +341,7 @@ describe('trackers', () => {
           files: { '/run/hold': isDown ? 'down' : 'up' },
         }),
     ],
-  ])('%s with a weight moves the VIP there and back', (_name, some, setTrackerDown) => {
+  ])('tracking %s with a weight moves the VIP to the peer and back', (_name, some, setTrackerDown) => {
     const tracked = { interfaces: [], scripts: [], services: [], files: [], ...some };
     const { segment, a, b } = createPair({ track: tracked, preempt: true });
     for (const host of [a, b]) setTrackerDown(host, false);
@@ -355,7 +355,7 @@ describe('trackers', () => {
     expect([a.getReport().state, b.getReport().state, countVipHolders(a, b)]).toEqual(['MASTER', 'BACKUP', 1]);
   });
 
-  it('a file of weight 0 that exists is a fault, and a supervisor that says nothing of files changes nothing', () => {
+  it('an existing file with weight 0 causes FAULT, and a message without file states changes nothing', () => {
     const files = [{ path: '/run/hold', weight: 0 }];
     const { segment, a, b } = createPair({ track: { interfaces: [], scripts: [], services: [], files } });
     for (const { loop } of [a, b])
@@ -370,7 +370,7 @@ describe('trackers', () => {
     expect(b.getReport().state).toBe('MASTER');
   });
 
-  it('preempt_delay: a living MASTER of lower priority stays so long', () => {
+  it('preempt_delay keeps a lower-priority MASTER for the configured time', () => {
     const { segment, a, b } = createPair({ ...track(-20), preempt: true, preemptDelayMs: 30_000 });
     reportScript(a, 'up');
     reportScript(b, 'up');
@@ -382,7 +382,7 @@ describe('trackers', () => {
     expect([a.getReport().state, b.getReport().state]).toEqual(['BACKUP', 'MASTER']);
   });
 
-  it('preempt_delay: who comes back from a fault waits anew', () => {
+  it('preempt_delay restarts after a fault', () => {
     const { segment, a, b } = electMaster({ preempt: true, preemptDelayMs: 30_000 });
     const link = (running: boolean) => a.kernel.setLink({ index: 2, name: 'eth1', running });
     link(false);
@@ -398,7 +398,7 @@ describe('trackers', () => {
     expect([a.getReport().state, b.getReport().state]).toEqual(['MASTER', 'BACKUP']);
   });
 
-  it('unknown after a supervisor restart: nothing changes', () => {
+  it('an unknown state after a supervisor restart changes nothing', () => {
     const { segment, a } = createPair(track(0));
     reportScript(a, 'up');
     segment.clock.advance(5000);
@@ -407,7 +407,7 @@ describe('trackers', () => {
     expect(a.getReport().state).toBe('MASTER');
   });
 
-  it('the link itself: down is FAULT, up again is BACKUP', () => {
+  it('the instance enters FAULT when its link goes down and BACKUP when it comes up', () => {
     const { segment, a, b } = electMaster();
     a.kernel.setLink({ index: 2, name: 'eth1', running: false });
     expect(a.getReport()).toMatchObject({ state: 'FAULT', cause: 'interface eth1 is down' });
@@ -417,7 +417,7 @@ describe('trackers', () => {
     expect(a.getReport().state).toBe('BACKUP');
   });
 
-  it('the source address: without it no advertisement could be sent, unless it is back at once', () => {
+  it('a missing source address causes FAULT unless it returns within 200 ms', () => {
     const { segment, a } = electMaster();
     const own = { interface: 'eth1', address: address('10.9.0.1'), prefixLength: 24 };
     a.kernel.remove(own);
@@ -436,7 +436,7 @@ describe('trackers', () => {
 describe('a stall', () => {
   const lines = (host: Host): string[] => host.lines.filter((line) => line.includes('did not run'));
 
-  it('of a MASTER is measured and told, and it steps down before it sends', () => {
+  it('of a MASTER is measured and logged, and the MASTER steps down before sending', () => {
     const { segment, a, b } = electMaster();
     segment.lan.cut.add('b');
     const sent = segment.lan.sent.length;
@@ -451,7 +451,7 @@ describe('a stall', () => {
     expect(lines(b)).toHaveLength(1);
   });
 
-  it('is measured also where a packet of the successor is read before the timer fires', () => {
+  it('is measured even if a packet from the successor is read before the timer fires', () => {
     const { segment, a } = electMaster();
     const successor = segment.lan.host('successor').open(
       {
@@ -474,7 +474,7 @@ describe('a stall', () => {
     expect(lines(a)).toHaveLength(1);
   });
 
-  it('shorter than an interval is measured, and neither told nor acted upon', () => {
+  it('shorter than an interval is measured but not logged, and changes no state', () => {
     const { segment, a } = electMaster();
     segment.clock.stall(1500);
     segment.clock.advance(0);
@@ -496,13 +496,13 @@ describe('a sync group', () => {
   );
   const states = (host: Host): string[] => [host.getReport('public').state, host.getReport('inside').state];
 
-  it('becomes MASTER as a whole', () => {
+  it('becomes MASTER with all members together', () => {
     const { segment, a, b } = createPair({}, both);
     segment.clock.advance(5000);
     expect([states(a), states(b)]).toEqual([['MASTER', 'MASTER'], ['BACKUP', 'BACKUP']]); // biome-ignore format: short
   });
 
-  it('falls as a whole when one member is in fault, and the other director takes both', () => {
+  it('fails over completely when one member has a fault', () => {
     const { segment, a, b } = createPair({}, both);
     segment.clock.advance(5000);
     a.kernel.setLink({ index: 3, name: 'eth2', running: false });
@@ -517,7 +517,7 @@ describe('a sync group', () => {
     expect([states(a), states(b)]).toEqual([['BACKUP', 'BACKUP'], ['MASTER', 'MASTER']]); // biome-ignore format: short
   });
 
-  it('moves as a whole when what one member tracks lowers it', () => {
+  it('fails over completely when a tracker of one member lowers the priority', () => {
     const track = { interfaces: [], scripts: [{ name: 'x', weight: -20 }], services: [], files: [] };
     const [open, inside] = both.instances as [InstanceConfig, InstanceConfig];
     const { segment, a, b } = createPair({}, { ...both, instances: [{ ...open, track, preempt: true }, inside] });
@@ -535,7 +535,7 @@ describe('a sync group', () => {
     expect([states(a), states(b)]).toEqual([['MASTER', 'MASTER'], ['BACKUP', 'BACKUP']]); // biome-ignore format: short
   });
 
-  it('is yielded as a whole, and not taken back', () => {
+  it('is handed over completely on request and is not taken back', () => {
     const { segment, a, b } = createPair({}, both);
     segment.clock.advance(5000);
     a.loop.handleMessage({ type: 'yield', instance: 'inside' });
@@ -545,7 +545,7 @@ describe('a sync group', () => {
     expect([states(a), states(b)]).toEqual([['BACKUP', 'BACKUP'], ['MASTER', 'MASTER']]); // biome-ignore format: short
   });
 
-  it('is adopted as a whole', () => {
+  it('is adopted completely even if one member has lost its VIP', () => {
     const { segment, a } = createPair({}, both);
     segment.clock.advance(5000);
     void a.loop.stop(false);
@@ -567,14 +567,14 @@ describe('a new configuration', () => {
     expect(b.lines.filter((line) => line.includes('it advertises')).length).toBe(1);
   });
 
-  it('that is the same changes nothing', () => {
+  it('changes nothing if it is identical', () => {
     const { a } = electMaster();
     const before = a.getReport();
     a.loop.configure(configuration([instance()]), 'a');
     expect(a.getReport()).toEqual(before);
   });
 
-  it('ends an instance that is gone: priority 0, VIP out', () => {
+  it('stops a removed instance, which sends priority 0 and releases its VIP', () => {
     const { segment, a, b } = electMaster();
     a.loop.configure(configuration([]), 'a');
     expect([a.loop.report().instances, a.has(VIP)]).toEqual([[], false]);
@@ -582,7 +582,7 @@ describe('a new configuration', () => {
     expect(b.getReport().state).toBe('MASTER');
   });
 
-  it('with another VRID and other VIPs ends the old virtual router in its own name, and starts the new one', () => {
+  it('with another VRID and other VIPs sends priority 0 for the old VRID and starts the new instance', () => {
     const { segment, a, b } = electMaster();
     segment.lan.sent.length = 0;
     const vips = [vip('10.9.0.101')];
@@ -599,7 +599,7 @@ describe('a new configuration', () => {
     ['transport', { transport: 'multicast' }],
     ['password and version', { version: 2, authentication: { pass: { source: 'literal', value: 'new' } } }],
   ])(
-    'with another %s rolls through a BACKUP that is held: the MASTER keeps its VIPs, and there is never a second one',
+    'with another %s causes no failover and no second MASTER if the BACKUP is held and changed first',
     (_what, more) => {
       const { segment, a, b } = electMaster();
       const after = configuration([instance(more)]);
@@ -626,7 +626,7 @@ describe('a new configuration', () => {
     },
   );
 
-  it('with another version, and no hold, makes a second MASTER until both have it', () => {
+  it('with another version and no hold causes two MASTERs until both directors have it', () => {
     const { segment, a, b } = electMaster();
     b.loop.configure(configuration([instance({ version: 2 })]), 'b');
     segment.clock.advance(20_000);
@@ -636,7 +636,7 @@ describe('a new configuration', () => {
     expect([countVipHolders(a, b), a.getReport().state, b.getReport().state]).toEqual([1, 'MASTER', 'BACKUP']);
   });
 
-  it('that is broken is refused, and the old one stays in force', () => {
+  it('is rejected if it is invalid, and the old one stays active', () => {
     const { segment, a } = electMaster();
     expect(() => a.loop.configure({} as never, 'a')).toThrow();
     segment.clock.advance(5000);
@@ -644,8 +644,8 @@ describe('a new configuration', () => {
   });
 });
 
-describe('packets from nowhere', () => {
-  it('of unknown senders, other VRIDs and rubbish never change a state', () => {
+describe('unexpected packets', () => {
+  it('cause no state change (unknown sender, other VRID, malformed data)', () => {
     const { segment, a, b } = electMaster();
     const unknownSender = segment.lan.host('x').open(
       {

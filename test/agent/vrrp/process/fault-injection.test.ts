@@ -33,7 +33,7 @@ import type { Config } from '../../../../src/model/config/config.ts';
 import { address, configuration, instance, vip } from '../protocol/config-fixtures.ts';
 import { Director, FaultySegment, NO_NOISE } from './faulty-segment.ts';
 
-/** Ten thousand runs take minutes. */
+/** 10,000 runs take several minutes. */
 const SOAK_MS = 1_800_000;
 const RUNS = inject('soak') ? 10_000 : 100;
 const NAMES = ['a', 'b', 'c'] as const;
@@ -43,7 +43,7 @@ const RANKS = {
   'two alike': [110, 100, 100],
   owner: [100, 255, 90],
 };
-/** What the tracked script is worth: enough to turn any of the orders round. */
+/** Weight of the tracked script, large enough to change the order of the priorities. */
 const WEIGHT = -30;
 const VIPS = { public: '10.9.0.100', inside: '10.9.1.100' };
 
@@ -53,7 +53,7 @@ const later = (segment: FaultySegment, forMs: number, fn: () => void): void => {
   segment.clock.setTimer(segment.clock.now() + forMs, fn);
 };
 
-/** `forMs` after some of them, the process comes back. */
+/** Stalls, crashes, restarts, stops and holds end after `forMs`. */
 const FAULTS: Readonly<Record<string, InjectFault>> = {
   cut: ({ lan }, { name }) => lan.cut.add(name),
   heal: ({ lan, blockedPaths }, { name }) => {
@@ -134,7 +134,7 @@ const scenario = fc.record({
 
 type Scenario = typeof scenario extends fc.Arbitrary<infer Value> ? Value : never;
 
-/** Version 2 counts in seconds. */
+/** Version 2 intervals are whole seconds. */
 const getIntervalMs = ({ version, intervalMs }: Scenario): number => (version === 2 ? 1000 : intervalMs);
 
 function buildConfig(item: Scenario): Config {
@@ -192,7 +192,7 @@ class Run {
     this.#settle();
   }
 
-  /** Until T. */
+  /** Repairs all faults. It ends at time T (see the header comment). */
   #repairAll(): void {
     const segment = this.#segment;
     segment.noise = NO_NOISE;
@@ -219,7 +219,7 @@ class Run {
       Math.max(downMs, Math.max(linkUpMs, PROBE_ROUND_MS) + intervalMs) + 2 * NO_NOISE.delayMs + afterZeroMs;
     const wasHandedOver = this.#isHandedOver();
     this.#segment.clock.advance(settleMs);
-    // the change that preempt_delay is there for may be happening right now
+    // The preemption that preempt_delay postponed may be happening right now.
     if (preemptDelayMs > 0 && this.#masters('public').length > 1) this.#segment.clock.advance(2 * NO_NOISE.delayMs);
     this.#checkOne('in time');
     if (preempt && preemptDelayMs > 0) {
@@ -278,9 +278,9 @@ class Run {
   }
 }
 
-/** What was found once. */
+/** Scenarios that have revealed bugs. */
 const REGRESSIONS: readonly Scenario[] = [
-  // one gives its role away and does not hear that it is taken; the other gives it away, too
+  // a hands over and does not receive the successor's advertisements; then b hands over too.
   ...[false, true].map(
     (isGroup): Scenario => ({
       count: 2,
@@ -304,7 +304,7 @@ const REGRESSIONS: readonly Scenario[] = [
     }),
   ),
   {
-    // one gives its role away, and first hears the stronger of two that take it
+    // The MASTER hands over, two peers take over, and it receives the higher priority first.
     count: 3,
     ranks: 'owner',
     version: 2,
@@ -323,7 +323,7 @@ const REGRESSIONS: readonly Scenario[] = [
     ],
   },
   {
-    // both directors have a fault in one member of the group, one just after the other, and both are mended at once
+    // The same sync group member fails on both directors in quick succession, and both recover at the same time.
     count: 2,
     ranks: 'unequal',
     version: 2,
@@ -344,9 +344,9 @@ const REGRESSIONS: readonly Scenario[] = [
   },
 ];
 
-describe('directors that fail', () => {
+describe('directors under random faults', () => {
   it(
-    `are one MASTER again in time, and for good, in ${RUNS} runs`,
+    `\`converge to one stable MASTER in time (${RUNS} runs)\``,
     () => {
       fc.assert(
         fc.property(scenario, (item) => new Run(item).play()),

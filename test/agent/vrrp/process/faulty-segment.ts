@@ -1,6 +1,7 @@
 /**
- * Directors that fail: a process that can stand still, be killed, restarted, stopped or lose its power, on a segment that can lose,
- * delay, reorder and duplicate packets and be cut in one direction. Everything hangs on one clock and one seed.
+ * Simulated directors for fault injection. A process can stall, crash, restart, stop or lose power. The network can
+ * lose, delay, reorder and duplicate packets, and can be cut in one direction. One clock and one seed make each run
+ * reproducible.
  */
 import type { LoopDependencies } from '../../../../src/agent/vrrp/process/event-loop.ts';
 import type { InstanceReport } from '../../../../src/agent/vrrp/protocol/supervisor-messages.ts';
@@ -10,7 +11,10 @@ import { address } from '../protocol/config-fixtures.ts';
 import { type Random, seededRandom } from '../protocol/seeded-random.ts';
 import { type Host, Segment } from './simulated-segment.ts';
 
-/** A process's way to the kernel: shut, everything that would wake the process waits; dead, nothing comes through any more. */
+/**
+ * Sits between a process and its kernel. While the gate is shut, events are queued (a stall). After `kill`, they are
+ * discarded.
+ */
 class EventGate {
   #waiting: { readonly fn: () => void; readonly isPacket: boolean }[] = [];
   #isShut = false;
@@ -20,7 +24,7 @@ class EventGate {
     this.#isShut = true;
   }
 
-  /** Packets first, as the loop reads them before its timers; each kind in its order. */
+  /** Delivers the queued events, packets first, because the real loop reads packets before it runs timers. */
   open(): void {
     this.#isShut = false;
     const waiting = this.#waiting;
@@ -79,7 +83,7 @@ class EventGate {
   }
 }
 
-/** One director, alive or not. */
+/** A simulated director whose VRRP process may or may not be running. */
 export class Director {
   readonly name: string;
   readonly own: string;
@@ -111,7 +115,7 @@ export class Director {
     this.#host.loop.handleMessage({ type: 'ready' });
   }
 
-  /** Every transition of all its processes. */
+  /** Returns the transitions of all processes that this director has run. */
   history(): { readonly at: number; readonly text: string }[] {
     const all = this.#transitionsByProcess.flatMap((transitions, life) =>
       transitions.map((transition) => ({ ...transition, life })),
@@ -134,13 +138,13 @@ export class Director {
     return this.#host?.getReport(instance);
   }
 
-  /** Tells it something, as the supervisor does; a process that stands still hears it later. */
+  /** Sends a supervisor message. A stalled process receives it when it wakes. */
   handleMessage(message: Parameters<Host['loop']['handleMessage']>[0]): void {
     const host = this.#host;
     if (host !== undefined) this.#gate.pass(() => host.loop.handleMessage(message));
   }
 
-  /** Where others see it: not on the loopback, as a lame duck. */
+  /** Whether the VIP is on a real interface. A lame duck's loopback does not count. */
   has(vip: string): boolean {
     return this.#kernel.addresses().some((candidate) => candidate.address === vip && candidate.ifindex !== 1);
   }
@@ -153,7 +157,7 @@ export class Director {
     this.#gate.open();
   }
 
-  /** SIGKILL: nothing is said, what is in the kernel stays. */
+  /** Simulates SIGKILL: no packet is sent and the kernel state stays. */
   kill(): void {
     this.#gate.kill();
     this.#host = undefined;
@@ -161,8 +165,8 @@ export class Director {
   }
 
   /**
-   * SIGTERM; one that still waits for its successor when it is started again gets SIGKILL.
-   * @param release with the mark of a stop for good
+   * Simulates SIGTERM. A process that is still waiting for its successor at the next `start` is killed.
+   * @param release - whether this is a real stop rather than a restart
    */
   stop(release: boolean): void {
     this.wake();
@@ -186,21 +190,21 @@ export class Director {
   }
 }
 
-/** How packets fare. */
+/** Packet loss, duplication and delay. */
 export interface Noise {
-  /** Of 100. */
+  /** In percent. */
   readonly lost: number;
   readonly doubled: number;
   readonly delayMs: number;
 }
 
-/** A segment in good order. */
+/** A healthy network. */
 export const NO_NOISE: Noise = { lost: 0, doubled: 0, delayMs: 2 };
 
 export class FaultySegment extends Segment {
   readonly #random: Random;
   noise: Noise = NO_NOISE;
-  /** `from to`: nothing passes that way. */
+  /** Entries of the form `from to`. Packets in that direction are dropped. */
   readonly blockedPaths = new Set<string>();
 
   constructor(seed: number) {

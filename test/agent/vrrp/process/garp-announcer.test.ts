@@ -12,8 +12,8 @@ function vip(number: number, on = 'eth1'): VirtualAddress {
 }
 const vips = (count: number, on?: string): VirtualAddress[] => Array.from({ length: count }, (_, n) => vip(n, on));
 
-describe('the queue of announcements', () => {
-  it('gives every address its first round before any its second', () => {
+describe('AnnouncementQueue', () => {
+  it('announces every address once before starting the second round', () => {
     const queue = new AnnouncementQueue();
     queue.add(vips(3), 2, 0);
     expect(queue.takeDue(0).map((item) => item.address)).toEqual([
@@ -27,7 +27,7 @@ describe('the queue of announcements', () => {
     expect(queue.nextAtMs()).toBeNull();
   });
 
-  it('keeps the least time between two on an interface, whichever instance they are of, and only there', () => {
+  it('applies the minimum interval per interface, across instances', () => {
     const queue = new AnnouncementQueue();
     queue.add([vip(1)], 1, 0);
     queue.add([vip(2)], 2, 20);
@@ -48,7 +48,7 @@ describe('the queue of announcements', () => {
     ]);
   });
 
-  it('does not add up rounds of one address, so that it cannot grow without end', () => {
+  it('does not sum the rounds of repeated requests for one address', () => {
     const queue = new AnnouncementQueue();
     for (let count = 0; count < 1000; count++) queue.add([vip(1)], 3, 1000);
     let taken = 0;
@@ -56,7 +56,7 @@ describe('the queue of announcements', () => {
     expect(taken).toBe(3);
   });
 
-  it('forgets addresses that are no longer ours', () => {
+  it('drops the announcements of removed addresses', () => {
     const queue = new AnnouncementQueue();
     queue.add(vips(2), 5, 1000);
     queue.takeDue(0);
@@ -67,7 +67,7 @@ describe('the queue of announcements', () => {
   });
 });
 
-describe('the announcer', () => {
+describe('Announcer', () => {
   function announcer(beforeTurn: () => void = () => undefined) {
     const clock = new FakeClock(1000);
     const frames = new FakeFrameSender();
@@ -79,7 +79,7 @@ describe('the announcer', () => {
     };
   }
 
-  it('sends the first at once and a burst of many in pieces, so that timers get their turn', () => {
+  it('sends the first batch immediately and splits large bursts so that timers can run', () => {
     const sent: number[] = [];
     const { clock, frames, announcer: one } = announcer(() => sent.push(frames.frames.length));
     one.announce(vips(1000), 5, 0);
@@ -89,7 +89,7 @@ describe('the announcer', () => {
     expect(frames.frames.length).toBe(5000);
   });
 
-  it('asks before each later turn, and sends nothing of what was forgotten then', () => {
+  it('calls beforeBatch before each later batch and skips addresses cancelled there', () => {
     const held = vips(3);
     const { clock, frames, announcer: one } = announcer(() => one.cancel(held));
     one.announce(held, 5, 100);
@@ -97,7 +97,7 @@ describe('the announcer', () => {
     expect(frames.frames.length).toBe(1);
   });
 
-  it('is silent on interfaces without a MAC, and after its end', () => {
+  it('sends nothing on an interface without a MAC or after stop', () => {
     const { clock, frames, announcer: one } = announcer();
     one.announce(vips(3, 'lo'), 5, 0);
     one.announce(vips(3), 5, 100);

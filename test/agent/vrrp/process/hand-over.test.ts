@@ -1,4 +1,4 @@
-/** The planned hand-over of whole loops: make before break, whatever is lost on the way. */
+/** Tests the planned hand-over (make before break) between complete event loops, including packet loss. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ToVrrp } from '../../../../src/agent/vrrp/protocol/supervisor-messages.ts';
@@ -10,7 +10,7 @@ const VIP = '10.9.0.100';
 const YIELD = { type: 'yield', instance: 'public' } as const;
 const READY: Exclude<ToVrrp, { type: 'config' }> = { type: 'relay-ready', instance: 'public' };
 
-/** a is MASTER. */
+/** Starts two directors and waits until a is MASTER. */
 function electMaster(more: Partial<InstanceConfig> = {}, withinMs = 5000): { segment: Segment; a: Host; b: Host } {
   const segment = new Segment();
   const config = configuration([instance(more)]);
@@ -22,12 +22,12 @@ function electMaster(more: Partial<InstanceConfig> = {}, withinMs = 5000): { seg
 }
 
 const showVipHolders = (...hosts: readonly Host[]): string => hosts.map((host) => (host.has(VIP) ? 'X' : '.')).join('');
-/** Priorities that a host has sent. */
+/** Returns the priorities that a host has advertised. */
 const sent = (segment: Segment, host: string): (number | undefined)[] =>
   segment.lan.sent.filter((sentPacket) => sentPacket.host === host).map(({ payload }) => payload[2]);
 
 describe('the old MASTER', () => {
-  it('keeps its addresses until the successor has them, and then has them on the loopback only', () => {
+  it('keeps its VIPs until the successor has them, then moves them to the loopback', () => {
     const { segment, a, b } = electMaster();
     a.loop.handleMessage(YIELD);
     segment.clock.advance(609);
@@ -40,7 +40,7 @@ describe('the old MASTER', () => {
     expect([a.getLoopbackLifetime(VIP), a.getReport().lameDuckUntil]).toEqual([undefined, undefined]);
   });
 
-  it('announces nothing while it hands over and afterwards', () => {
+  it('sends no announcements during or after the hand-over', () => {
     const { segment, a } = electMaster({ garp: { ...instance().garp, refreshMs: 500 } });
     a.loop.handleMessage(YIELD);
     const before = a.frames.frames.length;
@@ -48,7 +48,7 @@ describe('the old MASTER', () => {
     expect(a.frames.frames.length).toBe(before);
   });
 
-  it('ends its silence when told that no connection is left', () => {
+  it('ends the lame-duck period when the supervisor reports no remaining connections', () => {
     const { segment, a } = electMaster();
     a.loop.handleMessage(YIELD);
     segment.clock.advance(1000);
@@ -56,7 +56,7 @@ describe('the old MASTER', () => {
     expect([a.getLoopbackLifetime(VIP), a.getReport().lameDuckUntil]).toEqual([undefined, undefined]);
   });
 
-  it('takes over again with its addresses where they belong', () => {
+  it('moves the VIPs back to their interfaces when it becomes MASTER again', () => {
     const { segment, a, b } = electMaster();
     a.loop.handleMessage(YIELD);
     segment.clock.advance(2000);
@@ -70,7 +70,7 @@ describe('the old MASTER', () => {
     ]);
   });
 
-  it('goes on when nobody takes it, and says so', () => {
+  it('stays MASTER and reports it when no peer takes over', () => {
     const { segment, a, b } = electMaster();
     segment.lan.cut.add('b');
     segment.lan.sent.length = 0;
@@ -89,10 +89,10 @@ describe('the old MASTER', () => {
       'kept',
     ]);
     expect(a.has(VIP)).toBe(true);
-    expect(b.getReport().state).toBe('MASTER'); // it hears nobody
+    expect(b.getReport().state).toBe('MASTER'); // b is cut off and receives no advertisements.
   });
 
-  it('goes on where there is nobody else', () => {
+  it('stays MASTER when it has no peers', () => {
     const { a } = electMaster();
     const segment = new Segment();
     const speakers = instance().speakers.slice(0, 1);
@@ -106,7 +106,7 @@ describe('the old MASTER', () => {
     expect(a.has(VIP)).toBe(true);
   });
 
-  it('says priority 0 again each interval: a lost one costs nothing', () => {
+  it('repeats priority 0 every interval, so the hand-over survives a lost packet', () => {
     const { segment, a, b } = electMaster();
     segment.lan.cut.add('a');
     a.loop.handleMessage(YIELD);
@@ -116,7 +116,7 @@ describe('the old MASTER', () => {
     expect([showVipHolders(a, b), a.getReport().state, b.getReport().state]).toEqual(['.X', 'BACKUP', 'MASTER']);
   });
 
-  it('is silenced, too, when a director pre-empts it; a speaker that is none has it delete', () => {
+  it('becomes a lame duck when a director preempts it, but deletes its VIPs for a foreign router', () => {
     for (const isForeign of [false, true]) {
       const segment = new Segment();
       const speakers = isForeign ? instance().speakers.slice(1) : instance().speakers;
@@ -133,7 +133,7 @@ describe('the old MASTER', () => {
     }
   });
 
-  it('that hands over to a speaker that is no director of ours is in its way until that one speaks, and no longer', () => {
+  it('keeps its VIPs until a foreign successor advertises, then deletes them', () => {
     const segment = new Segment();
     const speakers = instance().speakers.slice(0, 1);
     const a = segment.host(
@@ -151,8 +151,8 @@ describe('the old MASTER', () => {
   });
 });
 
-describe('a stop for good', () => {
-  it('waits for the successor, and leaves the rest to the kernel for a minute', async () => {
+describe('a stop with release', () => {
+  it('waits for the successor and leaves the VIPs on the loopback for a minute', async () => {
     const { segment, a, b } = electMaster();
     let isOver = false;
     const stopped = a.loop.stop(true).then(() => {
@@ -168,7 +168,7 @@ describe('a stop for good', () => {
     expect(a.getLoopbackLifetime(VIP)).toBeUndefined();
   });
 
-  it('waits 5 s at most when nobody takes it, and then lets go', async () => {
+  it('releases the VIPs after 5 s if no peer takes over', async () => {
     const { segment, a, b } = electMaster({ advertIntervalMs: 5000 }, 30_000);
     segment.lan.cut.add('b');
     const stopped = a.loop.stop(true);
@@ -179,7 +179,7 @@ describe('a stop for good', () => {
     expect([a.has(VIP), a.getLoopbackLifetime(VIP), b.has(VIP)]).toEqual([false, undefined, false]);
   });
 
-  it('of a lame duck shortens its time', async () => {
+  it('shortens the remaining time of a lame duck', async () => {
     const { segment, a } = electMaster();
     a.loop.handleMessage(YIELD);
     segment.clock.advance(2000);
@@ -187,7 +187,7 @@ describe('a stop for good', () => {
     expect(a.getLoopbackLifetime(VIP)).toBe(60);
   });
 
-  it('goes on to the end whatever configuration comes meanwhile', async () => {
+  it('completes even if a new configuration arrives', async () => {
     const { segment, a, b } = electMaster();
     const stopped = a.loop.stop(true);
     a.loop.configure(configuration([]), 'a');
@@ -198,7 +198,7 @@ describe('a stop for good', () => {
 });
 
 describe('a restart', () => {
-  it('of a lame duck finds its silent addresses, and ends them in time', () => {
+  it('of a lame duck finds the VIPs on the loopback and can remove them', () => {
     const { segment, a, b } = electMaster();
     a.loop.handleMessage(YIELD);
     segment.clock.advance(10_000);
@@ -209,7 +209,7 @@ describe('a restart', () => {
     expect([again.getLoopbackLifetime(VIP), showVipHolders(again, b)]).toEqual([undefined, '.X']);
   });
 
-  it('of one that hands over goes on as MASTER: nobody has taken it yet', () => {
+  it('during a hand-over continues as MASTER if no peer has taken over yet', () => {
     const { segment, a, b } = electMaster();
     a.loop.handleMessage(YIELD);
     segment.clock.advance(100);
@@ -220,8 +220,8 @@ describe('a restart', () => {
   });
 });
 
-describe('an address that a realserver has on the loopback of the same host for ever', () => {
-  it('stays there, with its lifetime, before and after', () => {
+describe('a permanent loopback VIP on a director that is also a realserver', () => {
+  it('is not changed by the lame-duck period', () => {
     const { segment, a } = electMaster();
     a.kernel.add({ interface: 'lo', address: address(VIP), prefixLength: 32, scope: 'global', label: null, broadcast: null, validSeconds: null }); // biome-ignore format: short
     a.loop.handleMessage(YIELD);
@@ -233,7 +233,7 @@ describe('an address that a realserver has on the loopback of the same host for 
 });
 
 describe('the successor', () => {
-  it('waits for its supervisor to have prepared the relay', () => {
+  it('waits until its supervisor has set up the relay', () => {
     const { segment, a, b } = electMaster();
     b.isSupervised = true;
     a.loop.handleMessage(YIELD);
@@ -248,7 +248,7 @@ describe('the successor', () => {
     ]);
   });
 
-  it('asks also when priority 0 is the first that it hears', () => {
+  it('requests the relay even if its first received advertisement has priority 0', () => {
     const segment = new Segment();
     const config = configuration([instance()]);
     const a = segment.host('a', '10.9.0.1', config);
@@ -261,7 +261,7 @@ describe('the successor', () => {
     expect(showVipHolders(a, b)).toBe('X.');
   });
 
-  it('asks once, however often priority 0 is said, and gives up waiting after three seconds', () => {
+  it('requests the relay only once and stops waiting after three seconds', () => {
     const { segment, a, b } = electMaster({ advertIntervalMs: 100 });
     b.isSupervised = true;
     a.loop.handleMessage(YIELD);
@@ -272,7 +272,7 @@ describe('the successor', () => {
     expect(b.notifications.filter(({ type }) => type === 'relay').length).toBe(1);
   });
 
-  it('announces once more when the other has fallen silent', () => {
+  it('announces the VIPs again after the old MASTER has stepped down', () => {
     const { segment, a, b } = electMaster();
     a.loop.handleMessage(YIELD);
     segment.clock.advance(700);
@@ -281,7 +281,7 @@ describe('the successor', () => {
     expect(b.frames.frames.length).toBe(before + 1);
   });
 
-  it('is the one that is not held', () => {
+  it('is the BACKUP that is not held', () => {
     const segment = new Segment();
     const speakers = ['a', 'b', 'c'].map((director, index) => ({
       director,
@@ -306,7 +306,7 @@ describe('the successor', () => {
   });
 });
 
-describe('whatever is lost or late on the way', () => {
+describe('with random packet loss and delays', () => {
   const track = { ...instance().track, scripts: [{ name: 'x', weight: -50 }] };
   const script = (x: 'up' | 'down') => ({ type: 'tracking', scripts: { x }, services: {} }) as const;
   const ACTS: Readonly<Record<string, (a: Host, b: Host) => void>> = {
@@ -323,7 +323,7 @@ describe('whatever is lost or late on the way', () => {
     act: fc.constantFrom(...Object.values(ACTS)),
   });
 
-  it('somebody has the address at every moment of a hand-over', { timeout: 300_000 }, () => {
+  it('at least one director has the VIP at every moment of a hand-over', { timeout: 300_000 }, () => {
     fc.assert(
       fc.property(fc.boolean(), fc.array(turn, { maxLength: 30 }), (isSupervised, turns) => {
         const { segment, a, b } = electMaster({ track, advertIntervalMs: 200 }, 15_000);

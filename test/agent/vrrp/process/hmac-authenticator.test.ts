@@ -1,4 +1,7 @@
-/** Directors that sign, on an imagined segment: who is believed, and that no clock silences anybody. */
+/**
+ * Tests signed advertisements on a simulated network: which packets are accepted, and that clock changes cause no
+ * failover.
+ */
 import { createHmac } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { createRecordingSerializer, type RecordingLine } from '../../../../src/agent/vrrp/protocol/recording-format.ts';
@@ -15,7 +18,7 @@ import { Segment } from './simulated-segment.ts';
 const TRAILER = 28;
 const VIP = '10.9.0.100';
 
-/** Sends to b as if it were a. */
+/** Returns a function that sends a payload to both directors with a forged source address. */
 function createForger(segment: Segment, source = '10.9.0.1'): (payload: Uint8Array) => void {
   const options = {
     interface: 'eth1',
@@ -61,14 +64,14 @@ describe('two directors that sign', () => {
     expect(b.host.getReport().hmac).toEqual({ mode: 'enforce', keyId: 7, signsWith: 7, agreed: true, settled: true, formerAt: null }); // biome-ignore format: short
   });
 
-  it('one that gives the role away signs that, too', () => {
+  it('a resigning MASTER signs its priority-0 advertisement', () => {
     const { segment, a, b } = electMaster();
     void a.host.loop.stop(true);
     segment.clock.advance(700);
     expect(b.state).toBe('MASTER');
   });
 
-  it('another key of the same number, and one of another, are told apart; each hears nobody', () => {
+  it('a wrong key and an unknown key ID are dropped with different reasons', () => {
     for (const [key, reason] of [
       [`7 hex:${'aa'.repeat(32)}`, 'hmac-wrong'],
       [`8 hex:${'0f'.repeat(32)}`, 'hmac-unknown-key'],
@@ -83,7 +86,7 @@ describe('two directors that sign', () => {
     }
   });
 
-  it('one that does not sign drops what is signed, as too long', () => {
+  it('a director without HMAC drops signed packets as too long', () => {
     const segment = new Segment();
     new Director(segment, 'a', '10.9.0.1', hmac());
     const b = new Director(segment, 'b', '10.9.0.2', {});
@@ -104,8 +107,8 @@ describe('two directors that sign', () => {
   });
 });
 
-describe('an enemy without the key', () => {
-  it('that says priority 255, unsigned or with a trailer of its own making, changes nothing', () => {
+describe('an attacker without the key', () => {
+  it('cannot change any state with unsigned or wrongly signed advertisements', () => {
     const { segment, a, b } = electMaster();
     const send = createForger(segment, '10.9.0.2');
     const sendAsA = createForger(segment);
@@ -135,7 +138,7 @@ describe('an enemy without the key', () => {
     expect(b.host.lines.filter((line) => line.includes('packets are dropped: hmac-missing')).length).toBe(1);
   });
 
-  it('that repeats all a dead MASTER ever said, neither keeps its successor waiting nor disturbs it', () => {
+  it('cannot delay or disturb the successor by replaying the packets of a dead MASTER', () => {
     const pair = electMaster();
     const { segment, b } = pair;
     segment.clock.advance(30_000);
@@ -153,7 +156,7 @@ describe('an enemy without the key', () => {
     expect(b.dropped['hmac-replayed']).toBeGreaterThan(40);
   });
 
-  it('that repeats it to one that has just started is heard no longer than its recording lasts', () => {
+  it('can delay a newly booted BACKUP only for as long as the captured packets last', () => {
     const pair = electMaster();
     const { segment, b } = pair;
     segment.clock.advance(600_000);
@@ -185,7 +188,7 @@ describe('clocks', () => {
     40 * 365 * 86_400_000,
   ];
 
-  it.each(STEPS)("the MASTER's is set by %d ms, and nobody notices", (step) => {
+  it.each(STEPS)("stepping the MASTER's clock by %d ms causes no drops and no failover", (step) => {
     const { segment, a, b } = electMaster();
     a.wallOffsetMs += step;
     for (let minute = 0; minute < 10; minute++) segment.clock.advance(60_000);
@@ -193,7 +196,7 @@ describe('clocks', () => {
     expect(b.dropped).toEqual({});
   });
 
-  it.each(STEPS)("the BACKUP's is set by %d ms, and nobody notices; it takes over, and is heard", (step) => {
+  it.each(STEPS)("stepping the BACKUP's clock by %d ms causes no failover, and a later hand-over works", (step) => {
     const { segment, a, b } = electMaster();
     b.wallOffsetMs += step;
     segment.clock.advance(600_000);
@@ -203,7 +206,7 @@ describe('clocks', () => {
     expect([a.state, b.state]).toEqual(['BACKUP', 'MASTER']);
   });
 
-  it.each(STEPS)("the MASTER's is set by %d ms while its process restarts, again and again", (step) => {
+  it.each(STEPS)("stepping the MASTER's clock by %d ms across repeated restarts causes no failover", (step) => {
     const { segment, a, b } = electMaster();
     segment.clock.advance(30_000);
     for (let count = 0; count < 5; count++) {
@@ -215,7 +218,7 @@ describe('clocks', () => {
     expect([a.state, b.state, b.host.transitions.length]).toEqual(['MASTER', 'BACKUP', 1]);
   });
 
-  it.each(STEPS)("the BACKUP's is set by %d ms while its process restarts", (step) => {
+  it.each(STEPS)("stepping the BACKUP's clock by %d ms during a restart causes no drops", (step) => {
     const { segment, a, b } = electMaster();
     segment.clock.advance(30_000);
     b.wallOffsetMs += step;
@@ -226,7 +229,7 @@ describe('clocks', () => {
   });
 
   it.each(STEPS)(
-    'a director boots with a clock that is off by %d ms: it does not become a second MASTER, and takes over from a dead one',
+    'a director that boots with a clock error of %d ms stays BACKUP and takes over when the MASTER dies',
     (step) => {
       const { segment, a, b } = electMaster();
       segment.clock.advance(30_000);
@@ -240,7 +243,7 @@ describe('clocks', () => {
     },
   );
 
-  it('of a MASTER that booted a day and more ahead comes back in step, and is followed', () => {
+  it('a MASTER that booted more than a day ahead is accepted after its clock is corrected', () => {
     const segment = new Segment();
     const a = new Director(segment, 'a', '10.9.0.1', hmac(), 40 * 365 * 86_400_000);
     const b = new Director(segment, 'b', '10.9.0.2', hmac());
@@ -252,7 +255,7 @@ describe('clocks', () => {
     expect(b.host.getReport()).toMatchObject({ master: '10.9.0.1' });
   });
 
-  it('half a window apart are told, once', () => {
+  it('a skew of more than half the window is logged once', () => {
     const segment = new Segment();
     new Director(segment, 'a', '10.9.0.1', hmac(), 3000);
     const b = new Director(segment, 'b', '10.9.0.2', hmac());
@@ -262,8 +265,8 @@ describe('clocks', () => {
   });
 });
 
-describe('a recording of directors that sign', () => {
-  it('has no key in it, and replays bit for bit, also where one waits because of a clock', () => {
+describe('a recording with HMAC enabled', () => {
+  it('contains no key and replays exactly, including waits caused by clock skew', () => {
     const segment = new Segment();
     const a = new Director(segment, 'a', '10.9.0.1', hmac(), 3_600_000);
     const b = new Director(segment, 'b', '10.9.0.2', hmac());

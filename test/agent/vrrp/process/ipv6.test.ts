@@ -1,4 +1,4 @@
-/** IPv6 virtual routers in the loop, beside what loop.test.ts shows of IPv4. */
+/** Tests IPv6 instances in the event loop. event-loop.test.ts covers IPv4. */
 import { describe, expect, it } from 'vitest';
 import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.ts';
 import { address, configuration, instance, instance6, vip } from '../protocol/config-fixtures.ts';
@@ -20,13 +20,13 @@ describe('an IPv6 virtual router', () => {
   it.each([
     ['unicast', 'fd09::1', 'fd09::2'],
     ['multicast', 'fe80::1', 'ff02::12'],
-  ] as const)('by %s: speaks from %s to %s', (transport, source, destination) => {
+  ] as const)('with %s sends from %s to %s', (transport, source, destination) => {
     const { segment, b } = electMaster({ transport });
     expect(new Set(segment.lan.sent.map((sentPacket) => sentPacket.destination))).toEqual(new Set([destination]));
     expect(b.getReport()).toMatchObject({ master: source, dropped: {} });
   });
 
-  it('holds its VIP deprecated, so that it is no source of the host, and renews its lifetime', () => {
+  it('marks its VIP as deprecated, so that it is not used as a source address, and renews its lifetime', () => {
     const { segment, a, b } = electMaster();
     segment.clock.advance(60_000);
     const held = a.kernel.addresses().find((candidate) => candidate.address === VIP);
@@ -35,7 +35,7 @@ describe('an IPv6 virtual router', () => {
     expect(b.has(VIP)).toBe(false);
   });
 
-  it('announces by neighbour advertisements to all nodes', () => {
+  it('announces its VIP with neighbour advertisements to all nodes', () => {
     const { a } = electMaster();
     const kinds = a.announced().map((frame) => Buffer.from(frame.subarray(0, 14)).toString('hex'));
     expect(kinds).toEqual(Array.from({ length: 5 }, () => '333300000001' + '020000000001' + '86dd'));
@@ -51,7 +51,7 @@ describe('an IPv6 virtual router', () => {
     expect([again.getReport().state, b.transitions.length]).toEqual(['MASTER', 1]);
   });
 
-  it('stands beside an IPv4 one with the same VRID on the same interface', () => {
+  it('coexists with an IPv4 instance that has the same VRID and interface', () => {
     const segment = new Segment();
     const config = configuration([
       instance({ transport: 'multicast' }),
@@ -65,20 +65,20 @@ describe('an IPv6 virtual router', () => {
     expect([a.has('10.9.0.100'), a.has(VIP)]).toEqual([true, true]);
   });
 
-  it('puts a link-local VIP on its own interface, and extra VIPs of both families where their networks are', () => {
+  it('puts a link-local VIP on the instance interface and extra VIPs on the interfaces of their networks', () => {
     const { a } = electMaster({ vips: [vip('fe80::100'), vip(VIP)], extraVips: [vip('10.9.1.100'), vip('fd19::100')] });
     const where = new Map(a.kernel.addresses().map((item) => [item.address as string, item.ifindex]));
     expect(['fe80::100', VIP, '10.9.1.100', 'fd19::100'].map((item) => where.get(item))).toEqual([2, 2, 3, 3]);
   });
 });
 
-describe('the link-local address that multicast is sent from', () => {
+describe('the link-local source address for multicast', () => {
   const multicast = configuration([instance6({ transport: 'multicast' })]);
   const remove = (host: Host, text: string): void => {
     host.kernel.remove({ interface: 'eth1', address: address(text), prefixLength: 64 });
   };
 
-  it('that is not there yet is a fault, and is taken up when it appears', () => {
+  it('causes FAULT while it is missing and is used as soon as it appears', () => {
     const segment = new Segment();
     const kernel = segment.kernel('10.9.0.1');
     kernel.remove({ interface: 'eth1', address: address('fe80::1'), prefixLength: 64 });
@@ -93,7 +93,7 @@ describe('the link-local address that multicast is sent from', () => {
     expect(segment.lan.sent.length).toBeGreaterThan(0);
   });
 
-  it('that changes under a MASTER takes it to FAULT and back as BACKUP, where the peer has the VIP by then', () => {
+  it('when replaced on a MASTER, causes FAULT and then BACKUP while the peer takes over', () => {
     const { segment, a, b } = electMaster({ transport: 'multicast' });
     remove(a, 'fe80::1');
     expect([a.getReport().state, a.has(VIP)]).toEqual(['FAULT', false]);
@@ -106,7 +106,7 @@ describe('the link-local address that multicast is sent from', () => {
     expect([a.getReport().state, a.has(VIP)]).toEqual(['MASTER', true]);
   });
 
-  it('that goes while there is a second one: the second is spoken from', () => {
+  it('is replaced by a second link-local address when it is removed', () => {
     const { segment, a, b } = electMaster({ transport: 'multicast' });
     segment.addAddress(b.kernel, 'eth1', 'fe80::22', 64);
     remove(b, 'fe80::2');

@@ -1,4 +1,4 @@
-/** Another key, and signing that begins or ends, on an imagined segment: no advertisement is lost by it. */
+/** Tests on a simulated network that no advertisement is dropped when the HMAC key or mode changes. */
 import { describe, expect, it } from 'vitest';
 import {
   finishRotation,
@@ -10,7 +10,7 @@ import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.
 import { instance } from '../protocol/config-fixtures.ts';
 import { electMaster, hmac, type Pair } from './signing-directors.ts';
 
-describe('a change of protection, one director after the other', () => {
+describe('an HMAC change applied to one director at a time', () => {
   const OTHER = `9 hex:${'a5'.repeat(32)}`;
   const CHANGES: [string, Partial<InstanceConfig>, Partial<InstanceConfig>][] = [
     ['another key', hmac(), hmac('enforce', OTHER)],
@@ -22,7 +22,7 @@ describe('a change of protection, one director after the other', () => {
     ['from permissive to another key', hmac('permissive'), hmac('enforce', OTHER)],
   ];
 
-  /** The steps of an apply, a director at a time, and what the supervisors then learn. */
+  /** Returns the steps of an apply: each director is configured, then each supervisor advances the rotation. */
   function listRotationSteps(
     { a, b }: Pair,
     before: Partial<InstanceConfig>,
@@ -41,7 +41,7 @@ describe('a change of protection, one director after the other', () => {
     ];
   }
 
-  /** a falls silent, b takes over, and when a is back both hear each other: the split brain heals. */
+  /** Cuts off a until b takes over, then reconnects a and checks that the split brain ends. */
   function crash({ segment, a, b }: Pair): void {
     segment.lan.cut.add('a');
     segment.clock.advance(5000);
@@ -51,7 +51,7 @@ describe('a change of protection, one director after the other', () => {
     expect([a.state, b.state]).toEqual(['MASTER', 'BACKUP']);
   }
 
-  it.each(CHANGES)('%s: nothing is dropped, and nobody moves', (_name, before, after) => {
+  it.each(CHANGES)('%s: causes no dropped packet and no failover', (_name, before, after) => {
     const pair = electMaster(before);
     for (const step of listRotationSteps(pair, before, after)) {
       step();
@@ -65,7 +65,7 @@ describe('a change of protection, one director after the other', () => {
     expect(b.host.getReport().hmac).toEqual(expected);
   });
 
-  it.each(CHANGES)('%s: at every step a dead MASTER is replaced, and heard when it is back', (_name, before, after) => {
+  it.each(CHANGES)('%s: failover and split-brain recovery work at every step', (_name, before, after) => {
     const pair = electMaster(before);
     for (const step of listRotationSteps(pair, before, after)) {
       step();
@@ -75,7 +75,7 @@ describe('a change of protection, one director after the other', () => {
     expect([pair.a.dropped, pair.b.dropped]).toEqual([{}, {}]);
   });
 
-  it('tells which key is in use, and when the former was last believed', () => {
+  it('reports the key in use and when the previous key was last accepted', () => {
     const { segment, b } = electMaster();
     b.configure(hmac('enforce', OTHER));
     segment.clock.advance(2000);

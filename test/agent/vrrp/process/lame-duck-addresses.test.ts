@@ -1,4 +1,7 @@
-/** An IPv6 address that moves between its interface and the loopback is the host's own at every moment, and before it is announced. */
+/**
+ * Tests that an IPv6 VIP stays local while it moves between its interface and the loopback, and is usable before it is
+ * announced.
+ */
 import { expect, it, vi } from 'vitest';
 import type { Announcer } from '../../../../src/agent/vrrp/process/garp-announcer.ts';
 import { LameDuckAddresses } from '../../../../src/agent/vrrp/process/lame-duck-addresses.ts';
@@ -24,20 +27,20 @@ function host(isUsable = true) {
   return { steps, log, virtual, silent: new LameDuckAddresses(kernel, virtual, vi.fn()) };
 }
 
-it('leaves its interface when it is usable on the loopback', () => {
+it('removes a VIP from its interface only after it is usable on the loopback', () => {
   const { steps, silent } = host();
   silent.moveToLoopback(VIPS, 60);
   expect(steps).toEqual(['add lo', 'wait', 'remove eth1']);
 });
 
-it('leaves the loopback when it is usable on its interface', () => {
+it('removes a VIP from the loopback only after it is usable on its interface', () => {
   const { steps, virtual, silent } = host();
   virtual.addOrRenew(VIPS, 4);
   silent.removeFromLoopback(VIPS);
   expect(steps).toEqual(['add eth1', 'wait', 'remove lo']);
 });
 
-it.each([true, false])('is announced whether the wait succeeded (%s), and only a vain one is logged', (isUsable) => {
+it.each([true, false])('announces a VIP regardless of the wait result (%s) and logs only a timeout', (isUsable) => {
   const { steps, virtual, log } = host(isUsable);
   virtual.announce(VIPS, 1, 0);
   expect(steps).toEqual(['wait', 'announce']);
@@ -46,7 +49,7 @@ it.each([true, false])('is announced whether the wait succeeded (%s), and only a
   );
 });
 
-it('is announced when it is usable, and renewed without a wait', () => {
+it('waits before announcing a VIP, but not before renewing it', () => {
   const { steps, virtual } = host();
   virtual.addOrRenew(VIPS, 4);
   virtual.announce(VIPS, 1, 0);

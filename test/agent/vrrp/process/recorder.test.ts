@@ -1,4 +1,4 @@
-/** Recordings that the loop writes: where, for whom, how long; and that they replay. */
+/** Tests the location, permissions and size limits of recordings, and that they replay. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -36,7 +36,7 @@ function createPair(): { segment: Segment; a: Host; b: Host } {
 }
 
 describe('a recording of the loop', () => {
-  it('begins and ends when asked, in the middle of things, and replays', async () => {
+  it('can be started and stopped on a running loop, and replays', async () => {
     const { segment, b } = createPair();
     segment.clock.advance(5000);
     const recording = createRecordingControl(b);
@@ -57,27 +57,27 @@ describe('a recording of the loop', () => {
     expect(readFileSync(path ?? '', 'utf8')).not.toContain('s3cret');
   });
 
-  it('is for root alone', async () => {
+  it('is readable only by its owner', async () => {
     const recording = createRecordingControl(createPair().a);
     const { path } = recording.start();
     await recording.end('stopped');
     expect([statSync(folder()).mode & 0o777, statSync(path ?? '').mode & 0o777]).toEqual([0o700, 0o600]);
   });
 
-  it('runs once at a time, and says so when none runs or none can be', async () => {
+  it('reports an error if one is already running, none is running, or the file cannot be created', async () => {
     const { a } = createPair();
     const recording = createRecordingControl(a);
     expect(await recording.end('asked')).toMatchObject({ path: null, error: 'nothing is recorded' });
     const { path } = recording.start();
     expect(recording.start()).toMatchObject({ path, error: 'a recording runs already' });
     await recording.end('asked');
-    expect(recording.start().error).toMatch(/EEXIST/); // never over one that is there
+    expect(recording.start().error).toMatch(/EEXIST/); // An existing file is never overwritten.
     writeFileSync(join(state, 'file'), '');
     const nowhere = new RecordingControl(a.loop, () => ({ folder: join(state, 'file/x'), log, wallMs: WALL_MS }));
     expect(nowhere.start().error).toMatch(/ENOTDIR/);
   });
 
-  it('is one of eight: the oldest makes room, what is none of ours stays', async () => {
+  it('keeps the newest eight files and leaves other files alone', async () => {
     mkdirSync(folder());
     for (const name of ['notes.txt', '2026.jsonl']) writeFileSync(join(folder(), name), '');
     for (let count = 0; count < 10; count++) {
@@ -92,7 +92,7 @@ describe('a recording of the loop', () => {
   });
 });
 
-describe('a recorder', () => {
+describe('Recorder', () => {
   const router = newRouter(0);
   const createRecorder = (longestBytes?: number): Recorder => {
     const bound = longestBytes === undefined ? {} : { longestBytes };
@@ -102,7 +102,7 @@ describe('a recorder', () => {
     for (let step = 0; step < count; step++) recorder.step({ type: 'time' }, [], step, router);
   };
 
-  it('ends by itself when it is full', async () => {
+  it('stops when it reaches the size limit', async () => {
     const recorder = createRecorder(10_000);
     fill(recorder, 1000);
     expect(recorder.isEnded).toBe(true);
@@ -114,9 +114,9 @@ describe('a recorder', () => {
     expect(lines).toEqual([expect.stringContaining('"reason":"full"')]);
   });
 
-  it('ends by itself rather than wait for the disk or remember without end', async () => {
+  it('stops instead of blocking or buffering without limit when the disk is slow', async () => {
     const recorder = createRecorder();
-    fill(recorder, 200_000); // in one turn of the loop, so nothing is written meanwhile
+    fill(recorder, 200_000); // Synchronous, so the stream cannot write in between.
     expect(recorder.isEnded).toBe(true);
     expect(recorder.bytes).toBeLessThan(2 * 1024 * 1024);
     await recorder.end('asked', 1, router);

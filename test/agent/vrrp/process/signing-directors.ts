@@ -1,4 +1,4 @@
-/** Directors on an imagined segment that sign: each with a wall clock that can be set, and processes that follow each other. */
+/** Simulated directors with HMAC enabled. Each has an adjustable wall clock and a process that can be restarted. */
 import { expect } from 'vitest';
 import type { ClockOffsetStore, ClockOffsets } from '../../../../src/agent/vrrp/process/clock-offset-store.ts';
 import type { LoopDependencies } from '../../../../src/agent/vrrp/process/event-loop.ts';
@@ -11,7 +11,7 @@ export const hmac = (mode: 'receive' | 'permissive' | 'enforce' = 'enforce', val
   hmac: { key: { source: 'literal', value }, mode },
 });
 
-/** A host whose wall clock can be set, and that keeps what it knows of clocks. */
+/** A host with an adjustable wall clock and an in-memory clock offset store. */
 export class Director {
   wallOffsetMs: number;
   savedOffsets: ClockOffsets | undefined;
@@ -28,7 +28,7 @@ export class Director {
     this.host = this.#start(more);
   }
 
-  /** Another process in place of the first, of the same boot unless it is said to be of another. */
+  /** Replaces the process. With `boot` set to 'another', it simulates a reboot. */
   restart(more: Partial<InstanceConfig>, boot: 'same' | 'another' = 'same'): void {
     void this.host.loop.stop(false);
     if (boot === 'another') this.savedOffsets = undefined;

@@ -1,4 +1,4 @@
-/** Hosts on one imagined segment, each with the real loop on fake kernel parts and one clock: hours pass in milliseconds. */
+/** A simulated network segment whose hosts run the real event loop on a fake kernel and share one fake clock. */
 
 import type { SupervisorNotification } from '../../../../src/agent/vrrp/process/effect-executor.ts';
 import { type LoopDependencies, VrrpLoop } from '../../../../src/agent/vrrp/process/event-loop.ts';
@@ -19,19 +19,19 @@ export interface Host {
   readonly claims: FakeClaims;
   readonly lines: string[];
   readonly transitions: Extract<FromVrrp, { type: 'transition' }>[];
-  /** All that its supervisor would hear, if it has one. */
+  /** All notifications sent to the supervisor, whether or not one is connected. */
   readonly notifications: SupervisorNotification[];
   isSupervised: boolean;
-  /** On an interface where others see it. */
+  /** Whether the address is on an interface other than the loopback. */
   has(address: string): boolean;
-  /** Frames that tell who has an address, without those that ask. */
+  /** Returns the announcement frames sent, excluding probes. */
   announced(): readonly Uint8Array[];
-  /** Seconds that it stays on the loopback. */
+  /** Returns the remaining lifetime of the address on the loopback, in seconds. */
   getLoopbackLifetime(address: string): number | undefined;
   getReport(instance?: string): InstanceReport;
 }
 
-/** No sender: 0.0.0.0 in ARP, :: in IPv6. */
+/** A probe has no sender address: 0.0.0.0 in ARP, :: in IPv6. */
 function isProbe(frame: Uint8Array): boolean {
   const sender = frame[12] === 0x08 ? frame.subarray(28, 32) : frame.subarray(22, 38);
   return sender.every((byte) => byte === 0);
@@ -42,8 +42,8 @@ export class Segment {
   readonly lan = new FakeLan(this.clock);
 
   /**
-   * @param own of eth1, with prefix length 24; its last number is that of the IPv6 addresses too: fd09::1 and fe80::1
-   * @param around puts something between the loop and its kernel
+   * @param own - the /24 address of eth1; its last number is also used for the IPv6 addresses (fd09::1 and fe80::1)
+   * @param wrapDependencies - lets a test replace or wrap the loop's dependencies
    */
   host(
     name: string,

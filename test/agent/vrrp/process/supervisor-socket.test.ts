@@ -32,7 +32,7 @@ afterEach(() => {
   rmSync(dir, { recursive: true });
 });
 
-/** A supervisor, and what it has heard. */
+/** Connects as a supervisor and collects the received text. */
 function connectSupervisor(): { socket: Socket; output: () => string } {
   const socket = createConnection(join(dir, 'vrrp.sock'));
   sockets.push(socket);
@@ -44,14 +44,14 @@ function connectSupervisor(): { socket: Socket; output: () => string } {
   return { socket, output: () => text };
 }
 
-describe('the link of the VRRP process', () => {
-  it('replaces what a dead process left, is for root alone, and greets with a report', async () => {
+describe('the supervisor socket', () => {
+  it('replaces a stale socket file, has mode 0600 and sends a report on connection', async () => {
     const { output } = connectSupervisor();
     await vi.waitFor(() => expect(output()).toBe(`${JSON.stringify(GREETING)}\n`));
     expect(statSync(join(dir, 'vrrp.sock')).mode & 0o777).toBe(0o600);
   });
 
-  it('understands messages however they are split, several in one piece, and passes over rubbish', async () => {
+  it('parses messages split across chunks or sharing a chunk, and skips invalid lines', async () => {
     const { socket } = connectSupervisor();
     const text = '{"type":"ready"}\nrubbish\n{"type":"yield"}\n\n{"type":"yield","instance":"public"}\n{"type":"re';
     for (const character of text) socket.write(character);
@@ -60,7 +60,7 @@ describe('the link of the VRRP process', () => {
     expect(received).toEqual([{ type: 'ready' }, { type: 'yield', instance: 'public' }, { type: 'ready' }]);
   });
 
-  it('answers who asked, and tells everybody the rest', async () => {
+  it('sends replies to the requester only and broadcasts to all clients', async () => {
     const [one, two] = [connectSupervisor(), connectSupervisor()];
     await vi.waitFor(() => expect(two.output()).not.toBe(''));
     one.socket.write('{"type":"config","config":{}}\n');
@@ -70,7 +70,7 @@ describe('the link of the VRRP process', () => {
     expect(two.output()).not.toContain('configured');
   });
 
-  it('cuts off a line without end', async () => {
+  it('disconnects a client that exceeds the maximum line length', async () => {
     const { socket } = connectSupervisor();
     let isClosed = false;
     socket.on('close', () => {
@@ -82,7 +82,7 @@ describe('the link of the VRRP process', () => {
   });
 });
 
-describe('a message', () => {
+describe('parseMessage', () => {
   it.each([
     '',
     'null',
@@ -100,7 +100,7 @@ describe('a message', () => {
     '{"type":"x"}',
     '{"type":"holds"}',
     '{"type":"holds","holds":[{"instance":null,"reason":"x","untilMs":"soon","endsAlone":false}]}',
-  ])('%s is none', (line) => {
+  ])('rejects %s', (line) => {
     expect(parseMessage(line)).toBeUndefined();
   });
 
@@ -109,7 +109,7 @@ describe('a message', () => {
     '{"type":"tracking","scripts":{"x":"up"},"services":{},"files":{"/run/hold":"down"}}',
     '{"type":"relay-ready","instance":"public"}',
     '{"type":"end-lame-duck","instance":"public"}',
-  ])('%s is one', (line) => {
+  ])('accepts %s', (line) => {
     expect(parseMessage(line)).toEqual(JSON.parse(line));
   });
 });

@@ -7,7 +7,7 @@ function createTimerLag() {
   return { lateness: lag, lines };
 }
 
-it('keeps the last and the worst, to a hundredth of a millisecond', () => {
+it('reports the last and the worst lag, rounded to 0.01 ms', () => {
   const { lateness: lag, lines } = createTimerLag();
   expect(lag.measured).toEqual({ last: 0, worst: 0 });
   lag.record(1000, 1007.123456, 100);
@@ -18,7 +18,7 @@ it('keeps the last and the worst, to a hundredth of a millisecond', () => {
   expect(lines).toEqual([]);
 });
 
-it('says an interval of silence or more, at most every ten seconds unless it is worse than ever', () => {
+it('logs a lag of one interval or more, at most every ten seconds unless it is a new maximum', () => {
   const { lateness: lag, lines } = createTimerLag();
   lag.record(0, 99.9, 100);
   lag.record(1000, 1250.4, 100);

@@ -12,7 +12,7 @@ const unknownRouter = (more: Partial<UnknownRouter> = {}): UnknownRouter => ({
   ...more,
 });
 
-it('are told from their first packet on, until a minute after the last', () => {
+it('lists a router from its first packet until a minute after its last', () => {
   const table = new UnknownRouterTable();
   table.record('public', unknownRouter(), 1000);
   table.record('public', unknownRouter({ priority: 90 }), 2000);
@@ -20,14 +20,14 @@ it('are told from their first packet on, until a minute after the last', () => {
   expect([table.list('public', 62_000), table.list('inside', 2000)]).toEqual([[], []]);
 });
 
-it('that came back after that are new', () => {
+it('treats a router that returns after expiry as new', () => {
   const table = new UnknownRouterTable();
   table.record('public', unknownRouter(), 0);
   table.record('public', unknownRouter(), 70_000);
   expect(table.list('public', 70_000)[0]?.sinceMs).toBe(70_000);
 });
 
-it('are of us: told when they say something else for a minute, as while a configuration goes round', () => {
+it('lists a known peer only after its mismatch has lasted a minute', () => {
   const table = new UnknownRouterTable();
   for (let nowMs = 0; nowMs < 60_000; nowMs += 1000) {
     table.record('public', unknownRouter({ isKnown: true }), nowMs);
@@ -36,7 +36,7 @@ it('are of us: told when they say something else for a minute, as while a config
   expect(table.list('public', 60_000)).toHaveLength(1);
 });
 
-it('are eight at the most, the last ones', () => {
+it('keeps only the eight most recent routers', () => {
   const table = new UnknownRouterTable();
   for (let last = 1; last <= 200; last++)
     table.record('public', unknownRouter({ source: address(`10.9.0.${last}`) }), last);
@@ -45,7 +45,7 @@ it('are eight at the most, the last ones', () => {
   );
 });
 
-it('of an instance that has gone are forgotten', () => {
+it('drops the entries of a removed instance', () => {
   const table = new UnknownRouterTable();
   table.record('public', unknownRouter(), 0);
   table.retainOnly(new Set(['inside']));

@@ -1,4 +1,4 @@
-/** Instances with a virtual MAC: when their interface is there, when it is up, and whose it is. */
+/** Tests when a virtual MAC interface exists, when it is up, and how conflicts with other interfaces are handled. */
 import { describe, expect, it } from 'vitest';
 import type { Link } from '../../../../src/agent/kernel/addresses.ts';
 import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.ts';
@@ -10,14 +10,14 @@ const VIP = '10.9.0.100';
 const MAC = '00:00:5e:00:01:33';
 const virtualMac = { enabled: true, transmitFrom: 'virtual' } as const;
 
-/** Word of what changes comes later, as in the kernel, and not while it is being changed. */
+/** Delivers link and address events asynchronously, as the kernel does. */
 class AsyncEventSegment extends Segment {
   override host(...[name, own, config, kernel, wrapDependencies = identity]: Parameters<Segment['host']>): Host {
     const afterInput = (fn: () => void) => void this.clock.setTimer(this.clock.now(), fn);
     return super.host(name, own, config, kernel, (dependencies) => wrapDependencies({ ...dependencies, afterInput }));
   }
 
-  /** Everybody has had word. */
+  /** Delivers all pending events. */
   settle(): void {
     this.clock.advance(1);
   }
@@ -44,8 +44,8 @@ const findInterface = ({ kernel }: Host, address = VIP): string | undefined => {
   return kernel.links().find(({ index }) => index === found?.ifindex)?.name;
 };
 
-describe('the interface of a virtual MAC', () => {
-  it('is there on both directors, and up on the MASTER alone', () => {
+describe('the virtual MAC interface', () => {
+  it('exists on both directors and is up only on the MASTER', () => {
     const { segment, a, b } = electMaster();
     expect(findLink(a)).toMatchObject({ mac: MAC, up: true, macvlan: { baseIndex: 2, isVepa: true } });
     expect(findLink(a)?.alias).toBe('lvs-agent: virtual router 51 (IPv4) on eth1');
@@ -53,7 +53,7 @@ describe('the interface of a virtual MAC', () => {
     segment.settle();
     expect([findInterface(a), b.has(VIP)]).toEqual(['vrrp.51', false]);
     expect(a.getReport().virtualMac).toEqual({ interface: 'vrrp.51', mac: MAC });
-    // neighbours are asked before it is up, and told when it is
+    // Probes use the base interface. Announcements use the virtual MAC interface.
     expect([...new Set(a.frames.frames.map((frame) => frame.interface))]).toEqual(['eth1', 'vrrp.51']);
     expect(a.frames.frames.filter((frame) => frame.interface === 'vrrp.51').length).toBe(5);
     a.loop.handleMessage({ type: 'yield', instance: 'public' });
@@ -61,7 +61,7 @@ describe('the interface of a virtual MAC', () => {
     expect([findLink(a)?.up, findLink(b)?.up, findInterface(b)]).toEqual([false, true, 'vrrp.51']);
   });
 
-  it('is adopted by the next process as it is, and never set down meanwhile', () => {
+  it('is adopted by the next process without going down', () => {
     const { segment, a } = electMaster();
     const [index, seen] = [findLink(a)?.index, [] as boolean[]];
     a.kernel.watch({ onLink: ({ up }, change) => seen.push(up && change === 'new'), onAddress: () => {}, onLost: () => {} }); // biome-ignore format: short
@@ -71,7 +71,7 @@ describe('the interface of a virtual MAC', () => {
     expect([findLink(next)?.index, findLink(next)?.up, seen]).toEqual([index, true, []]);
   });
 
-  it('that its instance does not hold addresses on is set down when a process starts', () => {
+  it('is brought down at start-up if its instance holds no VIPs', () => {
     const { segment, a, b } = electMaster();
     void a.loop.stop(false);
     a.kernel.remove({ interface: 'vrrp.51', address: VIP as never, prefixLength: 32 });
@@ -82,10 +82,10 @@ describe('the interface of a virtual MAC', () => {
     expect([next.getReport().state, findLink(next)?.up]).toEqual(['BACKUP', false]);
   });
 
-  it('goes with a stop that releases, with its instance, and with the wish', () => {
+  it('is removed on stop, when its instance is removed, and when the virtual MAC is disabled', () => {
     const stopped = electMaster();
     void stopped.a.loop.stop(true);
-    stopped.segment.clock.advance(2000); // until its successor speaks
+    stopped.segment.clock.advance(2000); // Long enough for the successor to advertise.
     expect([findLink(stopped.a), stopped.a.has(VIP)]).toEqual([undefined, false]);
     const { a, b } = electMaster();
     b.loop.configure(configuration([]), 'b');
@@ -96,7 +96,7 @@ describe('the interface of a virtual MAC', () => {
     expect([findLink(a)?.up, findInterface(a), a.getReport().state]).toEqual([true, 'vrrp.51', 'MASTER']);
   });
 
-  it('comes back with its addresses when someone deletes it, sets it down, or changes it', () => {
+  it('is restored with its VIPs after it is deleted, brought down or changed', () => {
     const { segment, a } = electMaster();
     const announced = a.frames.frames.length;
     a.kernel.deleteLink('vrrp.51');
@@ -112,7 +112,7 @@ describe('the interface of a virtual MAC', () => {
     expect(a.getReport().transitions).toBe(2);
   });
 
-  it('goes with what it lies on, and comes back with it', () => {
+  it('disappears and returns with its base interface', () => {
     const { segment, a } = electMaster();
     a.kernel.deleteLink('eth1');
     segment.settle();
@@ -125,7 +125,7 @@ describe('the interface of a virtual MAC', () => {
     expect(a.getReport().state).toBe('BACKUP');
   });
 
-  it('may lie on a macvlan: the kernel puts it beside that', () => {
+  it('can use a macvlan as its base, although the kernel attaches it to the parent of that macvlan', () => {
     const segment = new AsyncEventSegment();
     const kernel = segment.kernel('10.9.0.1');
     kernel.setLink({ index: 2, name: 'eth1', macvlan: { baseIndex: 77, isVepa: false } });
@@ -144,7 +144,7 @@ describe('the interface of a virtual MAC', () => {
   });
 });
 
-describe('what is not ours', () => {
+describe('conflicts and external changes', () => {
   it.each<[string, Partial<Link> & { name: string }, string]>([
     ['the name', { name: 'vrrp.51' }, "interface vrrp.51 is there and is not lvs-agent's own"],
     [
@@ -152,7 +152,7 @@ describe('what is not ours', () => {
       { name: 'vrrp4-2-1', mac: MAC, macvlan: { baseIndex: 2, isVepa: false } },
       `interface vrrp4-2-1 has the virtual MAC ${MAC} already`,
     ],
-  ])('has %s: a fault until it is gone, and it is left alone', (_what, link, cause) => {
+  ])('another interface with %s causes FAULT until it is removed, and is not changed', (_what, link, cause) => {
     const segment = new AsyncEventSegment();
     const kernel = segment.kernel('10.9.0.1');
     kernel.setLink({ index: 50, alias: 'mine', ...link });
@@ -168,7 +168,7 @@ describe('what is not ours', () => {
     expect([next.getReport().state, findInterface(next)]).toEqual(['MASTER', 'vrrp.51']);
   });
 
-  it('has the MAC where ours is up, or is down itself: no fault', () => {
+  it('another interface with the MAC causes no fault if ours is already up or the other is down', () => {
     const { segment, a, b } = electMaster();
     const other = { index: 50, name: 'other', mac: MAC, macvlan: { baseIndex: 2, isVepa: false } };
     a.kernel.setLink(other);
@@ -177,7 +177,7 @@ describe('what is not ours', () => {
     expect([a.getReport().state, b.getReport().state]).toEqual(['MASTER', 'BACKUP']);
   });
 
-  it('is a kernel without macvlan: a fault that says so', () => {
+  it('a kernel without macvlan support causes FAULT with a clear reason', () => {
     const segment = new AsyncEventSegment();
     const kernel = segment.kernel('10.9.0.1');
     const macvlans = new FakeMacvlans(kernel);
@@ -190,7 +190,7 @@ describe('what is not ours', () => {
     expect(a.has(VIP)).toBe(false);
   });
 
-  it('is an address that comes to the interface from elsewhere: it is no network of the host', () => {
+  it('an address added to the virtual MAC interface does not count as a network of the host', () => {
     const { segment, a } = electMaster();
     segment.addAddress(a.kernel, 'vrrp.51', '10.9.7.1', 24);
     const vips = [vip(VIP), vip('10.9.7.100')];
@@ -206,11 +206,11 @@ describe('what is not ours', () => {
   });
 });
 
-describe('adverts', () => {
+describe('advertisements', () => {
   const sentBy = (segment: Segment, host: string): string[] =>
     segment.lan.sent.filter((sentPacket) => sentPacket.host === host).map(({ destination }) => destination);
 
-  it('are sent once, from the one or the other', () => {
+  it('are sent once, from either the virtual or the base interface', () => {
     for (const transmitFrom of ['virtual', 'base'] as const) {
       const { segment } = electMaster({ transport: 'multicast', virtualMac: { enabled: true, transmitFrom } });
       segment.lan.sent.length = 0;
@@ -220,8 +220,8 @@ describe('adverts', () => {
   });
 });
 
-describe('another VRID', () => {
-  it('carries the addresses over to the other MAC, and tells the neighbours', () => {
+describe('a VRID change', () => {
+  it('moves the VIPs to the new MAC and announces them', () => {
     const { segment, a, b } = electMaster();
     const after = configuration([instance({ virtualMac, vrid: 52 })]);
     b.loop.handleMessage({
@@ -251,7 +251,7 @@ describe('another VRID', () => {
   });
 });
 
-/** Whether another interface than this one has the VIP. */
+/** Whether an interface other than `ifindex` has the VIP. */
 function hasVipElsewhere({ kernel }: Host, ifindex: number): boolean {
   return kernel.addresses().some((address) => address.address === VIP && address.ifindex !== ifindex);
 }

@@ -18,7 +18,7 @@ const both = (...rest: [(number | null)?, number?, string?]) => [
   kernelAddress('10.9.0.101', ...rest),
 ];
 
-describe('what a starting process finds', () => {
+describe('classifying VIPs at start-up', () => {
   it.each([
     ['nothing', [], 'absent'],
     ['all, renewed lately', both(), 'fresh'],

@@ -1,4 +1,4 @@
-/** Configurations for tests: the defaults of the product, changed where a test says so. */
+/** Builders for test configurations, with the product's defaults. */
 
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import { type Address, getHostPrefix } from '../../../../src/model/address.ts';
@@ -31,7 +31,7 @@ export function vip(text: string, more: Partial<VipConfig> = {}): VipConfig {
   };
 }
 
-/** Speakers `a` (10.9.0.1, priority 110) and `b` (10.9.0.2, priority 100) on eth1. */
+/** An instance on eth1 with directors `a` (10.9.0.1, priority 110) and `b` (10.9.0.2, priority 100). */
 export function instance(more: Partial<InstanceConfig> = {}): InstanceConfig {
   return {
     name: 'public',
@@ -63,7 +63,7 @@ export function instance(more: Partial<InstanceConfig> = {}): InstanceConfig {
   };
 }
 
-/** What the machine's tests move. */
+/** The VIP used by the state machine tests. */
 export const VIRTUAL_ADDRESS = {
   address: address('10.9.0.100'),
   prefixLength: 32,
@@ -73,7 +73,7 @@ export const VIRTUAL_ADDRESS = {
   broadcast: null,
 } as const;
 
-/** 10.9.0.2 with priority 100 on eth1, by multicast: a setup as {@link setupsFor} makes it. */
+/** A multicast setup on eth1 with source 10.9.0.2 and priority 100. */
 export const instanceSetup = (more: Partial<InstanceSetup> = {}): InstanceSetup => ({
   name: 'public',
   vrid: 51,
@@ -102,7 +102,9 @@ export const instanceSetup = (more: Partial<InstanceSetup> = {}): InstanceSetup 
   ...more,
 });
 
-/** The same speakers with an IPv6 VIP: fd09::1 and fd09::2 by unicast, the link-local addresses of eth1 by multicast. */
+/**
+ * The IPv6 version of {@link instance}. The sources are fd09::1 and fd09::2 for unicast, and link-local for multicast.
+ */
 export function instance6(more: Partial<InstanceConfig> = {}): InstanceConfig {
   const source = (text: string): Address | null => (more.transport === 'multicast' ? null : address(text));
   return instance({

@@ -1,16 +1,18 @@
 /**
- * Conformance cases as data: test/agent/vrrp/protocol/conformance/<name>/ holds
+ * Reads, writes and runs conformance cases. Each folder conformance/<name>/ has three files:
  *
- * - `setup.json`: `rfc`, the section that it is from; `asks`, what that asks for in one sentence; `ours`, where the RFC is silent
- *   or we knowingly read it otherwise; and either `instances`, what differs from {@link instanceSetup}, or the `router` with which
- *   a recording began;
- * - `input.jsonl`: `{atMs, …}` with one of `start` (interfaces up, configuration read, and what was found of the addresses; with
- *   `probes`, neighbours are asked for what was not),
- *   `configure` (another configuration, written like `instances`), `packet` (as it came out of the socket; it passes parser and
- *   acceptance) or `event` (as a recording of the live process has it);
- * - `output.jsonl`: what comes of each, in the same order: the effects, in words or whole as a recording has them, and `state`.
+ * `setup.json`: `rfc` is the source section, `asks` states the requirement in one sentence, and `ours` explains
+ * extensions or deliberate deviations. It also has either `instances` (differences from {@link instanceSetup}) or
+ * `router` (the initial state of a recording).
  *
- * Times are ms. `state` shows what the RFC names and what is not at rest; a word for a `send` has the bytes on the wire.
+ * `input.jsonl`: each line has `atMs` and one of `start` (bring up the interfaces and load the configuration, with the
+ * given VIP state and optional `probes`), `configure` (a new configuration, written like `instances`), `packet` (raw
+ * bytes, which are parsed and validated) or `event` (a router event, as in a recording).
+ *
+ * `output.jsonl`: one line per input, with the effects (as short text, or as objects from a recording) and the `state`.
+ *
+ * Times are in ms. `state` omits fields that have their default value. The text of a `send` effect includes the packet
+ * bytes.
  */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { InstanceSetup, VirtualAddress } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
@@ -37,7 +39,7 @@ export interface CaseSetup {
 }
 
 export interface Packet {
-  /** Where it came in; eth1 unless said. */
+  /** The receiving interface. Defaults to eth1. */
   readonly interface?: string;
   readonly source: Address;
   readonly destination: Address;
@@ -56,7 +58,7 @@ export type Input = { readonly atMs: number } & (
 );
 
 export interface Output {
-  /** Of a packet: accepted, with what an operator is told; or why it was not. */
+  /** The validation result of a packet: accepted (with any warnings), or the drop reason. */
   readonly packet?: string;
   readonly effects: readonly (string | Effect)[];
   readonly state?: Readonly<Record<string, object>>;
@@ -82,12 +84,12 @@ function readCase(name: string): ConformanceCase {
   return { name, setup, inputs: lines('input.jsonl'), outputs: lines('output.jsonl') };
 }
 
-/** Writes what came out as what is expected; each difference is then to be held against the RFC. */
+/** Saves the actual outputs as the expected ones. Check every resulting difference against the RFC. */
 export function rewrite({ name }: ConformanceCase, outputs: readonly Output[]): void {
   writeFileSync(`${FOLDER}/${name}/output.jsonl`, jsonLines(outputs));
 }
 
-/** @throws when there is a case of that name */
+/** @throws if a case with that name already exists */
 export function writeCase({ name, setup, inputs, outputs }: ConformanceCase): void {
   mkdirSync(`${FOLDER}/${name}`);
   writeFileSync(`${FOLDER}/${name}/setup.json`, `${JSON.stringify(setup, null, 2)}\n`);
@@ -99,7 +101,7 @@ function jsonLines(values: readonly object[]): string {
   return values.map((value) => `${JSON.stringify(value)}\n`).join('');
 }
 
-/** A recording as a case: its steps, split in two. */
+/** Converts a recording to a case by splitting its steps into inputs and outputs. */
 export function recordingToCase(
   { start, steps, end }: Recording,
   name: string,
@@ -114,7 +116,7 @@ export function recordingToCase(
   };
 }
 
-/** What comes of every input, effects in words where the expectation has words. */
+/** Runs a case and returns its outputs. An effect is formatted as text unless the expected effect is an object. */
 export function play({ setup, inputs, outputs }: ConformanceCase): Output[] {
   const setups = (setup.instances ?? [{}]).map((instance) => instanceSetup(instance));
   let router = setup.router === undefined ? newRouter(setup.startedAtMs ?? 0) : fillMissingFields(setup.router);
@@ -139,7 +141,7 @@ export function play({ setup, inputs, outputs }: ConformanceCase): Output[] {
   });
 }
 
-/** A recording of an older release lacks what instances and setups have learned since. */
+/** Adds defaults for fields that recordings of older releases lack. */
 function fillMissingFields(router: Router): Router {
   const instances = Object.entries(router.instances).map(([name, one]) => {
     const setup = instanceSetup(one.setup);
@@ -176,7 +178,7 @@ function toEvents(
   };
 }
 
-/** As src/agent/vrrp/process/event-loop.ts does; the socket hears one interface and one family. */
+/** Mirrors packet-receiver.ts. A socket receives packets of one interface and one address family. */
 function receivePacket(
   { interface: on = 'eth1', hex, ...envelope }: Packet,
   router: Router,
@@ -196,7 +198,10 @@ function receivePacket(
   return { packet: ['accepted', ...notes].join('; '), events: [event] };
 }
 
-/** One effect as a line that an RFC can be held against; of several instances, with its name. */
+/**
+ * Formats an effect as one line for comparison with the RFC. With several instances, the line starts with the instance
+ * name.
+ */
 function formatEffect(effect: Effect, before: Router, after: Router): string {
   const several = Object.keys({ ...before.instances, ...after.instances }).length > 1;
   const who = several ? `${effect.instance}: ` : '';
@@ -232,7 +237,7 @@ function formatEffect(effect: Effect, before: Router, after: Router): string {
   }
 }
 
-/** `BYTES to DESTINATION`, for each destination. */
+/** Returns `BYTES to DESTINATION` for each destination. */
 function formatSentPacket(
   { instance, advertisement }: Extract<Effect, { type: 'send' }>,
   before: Router,
@@ -255,7 +260,7 @@ function summarizeRouter({ instances }: Router): Record<string, object> {
   return Object.fromEntries(Object.entries(instances).map(([name, instance]) => [name, summarizeInstance(instance)]));
 }
 
-/** What is at rest is left out. */
+/** Omits fields that have their default value. */
 function summarizeInstance(instance: Instance): object {
   const { setup, state, holdsAddresses } = instance;
   const defaults: Partial<Instance> = {

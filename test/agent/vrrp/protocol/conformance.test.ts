@@ -1,4 +1,4 @@
-/** Every folder of test/agent/vrrp/protocol/conformance, played; LVSCTL_TEST_REWRITE=1 writes what came out as what is expected. */
+/** Runs every case in conformance/. LVSCTL_TEST_REWRITE=1 saves the actual outputs as the expected ones. */
 import { describe, expect, it } from 'vitest';
 import type { HmacDropReason } from '../../../../src/agent/vrrp/protocol/hmac-verification.ts';
 import type { DropReason } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
@@ -14,7 +14,7 @@ describe('conformance', () => {
   });
 
   it.each(CASES.map((item) => [item.name, item.setup] as const))(
-    '%s says whence it is',
+    '%s cites its source',
     (_name, { rfc, asks, ours }) => {
       expect(rfc).toMatch(/^RFC (9568|5798|3768|2338|5227|4862) section \d+(\.\d+)*(, erratum \d+)?$|^none$/);
       expect(asks).toMatch(/^[A-Z].*\.$/);
@@ -23,7 +23,10 @@ describe('conformance', () => {
   );
 });
 
-/** Every one of the type: a new reason needs a case. Those of signatures hang on keys and clocks: authenticity.test.ts. */
+/**
+ * The type forces a new drop reason to be listed here, and so to get a case. HMAC reasons need keys and clocks and are
+ * tested separately.
+ */
 const REASONS: Readonly<Record<Exclude<DropReason, HmacDropReason>, true>> = {
   truncated: true,
   version: true,
@@ -56,14 +59,14 @@ const TRANSITIONS = [
   'FAULT -> BACKUP',
 ];
 
-describe('the cases', () => {
+describe('the conformance cases', () => {
   const outputs = CASES.flatMap((item) => item.outputs);
-  it('have every reason for which a packet is not believed', () => {
+  it('cover every drop reason', () => {
     const seen = outputs.flatMap(({ packet }) => packet?.replace(/^(dropped|foreign): /, '') ?? []);
     expect(Object.keys(REASONS).filter((reason) => !seen.includes(reason))).toEqual([]);
   });
 
-  it('have every move between states', () => {
+  it('cover every state transition', () => {
     const seen = outputs.flatMap(({ effects }) => effects.map(String));
     expect(TRANSITIONS.filter((move) => !seen.includes(move))).toEqual([]);
   });

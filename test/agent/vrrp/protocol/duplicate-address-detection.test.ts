@@ -1,4 +1,6 @@
-/** Who has the addresses before the first MASTER: when it is asked, whose answer counts, and what comes of it. */
+/**
+ * Tests duplicate address detection: when probes are sent, which replies count as conflicts, and the resulting states.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Claim } from '../../../../src/agent/vrrp/protocol/address-conflicts.ts';
 import { listProbedLinks } from '../../../../src/agent/vrrp/protocol/duplicate-address-detection.ts';
@@ -23,7 +25,7 @@ const setup = (more: Partial<InstanceSetup> = {}): InstanceSetup =>
 const fault = (vip = VIP, mac = FOREIGN, on = 'eth1'): string =>
   `${vip} on ${on} is in use by ${mac}, which answers for it and is no director`;
 
-/** The director 10.9.0.2 from time 0 on. */
+/** The router of director 10.9.0.2, started at time 0. */
 class TestRouter extends RouterDriver {
   constructor(setups: readonly InstanceSetup[] = [setup()], found: FoundAddressState = 'absent', up = true) {
     super();
@@ -69,12 +71,12 @@ class TestRouter extends RouterDriver {
   }
 }
 
-/** In FAULT since master_down, because of a foreign owner. */
+/** Returns a router that has just entered FAULT because another host uses the VIP. */
 const faulty = (...setups: InstanceSetup[]): TestRouter =>
   new TestRouter(setups.length > 0 ? setups : undefined).claim(VIP, FOREIGN).until(DOWN);
 
-describe('when neighbours are asked', () => {
-  it('three times at the start, for the VIP, for an own address and for those of the other directors', () => {
+describe('probes', () => {
+  it('are sent three times at start-up, for the VIP, a local address and the other directors', () => {
     const router = new TestRouter().until(DOWN - 1);
     const addresses = [VIP, '10.9.0.2', '10.9.0.1'];
     expect(router.probes).toEqual(
@@ -82,7 +84,7 @@ describe('when neighbours are asked', () => {
     );
   });
 
-  it('while it waits anyway: it is MASTER as soon as without', () => {
+  it('run during master_down and do not delay the election', () => {
     const router = new TestRouter();
     expect(router.getInstance().waitingFor).toBe(WAITS);
     expect(router.until(PROBE_ROUND_MS - 1).getInstance().waitingFor).toBe(WAITS);
@@ -90,38 +92,38 @@ describe('when neighbours are asked', () => {
     expect(router.until(DOWN).transitions).toEqual(['0 INIT -> BACKUP', `${DOWN} BACKUP -> MASTER`]);
   });
 
-  it('so that the last answers are in when the link counts as up', () => {
+  it('are timed to finish when the link-up delay ends', () => {
     const startAfter = { linkUpMs: 5000, verdicts: false };
     const router = new TestRouter([setup({ startAfter })]).until(4999);
     expect(router.probes.map(({ atMs }) => atMs)).toEqual([4400, 4600, 4800]);
     expect(router.until(5000).getInstance().waitingFor).toBeNull();
   });
 
-  it('and costs an instance of short intervals, or an owner of the addresses, no more than the probes take', () => {
+  it('delay an instance with a short interval, or the address owner, only by the probe round', () => {
     const quick = new TestRouter([setup({ advertIntervalMs: 100 })]).until(PROBE_ROUND_MS + 100);
     const owner = new TestRouter([setup({ basePriority: 255 })]).until(PROBE_ROUND_MS + 1000);
     expect([quick.getInstance().state, owner.getInstance().state]).toEqual(['MASTER', 'MASTER']);
   });
 
-  it.each<FoundAddressState>(['fresh', 'stale'])('never when its addresses are found %s', (found) => {
+  it.each<FoundAddressState>(['fresh', 'stale'])('are not sent if the VIPs are found %s', (found) => {
     const router = new TestRouter([setup()], found).until(20_000);
     expect([router.probes, router.getInstance().state]).toEqual([[], 'MASTER']);
   });
 
-  it('never by a lame duck, whose addresses are on its loopback still', () => {
+  it('are not sent by a lame duck, whose VIPs are still on its loopback', () => {
     const router = new TestRouter([], 'absent');
     const event = { type: 'config', setups: [setup()], found: {}, silentMs: { public: 5000 }, probes: true } as const;
     expect(router.dispatch(event).probes).toEqual([]);
   });
 
-  it('never again once somebody who has the key was heard, although it was not believed', () => {
+  it('stop after a dropped packet that proves a peer with the key is alive', () => {
     const router = new TestRouter().claim(VIP, FOREIGN);
     const [reason, source] = ['hmac-stale', address('10.9.0.1')];
     router.dispatch({ type: 'dropped', instance: 'public', reason, isAlive: true, source });
     expect(router.router.probing).toEqual({});
   });
 
-  it('never again once an advertisement was heard, so that no failover waits', () => {
+  it('stop after the first advertisement, so that they never delay a failover', () => {
     const router = new TestRouter().receive(200).until(999);
     expect([router.probes.length, router.getInstance().waitingFor, router.router.probing]).toEqual([1, null, {}]);
     router
@@ -131,11 +133,11 @@ describe('when neighbours are asked', () => {
     expect(router.getInstance()).toMatchObject({ state: 'MASTER', cause: '10.9.0.1 is not heard any more' });
   });
 
-  it.each([0, 1, 99])('the same after one of priority %i', (priority) => {
+  it.each([0, 1, 99])('stop after an advertisement with priority %i', (priority) => {
     expect(new TestRouter().claim(VIP, FOREIGN).receive(priority).router.probing).toEqual({});
   });
 
-  it('when the link comes, if it was down', () => {
+  it('wait until the link is up', () => {
     const router = new TestRouter([setup()], 'absent', false).until(10_000);
     expect(router.probes).toEqual([]);
     router.link(true).until(10_000 + PROBE_ROUND_MS);
@@ -143,13 +145,13 @@ describe('when neighbours are asked', () => {
     expect(router.getInstance()).toMatchObject({ state: 'BACKUP', waitingFor: null });
   });
 
-  it('anew when the link was lost in between', () => {
+  it('restart if the link goes down during a round', () => {
     const router = new TestRouter().claim(VIP, FOREIGN).until(300).link(false).until(2000).link(true).until(2000 + PROBE_ROUND_MS); // biome-ignore format: short
     expect(router.probes.map(({ atMs }) => atMs)).toEqual([0, 200, 2000, 2200, 2400]);
     expect(router.getInstance()).toMatchObject({ state: 'BACKUP', waitingFor: null });
   });
 
-  it('for an instance that is new to a running process, but not for addresses that it had before', () => {
+  it('are sent for a new instance, but not for VIPs that the process already had', () => {
     const router = new TestRouter().until(DOWN);
     const second = { ...VIRTUAL_ADDRESS, address: address('10.9.0.101') };
     const fresh = setup({ name: 'new', vrid: 52, advertised: [second.address], addresses: [second, VIRTUAL_ADDRESS] });
@@ -159,7 +161,7 @@ describe('when neighbours are asked', () => {
     );
   });
 
-  it('on every interface that has addresses of it, and one without any is not listened to', () => {
+  it('are sent on every interface with a VIP, and only those interfaces are monitored', () => {
     const inside = { ...VIRTUAL_ADDRESS, address: address('10.9.1.100'), interface: 'eth2' };
     const router = new TestRouter([setup({ addresses: [VIRTUAL_ADDRESS, inside] })]);
     expect(router.probes.map((probe) => [probe.interface, ...probe.addresses])).toEqual([
@@ -173,19 +175,19 @@ describe('when neighbours are asked', () => {
     expect(listProbedLinks(router.until(PROBE_ROUND_MS).router)).toEqual([]);
   });
 
-  it('not any more when the configuration takes the address away', () => {
+  it('stop when the VIP is removed from the configuration', () => {
     const other = { ...VIRTUAL_ADDRESS, address: address('10.9.0.101') };
     const router = faulty().configure([setup({ advertised: [other.address], addresses: [other] })]);
     expect([router.getInstance().state, router.router.probing]).toEqual(['BACKUP', {}]);
   });
 
-  it('not any more by an instance that has gone', () => {
+  it('stop when the instance is removed', () => {
     expect(faulty().configure([]).router.probing).toEqual({});
   });
 });
 
-describe('whose answer counts', () => {
-  it('that of a neighbour which is no director: FAULT when nobody has advertised for master_down, and not before', () => {
+describe('probe replies', () => {
+  it('from an unknown host cause FAULT, but only after master_down without an advertisement', () => {
     const router = new TestRouter().claim(VIP, FOREIGN).until(DOWN - 1);
     expect(router.getInstance()).toMatchObject({ state: 'BACKUP', waitingFor: WAITS });
     router.until(DOWN);
@@ -193,22 +195,22 @@ describe('whose answer counts', () => {
     expect(router.effects.filter(({ type }) => type === 'send' || type === 'add-addresses')).toEqual([]);
   });
 
-  it('also one that came late, until the silence is over, where another came in time', () => {
+  it('that arrive late still count while an earlier reply is waiting for master_down', () => {
     const router = new TestRouter().claim(VIP, FOREIGN).until(2000).claim(VIP, '02:00:00:00:00:98').until(DOWN);
     expect(router.getInstance().faults).toEqual([fault(), fault(VIP, '02:00:00:00:00:98')]);
   });
 
-  it('not that of a MASTER that advertises', () => {
+  it('from a MASTER that advertises are ignored', () => {
     const router = new TestRouter().claim(VIP, FOREIGN).until(900).receive(200).until(3000);
     expect(router.transitions).toEqual(['0 INIT -> BACKUP']);
   });
 
-  it('not that of a director, known by the MAC that answers for its own address', () => {
+  it('from a director are ignored, recognised by the MAC that answers for its own address', () => {
     const router = new TestRouter().claim(VIP, PEER).claim('10.9.0.1', PEER).until(DOWN);
     expect(router.getInstance().state).toBe('MASTER');
   });
 
-  it('not that of the virtual MAC, which only a director answers from that has not let go yet', () => {
+  it('from the virtual MAC are ignored, because only a director uses it', () => {
     const virtualMac = { interface: 'vrrp4.51', mac: '00:00:5e:00:01:33', transmitFrom: 'virtual' } as const;
     const addresses = setup().addresses.map((item) => ({ ...item, interface: virtualMac.interface }));
     const router = new TestRouter([setup({ virtualMac, addresses })]);
@@ -224,12 +226,12 @@ describe('whose answer counts', () => {
     expect(router.getInstance().state).toBe('MASTER');
   });
 
-  it('not that of a router that answers for every address, even for ours', () => {
+  it('from a proxy ARP router are ignored, recognised because it answers for a local address', () => {
     const router = new TestRouter().claim('10.9.0.2', FOREIGN).claim(VIP, FOREIGN).until(DOWN);
     expect(router.getInstance().state).toBe('MASTER');
   });
 
-  it('but that of one which has the address of another instance of ours, too', () => {
+  it('from a host that also uses the VIP of another local instance are a conflict', () => {
     const [held, wanted] = ['10.9.0.101', VIP].map((text) => ({ ...VIRTUAL_ADDRESS, address: address(text) }));
     const both = [
       setup({ name: 'held', vrid: 52, advertised: [held!.address], addresses: [held!] }),
@@ -245,22 +247,22 @@ describe('whose answer counts', () => {
     ]);
   });
 
-  it('but that of another one beside both', () => {
+  it('from a third host are a conflict even if a director and a proxy ARP router reply too', () => {
     const router = new TestRouter().claim('10.9.0.1', PEER).claim(VIP, PEER).claim('10.9.0.2', 'aa').claim(VIP, 'aa');
     expect(router.claim(VIP, FOREIGN).until(DOWN).getInstance().faults).toEqual([fault()]);
   });
 
-  it('not on an interface where the address does not belong, nor for an address that is not asked for', () => {
+  it('on another interface or for an address that was not probed are ignored', () => {
     const router = new TestRouter().claim(VIP, FOREIGN, 'eth2').claim('10.9.0.7', FOREIGN).until(DOWN);
     expect(router.getInstance().state).toBe('MASTER');
   });
 
-  it('also that of one which does not tell its MAC', () => {
+  it('without a MAC are a conflict', () => {
     const router = new TestRouter().claim('10.9.0.1', null).claim(VIP, null).until(DOWN);
     expect(router.getInstance().cause).toBe(fault(VIP, 'a neighbour that does not tell its MAC'));
   });
 
-  it('of many addresses, told in one sentence', () => {
+  it('for many VIPs from one host are combined into one fault', () => {
     const all = Array.from({ length: 5 }, (_, index) => ({ ...VIRTUAL_ADDRESS, address: address(`10.9.0.${100 + index}`) })); // biome-ignore format: short
     const router = new TestRouter([setup({ addresses: all })]);
     for (const item of all) router.claim(item.address, FOREIGN);
@@ -269,19 +271,19 @@ describe('whose answer counts', () => {
     );
   });
 
-  it('also on a network where many others are heard before it', () => {
+  it('are detected after many unrelated claims', () => {
     const router = new TestRouter();
     for (let count = 0; count < 300; count++) router.claim(`10.9.${2 + (count >> 8)}.${count & 255}`, PEER);
     expect(router.claim(VIP, FOREIGN).until(DOWN).getInstance().state).toBe('FAULT');
   });
 
-  it('and a flood of answers is not remembered', () => {
+  it('are stored only up to a limit', () => {
     const router = new TestRouter();
     for (let count = 0; count < 1000; count++) router.claim(VIP, `02:00:00:00:${count >> 8}:${count & 255}`);
     expect(router.router.probing?.['public']?.claims.length).toBe(256);
   });
 
-  it('of IPv6 addresses the same', () => {
+  it('for IPv6 VIPs are handled in the same way', () => {
     const vip = { ...VIRTUAL_ADDRESS, address: address('fd09::100'), prefixLength: 128 };
     const six = { family: 6, source: address('fe80::2'), advertised: [vip.address], addresses: [vip] } as const;
     const router = new TestRouter([setup({ ...six, neighbours: [address('fd09::1'), address('10.9.0.1')] })]);
@@ -290,14 +292,14 @@ describe('whose answer counts', () => {
   });
 });
 
-describe('a foreign owner', () => {
-  it('is asked again every master_down, and named anew', () => {
+describe('an address conflict', () => {
+  it('is probed again every master_down and reported with the current MAC', () => {
     const router = faulty().until(2 * DOWN).claim(VIP, '02:00:00:00:00:98').until(2 * DOWN + PROBE_ROUND_MS); // biome-ignore format: short
     expect(router.probes.slice(3).map(({ atMs }) => atMs)).toEqual([0, 1, 2].map((turn) => 2 * DOWN + turn * 200));
     expect(router.getInstance()).toMatchObject({ state: 'FAULT', cause: fault(VIP, '02:00:00:00:00:98') });
   });
 
-  it('that has gone is found to have: BACKUP, and MASTER a master_down later', () => {
+  it('that has ended leads to BACKUP, and to MASTER after another master_down', () => {
     const router = faulty().until(3 * DOWN + PROBE_ROUND_MS);
     const recoveredMs = 2 * DOWN + PROBE_ROUND_MS;
     expect(router.transitions.slice(1)).toEqual([
@@ -307,20 +309,20 @@ describe('a foreign owner', () => {
     ]);
   });
 
-  it('is asked no oftener than every 3 s', () => {
+  it('is probed at most every 3 s', () => {
     const down = masterDownMs(3, 100, 100);
     const router = new TestRouter([setup({ advertIntervalMs: 100 })]).claim(VIP, FOREIGN).until(5000);
     const concludedMs = Math.max(PROBE_ROUND_MS, down);
     expect(router.probes.slice(3).map(({ atMs }) => atMs)).toEqual([0, 1, 2].map((turn) => concludedMs + 3000 + turn * 200)); // biome-ignore format: short
   });
 
-  it('is none once a MASTER advertises, who answers for the address', () => {
+  it('is cleared when a MASTER advertises, because the MASTER answers for the VIP', () => {
     const router = faulty().receive(50);
     expect(router.getInstance()).toMatchObject({ state: 'BACKUP', cause: `mended: ${fault()}` });
     expect(router.router.probing).toEqual({});
   });
 
-  it('keeps the whole sync group out', () => {
+  it('puts the whole sync group in FAULT', () => {
     const inside = { ...VIRTUAL_ADDRESS, address: address('10.9.1.100'), interface: 'eth2' };
     const group = { syncGroup: 'both' };
     const router = faulty(
@@ -335,7 +337,7 @@ describe('a foreign owner', () => {
     expect([healed.getInstance().state, healed.getInstance('inside').state]).toEqual(['MASTER', 'MASTER']);
   });
 
-  it('and another fault are both told, and both have to end', () => {
+  it('is reported together with other faults, and all must clear', () => {
     const router = faulty().link(false);
     expect(router.getInstance().faults).toEqual(['interface eth1 is down', fault()]);
     router
@@ -345,7 +347,7 @@ describe('a foreign owner', () => {
     expect(router.getInstance()).toMatchObject({ state: 'BACKUP', faults: [] });
   });
 
-  it('does not keep a held instance: what it waits for is told, too', () => {
+  it('check runs during a hold, and the hold is shown as the wait reason', () => {
     const holds = [{ instance: null, reason: 'release by root', untilMs: 1000, endsAlone: false }];
     const router = new TestRouter().dispatch({ type: 'holds', holds });
     expect(router.getInstance().waitingFor).toBe('release by root');
@@ -353,14 +355,14 @@ describe('a foreign owner', () => {
   });
 });
 
-describe('an event that is not asked for', () => {
-  it('a claim when nobody asks changes nothing', () => {
+describe('without probing', () => {
+  it('a claim changes nothing', () => {
     const router = new TestRouter([setup()], 'stale');
     const before = JSON.stringify(router.router);
     expect(JSON.stringify(router.claim(VIP, FOREIGN).router)).toBe(before);
   });
 
-  it('a router of an earlier release, without any probing, goes on', () => {
+  it('a router state from an older release, which has no probing field, still works', () => {
     const { probing: _none, ...old } = new TestRouter([setup()], 'fresh').router;
     expect(stepRouter(old, { type: 'time' }, 10).router.probing).toEqual({});
   });

@@ -1,6 +1,6 @@
 /**
- * Packets that an enemy, a broken peer or a bad cable might send: valid ones of every form, changed in one to four ways. Half of
- * the changed ones get a right checksum again, so that what was changed gets past it.
+ * Generates packets for fuzzing: valid packets of every variant with one to four mutations. Half of the mutated packets
+ * get a correct checksum, so that the mutation reaches the later checks.
  */
 import { createHmac } from 'node:crypto';
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
@@ -13,16 +13,16 @@ import { address, instanceSetup, VIRTUAL_ADDRESS } from './config-fixtures.ts';
 import { onesSum, pseudoHeader } from './reference-validator.ts';
 import { pick, type Random } from './seeded-random.ts';
 
-/** A virtual router of ours, and a peer whose packets it believes. */
+/** A local instance and a peer whose packets it accepts. */
 export interface PacketVariant {
   readonly name: string;
   readonly setup: InstanceSetup;
   readonly peer: Address;
-  /** The key that advertisements are signed with, and whether others are believed, too. */
+  /** The HMAC key, and whether unsigned advertisements are accepted too. */
   readonly hmac?: { readonly key: HmacKey; readonly unsigned: 'believed' | 'refused' };
 }
 
-/** Epoch ms: when all of it happens. */
+/** The fixed wall-clock time of these tests, in epoch ms. */
 export const WALL_MS = 1_795_000_000_000;
 const KEY: HmacKey = { id: 9, bytes: Uint8Array.from({ length: 32 }, (_, index) => index) };
 
@@ -71,13 +71,16 @@ export const PACKET_VARIANTS: readonly PacketVariant[] = [
 
 let sent = 0n;
 
-/** Of a sender that says a great deal in a moment. */
+/** Returns increasing sequence numbers that are close together in time. */
 function nextSequence(): bigint {
   sent += 1n;
   return (BigInt(Math.floor((WALL_MS - 2_000) * 65.536)) << 16n) + sent * 2_000n;
 }
 
-/** What the peer itself would send. @param sequence of one that is signed */
+/**
+ * Returns a packet as the peer would send it.
+ * @param sequence - used only if the variant is signed
+ */
 export function validPacket(
   { setup, peer: source, hmac }: PacketVariant,
   random: Random,
@@ -113,14 +116,14 @@ const withPayload =
   (change: (payload: Uint8Array, random: Random) => Uint8Array): Change =>
   (packet, _form, random) => ({ ...packet, payload: change(packet.payload.slice(), random) });
 
-/** Those, a random bit of a long packet seldom meets. */
+/** Mutates the fixed header, which a random bit flip in a long packet rarely hits. */
 const fixedField = withPayload((payload, random) => {
   const index = random(8);
   if (index < payload.length) payload[index] = pick(random, [0, 1, 0x21, 0x31, 0x32, 0x41, 51, 255, random(256)]);
   return payload;
 });
 
-/** Version 2 has it in byte 5, version 3 in both. */
+/** Zeroes the interval: byte 5 in version 2, bytes 4 and 5 in version 3. */
 const noInterval = withPayload((payload) => {
   if (payload.length >= 8) payload.fill(0, 4, 6);
   return payload;
@@ -133,7 +136,7 @@ const asOtherVersion: Change = (packet, { setup, peer }, random) => {
   return { ...packet, payload: validPacket({ name: '', setup: other, peer }, random).payload };
 };
 
-/** The last byte but some, where version 2 has its password. */
+/** Mutates one of the last eight bytes, which hold the version 2 password. */
 const wrongPassword = withPayload((payload, random) => {
   const index = payload.length - 1 - random(8);
   if (index >= 0) payload[index] = random(256);
@@ -170,7 +173,7 @@ const CHANGES: readonly Change[] = [
   }),
 ];
 
-/** Those of one that is signed: as an enemy changes them, or a peer whose clock or memory fails. */
+/** Mutations of signed packets that an attacker, or a peer with a faulty clock or memory, could produce. */
 const SIGNED_CHANGES: readonly Change[] = [
   withPayload((payload) => payload.subarray(0, -28)),
   withPayload((payload, random) => {
@@ -188,7 +191,7 @@ const SIGNED_CHANGES: readonly Change[] = [
   (_packet, form, random) => validPacket(form, random, nextSequence() - BigInt(random(100_000))),
 ];
 
-/** One to four changes, or none at all once in sixteen. */
+/** Applies one to four mutations. One packet in sixteen is left valid. */
 export function fuzzPacket(form: PacketVariant, random: Random): ReceivedPacket {
   let packet = validPacket(form, random);
   if (random(16) === 0) return packet;
@@ -198,7 +201,7 @@ export function fuzzPacket(form: PacketVariant, random: Random): ReceivedPacket 
   return random(2) === 0 ? packet : fixChecksum(packet, form, random);
 }
 
-/** With the checksum that its bytes ask for. */
+/** Recomputes the checksum after a mutation. */
 function fixChecksum(
   { payload, ...envelope }: ReceivedPacket,
   { setup }: PacketVariant,

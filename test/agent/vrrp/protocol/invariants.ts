@@ -1,8 +1,8 @@
-/** What holds of every router after every event: one state an instance, with its own timers and no others. */
+/** Invariants that must hold for a router after every event, mainly that each state runs exactly its own timers. */
 import type { Instance } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
 import { nextDeadlineMs, type Router } from '../../../../src/agent/vrrp/protocol/router.ts';
 
-/** What does not hold, or undefined. */
+/** Describes the first violated invariant, or returns undefined. */
 export function findBrokenInvariant(router: Router): string | undefined {
   for (const [name, instance] of Object.entries(router.instances)) {
     const broken = RULES.find(({ holds }) => !holds(instance));
@@ -72,7 +72,7 @@ function isTime(value: unknown): boolean {
   return value === null || Number.isFinite(value);
 }
 
-/** Every state but INIT and FAULT can leave by itself, so something is armed. */
+/** Whether no timer is set although an instance in BACKUP or MASTER needs one. */
 export function isStuckWithoutTimer(router: Router, nowMs: number): boolean {
   const waits = Object.values(router.instances).some(
     (instance) => isMaster(instance) || (isBackup(instance) && !instance.wantsMaster),

@@ -23,7 +23,7 @@ const key = (number: number): string => `${number} hex:${'0a'.repeat(32)}`;
 const settings = (number: number, mode: Mode = 'enforce'): HmacSettings => ({ mode, key: key(number) });
 const rotation = (wanted: HmacSettings): KeyRotation => startRotation(undefined, wanted);
 
-/** Whether one that sends as `sender` does is believed by `receiver`. */
+/** Whether `receiver` accepts the advertisements that `sender` sends. */
 function understands(receiver: KeyRotation, sender: KeyRotation): boolean {
   const signed = getSigningKey(sender);
   const all = listAcceptedSettings(receiver);
@@ -31,18 +31,18 @@ function understands(receiver: KeyRotation, sender: KeyRotation): boolean {
   return all.some((candidate) => getHmacKey(candidate)?.id === signed.id);
 }
 
-describe('a ring', () => {
-  it('of an instance that is new does as it is told from the start', () => {
+describe('a key rotation', () => {
+  it('of a new instance uses the configured settings immediately', () => {
     const { sends, former } = rotation(settings(1));
     expect([sends, former]).toEqual([settings(1), []]);
   });
 
-  it('of the same configuration is the same', () => {
+  it('is unchanged by an identical configuration', () => {
     const before = startRotation(rotation(settings(1)), settings(2));
     expect(startRotation(before, settings(2))).toBe(before);
   });
 
-  it('of another key sends as before and believes both; then sends the new one; then believes nothing else', () => {
+  it('first accepts both keys, then sends with the new key, then accepts only the new key', () => {
     const changed = startRotation(rotation(settings(1)), settings(2));
     expect([getSigningKey(changed)?.id, isSendingWantedKey(changed), listAcceptedSettings(changed)]).toEqual([1, false, [settings(2), settings(1)]]); // biome-ignore format: short
     const all = switchToWantedKey(changed);
@@ -50,31 +50,34 @@ describe('a ring', () => {
     expect(listAcceptedSettings(finishRotation(all))).toEqual([settings(2)]);
   });
 
-  it('that goes back to what it was before others followed sends it all the time', () => {
+  it('that is reverted before the peers change keeps sending with the original key', () => {
     const back = startRotation(startRotation(rotation(settings(1)), settings(2)), settings(1));
     expect([getSigningKey(back)?.id, isSendingWantedKey(back), back.former]).toEqual([1, true, [settings(2)]]);
   });
 
-  it('signs only in modes that do', () => {
+  it('signs only in permissive and enforce mode', () => {
     const keys = [null, settings(5, 'receive'), settings(5, 'permissive'), settings(5)];
     expect(keys.map((item) => getSigningKey(rotation(item))?.id ?? null)).toEqual([null, null, 5, 5]);
   });
 
-  it('knows what is believed for the sake of the others only', () => {
+  it('detects packets that only the previous settings allow', () => {
     const [own, other] = [getHmacKey(settings(1)), getHmacKey({ mode: 'enforce', key: `1 hex:${'0b'.repeat(32)}` })];
     expect([isFormerKey(rotation(settings(1)), own), isFormerKey(rotation(settings(1)), other)]).toEqual([false, true]);
     expect([isFormerKey(rotation(settings(1)), null), isFormerKey(rotation(settings(1, 'permissive')), null)]).toEqual([true, false]); // biome-ignore format: short
     expect([isFormerKey(rotation(null), own), isFormerKey(rotation(null), null)]).toEqual([true, false]);
   });
 
-  it('is of what the configuration says', () => {
+  it('takes its settings from the instance configuration', () => {
     expect(getHmacSettings(instance())).toBeNull();
     const hmac = { key: { source: 'literal', value: key(3) }, mode: 'receive' } as const;
     expect(getHmacSettings(instance({ hmac }))).toEqual(settings(3, 'receive'));
   });
 });
 
-/** Three directors, what is wanted of them, and what each has heard of the others' configurations. */
+/**
+ * A model of three directors, each with its rotation state and the configuration generations it has seen from the
+ * others.
+ */
 class Directors {
   #generation = 1;
   #wanted: HmacSettings;
@@ -102,7 +105,7 @@ class Directors {
     this.#switchIfInSync(who);
   }
 
-  /** A minute in which all that all of them send is as wanted. */
+  /** Simulates a minute in which all directors send with the configured settings, which completes the rotation. */
   quiet(): void {
     if (!this.#all.every((item) => item.generation === this.#generation && isSendingWantedKey(item.ring))) return;
     for (const director of this.#all) director.ring = finishRotation(director.ring);
@@ -120,10 +123,10 @@ class Directors {
 }
 
 /**
- * They get one configuration after another, in any order, with failures and changes of mind between; each hears now and then
- * which configuration another has. Whatever happens, each understands what each other sends.
+ * Directors receive configurations in any order, including skipped and reverted ones, and learn each other's generation
+ * at random times. Every director must always accept what every other director sends.
  */
-describe('directors that change one after another', () => {
+describe('directors that are reconfigured one at a time', () => {
   const wanted = fc.constantFrom(
     null,
     ...(['receive', 'permissive', 'enforce'] as const).flatMap((mode) => [settings(1, mode), settings(2, mode)]),
@@ -144,7 +147,7 @@ describe('directors that change one after another', () => {
   );
 
   it(
-    'understand each other at every step',
+    'accept the advertisements of all others at every step',
     () => {
       fc.assert(
         fc.property(wanted, fc.array(step, { maxLength: 60 }), (first, steps) => {

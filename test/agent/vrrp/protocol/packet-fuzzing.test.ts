@@ -1,4 +1,4 @@
-/** Hostile packets against parser, acceptance and router, with a second reading of the RFC as the judge of what is to be dropped. */
+/** Fuzzes the parser, the validator and the router. reference-validator.ts decides which packets must be dropped. */
 import { createHmac } from 'node:crypto';
 import { describe, expect, inject, it } from 'vitest';
 import { verifyHmac } from '../../../../src/agent/vrrp/protocol/hmac-verification.ts';
@@ -24,7 +24,7 @@ import { pick, seededRandom } from './seeded-random.ts';
 
 const COUNT = inject('soak') ? 2_000_000 : 50_000;
 const SOAK_MS = 1_200_000;
-/** Packets that a router gets before a fresh one takes its place. */
+/** Number of packets sent to a router before it is replaced with a new one. */
 const CHAIN = 200;
 
 const VERDICTS = [
@@ -53,7 +53,7 @@ const VERDICTS = [
   'vrid',
 ];
 
-/** A router that starts: BACKUP, MASTER as adopted, or in FAULT. */
+/** Returns a router that has just started as BACKUP, as adopted MASTER or in FAULT. */
 function startRouter({ setup }: PacketVariant, as: 'BACKUP' | 'MASTER' | 'FAULT'): Router {
   const interfaces = { [setup.interface]: { up: as !== 'FAULT', addresses: [setup.source!] } };
   const found = { [setup.name]: as === 'MASTER' ? ('fresh' as const) : ('absent' as const) };
@@ -64,7 +64,7 @@ function startRouter({ setup }: PacketVariant, as: 'BACKUP' | 'MASTER' | 'FAULT'
   return events.reduce((router, event) => stepRouter(router, event, 0).router, newRouter(0));
 }
 
-/** As src/agent/vrrp/process/event-loop.ts makes it of a packet; none for a foreign one. */
+/** Mirrors packet-receiver.ts. Returns undefined for a packet that is not for a local instance. */
 function toEvent(packet: ReceivedPacket, accepted: ReturnType<typeof acceptPacket>): RouterEvent | undefined {
   if (accepted.verdict === 'foreign') return undefined;
   const { instance } = accepted;
@@ -74,7 +74,10 @@ function toEvent(packet: ReceivedPacket, accepted: ReturnType<typeof acceptPacke
   return { type: 'advertisement', instance, advertisement: accepted.advertisement, source: packet.source };
 }
 
-/** Nothing but the counters of drops; how long is waited, where somebody who has the key is there and his clock is off. */
+/**
+ * Whether only the drop counters changed. If the packet proves that a peer is alive, the master_down timer may change
+ * too.
+ */
 function isUntouched(before: Router, after: Router, isAlive: boolean): boolean {
   if (before.around !== after.around) return false;
   const may = isAlive ? ['dropped', 'masterDownAtMs'] : ['dropped'];
@@ -87,7 +90,7 @@ function isUntouched(before: Router, after: Router, isAlive: boolean): boolean {
 
 type Senders = Map<Address, SenderState>;
 
-/** The wall clock stands still: what is believed is of one moment. */
+/** Uses a fixed wall-clock time. */
 function createAuthenticator(hmac: PacketVariant['hmac'], senders: Senders): Authenticate {
   if (hmac === undefined) return () => undefined;
   const guard = {
@@ -102,7 +105,7 @@ function createAuthenticator(hmac: PacketVariant['hmac'], senders: Senders): Aut
     );
 }
 
-/** As src/agent/vrrp/process/hmac-authenticator.ts does. */
+/** Mirrors how hmac-authenticator.ts updates the sender state. */
 function remember(accepted: ReturnType<typeof acceptPacket>, { source }: ReceivedPacket, senders: Senders): void {
   const sender = accepted.verdict === 'accepted' ? accepted.signed?.sender : undefined;
   const known = accepted.verdict === 'dropped' ? accepted.sender : sender;
@@ -112,11 +115,11 @@ function remember(accepted: ReturnType<typeof acceptPacket>, { source }: Receive
 interface CheckResult {
   readonly router: Router;
   readonly verdict: string;
-  /** What should not have happened. */
+  /** Describes the failure, if any. */
   readonly problem: string | undefined;
 }
 
-/** Timers are looked at first, so what follows is the packet's doing. */
+/** Runs the timers first, so that any later change is caused by the packet. */
 function checkPacket(
   { setup, hmac }: PacketVariant,
   packet: ReceivedPacket,
@@ -152,7 +155,10 @@ function checkPacket(
   return { router: after, verdict, problem: problems.find((problem) => typeof problem === 'string') };
 }
 
-/** Sends `count` packets; @returns how often each verdict was given. */
+/**
+ * Sends `count` packets.
+ * @returns the number of packets per validation result
+ */
 function flood(count: number): Map<string, number> {
   const random = seededRandom(inject('seed'));
   const verdicts = new Map<string, number>();
@@ -162,7 +168,7 @@ function flood(count: number): Map<string, number> {
     const senders: Senders = new Map();
     let nowMs = 0;
     for (const end = index + CHAIN; index < end; index++) {
-      // some packets come in one moment, the others up to half a second apart, no timer missed between
+      // Packets arrive at the same time or up to 500 ms apart. No timer deadline is skipped.
       if (random(4) === 0)
         nowMs = Math.min(nowMs + random(500), nextDeadlineMs(router, nowMs) ?? Number.POSITIVE_INFINITY);
       const packet = fuzzPacket(form, random);
@@ -178,19 +184,19 @@ function flood(count: number): Map<string, number> {
 const formatPacket = (form: PacketVariant, { payload, ...envelope }: ReceivedPacket): string =>
   `${form.name}: ${JSON.stringify({ ...envelope, hex: Buffer.from(payload).toString('hex') })} (seed ${inject('seed')})`;
 
-describe('hostile packets', () => {
+describe('fuzzed packets', () => {
   it(
-    `${COUNT} of them never stop the router, and what must be dropped changes counters only`,
+    `\`${COUNT} packets never break the router, and invalid ones change only counters\``,
     () => {
       const verdicts = flood(COUNT);
       console.log(`verdicts: ${[...verdicts].map(([verdict, count]) => `${verdict} ${count}`).join(', ')}`);
-      // the flood reaches every rule
+      // Every validation rule must have been exercised.
       expect(VERDICTS.filter((verdict) => (verdicts.get(verdict) ?? 0) < COUNT / 2000)).toEqual([]);
     },
     SOAK_MS,
   );
 
-  it.each(PACKET_VARIANTS)('$name: valid ones are believed, and none of which one bit is turned', (form) => {
+  it.each(PACKET_VARIANTS)('$name: accepts valid packets and rejects any single bit flip', (form) => {
     const random = seededRandom(inject('seed'));
     const authenticate = createAuthenticator(form.hmac, new Map());
     for (let count = 0; count < 20; count++)

@@ -15,7 +15,7 @@ const up: RouterEvent = {
   interfaces: { eth1: { up: true, addresses: [address('10.9.0.2')] } },
 };
 
-/** MASTER whose password changes to `then`. */
+/** Returns a recording of a MASTER whose password changes to `then`. */
 function recorded(then: string | null): string {
   const write = createRecordingSerializer();
   let router = newRouter(0);
@@ -38,20 +38,20 @@ function recorded(then: string | null): string {
 }
 
 describe('a recording', () => {
-  it.each([FIRST, SECOND, null])('has no password in it, and replays all the same (changed to %s)', (then) => {
+  it.each([FIRST, SECOND, null])('contains no password and still replays (password changed to %s)', (then) => {
     const text = recorded(then);
     expect(text).not.toContain(FIRST);
     expect(text).not.toContain(SECOND);
     expect(firstDifference(readRecording(text))).toBeUndefined();
   });
 
-  it('tells one password from another: else a change of it would be none', () => {
+  it('uses a different mask for each password, so that a password change is preserved', () => {
     const masks = (text: string): Set<string> => new Set(text.match(/masked-\d/g));
     expect(masks(recorded(FIRST)).size).toBe(1);
     expect(masks(recorded(SECOND)).size).toBe(2);
   });
 
-  it('that was changed is found out, and one that breaks off is read as far as it goes', () => {
+  it('fails to replay if it was altered, and is read up to the last complete line if truncated', () => {
     const text = recorded(SECOND);
     expect(firstDifference(readRecording(text.replace('"atMs":1000,', '"atMs":999,')))).toMatchObject({ step: 2 });
     expect(firstDifference(readRecording(text.replace('"advertsSent":4', '"advertsSent":5')))).toBeDefined();
@@ -61,7 +61,7 @@ describe('a recording', () => {
     expect(() => readRecording('{"type":"step"}\n')).toThrow('no recording');
   });
 
-  it('is a conformance case as it stands', () => {
+  it('can be converted to a conformance case', () => {
     const one = recordingToCase(readRecording(recorded(SECOND)), 'x', { rfc: 'none', asks: 'X.', ours: 'X.' });
     expect(JSON.parse(JSON.stringify(play(one)))).toEqual(one.outputs);
     expect(one.outputs.at(-1)?.state).toMatchObject({ public: { state: 'MASTER', handingOver: { yielded: true } } });

@@ -1,9 +1,10 @@
 /**
- * `node recording-to-case-program.ts RECORDING NAME RFC ASKS [OURS]`: a recording of the live process (`lvs-agent ctl record
- * start`, then `stop`; /var/lib/lvs-agent/recordings) becomes the conformance case test/vrrp/conformance/NAME.
+ * Converts a recording into the conformance case conformance/NAME:
+ * `node recording-to-case-program.ts RECORDING NAME RFC ASKS [OURS]`
  *
- * The recording must replay. Hold the outputs against the RFC before they are committed: they are what happened, not what ought
- * to have. Where that differs, write down what ought to happen and mend the machine until the case passes.
+ * Make a recording with `lvs-agent ctl record start` and `stop`; it is written to /var/lib/lvs-agent/recordings. It
+ * must replay without differences. The outputs show what happened, which may be wrong, so check them against the RFC
+ * before you commit. If they are wrong, write the correct outputs and fix the state machine until the case passes.
  */
 import { readFileSync } from 'node:fs';
 import { recordingToCase, writeCase } from './conformance-case.ts';

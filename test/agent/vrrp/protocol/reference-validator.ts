@@ -1,20 +1,20 @@
 /**
- * A second reading of what RFC 9568 and RFC 3768 section 7.1 ask of a packet before it is believed, written apart from
- * src/agent/vrrp/protocol/packet-validation.ts and src/agent/wire/vrrp.ts and as simple as can be: bytes against a setup, one rule a line, in no order that matters.
+ * A reference implementation of the packet checks in section 7.1 of RFC 9568 and RFC 3768, used as a test oracle. It is
+ * independent of the production parser and validator, and as simple as possible: one rule per line, in any order.
  */
 import { createHmac } from 'node:crypto';
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import type { ReceivedPacket } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
 import { addressToBytes } from '../../../../src/model/address.ts';
 
-/** What else is asked of advertisements that are signed. */
+/** Additional requirements for signed advertisements. */
 export interface SignatureRule {
   readonly keyId: number;
   readonly key: Uint8Array;
   readonly isRequired: boolean;
   readonly wallSeconds: number;
   readonly windowSeconds: number;
-  /** Of the last one of the same source that was believed. */
+  /** Sequence number of the last accepted packet from the same source. */
   readonly last: bigint | null;
 }
 
@@ -25,7 +25,10 @@ export function isValidPacket(setup: InstanceSetup, packet: ReceivedPacket, rule
   return isAdvertisement(setup, packet, length) && hasValidSignature(packet, length, rule);
 }
 
-/** draft-cassen-vrrp-auth-hmac: type 1 and nothing reserved; the key by its number; of about now; after the last. */
+/**
+ * draft-cassen-vrrp-auth-hmac: type 1, reserved bits zero, known key ID, valid HMAC, time within the window, increasing
+ * sequence number.
+ */
 function hasValidSignature({ payload, source }: ReceivedPacket, length: number, rule: SignatureRule): boolean {
   const trailer = Buffer.from(payload.subarray(length));
   const address = addressToBytes(source);
@@ -48,7 +51,7 @@ function hasValidSignature({ payload, source }: ReceivedPacket, length: number, 
   );
 }
 
-/** @param length of the message: what follows is a trailer, and part of the checksum over IPv6 only */
+/** @param length - length of the VRRP message; the rest is the trailer, which the checksum covers only over IPv6 */
 function isAdvertisement(setup: InstanceSetup, received: ReceivedPacket, length: number): boolean {
   const { source, destination, ttl } = received;
   const payload = received.payload.subarray(0, length);
@@ -56,34 +59,34 @@ function isAdvertisement(setup: InstanceSetup, received: ReceivedPacket, length:
   const byte = (index: number): number => payload[index] ?? -1;
   const { version, family } = setup;
   const rules = [
-    // the envelope: 5.1.1.3 and 5.1.2.3 for multicast; unicast, which no RFC knows, is of known peers
+    // IP header: 5.1.1.3 and 5.1.2.3 for multicast. Unicast is not in the RFC and must come from a known peer.
     source !== setup.source,
     setup.transport === 'unicast' || (destination === setup.group && ttl === 255),
     setup.transport === 'multicast' || (destination !== setup.group && setup.peers.includes(source)),
-    // 5.2.1 to 5.2.5: version and type, VRID, at least one address, all of them there and nothing else
+    // 5.2.1 to 5.2.5: version and type, VRID, at least one address, exact length.
     payload.length >= 8,
     byte(0) === version * 16 + 1,
     byte(1) === setup.vrid,
     byte(3) >= 1,
     payload.length === 8 + byte(3) * (family === 4 ? 4 : 16) + (version === 2 ? 8 : 0),
-    // 5.2.8: in version 2 of the message alone; in version 3 over IPv6 with a pseudo-header, over IPv4 either way
+    // 5.2.8: version 2 has no pseudo-header. Version 3 requires one over IPv6 and allows both forms over IPv4.
     (family === 4 && onesSum(payload) === 0xffff) ||
       (version === 3 && onesSum(pseudoHeader(source, destination, summed.length), summed) === 0xffff),
-    // 5.2.7 with erratum 8301; RFC 3768: exactly the configured one
+    // 5.2.7 with erratum 8301: a non-zero interval. RFC 3768: exactly the configured interval.
     version === 2 ? byte(5) * 1000 === setup.advertIntervalMs : (byte(4) % 16) * 256 + byte(5) > 0,
     version === 3 || isAuthentic(setup.password, byte(4), payload.subarray(-8)),
   ];
   return rules.every((holds) => holds);
 }
 
-/** RFC 2338 section 5.3.6: type 0, or type 1 and the password, filled up with zeros. */
+/** RFC 2338 section 5.3.6: type 0, or type 1 with the zero-padded password. */
 function isAuthentic(password: string | null, type: number, data: Uint8Array): boolean {
   if (password === null) return type === 0;
   const expected = [...password.padEnd(8, '\0')].map((character) => character.charCodeAt(0));
   return type === 1 && expected.every((value, index) => value === data[index]);
 }
 
-/** RFC 1071: over bytes with a right checksum in them it is 0xffff. */
+/** The ones' complement sum of RFC 1071. It is 0xffff for data that contains a correct checksum. */
 export function onesSum(...parts: readonly Uint8Array[]): number {
   let sum = 0;
   for (const part of parts) for (const [index, value] of part.entries()) sum += index % 2 === 0 ? value * 256 : value;
@@ -91,7 +94,7 @@ export function onesSum(...parts: readonly Uint8Array[]): number {
   return sum;
 }
 
-/** RFC 5798 section 5.2.8 over IPv4, RFC 8200 section 8.1 over IPv6; the sum is the same wherever the length stands. */
+/** RFC 5798 section 5.2.8 for IPv4, RFC 8200 section 8.1 for IPv6. The field order does not affect the sum. */
 export function pseudoHeader(
   source: ReceivedPacket['source'],
   destination: ReceivedPacket['destination'],

@@ -19,15 +19,15 @@ function verdict(sender: SenderState | undefined, sequence: bigint, ms = 0): str
   if (result.fresh) return 'fresh';
   return `${result.reason}${result.isAlive ? ', alive' : ''}`;
 }
-/** Known by one advertisement of its own time, at 0. */
+/** Returns the state of a sender from which one advertisement was accepted at time 0. */
 function knownSender(aheadByMs = 0): SenderState {
   const sequence = sequenceAt(WALL + aheadByMs);
   const { sender } = checkFreshness(restoreSenderState(WALL + aheadByMs - 1, 0), sequence, at(0), TOLERANCE);
   return sender!;
 }
 
-describe('a sequence', () => {
-  it('is seconds, fraction and counter, and wraps without anybody noticing', () => {
+describe('a sequence number', () => {
+  it('consists of seconds, fraction and counter, and compares correctly across the wrap', () => {
     expect(sequenceAt(1_500)).toBe(0x0000_0001_8000_0000n);
     const last = 2n ** 64n - 1n;
     expect([
@@ -38,7 +38,7 @@ describe('a sequence', () => {
     expect(aheadMs(sequenceAt(2 ** 32 * 1000 + 2_000), 2 ** 32 * 1000 - 1_000)).toBeCloseTo(3_000, 0);
   });
 
-  it('tells how far it is ahead, within a tick', () => {
+  it('converts to a time offset that is accurate to one tick', () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 4e12 }), fc.integer({ min: -1e9, max: 1e9 }), (ms, by) => {
         expect(Math.abs(aheadMs(sequenceAt(ms + by), ms) - by)).toBeLessThan(0.05);
@@ -47,7 +47,7 @@ describe('a sequence', () => {
   });
 });
 
-describe('an advertisement of somebody new', () => {
+describe('an advertisement from a new sender', () => {
   it.each([
     [0, 'fresh'],
     [4_999, 'fresh'],
@@ -59,7 +59,7 @@ describe('an advertisement of somebody new', () => {
     expect(verdict(undefined, sequenceAt(WALL + ahead))).toBe(expected);
   });
 
-  it('that is of another time keeps somebody alive once only', () => {
+  it('outside the window proves that the sender is alive only once per sequence number', () => {
     const sequence = sequenceAt(WALL - 60_000);
     const { sender } = checkFreshness(undefined, sequence, at(0), TOLERANCE);
     expect(verdict(sender, sequence)).toBe('hmac-stale');
@@ -68,7 +68,7 @@ describe('an advertisement of somebody new', () => {
   });
 });
 
-describe('an advertisement of somebody who is known', () => {
+describe('an advertisement from a known sender', () => {
   it.each([
     ['the same again', sequenceAt(WALL), 0, 'hmac-replayed'],
     ['one before', sequenceAt(WALL) - 1n, 0, 'hmac-replayed'],
@@ -80,13 +80,13 @@ describe('an advertisement of somebody who is known', () => {
     expect(verdict(knownSender(), sequence, ms)).toBe(expected);
   });
 
-  it('is followed by the monotonic clock, whatever our wall clock does', () => {
+  it('is checked against the monotonic clock, so local wall-clock steps do not matter', () => {
     const later = sequenceAt(WALL + 2_000);
     for (const wallMs of [WALL - 86_400_000, WALL, WALL + 86_400_000])
       expect(checkFreshness(knownSender(), later, { nowMs: 2_000, wallMs }, TOLERANCE).fresh).toBe(true);
   });
 
-  it('counts from today when its clock was far ahead and was set back, once it has stopped saying so', () => {
+  it('is accepted 1.5 intervals after a clock that was far ahead has been corrected', () => {
     const far = { ...knownSender(), lastSequence: sequenceAt(WALL + 86_400_000), offsetMs: WALL + 86_400_000 };
     expect(verdict(far, sequenceAt(WALL + 1_000), 1_000)).toBe('hmac-replayed');
     expect(verdict(far, sequenceAt(WALL + 1_500), 1_500)).toBe('fresh');
@@ -94,7 +94,7 @@ describe('an advertisement of somebody who is known', () => {
     expect(verdict(hour, sequenceAt(WALL + 1_500), 1_500)).toBe('hmac-replayed');
   });
 
-  it('is not believed again when another that was ahead is out of the window', () => {
+  it('is still rejected as a replay after later packets have moved beyond the window', () => {
     let sender: SenderState | undefined;
     for (const ahead of [0, 1_501, 6_501]) {
       const result = checkFreshness(sender, sequenceAt(WALL + ahead), at(0), TOLERANCE);
@@ -104,7 +104,7 @@ describe('an advertisement of somebody who is known', () => {
     expect(verdict(sender, sequenceAt(WALL), 1_500)).toBe('hmac-replayed');
   });
 
-  it('that is keepalived counts from today as soon as what it said is out of the window', () => {
+  it('is accepted after a keepalived sender steps back by more than the window', () => {
     const foreign = { ...TOLERANCE, setBackMs: getSetBackThresholdMs(false, TOLERANCE.windowMs) };
     const isAccepted = (aheadBy: number): boolean =>
       checkFreshness(
@@ -117,7 +117,7 @@ describe('an advertisement of somebody who is known', () => {
   });
 
   it(
-    'nothing is ever believed twice, in whatever order it comes and whenever',
+    'is never accepted twice, in any order and with any timing',
     () => {
       const arrival = fc.record({
         sent: fc.integer({ min: -20_000, max: 20_000 }),
@@ -143,7 +143,7 @@ describe('an advertisement of somebody who is known', () => {
   );
 });
 
-/** One that sends and one that hears, each with a wall clock that can be set. */
+/** A sender and a receiver, each with an adjustable wall clock. */
 class Pair {
   readonly #tolerance: typeof TOLERANCE;
   readonly #sent: bigint[] = [];
@@ -156,7 +156,7 @@ class Pair {
     this.#tolerance = { ...TOLERANCE, windowMs: Math.max(3 * intervalMs, 5_000), intervalMs };
   }
 
-  /** From the first advertisement on: two that have never heard of each other need clocks that agree. */
+  /** Steps the wall clocks, but only after the first advertisement, which requires synchronised clocks. */
   set(sender: number, receiver: number): void {
     if (this.#sender !== undefined) this.#walls = [this.#walls[0] + sender, this.#walls[1] + receiver];
   }
@@ -169,7 +169,10 @@ class Pair {
     this.#sent.push(next.sequence);
   }
 
-  /** The last one sent. @returns whether it counts */
+  /**
+   * Delivers the last advertisement sent.
+   * @returns whether it was accepted
+   */
   receive(): boolean {
     const moment = { nowMs: this.#nowMs, wallMs: this.#walls[1] + this.#nowMs };
     const result = checkFreshness(this.#sender, this.#sent.at(-1)!, moment, this.#tolerance);
@@ -177,7 +180,7 @@ class Pair {
     return result.fresh;
   }
 
-  /** Another process in place of one of them, which knows what was kept. */
+  /** Restarts the sender (0) or the receiver (1) from its saved clock offset. */
   restart(which: number): void {
     if (which === 0) this.#clock = { ...this.#clock!, last: null };
     if (which === 1) this.#sender = restoreSenderState(this.#sender!.offsetMs, this.#nowMs);
@@ -189,7 +192,7 @@ class Pair {
 }
 
 describe('a sender and a receiver', () => {
-  /** What happens to the two wall clocks between two advertisements; most of the time nothing. */
+  /** A wall-clock step between two advertisements; usually zero. */
   const step = fc.oneof(
     { weight: 9, arbitrary: fc.constant(0) },
     { weight: 1, arbitrary: fc.integer({ min: -7_200_000, max: 7_200_000 }) },
@@ -197,7 +200,7 @@ describe('a sender and a receiver', () => {
   const turn = fc.record({ sender: step, receiver: step, lost: fc.nat(2), restarts: fc.nat(9) });
 
   it(
-    'go on whatever their clocks do, through restarts and with up to two advertisements lost in a row',
+    'keep working through clock steps, restarts and up to two lost advertisements in a row',
     () => {
       fc.assert(
         fc.property(fc.array(turn, { maxLength: 80 }), fc.integer({ min: 10, max: 10_000 }), (turns, intervalMs) => {
@@ -216,7 +219,7 @@ describe('a sender and a receiver', () => {
     SOAK_MS,
   );
 
-  it('of keepalived, which does not follow, is given up at once when it is out of the window', () => {
+  it('with keepalived peers, a signing clock beyond the window is stepped back immediately', () => {
     const first = nextSequence(undefined, { nowMs: 0, wallMs: WALL + 60_000 }, 5_000, false);
     const next = nextSequence(first.clock, { nowMs: 1_000, wallMs: WALL + 1_000 }, 5_000, false);
     expect(aheadMs(next.sequence, WALL + 1_000)).toBeCloseTo(0, 0);
@@ -224,13 +227,13 @@ describe('a sender and a receiver', () => {
     expect(aheadMs(followed.sequence, WALL + 60_500)).toBeCloseTo(0, 0);
   });
 
-  it('that said nothing for a minute speaks of now', () => {
+  it('the signing clock resets to the wall clock after a minute without sending', () => {
     const first = nextSequence(undefined, { nowMs: 0, wallMs: WALL }, 5_000, true);
     const next = nextSequence(first.clock, { nowMs: 61_000, wallMs: WALL + 3_600_000 }, 5_000, true);
     expect(aheadMs(next.sequence, WALL + 3_600_000)).toBeCloseTo(0, 0);
   });
 
-  it('two in one moment are told apart by the counter', () => {
+  it('two advertisements at the same time differ in the counter', () => {
     const first = nextSequence(undefined, { nowMs: 0, wallMs: WALL }, 5_000, true);
     const next = nextSequence(first.clock, { nowMs: 0, wallMs: WALL }, 5_000, true);
     expect(next.sequence - first.sequence).toBe(1n);

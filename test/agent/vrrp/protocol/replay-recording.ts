@@ -1,4 +1,4 @@
-/** Recordings of the live process, read and played again through the pure router. */
+/** Reads recordings of the VRRP process and replays them through the pure router. */
 import type {
   RecordedStep,
   RecordingEnd,
@@ -10,11 +10,14 @@ import { stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 export interface Recording {
   readonly start: RecordingStart;
   readonly steps: readonly RecordedStep[];
-  /** Undefined when the process died. */
+  /** Undefined if the process crashed. */
   readonly end: RecordingEnd | undefined;
 }
 
-/** @throws Error when it is no recording; a last line that was not written whole is left out */
+/**
+ * Ignores an incomplete last line.
+ * @throws if the text is not a recording
+ */
 export function readRecording(text: string): Recording {
   const whole = text.slice(0, text.lastIndexOf('\n') + 1).trimEnd();
   const lines = whole.split('\n').map((line) => JSON.parse(line) as RecordingLine);

@@ -8,12 +8,12 @@ const HOST = [
   { interface: 'eth3', address: address('10.0.0.1'), prefixLength: 8 },
 ];
 
-describe('the setups of one director', () => {
-  it('are none for a director that takes no part', () => {
+describe('resolveSetups', () => {
+  it('returns no setups for a director that is in no instance', () => {
     expect(resolveSetups(configuration([instance()]), 'c', HOST)).toEqual({ instances: [], held: [] });
   });
 
-  it('have the own speaker, and the others and foreign ones as peers', () => {
+  it('uses the settings of this director and lists other directors and foreign routers as peers', () => {
     const [setup] = resolveSetups(
       configuration([instance({ foreignPeers: [address('10.9.0.9')] })]),
       'b',
@@ -30,7 +30,7 @@ describe('the setups of one director', () => {
     });
   });
 
-  it('move the extra VIPs and do not advertise them', () => {
+  it('includes extra VIPs in the addresses but does not advertise them', () => {
     const config = configuration([instance({ extraVips: [vip('192.0.2.9', { interface: 'lo', scope: 'host' })] })]);
     const [setup] = resolveSetups(config, 'a', HOST).instances;
     expect(setup?.advertised).toEqual(['10.9.0.100']);
@@ -45,12 +45,12 @@ describe('the setups of one director', () => {
     ['10.1.2.3', 'eth3', 'the only one, however wide'],
     ['10.9.0.77', 'eth1', 'the narrowest of two'],
     ['192.0.2.1', 'eth1', 'none: the interface of the instance'],
-  ])('put %s on %s: %s', (text, on) => {
+  ])('puts %s on %s: %s', (text, on) => {
     const [setup] = resolveSetups(configuration([instance({ vips: [vip(text)] })]), 'a', HOST).instances;
     expect(setup?.addresses[0]?.interface).toBe(on);
   });
 
-  it('speak from the link-local address of the interface for IPv6 over multicast, but never from a VIP', () => {
+  it('uses a link-local address that is not a VIP as the source for IPv6 multicast', () => {
     const config = configuration([instance6({ transport: 'multicast', vips: [vip('fe80::100'), vip('fd09::100')] })]);
     const on = (name: string, text: string) => ({ interface: name, address: address(text), prefixLength: 64 });
     const resolveWith = (...more: ReturnType<typeof on>[]) =>
@@ -69,14 +69,14 @@ describe('the setups of one director', () => {
     ]);
   });
 
-  it('never take a VIP that is already there for a network of the host', () => {
+  it('does not treat an existing VIP as a network of the host', () => {
     const wide = { interface: 'eth2', address: address('10.9.5.100'), prefixLength: 24 };
     const vips = [vip('10.9.5.100', { prefixLength: 24 }), vip('10.9.5.101')];
     const [setup] = resolveSetups(configuration([instance({ vips })]), 'a', [...HOST.slice(0, 2), wide]).instances;
     expect(setup?.addresses.map((item) => item.interface)).toEqual(['eth1', 'eth1']);
   });
 
-  it('with a virtual MAC are on an interface of their own, but for addresses that belong elsewhere', () => {
+  it('moves VIPs to the virtual MAC interface, except those on other interfaces', () => {
     const virtualMac = { enabled: true, transmitFrom: 'virtual' } as const;
     const vips = [vip('10.9.0.100'), vip('192.0.2.1', { interface: 'eth1' }), vip('192.0.2.2', { interface: 'lo' })];
     const [setup] = resolveSetups(configuration([instance({ virtualMac, vips })]), 'a', HOST).instances;
@@ -85,7 +85,7 @@ describe('the setups of one director', () => {
     expect(setup?.addresses.map((item) => item.interface)).toEqual(['vrrp.51', 'vrrp.51', 'lo']);
   });
 
-  it('track what the configuration tracks: reversed scripts turned round, a state to start from, files by path', () => {
+  it('resolves trackers, including reverse, start state and file paths', () => {
     const script = { name: 'x', run: ['/bin/true'], intervalMs: 1000, timeoutMs: 1000, weight: 0, reverse: true, rise: 1, fall: 1, user: 'nobody', start: 'unknown' as const }; // biome-ignore format: short
     const scripts = [script, { ...script, name: 'y', reverse: false, start: 'down' as const }];
     const track = {
@@ -106,7 +106,7 @@ describe('the setups of one director', () => {
     });
   });
 
-  it('of a sync group have the weights of all its members, and pre-empt together', () => {
+  it('gives all members of a sync group the same trackers and preemption settings', () => {
     const track = { interfaces: [], scripts: [{ name: 'x', weight: -30 }], services: [], files: [] };
     const inside = instance({ name: 'inside', vrid: 52, vips: [vip('10.9.1.100')] });
     const group = { name: 'g', members: ['public', 'inside'], notify: inside.notify, alert: false };
@@ -121,7 +121,7 @@ describe('the setups of one director', () => {
       });
   });
 
-  it('wait for verdicts only where there are services', () => {
+  it('waits for health check results only if there are services', () => {
     const bare = resolveSetups(configuration([instance()]), 'a', HOST).instances[0];
     expect(bare?.startAfter.verdicts).toBe(false);
     const service = resolveSetups(configuration([instance()], { services: [{} as never] }), 'a', HOST).instances[0];

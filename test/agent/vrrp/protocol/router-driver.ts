@@ -1,4 +1,7 @@
-/** A router driven as the loop drives it: from time 0 on, with a `time` event at every deadline, and no rule of it ever broken. */
+/**
+ * Drives a router as the event loop does, starting at time 0 with a `time` event at every deadline. Checks the
+ * invariants after each event.
+ */
 import { expect } from 'vitest';
 import type { Effect } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
 import {

@@ -1,4 +1,4 @@
-/** Random events against all instances of a director: what must hold after every one of them. */
+/** Property tests that send random events to a router and check its invariants after each one. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
@@ -38,7 +38,7 @@ const HOST = [
 ];
 const { instances: SETUPS } = resolveSetups(config, 'b', HOST);
 
-/** What an operator may change while it runs. */
+/** Configurations that may be applied while the router runs. */
 const CHANGED: readonly (readonly InstanceSetup[])[] = [
   SETUPS,
   SETUPS.map((setup) => ({ ...setup, advertIntervalMs: 100, preempt: true })),
@@ -120,7 +120,7 @@ const event: fc.Arbitrary<RouterEvent> = fc.oneof(
   }),
   fc.constant<RouterEvent>({ type: 'addresses-removed', interface: 'eth1', addresses: [address('10.9.0.100')] }),
 );
-/** Most steps are short, some are a stall. */
+/** Most pauses are short. Some are long enough to be a stall. */
 const pause = fc.oneof(
   { weight: 9, arbitrary: fc.integer({ min: 0, max: 1200 }) },
   fc.integer({ min: 0, max: 20_000 }),
@@ -130,7 +130,7 @@ const history = fc.tuple(
   fc.array(fc.tuple(pause, event), { maxLength: 60 }),
 );
 
-/** Plays a history and shows each step to `check`. */
+/** Applies a sequence of events and passes each step to `check`. */
 function play(
   [found, steps]: [FoundAddressState, (readonly [number, RouterEvent])[]],
   check: (step: StepResult) => void,
@@ -146,7 +146,7 @@ function play(
     const { router: after, effects } = stepRouter(before, one, nowMs);
     router = after;
     check({ before, after, effects, event: one, nowMs });
-    if (one.type === 'stop') return; // the process ends
+    if (one.type === 'stop') return; // The process exits here.
   }
 }
 
@@ -161,13 +161,13 @@ interface StepResult {
 const label = (item: { readonly interface: string; readonly address: string }): string =>
   `${item.interface} ${item.address}`;
 
-/** What the kernel has: addresses on their interfaces, and on the loopback. */
+/** A model of the kernel's addresses: `held` on their interfaces, `silent` on the loopback. */
 interface Kernel {
   readonly held: Set<string>;
   readonly silent: Set<string>;
 }
 
-/** Follows what the effects put into the kernel and take out of it. */
+/** Applies a step's address effects to the kernel model. */
 function hold({ held, silent }: Kernel, { effects }: StepResult): void {
   const [adds, removes] = [held.add.bind(held), held.delete.bind(held)];
   const moves: Partial<Record<Effect['type'], readonly ((item: string) => unknown)[]>> = {
@@ -183,10 +183,13 @@ function hold({ held, silent }: Kernel, { effects }: StepResult): void {
   }
 }
 
-/** A MASTER has all of its addresses, and none on the loopback; whatever else is there, somebody knows of. */
+/**
+ * Checks that a MASTER has all its VIPs and none on the loopback, and that every address in the kernel belongs to an
+ * instance.
+ */
 function checkHolders({ held, silent }: Kernel, { after }: StepResult): void {
   const instances = Object.values(after.instances);
-  if (instances.length === 0) return; // not configured yet: what is there, a predecessor left
+  if (instances.length === 0) return; // Not configured yet, so any addresses are from the previous process.
   const ofMasters = instances.filter(({ state: is }) => is === 'MASTER').flatMap(({ setup }) => setup.addresses);
   expect(ofMasters.filter((master) => !held.has(label(master)))).toEqual([]);
   const known = instances
@@ -206,26 +209,26 @@ function checkTransitions({ before, after, effects, event: one }: StepResult): v
   }
 }
 
-/** Those that say how things are rather than what happened: told twice, they are no news. */
+/** Events that have no further effect when they are repeated. */
 const IDEMPOTENT_EVENTS: readonly RouterEvent['type'][] = ['config', 'interfaces', 'tracking', 'ready', 'yield'];
 
 describe('after every event', { timeout: 300_000 }, () => {
   const everyStep = (check: (step: StepResult) => void): void =>
     fc.assert(fc.property(history, (item) => play(item, check)));
 
-  it('every instance is in one state, with the timers of that state; a sync group is MASTER as a whole or not at all', () => {
+  it('each instance runs exactly the timers of its state, and no sync group is partly MASTER', () => {
     everyStep(({ after }) => expect(findBrokenInvariant(after)).toBeUndefined());
   });
 
-  it('a timer is armed while anything can still happen by itself', () => {
+  it('a timer is set whenever an instance needs one', () => {
     everyStep(({ after, nowMs }) => expect(isStuckWithoutTimer(after, nowMs)).toBe(false));
   });
 
-  it('nothing is refused', () => {
+  it('no event is reported as unexpected', () => {
     everyStep(({ effects }) => expect(effects.filter(({ type }) => type === 'unexpected')).toEqual([]));
   });
 
-  it('timers that are due are soon done: the next deadline is in the future', () => {
+  it('the next deadline is in the future after at most three time events', () => {
     everyStep(({ after, nowMs }) => {
       let router = after;
       for (let turn = 0; turn < 3; turn++) router = stepRouter(router, { type: 'time' }, nowMs).router;
@@ -233,7 +236,7 @@ describe('after every event', { timeout: 300_000 }, () => {
     });
   });
 
-  it('the same news once more asks for nothing and changes nothing', () => {
+  it('repeating an idempotent event has no effects and changes no state', () => {
     everyStep(({ after, event: one, nowMs }) => {
       if (!IDEMPOTENT_EVENTS.includes(one.type)) return;
       const again = stepRouter(after, one, nowMs);
@@ -242,7 +245,7 @@ describe('after every event', { timeout: 300_000 }, () => {
     });
   });
 
-  it('the same packet once more moves nobody', () => {
+  it('repeating an advertisement causes no transition', () => {
     everyStep(({ after, event: one, nowMs }) => {
       if (one.type !== 'advertisement') return;
       const { effects } = stepRouter(after, one, nowMs);
@@ -250,7 +253,7 @@ describe('after every event', { timeout: 300_000 }, () => {
     });
   });
 
-  it('addresses are held by a MASTER only, and every change of state is told', () => {
+  it('the addresses in the kernel match the instance states, and every state change is reported', () => {
     fc.assert(
       fc.property(history, (item) => {
         const held = item[0] === 'absent' ? [] : SETUPS.flatMap(({ addresses }) => addresses.map(label));
@@ -264,7 +267,7 @@ describe('after every event', { timeout: 300_000 }, () => {
     );
   });
 
-  it('nobody becomes MASTER who is held without an end', () => {
+  it('an instance with a permanent hold does not become MASTER', () => {
     fc.assert(
       fc.property(history, (item) => {
         play(item, ({ before, after, event: each }) => {
@@ -284,12 +287,12 @@ describe('after every event', { timeout: 300_000 }, () => {
     );
   });
 
-  it('an event that a state does not list is refused and changes nothing', () => {
+  it('an event that is not valid in the current state is reported and changes nothing', () => {
     everyStep(({ after, nowMs }) => {
       for (const instance of Object.values(after.instances)) {
         const found = step(instance, { type: 'startup', found: 'absent' }, nowMs);
         const isStalled = found.effects.length > 1;
-        // a stall ends also what was stopping already
+        // A stall also ends a hand-over that was part of a stop.
         const isNew = instance.state === 'INIT' || (isStalled && instance.handingOver?.towards === 'INIT');
         expect(found.effects.some(({ type }) => type === 'unexpected')).toBe(!isNew);
         if (!isNew && !isStalled) expect(found.instance).toBe(instance);
@@ -297,7 +300,7 @@ describe('after every event', { timeout: 300_000 }, () => {
     });
   });
 
-  it('state and effects are JSON, and replaying them from JSON gives the same', () => {
+  it('replaying the step from JSON gives the same state and effects', () => {
     fc.assert(
       fc.property(history, (item) => {
         play(item, ({ before, after, effects, event: each, nowMs }) => {
@@ -309,7 +312,7 @@ describe('after every event', { timeout: 300_000 }, () => {
   });
 });
 
-/** All MASTER, and what each event has brought about since. */
+/** Starts a router with all instances MASTER. `dispatch` returns the effects of an event. */
 function startAsMaster(): {
   dispatch: (event: RouterEvent, atMs: number) => string[];
   getInstance: (name: string) => Instance;
@@ -345,7 +348,7 @@ const advertEvent = (member: string, priority: number): RouterEvent => ({
 });
 
 describe('the hand-over of a sync group', () => {
-  it('is one of all members, with one deadline; all are silenced when a successor of one is heard', () => {
+  it('covers all members with one deadline, and all step down when one sees the successor', () => {
     const { dispatch, getInstance } = startAsMaster();
     expect(dispatch({ type: 'yield', instance: 'inside' }, 100)).toEqual(
       ['public', 'inside'].flatMap((member) => [`send ${member}`, `hand-over ${member}`]),
@@ -363,7 +366,7 @@ describe('the hand-over of a sync group', () => {
     expect([getInstance('public').yielded, getInstance('inside').yielded]).toEqual([true, true]);
   });
 
-  it('goes on as a whole when nobody takes it', () => {
+  it('leaves all members MASTER if no peer takes over', () => {
     const { dispatch, getInstance } = startAsMaster();
     dispatch({ type: 'yield', instance: 'public' }, 100);
     const deadlineMs = getInstance('public').handingOver?.deadlineMs ?? 0;
@@ -372,7 +375,7 @@ describe('the hand-over of a sync group', () => {
       expect(getInstance(member)).toMatchObject({ state: 'MASTER', handingOver: null });
   });
 
-  it('keeps what can still serve when another member cannot', () => {
+  it('keeps a working member serving while another member is in FAULT', () => {
     const { dispatch, getInstance } = startAsMaster();
     dispatch(interfaces(true, false), 100);
     expect([getInstance('public').state, getInstance('inside').state]).toEqual(['MASTER', 'FAULT']);
@@ -381,7 +384,7 @@ describe('the hand-over of a sync group', () => {
     expect(getInstance('public')).toMatchObject({ state: 'FAULT', lameDuck: { untilMs: 600_700 } });
   });
 
-  it('waits for every successor when it stops for good', () => {
+  it('waits for the successor of every instance during a stop', () => {
     const { dispatch, getInstance } = startAsMaster();
     dispatch({ type: 'stop', release: true }, 100);
     expect(['public', 'inside', 'alone'].map((member) => getInstance(member).state)).toEqual([
@@ -409,7 +412,7 @@ describe('packets', () => {
   } as const;
   const strong = encodeAdvertisement(best, 'pseudo-header', envelope);
 
-  it('are judged in the order of the specification', () => {
+  it('are validated in the order of the specification', () => {
     const multicast = { ...publicSetup!, transport: 'multicast' as const };
     const group = address('224.0.0.18');
     const toGroup = encodeAdvertisement(best, 'plain', envelope);

@@ -1,6 +1,6 @@
-/** Random numbers that come again for the same seed, where a property test of fast-check would be too slow. */
+/** A seeded random number generator, for tests where fast-check would be too slow. */
 
-/** @returns whole numbers from 0 to `below` − 1 (xorshift of 32 bits) */
+/** @returns a function that returns integers from 0 to `below` − 1 (32-bit xorshift) */
 export function seededRandom(seed: number): (below: number) => number {
   let state = (seed ^ 0x9e3779b9) | 0 || 1;
   return (below) => {

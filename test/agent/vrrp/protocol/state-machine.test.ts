@@ -1,6 +1,6 @@
 /**
- * The machine against the RFC's table: each row is a state, an event and what must come of it, with the section that says so.
- * Rows are data; `ours` marks what no RFC knows.
+ * Table-driven tests of the state machine. Each row has a state, an event and the expected result, and cites its RFC
+ * section. Rows marked `extension`, `hand-over`, `lame duck` or `relay` test behaviour beyond the RFC.
  */
 import { describe, expect, it } from 'vitest';
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
@@ -28,32 +28,32 @@ const advertEvent = (priority: number, source = LOW, advertIntervalMs = 1000): I
 });
 
 const init = (more: Partial<InstanceSetup> = {}): Instance => newInstance(setup(more), NOW - 50_000);
-/** BACKUP since 1 s ago. */
+/** An instance that became BACKUP 1 s ago. */
 const backup = (more: Partial<InstanceSetup> = {}): Instance =>
   step(init(more), { type: 'startup', found: 'absent' }, NOW - 1000).instance;
-/** MASTER that advertised last 400 ms ago, its first burst over. */
+/** A MASTER that last advertised 400 ms ago and has no announcements pending. */
 function master(more: Partial<InstanceSetup> = {}): Instance {
   const fresh = step({ ...init(more), holdsAddresses: true }, { type: 'startup', found: 'fresh' }, NOW - 400).instance;
   return { ...fresh, advertsSent: 0 };
 }
-/** With directors of ours at 10.9.0.1 and 10.9.0.3, and a speaker that is none at 10.9.0.9. */
+/** lvsctl directors at 10.9.0.1 and 10.9.0.3, and a foreign router at 10.9.0.9. */
 const PEERS = { peers: [LOW, HIGH, FOREIGN], managed: [LOW, HIGH] };
 const YIELD = { type: 'hand-over', cause: 'asked', deadlineMs: NOW + 5000 } as const;
-/** MASTER that has begun to hand over just now. */
+/** A MASTER that has just started a hand-over. */
 const handingOver = (event: InstanceEvent = YIELD, more: Partial<InstanceSetup> = {}): Instance =>
   step(master({ ...PEERS, ...more }), event, NOW).instance;
 const STOP = { type: 'shutdown', release: true, cause: 'x', awaitSuccessor: true } as const;
 const SOFT = { type: 'faults', faults: ['x'], canServe: true } as const;
-/** It has done so for four seconds. */
+/** Moves the timers as if the hand-over had been running for four seconds. */
 const nearDeadline = (instance: Instance): Instance => ({
   ...instance,
   lastAdvertMs: NOW + 4000,
   advertAtMs: NOW + 6000,
   addressRefreshAtMs: NOW + 6000,
 });
-/** BACKUP that is a lame duck since just now. */
+/** A BACKUP that has just become a lame duck. */
 const lameDuck = (): Instance => step(handingOver(), advertEvent(50), NOW).instance;
-/** BACKUP that has heard priority 0 of a director just now. */
+/** A BACKUP that has just received priority 0 from a director. */
 const successor = (more: Partial<InstanceSetup> = {}): Instance =>
   step(backup({ ...PEERS, ...more }), advertEvent(0), NOW).instance;
 const SKEW = 609.375;
@@ -63,7 +63,7 @@ const fault = (): Instance =>
   step(backup(), { type: 'faults', faults: ['interface eth1 is down'] }, NOW - 500).instance;
 const down = (priority = 100, interval = 1000): number => masterDownMs(3, priority, interval);
 
-/** An effect in one word: `send 100`, `add`, `announce 5`, `BACKUP→MASTER`. */
+/** Formats an effect as short text: `send 100`, `add 5`, `announce 5`, `BACKUP→MASTER`. */
 function formatEffect(effect: Effect): string {
   switch (effect.type) {
     case 'send':
@@ -157,7 +157,7 @@ const ROWS: readonly Row[] = [
   { why: 'ours: stalled, and does not fight its successor', from: master(), event: advertEvent(99), atMs: NOW - 400 + down() + 1, effects: ['delete', 'MASTER→BACKUP'], becomes: { master: LOW } },
   { why: 'ours: late, but within master_down', from: master(), event: TIME, atMs: NOW - 400 + down(), effects: ['send 100', 'refresh 5'], becomes: { state: 'MASTER' } },
   { why: 'ours: announcements are renewed', from: { ...master(), advertAtMs: NOW + 61_000, lastAdvertMs: NOW + 59_600, addressRefreshAtMs: NOW + 61_000 }, event: TIME, atMs: NOW + 59_600, effects: ['announce 1'] },
-  // ours: the planned hand-over, seen from the old MASTER
+  // Extension: the planned hand-over, on the old MASTER
   { why: 'hand-over: asked for, it serves on', from: master(PEERS), event: YIELD, effects: ['send 0', 'hand-over begun'], becomes: { state: 'MASTER', holdsAddresses: true, advertAtMs: NOW + 1000, announceRefreshAtMs: null } },
   { why: 'hand-over: asked for where nobody else speaks', from: master({ transport: 'unicast' }), event: YIELD, effects: ['hand-over kept'], becomes: { state: 'MASTER', handingOver: null } },
   { why: 'hand-over: asked for where nobody else is known, but may listen', from: master(), event: YIELD, effects: ['send 0', 'hand-over begun'], becomes: { state: 'MASTER' } },
@@ -203,7 +203,7 @@ const ROWS: readonly Row[] = [
   { why: 'lame duck: restarts', from: lameDuck(), event: { type: 'shutdown', release: false, cause: 'x' }, effects: [], becomes: { state: 'INIT' } },
   { why: 'lame duck: found by the next process', from: init(PEERS), event: { type: 'startup', found: 'absent', silentMs: 7000 }, effects: ['INIT→BACKUP'], becomes: { lameDuck: { untilMs: NOW + 7000 } } },
   { why: 'lame duck: left over beside addresses that were renewed', from: init(PEERS), event: { type: 'startup', found: 'fresh', silentMs: 7000 }, effects: ['send 100', 'add 5', 'unsilence'], becomes: { state: 'MASTER', lameDuck: null } },
-  // ours: the planned hand-over, seen from the successor
+  // Extension: the planned hand-over, on the successor
   { why: 'relay: priority 0 of a director', from: backup(PEERS), event: advertEvent(0), effects: ['relay to 10.9.0.1'], becomes: { masterDownAtMs: NOW + SKEW, relay: { to: LOW, handsOver: true, isReady: false, patienceEndsMs: NOW + 3000, dueMs: NOW + SKEW } } },
   { why: 'relay: priority 0 of another speaker has let go already', from: backup(PEERS), event: advertEvent(0, FOREIGN), effects: [], becomes: { masterDownAtMs: NOW + SKEW, relay: null } },
   { why: 'relay: said again, the skew runs on', from: successor(), event: advertEvent(0), atMs: NOW + 400, effects: [], becomes: { masterDownAtMs: NOW + SKEW } },
@@ -224,20 +224,20 @@ const ROWS: readonly Row[] = [
   { why: 'relay: to pre-empt, it was ready long ago', from: step(step(backup({ ...PEERS, preempt: true }), advertEvent(99), NOW).instance, { type: 'relay-ready' }, NOW + 100).instance, event: TIME, atMs: NOW - 1000 + down(), effects: ['send 100', 'add 5', 'announce 5', 'BACKUP→MASTER'], becomes: { cause: '10.9.0.1 is pre-empted' } },
   { why: 'relay: a group that rises says who handed over', from: { ...successor({ syncGroup: 'g' }), wantsMaster: true, masterDownAtMs: null }, event: { type: 'promote' }, effects: ['send 100', 'add 5', 'announce 5', 'BACKUP→MASTER'], becomes: { cause: expect.stringMatching(/ hands over; sync group g /) } },
   { why: 'relay: a group waits for each of its members', from: successor({ syncGroup: 'g' }), event: TIME, atMs: NOW + SKEW, effects: [], becomes: { wantsMaster: false, masterDownAtMs: NOW + 3000 } },
-  // ours: FAULT
+  // Extension: FAULT
   { why: 'ours: in fault nobody else matters', from: fault(), event: advertEvent(255), effects: [], becomes: { state: 'FAULT', masterDownAtMs: null } },
   { why: 'ours: mended', from: fault(), event: { type: 'faults', faults: [] }, effects: ['FAULT→BACKUP'], becomes: { masterDownAtMs: NOW + down() } },
   { why: 'ours: another fault', from: fault(), event: { type: 'faults', faults: ['y'] }, effects: [], becomes: { state: 'FAULT', cause: 'y' } },
 ];
 
-describe('the table', () => {
+describe('the transition table', () => {
   it.each(ROWS.map((row) => [row.why, row] as const))('%s', (_why, { from, event, atMs, effects, becomes }) => {
     const stepped = step(from, event, atMs ?? NOW);
     expect(stepped.effects.map(formatEffect)).toEqual(effects);
     if (becomes !== undefined) expect(stepped.instance).toMatchObject(becomes);
   });
 
-  it('does not change what it was given, and gives the same for the same', () => {
+  it('does not mutate its input and is deterministic', () => {
     for (const { from, event, atMs } of ROWS) {
       const before = JSON.stringify(from);
       const first = step(from, event, atMs ?? NOW);
@@ -246,7 +246,7 @@ describe('the table', () => {
     }
   });
 
-  it('leaves a timer running in BACKUP and MASTER, and none elsewhere', () => {
+  it('leaves a timer running only in BACKUP, in MASTER and for a lame duck', () => {
     for (const { from, event, atMs } of ROWS) {
       const { instance } = step(from, event, atMs ?? NOW);
       const isLame = instance.state === 'FAULT' && instance.lameDuck !== null;
@@ -255,7 +255,7 @@ describe('the table', () => {
     }
   });
 
-  it('tells every change of state but those of a restart, and nothing else', () => {
+  it('emits a transition effect exactly when the state changes, except across a restart', () => {
     for (const { from, event, atMs } of ROWS) {
       const { instance, effects } = step(from, event, atMs ?? NOW);
       const hasTransition = effects.filter(({ type }) => type === 'transition').length > 0;
@@ -266,7 +266,7 @@ describe('the table', () => {
   });
 });
 
-describe('an event that a state does not list', () => {
+describe('an event that is not valid in the current state', () => {
   it.each<[string, Instance, InstanceEvent]>([
     ['INIT, promote', init(), { type: 'promote' }],
     ['INIT, shutdown', init(), { type: 'shutdown', release: true, cause: 'x' }],
@@ -275,7 +275,7 @@ describe('an event that a state does not list', () => {
     ['MASTER, startup', master(), { type: 'startup', found: 'absent' }],
     ['MASTER, promote', master(), { type: 'promote' }],
     ['FAULT, promote', fault(), { type: 'promote' }],
-  ])('%s: refused by name, nothing changed', (_name, from, event) => {
+  ])('%s: is reported as unexpected and changes nothing', (_name, from, event) => {
     const { instance, effects } = step(from, event, NOW);
     expect(instance).toBe(from);
     expect(effects).toEqual([{ type: 'unexpected', instance: 'public', state: from.state, event: event.type }]);
@@ -283,7 +283,7 @@ describe('an event that a state does not list', () => {
 });
 
 describe('announcements', () => {
-  it('come at once, again after a while, and on refresh', () => {
+  it('are sent immediately, repeated after a delay and refreshed periodically', () => {
     let now = NOW + 3000;
     let { instance, effects } = step(
       backup({ garp: { ...GARP, count: 2, again: 3, againAfterMs: 2500, refreshMs: 60_000 } }),
@@ -299,12 +299,12 @@ describe('announcements', () => {
     expect(rounds).toEqual([[0, 2], [2500, 3], [60_000, 1], [120_000, 1]]); // biome-ignore format: short
   });
 
-  it('carry the least time between two', () => {
+  it('include the minimum interval between frames', () => {
     const { effects } = step(backup({ garp: { ...GARP, count: 3, intervalMs: 20 } }), TIME, NOW + 3000);
     expect(effects).toContainEqual(expect.objectContaining({ type: 'announce', rounds: 3, intervalMs: 20 }));
   });
 
-  /** What is announced when, relative to `NOW`, while `events` come and until 20 s after. */
+  /** Returns the announcements as [time after `NOW`, rounds] while `events` are applied, until 20 s after `NOW`. */
   function announced(from: Instance, events: readonly (readonly [number, InstanceEvent])[]): [number, number][] {
     const rounds: [number, number][] = [];
     let instance = from;
@@ -325,7 +325,7 @@ describe('announcements', () => {
     return rounds;
   }
 
-  it('win the addresses back from a lower MASTER: at once, and when it has been silent for a while', () => {
+  it('are sent when a lower-priority MASTER is seen, and again after it has stopped advertising', () => {
     const reclaiming = master({ garp: { ...GARP, refreshMs: 0, lowerPriority: { count: 3, afterMs: 2000 } } });
     expect(announced(reclaiming, [[0, advertEvent(50)]])).toEqual([[0, 3], [2000, 3]]); // biome-ignore format: short
     const chatty = Array.from({ length: 50 }, (_, index) => [index * 100, advertEvent(50)] as const);
@@ -333,12 +333,12 @@ describe('announcements', () => {
     expect(announced(reclaiming, [[0, advertEvent(50)], [300, advertEvent(0)]])).toEqual([[0, 3], [2300, 3]]); // biome-ignore format: short
   });
 
-  it('leave it to the refresh where the count for a lower MASTER is 0', () => {
+  it('are not sent for a lower-priority MASTER if that count is 0', () => {
     const silent = master({ garp: { ...GARP, refreshMs: 15_000, lowerPriority: { count: 0, afterMs: 2000 } } });
     expect(announced(silent, [[0, advertEvent(50)]])).toEqual([[14_600, 1]]);
   });
 
-  it('are over when the role is', () => {
+  it('are cancelled when the instance leaves MASTER', () => {
     const { instance } = step(step(master(), advertEvent(50), NOW).instance, advertEvent(200), NOW + 10);
     expect(instance).toMatchObject({ state: 'BACKUP', announceAtMs: [], reclaimAtMs: null, reclaimedMs: null });
   });
@@ -346,19 +346,19 @@ describe('announcements', () => {
 
 describe('a new setup', () => {
   const other = { ...VIP, address: address('10.9.0.101') };
-  it('moves what a MASTER holds and says nothing of it on the wire', () => {
+  it('replaces the VIPs of a MASTER without sending an advertisement', () => {
     const after = setup({ addresses: [other], advertised: [other.address] });
     const { instance, effects } = step(master(), { type: 'setup', setup: after }, NOW);
     expect(effects.map(formatEffect)).toEqual(['delete', 'add 5', 'announce 5']);
     expect(instance).toMatchObject({ state: 'MASTER', setup: after });
   });
 
-  it('shortens the wait for a shorter interval', () => {
+  it('with a shorter interval brings the next advertisement forward', () => {
     const { instance } = step(master(), { type: 'setup', setup: setup({ advertIntervalMs: 100 }) }, NOW);
     expect(instance.advertAtMs).toBe(NOW + 100);
   });
 
-  it('that asks for pre-emption, or for another delay, lets the delay begin anew', () => {
+  it('with different preemption settings restarts preempt_delay', () => {
     const waitsFrom = (more: Partial<InstanceSetup>): number | null => {
       const waiting = step(backup({ preemptDelayMs: 5000 }), advertEvent(99), NOW).instance;
       return step(waiting, { type: 'setup', setup: setup({ preemptDelayMs: 5000, ...more }) }, NOW).instance
@@ -371,7 +371,7 @@ describe('a new setup', () => {
     ]);
   });
 
-  it('takes nothing out where nothing is held', () => {
+  it('deletes no VIPs on a BACKUP', () => {
     expect(step(backup(), { type: 'setup', setup: setup({ addresses: [other] }) }, NOW).effects).toEqual([]);
   });
 });

@@ -1,4 +1,4 @@
-/** Holds: who does not become MASTER, until when, and that a MASTER is left alone. */
+/** Tests which instances a hold blocks, when it ends, and that it does not affect a MASTER. */
 import { describe, expect, it } from 'vitest';
 import { resolveSetups } from '../../../../src/agent/vrrp/protocol/resolve-setups.ts';
 import type { Hold } from '../../../../src/agent/vrrp/protocol/takeover-hold.ts';
@@ -21,7 +21,7 @@ const held = (change: Partial<Hold> = {}): Hold => ({
   ...change,
 });
 
-/** The director `b` from time 0 on. */
+/** The router of director `b`, started at time 0. */
 class TestRouter extends RouterDriver {
   constructor(from = config, found: 'absent' | 'fresh' = 'absent') {
     super();
@@ -57,13 +57,13 @@ class TestRouter extends RouterDriver {
 }
 
 describe('a hold', () => {
-  it('keeps a BACKUP from becoming MASTER, and no other instance', () => {
+  it('keeps its instance from becoming MASTER and does not affect others', () => {
     const router = new TestRouter().hold(held()).until(60_000);
     expect(router.describeState()).toBe('BACKUP, waits for release by root');
     expect(router.describeState('second')).toBe('MASTER');
   });
 
-  it('of no instance in particular is of all', () => {
+  it('without an instance name applies to all instances', () => {
     const router = new TestRouter().hold(held({ instance: null })).until(60_000);
     expect([router.describeState('second'), router.describeState('quick')]).toEqual(
       Array(2).fill('BACKUP, waits for release by root'),
@@ -74,7 +74,7 @@ describe('a hold', () => {
     expect(new TestRouter(config, 'fresh').hold(held()).until(60_000).describeState()).toMatch(/^MASTER/);
   });
 
-  it('keeps one from answering a MASTER that gives up, and from pre-empting', () => {
+  it('prevents both preemption and a takeover after priority 0', () => {
     const gone = new TestRouter().receive(110).hold(held()).receive(0);
     expect(gone.until(20_000).describeState()).toBe('BACKUP, waits for release by root');
     const weaker = new TestRouter().hold(held({ instance: 'quick' }));
@@ -83,23 +83,23 @@ describe('a hold', () => {
     expect(weaker.hold().until(21_200).describeState('quick')).toBe('MASTER');
   });
 
-  it('does not hide that the MASTER is not heard any more', () => {
+  it('does not hide that the MASTER has stopped advertising', () => {
     const router = new TestRouter().hold(held()).receive(110);
     expect(router.router.instances['public']?.master).toBe('10.9.0.1');
     expect(router.until(10_000).router.instances['public']?.master).toBeNull();
   });
 
-  it('ends when it is told no more, within an interval', () => {
+  it('ends within one interval after the supervisor removes it', () => {
     expect(new TestRouter().hold(held()).until(60_000).hold().until(61_000).describeState()).toBe('MASTER');
   });
 
-  it('ends at its time by itself, within an interval', () => {
+  it('ends within one interval after its expiry time', () => {
     const router = new TestRouter().hold(held({ untilMs: 30_000 }));
     expect(router.until(29_999).describeState()).toBe('BACKUP, waits for release by root');
     expect(router.until(31_000).describeState()).toBe('MASTER');
   });
 
-  it('that has ended leaves the others, and what else is waited for', () => {
+  it('leaves other holds and wait reasons in place when it ends', () => {
     const router = new TestRouter().hold(held({ untilMs: 10_000 }), held({ instance: null, reason: 'generation 8' }));
     expect(router.describeState()).toBe('BACKUP, waits for release by root; generation 8');
     expect(router.until(10_001).describeState()).toBe('BACKUP, waits for generation 8');
@@ -109,10 +109,10 @@ describe('a hold', () => {
     expect(gated.until(2_001).describeState()).toBe('BACKUP, waits for interface eth1 up for 5000 ms');
   });
 
-  it('stops the rise of a sync group of which one member is held', () => {
+  it('on one member keeps the whole sync group from becoming MASTER', () => {
     const syncGroups = [{ name: 'g', members: ['public', 'second'], notify: instance().notify, alert: false }];
     const router = new TestRouter({ ...config, syncGroups });
-    // the second would; the first has just heard its MASTER
+    // `second` is ready to take over, while `public` has just received an advertisement.
     router.until(3_500).receive(110).until(3_800);
     expect(router.router.instances['second']?.wantsMaster).toBe(true);
     router.hold(held({ instance: 'second' })).until(60_000);
@@ -124,22 +124,22 @@ describe('a hold', () => {
   });
 });
 
-describe('a hold that ends alone', () => {
+describe('a hold with endsAlone', () => {
   const fence = held({ instance: null, reason: 'generation 8', endsAlone: true });
 
-  it('keeps a BACKUP as long as a MASTER is heard', () => {
+  it('lasts while advertisements from a MASTER arrive', () => {
     const router = new TestRouter().hold(fence);
     for (let atMs = 1_000; atMs <= 60_000; atMs += 1_000) router.until(atMs).receive(90).receive(0);
     expect(router.describeState()).toBe('BACKUP, waits for generation 8');
   });
 
-  it('ends three master_downs after the last word of a MASTER', () => {
+  it('ends three master_down intervals after the last advertisement', () => {
     const router = new TestRouter().hold(fence).until(5_000).receive(110);
     expect(router.until(5_000 + 3 * DOWN - 1).describeState()).toBe('BACKUP, waits for generation 8');
     expect(router.until(5_000 + 3 * DOWN + 1_000).describeState()).toBe('MASTER');
   });
 
-  it('counts from the start where nobody was ever heard, and from the mending of a fault', () => {
+  it('counts from start-up or from the end of a fault if no advertisement was received', () => {
     expect(
       new TestRouter()
         .hold(fence)

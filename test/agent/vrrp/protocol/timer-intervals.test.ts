@@ -10,7 +10,7 @@ describe('skew', () => {
   it.each([
     [2, 255, 1000, 1000 / 256],
     [2, 1, 1000, 996.09375],
-    [2, 100, 255_000, 609.375], // seconds, whatever the interval (RFC 3768 section 6.1)
+    [2, 100, 255_000, 609.375], // In version 2 the skew does not depend on the interval (RFC 3768 section 6.1).
     [2, 0, 1000, 1000],
     [3, 100, 1000, 609.375],
     [3, 255, 10, 10 / 256],
@@ -46,7 +46,7 @@ describe('lifetime of a VIP', () => {
     expect(addressLifetimeSeconds(down)).toBe(seconds);
   });
 
-  it('is renewed at least twice before it ends, at every interval', () => {
+  it('is longer than two renewal periods for every interval', () => {
     for (let interval = 10; interval <= 40_950; interval += 10) {
       const lifetimeMs = addressLifetimeSeconds(masterDownMs(3, 254, interval)) * 1000;
       expect(lifetimeMs).toBeGreaterThan(2 * addressRefreshMs(interval));

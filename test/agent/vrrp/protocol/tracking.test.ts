@@ -1,4 +1,4 @@
-/** What an instance tracks, in every state, turned into priority, faults and the gate; and how states are carried over. */
+/** Tests how tracker states determine priority, faults and the start gate, and how they are merged. */
 import { describe, expect, it } from 'vitest';
 import type { InstanceSetup, Tracker } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import { resolveSetups } from '../../../../src/agent/vrrp/protocol/resolve-setups.ts';
@@ -118,7 +118,7 @@ describe('a tracker', () => {
     });
   });
 
-  it('is told with what it counts as', () => {
+  it('is listed with its reported and its effective state', () => {
     const setup = tracking({
       interfaces: [tracker('eth2', -20)],
       scripts: [tracker('x', 0, { reverse: true })],
@@ -135,14 +135,14 @@ describe('a tracker', () => {
   });
 });
 
-describe('the own address', () => {
+describe('the source address', () => {
   const OWN = address('10.9.0.1');
   const [has, lacks] = [[OWN], []].map((addresses) => ({ eth1: { up: true, addresses } }));
   const faultsAt = (interfaces: TrackedState['interfaces'], nowMs: number, advertIntervalMs = 1_000) =>
     evaluateTrackers({ ...tracking({}), advertIntervalMs }, trackedState({ interfaces }), nowMs).faults;
   const LOST = [`address ${OWN} is not on interface eth1`];
 
-  it('may be lost for 200 ms, and for two intervals at most', () => {
+  it('may be missing for 200 ms or two intervals, whichever is shorter', () => {
     const lost = updateInterfaceFacts(updateInterfaceFacts({}, has!, 0), lacks!, 1_000);
     expect([faultsAt(lost, 1_000), faultsAt(lost, 1_199), faultsAt(lost, 1_200)]).toEqual([[], [], LOST]);
     expect([faultsAt(lost, 1_019, 10), faultsAt(lost, 1_020, 10)]).toEqual([[], LOST]);
@@ -151,7 +151,7 @@ describe('the own address', () => {
     expect(getAddressLossDeadlineMs(setup, trackedState({ interfaces: lost }), 1_200)).toBeNull();
   });
 
-  it('counts from its loss on, however often the interface is read', () => {
+  it('is timed from the moment it was lost, regardless of later interface reads', () => {
     const again = updateInterfaceFacts(
       updateInterfaceFacts(updateInterfaceFacts({}, has!, 0), lacks!, 1_000),
       lacks!,
@@ -162,21 +162,21 @@ describe('the own address', () => {
     expect(updateInterfaceFacts(again, has!, 1_160)).toEqual({ eth1: { upSinceMs: 0, addresses: [OWN] } });
   });
 
-  it('was never there, or not since the link is up: a fault at once', () => {
+  it('causes a fault immediately if it has been missing since the link came up', () => {
     expect(faultsAt(updateInterfaceFacts({}, lacks!, 1_000), 1_000)).toEqual(LOST);
     const down = updateInterfaceFacts({}, { eth1: { up: false, addresses: [OWN] } }, 0);
     expect(faultsAt(updateInterfaceFacts(down, lacks!, 1_000), 1_000)).toEqual(LOST);
   });
 });
 
-describe('an interface that only addresses are on', () => {
+describe('an interface that carries only VIPs', () => {
   const withVipOn = (name: string, track: Partial<InstanceSetup['track']> = {}): readonly string[] => {
     const setup = tracking(track);
     const addresses = setup.addresses.map((item) => ({ ...item, interface: name }));
     return evaluateTrackers({ ...setup, addresses }, trackedState(), LATE).faults;
   };
 
-  it('is a fault when it is down or not there, unless it is tracked for what it is worth', () => {
+  it('causes a fault when it is down or missing, unless it is tracked explicitly', () => {
     const isDown = (name: string) => [`interface ${name}, which has addresses of it, is down`];
     expect([withVipOn('eth0'), withVipOn('eth2'), withVipOn('eth9')]).toEqual([[], isDown('eth2'), isDown('eth9')]);
     expect([withVipOn('eth1'), withVipOn('lo')]).toEqual([[], []]);
@@ -184,7 +184,7 @@ describe('an interface that only addresses are on', () => {
   });
 });
 
-describe('the gate', () => {
+describe('the start gate', () => {
   it.each<[string, Partial<InstanceSetup['track']>, Partial<TrackedState>, string | null]>([
     ['waits for a script of weight 0', { scripts: [tracker('x', 0)] }, {}, 'the first result of script x'],
     ['waits for a script with a weight', { scripts: [tracker('x', -5)] }, {}, 'the first result of script x'],
@@ -205,7 +205,7 @@ describe('the gate', () => {
   });
 });
 
-describe('what is known', () => {
+describe('mergeTrackerStates', () => {
   it.each<[TrackerState | undefined, TrackerState, TrackerState]>([
     ['down', 'unknown', 'down'],
     ['up', 'unknown', 'up'],
@@ -216,7 +216,7 @@ describe('what is known', () => {
     expect(mergeTrackerStates(before === undefined ? {} : { x: before }, { x: after })).toEqual({ x: expected });
   });
 
-  it('goes with the tracker', () => {
+  it('drops the state of a removed tracker', () => {
     expect(mergeTrackerStates({ x: 'down' }, {})).toEqual({});
   });
 });

@@ -20,8 +20,8 @@ const advertisement = (more: Partial<Advertisement> = {}): Advertisement => ({
 const detect = (source: string, more: Partial<Advertisement> = {}, reason: DropReason | null = null, item = setup()) =>
   detectUnknownRouter(address(source), advertisement(more), reason, item);
 
-describe('a stranger', () => {
-  it('is whoever speaks for our VRID and is neither a director nor a peer, even if it says what we would say', () => {
+describe('detectUnknownRouter', () => {
+  it('reports a sender that is neither a director nor a peer, even if its advertisement matches', () => {
     expect(detect('10.9.0.99')).toEqual({
       source: '10.9.0.99',
       isKnown: false,
@@ -32,23 +32,26 @@ describe('a stranger', () => {
   });
 
   it.each<DropReason>(['transport', 'unknown-source', 'version-mismatch', 'password', 'interval-mismatch'])(
-    'is known although its packet is dropped: %s',
+    'reports a sender whose packet was dropped: %s',
     (reason) => {
       expect(detect('10.9.0.99', {}, reason)?.source).toBe('10.9.0.99');
     },
   );
 
-  it.each<DropReason>(['ttl', 'own-source'])('is nobody whose packet does not come from this link: %s', (reason) => {
-    expect(detect('10.9.0.99', {}, reason)).toBeUndefined();
-  });
+  it.each<DropReason>(['ttl', 'own-source'])(
+    'ignores a packet that is not from another router on this link: %s',
+    (reason) => {
+      expect(detect('10.9.0.99', {}, reason)).toBeUndefined();
+    },
+  );
 
-  it('is a director or peer that says something else', () => {
+  it('reports a known peer with a different version or VIP list', () => {
     expect(detect('10.9.0.1')).toBeUndefined();
     expect(detect('10.9.0.1', { version: 2 }, 'version-mismatch')).toMatchObject({ isKnown: true, version: 2 });
     expect(detect('10.9.0.1', { addresses: [address('10.9.0.101')] })).toMatchObject({ isKnown: true });
   });
 
-  it('is none that only orders its addresses otherwise, or has no password or interval of ours', () => {
+  it('ignores a known peer that differs only in VIP order or interval', () => {
     const [one, other] = [address('10.9.0.100'), address('10.9.0.101')];
     const two = setup({ advertised: [one, other] });
     expect(detect('10.9.0.1', { addresses: [other, one] }, null, two)).toBeUndefined();
@@ -56,7 +59,7 @@ describe('a stranger', () => {
   });
 });
 
-describe('who is known', () => {
+describe('known senders', () => {
   const host = [{ interface: 'eth1', address: address('10.9.0.1'), prefixLength: 24 }];
   const dips = [
     { interface: 'eth1', address: address('10.9.0.2') },
@@ -67,13 +70,13 @@ describe('who is known', () => {
     { name: 'b', dips, vips: [], ssh: {}, sysctl: {} },
   ];
 
-  it('are the other directors, by every address of theirs, and the peers', () => {
+  it('include every address of the other directors and the foreign peers', () => {
     const config = configuration([instance({ foreignPeers: [address('10.9.0.7')] })], { directors });
     const [one] = resolveSetups(config, 'a', host).instances;
     expect(one).toMatchObject({ neighbours: ['10.9.0.2', '10.9.0.7', '10.9.1.2'], unnamed: 0 });
   });
 
-  it('is any link-local address where a director speaks from one that only it knows', () => {
+  it('include any link-local address if a director uses a link-local source', () => {
     const config = configuration([instance6({ transport: 'multicast' })], { directors });
     const [one] = resolveSetups(config, 'a', host).instances;
     expect(one).toMatchObject({ neighbours: ['10.9.0.2', '10.9.1.2'], unnamed: 1 });
