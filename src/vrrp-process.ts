@@ -45,7 +45,7 @@ const log = (level: Level, message: string, fields?: Fields): void => {
 // An uncaught exception is a bug. Exit, so that the next process adopts the VIPs before the peers' master_down timers
 // expire.
 process.on('uncaughtException', (error) => {
-  log('error', 'VRRP process ends on an unforeseen error', { error: error.stack ?? error.message });
+  log('error', 'the VRRP process is exiting because of an unexpected error', { error: error.stack ?? error.message });
   process.exit(1);
 });
 
@@ -76,7 +76,7 @@ const stop = startVrrpProcess(
 for (const signal of ['SIGTERM', 'SIGINT'] as const) {
   process.once(signal, () => {
     const release = isHandoverRequested(values);
-    log('notice', release ? 'stopping: roles are handed over' : 'restarting: addresses stay for the next process', {
+    log('notice', release ? 'stopping: handing over the MASTER roles' : 'restarting: the VIPs stay in place for the next process', {
       signal,
     });
     void stop(release).finally(() => process.exit(0));

@@ -49,7 +49,7 @@ export class AddressProber {
     this.#listen({ interface: interfaceName, family: getFamily(first) });
     for (const address of addresses) {
       const frame = getFamily(address) === 4 ? encodeArpProbe(mac, address) : encodeDadSolicitation(mac, address);
-      this.#logChange(`probes on ${interfaceName}`, 'warning', frames.sendFrame(interfaceName, frame)?.message);
+      this.#logChange(`sending address probes on ${interfaceName}`, 'warning', frames.sendFrame(interfaceName, frame)?.message);
     }
   }
 
@@ -71,7 +71,7 @@ export class AddressProber {
     };
     const stop = listener.listen(link.interface, link.family, handleClaim);
     const problem = stop instanceof KernelError ? stop : undefined;
-    this.#logChange(`hearing of neighbours on ${link.interface}`, 'warning', problem?.message);
+    this.#logChange(`listening for probe replies on ${link.interface}`, 'warning', problem?.message);
     if (!(stop instanceof KernelError)) this.#listening.set(toLinkKey(link), stop);
   }
 

@@ -17,8 +17,8 @@ export interface EffectExecutorOptions {
   readonly log: Log;
   readonly sockets: VrrpSockets;
   readonly virtual: VirtualAddresses;
-  readonly neighbours: AddressProber;
-  readonly silent: LameDuckAddresses;
+  readonly prober: AddressProber;
+  readonly lameDuck: LameDuckAddresses;
   /** Returns whether a supervisor is connected. */
   readonly notifySupervisor: (notification: SupervisorNotification) => boolean;
   /** Queues a follow-up event, which is processed after all effects of the current step. */
@@ -37,7 +37,7 @@ export class EffectExecutor {
    * @param after - the router after that step
    */
   execute(effect: Effect, before: Router, after: Router): void {
-    const { virtual, neighbours, silent, log } = this.#options;
+    const { virtual, prober, lameDuck, log } = this.#options;
     switch (effect.type) {
       case 'send':
         this.#send(effect, before, after);
@@ -50,10 +50,10 @@ export class EffectExecutor {
         virtual.release(effect.addresses);
         break;
       case 'silence-addresses':
-        silent.moveToLoopback(effect.addresses, effect.lifetimeSeconds);
+        lameDuck.moveToLoopback(effect.addresses, effect.lifetimeSeconds);
         break;
       case 'unsilence-addresses':
-        silent.removeFromLoopback(effect.addresses);
+        lameDuck.removeFromLoopback(effect.addresses);
         break;
       case 'prepare-relay':
         this.#prepareRelay(effect);
@@ -65,13 +65,13 @@ export class EffectExecutor {
         virtual.announce(effect.addresses, effect.rounds, effect.intervalMs);
         break;
       case 'probe':
-        neighbours.probe(effect.interface, effect.addresses);
+        prober.probe(effect.interface, effect.addresses);
         break;
       case 'transition':
         this.#transition(effect, after);
         break;
       case 'unexpected':
-        log('error', 'event refused', { ...effect });
+        log('error', 'internal error: ignored an event that is not valid in this state', { ...effect });
     }
   }
 
@@ -99,7 +99,7 @@ export class EffectExecutor {
 
   #handOver({ instance, outcome, cause }: Extract<Effect, { type: 'hand-over' }>): void {
     const { log, notifySupervisor } = this.#options;
-    const what = outcome === 'begun' ? 'hands over' : 'is still MASTER';
+    const what = outcome === 'begun' ? 'is handing over the MASTER role' : 'is still MASTER';
     log(outcome === 'begun' ? 'notice' : 'warning', `${instance} ${what}`, { instance, cause });
     notifySupervisor({ type: 'hand-over', instance, outcome, cause });
   }

@@ -111,22 +111,21 @@ export class VrrpLoop {
     const sockets = new VrrpSockets(network, onPacket, this.#authenticator.sign, log);
     this.#sockets = sockets;
     this.#multicastMonitor = new MulticastMonitor(network, onPacket, log);
-    // a stall that cost us the role is noticed before what waited is announced
-    const beforeTurn = (): void => this.#dispatch({ type: 'time' });
-    this.#announcer = new Announcer({ frames, clock, log, beforeBatch: beforeTurn });
+    // Run the timers first, so that a MASTER that has stalled steps down before queued announcements are sent.
+    const beforeBatch = (): void => this.#dispatch({ type: 'time' });
+    this.#announcer = new Announcer({ frames, clock, log, beforeBatch });
     this.#virtual = new VirtualAddresses(addresses, this.#announcer, log);
     const onClaim = (claim: AddressClaim): void => this.#dispatch({ type: 'claim', ...claim });
     this.#prober = new AddressProber({ frames, listener: claims, addresses, log, onClaim });
-    const silent = new LameDuckAddresses(addresses, this.#virtual, log);
+    const lameDuck = new LameDuckAddresses(addresses, this.#virtual, log);
     const dispatch = (event: RouterEvent): void => this.#dispatch(event);
-    const { virtual, neighbours } = { virtual: this.#virtual, neighbours: this.#prober };
     this.#executor = new EffectExecutor({
       clock,
       log,
       sockets,
-      virtual,
-      neighbours,
-      silent,
+      virtual: this.#virtual,
+      prober: this.#prober,
+      lameDuck,
       notifySupervisor,
       dispatch,
     });
@@ -147,7 +146,8 @@ export class VrrpLoop {
     if (this.#onStopped !== undefined) return; // Ignore configurations during shutdown.
     const found = this.#watcher.read();
     const { instances, held } = resolveSetups(config, self, listUsableAddresses(excludeVirtualMacLinks(found)));
-    const host = this.#updateVirtualInterfaces([...this.#setups(), ...instances], found); // Keep the old interfaces for now: they still have VIPs.
+    // Keep the old interfaces for now: they still have VIPs.
+    const host = this.#updateVirtualInterfaces([...this.#setups(), ...instances], found);
     const named = listUsableAddresses(host);
     const nowMs = this.#dependencies.clock.now();
     const isFirst = this.#config === undefined;
@@ -156,7 +156,8 @@ export class VrrpLoop {
     this.#ownAddresses = listOwnAddresses(host, this.#vips);
     this.#authenticator.configure(config, self);
     this.#dispatch({ type: 'interfaces', interfaces: this.#getInterfaceStates(host) });
-    this.#sockets.update([...this.#setups(), ...instances]); // The old instances still need a socket to send priority 0.
+    // The old instances still need a socket to send priority 0.
+    this.#sockets.update([...this.#setups(), ...instances]);
     this.#dispatch({
       type: 'config',
       setups: instances,
@@ -305,7 +306,7 @@ export class VrrpLoop {
     const missing = masters.flatMap(({ setup }) => setup.addresses.filter((address) => !isPresent(address)));
     for (const [interfaceName, addresses] of Map.groupBy(missing, (address) => address.interface)) {
       const names = addresses.map(({ address }) => address);
-      this.#dependencies.log('warning', 'addresses were deleted behind our back', {
+      this.#dependencies.log('warning', 'another program deleted VIPs; adding them back', {
         interface: interfaceName,
         addresses: names.join(),
       });

@@ -66,6 +66,6 @@ export class Announcer {
     const frame =
       getFamily(address) === 4 ? encodeGratuitousArp(mac, address) : encodeNeighbourAdvertisement(mac, address);
     const error = this.#options.frames.sendFrame(interfaceName, frame);
-    this.#logChange(`announcements on ${interfaceName}`, 'warning', error?.message);
+    this.#logChange(`announcing VIPs on ${interfaceName}`, 'warning', error?.message);
   }
 }

@@ -108,8 +108,8 @@ export class HmacAuthenticator {
     const acceptsUnsigned = listAcceptedSettings(rotation).some(
       (candidate) => candidate === null || candidate.mode !== 'enforce',
     );
-    const guard = { keys, unsigned: acceptsUnsigned ? 'believed' : 'refused', tolerance, senders } as const;
-    return verifyHmac(signed, guard, this.#readClocks(), hmac);
+    const policy = { keys, unsigned: acceptsUnsigned ? 'accept' : 'reject', tolerance, senders } as const;
+    return verifyHmac(signed, policy, this.#readClocks(), hmac);
   };
 
   /** Updates the sender's replay protection state after a packet has been validated. */
@@ -161,12 +161,12 @@ export class HmacAuthenticator {
   #applyRotation(name: string, state: InstanceHmacState, rotation: KeyRotation): void {
     const signing = getSigningKey(rotation);
     if (state.signing?.id !== signing?.id && (state.signing !== null || signing !== null))
-      this.#log('notice', `${name} ${signing === null ? 'does not sign' : `signs with key ${signing.id}`}`, {
+      this.#log('notice', `${name} ${signing === null ? 'now sends unsigned advertisements' : `signs with key ${signing.id}`}`, {
         instance: name,
       });
     state.rotation = rotation;
     state.signing = signing;
-    state.keys = listAcceptedSettings(rotation).flatMap((item) => getHmacKey(item) ?? []);
+    state.keys = listAcceptedSettings(rotation).flatMap((settings) => getHmacKey(settings) ?? []);
   }
 
   /** Continues from the clock offsets that a previous process saved, if any. */

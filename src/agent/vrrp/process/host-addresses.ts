@@ -11,12 +11,12 @@ import { excludeVirtualMacLinks, listUsableAddresses, type NetworkSnapshot } fro
  */
 export function listOwnAddresses(host: NetworkSnapshot, vips: ReadonlySet<string>): Set<string> {
   const own = listUsableAddresses(excludeVirtualMacLinks(host)).filter(({ address }) => !vips.has(address));
-  return new Set(own.map((item) => `${item.interface} ${item.address}/${item.prefixLength}`));
+  return new Set(own.map((entry) => `${entry.interface} ${entry.address}/${entry.prefixLength}`));
 }
 
 /** Returns a function that tests whether a VIP is present on its interface. */
 export function createPresenceCheck(host: NetworkSnapshot): (address: VirtualAddress) => boolean {
-  const present = new Set(listUsableAddresses(host).map((item) => `${item.interface} ${item.address}`));
+  const present = new Set(listUsableAddresses(host).map((entry) => `${entry.interface} ${entry.address}`));
   return (address) => present.has(`${address.interface} ${address.address}`);
 }
 

@@ -13,7 +13,7 @@ import type { UnknownRouterEntry } from './unknown-router-table.ts';
 export function buildInstanceReports(
   router: Router,
   { lastPackets, unknownRouters }: Pick<PacketReceiver, 'lastPackets' | 'unknownRouters'>,
-  signatures: Pick<HmacAuthenticator, 'report'>,
+  authenticator: Pick<HmacAuthenticator, 'report'>,
   clock: Pick<Clock, 'now' | 'wall'>,
 ): InstanceReport[] {
   const offsetMs = clock.wall() - clock.now();
@@ -26,9 +26,9 @@ export function buildInstanceReports(
       ...buildInstanceReport(instance, offsetMs),
       ...buildLastPacketsReport(lastPackets.get(name), offsetMs),
       trackers,
-      hmac: signatures.report(name, offsetMs),
+      hmac: authenticator.report(name, offsetMs),
       owners: router.probing?.[name]?.owners ?? [],
-      strangers: unknownRouters.list(name, clock.now()).map((stranger) => buildUnknownRouterReport(stranger, offsetMs)),
+      strangers: unknownRouters.list(name, clock.now()).map((entry) => buildUnknownRouterReport(entry, offsetMs)),
     };
   });
 }

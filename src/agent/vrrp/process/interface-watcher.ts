@@ -55,9 +55,9 @@ export class InterfaceWatcher {
   #readAndNotify(): void {
     try {
       this.#options.onChange(this.read());
-      this.#logChange('reading of interfaces', 'error', undefined);
+      this.#logChange('reading network interfaces', 'error', undefined);
     } catch (error) {
-      this.#logChange('reading of interfaces', 'error', (error as Error).message);
+      this.#logChange('reading network interfaces', 'error', (error as Error).message);
     }
   }
 }

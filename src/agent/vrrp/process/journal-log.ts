@@ -37,7 +37,7 @@ export function createChangeLogger(
   const last = new Map<string, string>();
   return (key, level, message, fields) => {
     if (message === undefined) {
-      if (last.delete(key)) log('info', 'works again', { what: key });
+      if (last.delete(key)) log('info', 'problem resolved', { what: key });
       return;
     }
     if (last.get(key) === message || (last.size >= MAX_LOG_KEYS && !last.has(key))) return;

@@ -29,7 +29,7 @@ export class LameDuckAddresses {
     for (const address of addresses) {
       if (address.interface !== LOOPBACK && !permanent.has(address.address)) {
         const error = this.#kernel.add({ ...toLoopbackAddress(address), label: null, broadcast: null, validSeconds });
-        this.#logChange(`address ${address.address} on ${LOOPBACK}`, 'error', error?.message);
+        this.#logChange(`adding ${address.address} to ${LOOPBACK}`, 'error', error?.message);
       }
     }
     this.#virtual.awaitUsable(addresses);
@@ -43,7 +43,7 @@ export class LameDuckAddresses {
       if (address.interface === LOOPBACK || permanent.has(address.address)) continue;
       const error = this.#kernel.remove(toLoopbackAddress(address));
       if (error !== undefined)
-        this.#logChange(`removal of ${address.address} from ${LOOPBACK}`, 'error', error.message);
+        this.#logChange(`removing ${address.address} from ${LOOPBACK}`, 'error', error.message);
     }
   }
 
@@ -57,7 +57,7 @@ export class LameDuckAddresses {
       const onLoopback = this.#kernel.addresses().filter(({ ifindex }) => ifindex === loopback);
       return new Set(onLoopback.filter(({ validSeconds }) => validSeconds === null).map(({ address }) => address));
     } catch (error) {
-      this.#logChange('reading of addresses', 'error', (error as Error).message);
+      this.#logChange('reading addresses', 'error', (error as Error).message);
       return new Set();
     }
   }

@@ -99,7 +99,7 @@ export function isHandoverRequested({ handover }: VrrpProcessPaths): boolean {
 function holdUntilSupervisorReports(loop: VrrpLoop, { config }: VrrpProcessPaths, { clock }: LoopDependencies): void {
   if (!existsSync(join(dirname(config), 'exchange.key'))) return;
   const untilMs = clock.now() + WAIT_FOR_PEERS_MS;
-  const reason = 'word from the supervisor about the other directors';
+  const reason = 'the agent to check the state of the other directors';
   loop.handleMessage({ type: 'holds', holds: [{ instance: null, reason, untilMs, endsAlone: false }] });
 }
 
@@ -120,7 +120,7 @@ function loadConfig(loop: VrrpLoop, paths: VrrpProcessPaths, { log }: LoopDepend
     return null;
   } catch (error) {
     const { message } = error as Error;
-    log('error', 'configuration refused', { path: paths.config, error: message });
+    log('error', 'configuration rejected', { path: paths.config, error: message });
     return message;
   }
 }
@@ -135,6 +135,6 @@ function loadKeyRotations(
     const rotations = readHmacState({ hmacState: protections, lastGood: join(dirname(config), 'last-good.json') });
     if (rotations !== undefined) loop.setKeyRotations(rotations);
   } catch (error) {
-    log('error', 'it is not known how advertisements were signed', { error: (error as Error).message });
+    log('error', 'cannot read the HMAC key rotation state; keeping the current keys', { error: (error as Error).message });
   }
 }

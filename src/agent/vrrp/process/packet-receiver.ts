@@ -19,12 +19,12 @@ export class PacketReceiver {
   readonly lastPackets = new LastPackets();
   readonly unknownRouters = new UnknownRouterTable();
   readonly #clock: Clock;
-  readonly #signatures: HmacAuthenticator;
+  readonly #authenticator: HmacAuthenticator;
   readonly #logChange: ReturnType<typeof createChangeLogger>;
 
-  constructor(clock: Clock, signatures: HmacAuthenticator, log: Log) {
+  constructor(clock: Clock, authenticator: HmacAuthenticator, log: Log) {
     this.#clock = clock;
-    this.#signatures = signatures;
+    this.#authenticator = authenticator;
     this.#logChange = createChangeLogger(log);
   }
 
@@ -36,9 +36,9 @@ export class PacketReceiver {
 
   /** @returns the router event for the packet, or undefined if the packet is not for a local instance */
   receive(packet: VrrpPacket, setups: readonly InstanceSetup[]): RouterEvent | undefined {
-    const accepted = acceptPacket(packet, setups, this.#signatures.authenticate);
+    const accepted = acceptPacket(packet, setups, this.#authenticator.authenticate);
     if (accepted.verdict === 'foreign') return undefined;
-    this.#signatures.recordPacket(packet.source, accepted);
+    this.#authenticator.recordPacket(packet.source, accepted);
     const { instance } = accepted;
     const { source } = packet;
     const nowMs = this.#clock.now();
@@ -46,12 +46,12 @@ export class PacketReceiver {
     if (accepted.verdict === 'dropped') {
       const { reason } = accepted;
       this.lastPackets.dropped(instance, reason, source, nowMs);
-      const text = `packets are dropped: ${reason}`;
-      this.#logChange(`${reason} packets to ${instance}`, 'warning', text, { instance, source });
+      const text = `dropping VRRP packets: ${reason}`;
+      this.#logChange(`dropped packets for ${instance} (${reason})`, 'warning', text, { instance, source });
       return { type: 'dropped', instance, reason, ...(accepted.isAlive ? { isAlive: true, source } : {}) };
     }
     const notes = accepted.notes.length > 0 ? accepted.notes.join('; ') : undefined;
-    this.#logChange(`agreement of ${instance} with ${source}`, 'warning', notes, { instance, source });
+    this.#logChange(`mismatch between ${instance} and peer ${source}`, 'warning', notes, { instance, source });
     const { advertisement } = accepted;
     this.lastPackets.accepted(instance, source, advertisement.priority, nowMs);
     return { type: 'advertisement', instance, advertisement, source };

@@ -69,7 +69,7 @@ export class VrrpSockets {
       const failed = virtual?.socket.send(bytes, destination);
       const isSent = virtual !== undefined && failed === undefined;
       const error = isSent ? undefined : (base.socket.send(bytes, destination) ?? failed);
-      this.#logChange(`advertisements of ${setup.name} to ${destination}`, 'warning', error?.message, {
+      this.#logChange(`sending advertisements for ${setup.name} to ${destination}`, 'warning', error?.message, {
         instance: setup.name,
       });
     }
@@ -94,7 +94,7 @@ export class VrrpSockets {
         if (!sendsOnly) this.#onPacket(packet, this.#open.get(key)?.setups ?? []);
       },
       onError: ({ message }) =>
-        this.#logChange(`socket on ${interfaceName}`, 'warning', message, { interface: interfaceName }),
+        this.#logChange(`VRRP socket on ${interfaceName}`, 'warning', message, { interface: interfaceName }),
     });
     this.#open.set(key, { socket, setups });
   }

@@ -19,7 +19,7 @@ export class RecordingControl {
 
   start(): RecordingReply {
     const running = this.#recorder;
-    if (running?.isEnded === false) return buildReply(running, 'a recording runs already');
+    if (running?.isEnded === false) return buildReply(running, 'a recording is already running');
     try {
       const begin = (...now: Parameters<Parameters<VrrpLoop['attachObserver']>[0]>): Recorder =>
         new Recorder(this.#options(), ...now);
@@ -28,7 +28,7 @@ export class RecordingControl {
       return buildReply(this.#recorder, null);
     } catch (error) {
       const { message } = error as Error;
-      this.#options().log('warning', 'no recording', { error: message });
+      this.#options().log('warning', 'cannot start the recording', { error: message });
       return buildReply(undefined, message);
     }
   }
@@ -36,7 +36,7 @@ export class RecordingControl {
   /** @param reason - `asked` on request, `stopped` when the process exits */
   async end(reason: 'asked' | 'stopped'): Promise<RecordingReply> {
     const recorder = this.#recorder;
-    if (recorder === undefined) return buildReply(undefined, 'nothing is recorded');
+    if (recorder === undefined) return buildReply(undefined, 'no recording is running');
     this.#recorder = undefined;
     await this.#loop.detachObserver((router, nowMs) => recorder.end(reason, nowMs, router));
     return buildReply(recorder, null);

@@ -19,7 +19,7 @@ export class VirtualAddresses {
   addOrRenew(addresses: readonly VirtualAddress[], validSeconds: number): void {
     for (const address of addresses) {
       const error = this.#kernel.add({ ...address, validSeconds });
-      this.#logChange(`address ${address.address} on ${address.interface}`, 'error', error?.message);
+      this.#logChange(`adding ${address.address} to ${address.interface}`, 'error', error?.message);
     }
   }
 
@@ -27,18 +27,18 @@ export class VirtualAddresses {
     this.#announcer.cancel(addresses);
     for (const address of addresses) {
       const error = this.#kernel.remove(address);
-      if (error !== undefined) this.#logChange(`removal of ${address.address}`, 'error', error.message);
+      if (error !== undefined) this.#logChange(`removing ${address.address}`, 'error', error.message);
     }
   }
 
   /** See {@link Addresses.awaitUsable}. A timeout only logs a warning: the state transition continues. */
   awaitUsable(addresses: readonly VirtualAddress[]): void {
-    const what = `local route of ${addresses.map(({ address }) => address).join(', ')}`;
+    const what = `local route for ${addresses.map(({ address }) => address).join(', ')}`;
     const isUsable = this.#kernel.awaitUsable(addresses);
     this.#logChange(
       what,
       'warning',
-      isUsable ? undefined : `the ${what} is not there in time: clients may be redirected`,
+      isUsable ? undefined : `timed out waiting for the ${what}: clients may receive ICMP redirects`,
     );
   }
 

@@ -77,7 +77,7 @@ export class VirtualInterfaces {
     const was = name === undefined ? undefined : this.#up.get(name);
     if (name === undefined || was === undefined || was === up) return;
     const error = this.#macvlans.setUp(name, up);
-    this.#logChange(`interface ${name} ${up ? 'up' : 'down'}`, 'error', error?.message, { interface: name });
+    this.#logChange(`setting interface ${name} ${up ? 'up' : 'down'}`, 'error', error?.message, { interface: name });
     if (error === undefined) this.#up.set(name, up);
   }
 
@@ -95,7 +95,7 @@ export class VirtualInterfaces {
       if (error !== undefined) problems[name] = error.message;
       else {
         hasCreated = true;
-        this.#log('info', 'interface made', { interface: name, base, mac });
+        this.#log('info', 'created the virtual MAC interface', { interface: name, base, mac });
       }
     }
     return [problems, hasCreated];
@@ -103,8 +103,8 @@ export class VirtualInterfaces {
 
   #remove({ name, index }: Link): void {
     const error = this.#macvlans.remove(index);
-    if (error === undefined) this.#log('info', 'interface taken away', { interface: name });
-    else this.#logChange(`removal of ${name}`, 'error', error.message, { interface: name });
+    if (error === undefined) this.#log('info', 'removed the virtual MAC interface', { interface: name });
+    else this.#logChange(`removing interface ${name}`, 'error', error.message, { interface: name });
   }
 }
 
@@ -137,11 +137,11 @@ function findConflict(wanted: Macvlan, host: NetworkSnapshot): string | undefine
   const { name, mac } = wanted;
   const present = host.links.find((link) => link.name === name);
   if (present !== undefined && !isVirtualMacLink(present))
-    return `interface ${name} is there and is not lvs-agent's own`;
+    return `interface ${name} already exists and was not created by lvs-agent`;
   if (present?.up) return undefined;
   const baseIndex = findBaseIndex(wanted, host);
   const other = host.links.find((link) => link.mac === mac && link.up && link.macvlan?.baseIndex === baseIndex);
-  return other && `interface ${other.name} has the virtual MAC ${mac} already`;
+  return other && `interface ${other.name} already uses the virtual MAC ${mac}`;
 }
 
 function hasLink({ links }: NetworkSnapshot, name: string): boolean {

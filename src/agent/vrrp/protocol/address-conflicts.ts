@@ -74,8 +74,8 @@ export function formatConflictFaults(conflicts: readonly Claim[]): string[] {
     const { interface: interfaceName = '', mac = null } = claims[0] ?? {};
     const shown = claims.slice(0, MAX_ADDRESSES_SHOWN).map(({ address }) => address);
     const more = claims.length > MAX_ADDRESSES_SHOWN ? ` and ${claims.length - MAX_ADDRESSES_SHOWN} more` : '';
-    const who = mac === null ? 'a neighbour that does not tell its MAC' : mac;
-    const [verb, it] = claims.length === 1 ? ['is', 'it'] : ['are', 'them'];
-    return `${shown.join(' ')}${more} on ${interfaceName} ${verb} in use by ${who}, which answers for ${it} and is no director`;
+    const who = mac === null ? 'a host with an unknown MAC' : mac;
+    const verb = claims.length === 1 ? 'is' : 'are';
+    return `${shown.join(' ')}${more} on ${interfaceName} ${verb} already in use by ${who}, which is not a director`;
   });
 }

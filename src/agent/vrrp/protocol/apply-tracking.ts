@@ -32,7 +32,7 @@ function listFaults(
     .filter((other) => other.setup.syncGroup === setup.syncGroup)
     .flatMap((other) =>
       (eligibilities.get(other.setup.name)?.faults ?? []).map(
-        (fault) => `${other.setup.name} of sync group ${setup.syncGroup} is in fault: ${fault}`,
+        (fault) => `${other.setup.name} of sync group ${setup.syncGroup} has a fault: ${fault}`,
       ),
     );
 }

@@ -96,13 +96,13 @@ export function promoteBackup(instance: Instance, _event: EventOf<'promote'>, no
   return becomeMaster(
     instance,
     nowMs,
-    `${describeTakeover(instance)}; sync group ${instance.setup.syncGroup} rises as a whole`,
+    `${describeTakeover(instance)}; sync group ${instance.setup.syncGroup} takes over together`,
   );
 }
 
 function describeTakeover({ master, relay }: Instance): string {
-  if (relay !== null) return relay.handsOver ? `${relay.to} hands over` : `${relay.to} is pre-empted`;
-  return master === null ? 'nobody else advertises' : `${master} is not heard any more`;
+  if (relay !== null) return relay.handsOver ? `${relay.to} handed over the MASTER role` : `${relay.to} was preempted (lower priority)`;
+  return master === null ? 'no advertisements from another MASTER' : `${master} stopped advertising`;
 }
 
 /** Shifts the running timer by the difference in skew time (as keepalived's vrrp_set_effective_priority does). */

@@ -1,25 +1,24 @@
 /**
- * Before an instance serves for the first time it finds out whether somebody else has its addresses: the probe of RFC 5227
- * section 2.1 (duplicate address detection of RFC 4862 section 5.4 for IPv6), with what a virtual router changes in it. Pure.
+ * Before an instance becomes MASTER for the first time, it checks whether another host already uses its VIPs. This is
+ * the probe of RFC 5227 section 2.1 (RFC 4862 section 5.4 for IPv6), adapted to a virtual router. Pure.
  *
- * - **When.** After a start that found none of the addresses here, and for an instance that is new to a running process; never on
- *   adoption, never for addresses that the process knew before. Whoever has heard one advertisement of its virtual router asks no
- *   more, ever: from then on an address that is answered for is the MASTER's, and a failover is not a moment for questions.
- * - **It costs no time** where the start gate takes as long anyway: three probes, the last of them to be answered by the time that
- *   the link counts as up. RFC 5227 has seconds between them (PROBE_MIN, ANNOUNCE_WAIT); ours are 200 ms apart.
- * - **An answer counts only in silence.** A MASTER answers for its addresses, a new one announces them before its first unicast
- *   advertisement has found its way: nothing is concluded before master_down has passed and nobody has advertised.
- * - **Two that start at once** probe for the same addresses: a probe has no sender address, and says nothing (RFC 5227 section
- *   2.1.1 would take it for a conflict; here both are to have the address, in turn).
- * - **A director is no foreigner** (owners.ts): one that still has an address without advertising is about to adopt it, or to hear
- *   of us and let go. Neither is a router that answers for every address (proxy ARP), our own included.
- * - **The result of a foreign owner is FAULT**, on both directors if both can hear it, so that nobody serves. That is meant: where
- *   nobody has served (at the first start, and when all directors come back from a power cut) nothing is lost by it, and a second
- *   owner would take part of the clients, silently and for as long as it likes. A director that can hear no foreign owner serves,
- *   and its first advertisement ends the fault of the others. It is asked again every master_down, three seconds at least, and
- *   heals by itself.
+ * - **When it runs.** At start-up if none of the VIPs is in the kernel, and for an instance that is added to a running
+ *   process. It does not run for adopted VIPs or for VIPs that the process already had. It stops permanently at the
+ *   first advertisement: from then on the MASTER answers for the VIPs, and a failover must not be delayed.
+ * - **Timing.** Three probes are sent 200 ms apart (RFC 5227 waits seconds: PROBE_MIN, ANNOUNCE_WAIT). The round ends
+ *   together with the link-up delay, so it usually adds no start-up time.
+ * - **A reply counts only after master_down without an advertisement.** A MASTER also answers for the VIPs, and a new
+ *   MASTER may announce them before its first unicast advertisement arrives.
+ * - **Probes from other directors are ignored.** RFC 5227 section 2.1.1 treats them as a conflict, but two directors
+ *   that start together are expected to probe for the same VIPs.
+ * - **Replies from directors and proxy ARP routers are ignored** (address-conflicts.ts). A director that has a VIP
+ *   without advertising is about to adopt or release it.
+ * - **A conflict causes FAULT** on every director that detects it, even if no director is then left to serve. This is
+ *   deliberate: nothing was being served yet (first start, or after a power failure), and the other host would silently
+ *   take part of the traffic. A director that detects no conflict becomes MASTER, and its first advertisement clears
+ *   the fault on the others. Probing repeats every master_down (at least 3 s), so the fault clears automatically.
  *
- * A probe that cannot be sent or is lost finds nobody, so what is not known keeps nobody from serving.
+ * A probe that is lost or cannot be sent finds no conflict, so it does not prevent the instance from serving.
  */
 import type { Address, Family } from '../../../model/address.ts';
 import {
@@ -123,7 +122,7 @@ export function applyProbeResults(
   if (probing === undefined || instance.state === 'MASTER') return eligibility;
   const faults = [...eligibility.faults, ...formatConflictFaults(probing.owners)];
   if (probing.owners.length > 0) return { ...eligibility, faults };
-  return { ...eligibility, waitingFor: eligibility.waitingFor ?? 'what neighbours answer to probes for its addresses' };
+  return { ...eligibility, waitingFor: eligibility.waitingFor ?? 'the duplicate address check of its VIPs' };
 }
 
 /** Returns when the next probing step is due, or null while the interface is down. */

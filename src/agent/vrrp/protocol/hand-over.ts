@@ -1,16 +1,17 @@
 /**
- * The planned hand-over, make before break (ours; no RFC knows it). Priority 0 of a director means: "I serve until you
- * advertise; then I am a silent lame duck that still knows my connections".
+ * The planned hand-over, a make-before-break extension to the RFC. An lvsctl director that sends priority 0 keeps
+ * serving until its successor advertises. It then becomes a lame duck: it no longer announces the VIPs, but still
+ * serves its existing connections, which the successor relays to it.
  *
  * ```
- *   old MASTER                                  successor
- *   priority 0, each interval: serves on  ───▶  skew; meanwhile the relay for unknown connections is prepared
- *   addresses to the loopback, silent     ◀───  MASTER: advertises, announces
- *   lame duck, until its connections have ended or are known to the successor
+ *   old MASTER                                        successor
+ *   sends priority 0 every interval, serves   ───▶    waits for the skew time and sets up the relay
+ *   moves the VIPs to the loopback            ◀───    becomes MASTER, advertises, announces the VIPs
+ *   stays a lame duck until its connections have ended or are known to the successor
  * ```
  *
- * A speaker that is no director of ours has let go when it sends priority 0, and relays nothing when it takes over: towards
- * it everything is as in the RFC, but for the addresses staying until it speaks.
+ * A foreign router (such as keepalived) releases its VIPs when it sends priority 0, and relays nothing when it takes
+ * over. With such a peer the behaviour follows the RFC, except that the VIPs stay until the peer advertises.
  */
 import type { Address } from '../../../model/address.ts';
 import type { EventOf, HandingOver, Instance, Step } from './instance-state.ts';
@@ -74,7 +75,7 @@ export function onHandOverRequest(instance: Instance, event: EventOf<'hand-over'
   const { cause, deadlineMs } = event;
   const { setup, handingOver } = instance;
   if (setup.transport === 'unicast' && hasNoPeers(setup))
-    return reportStillMaster(instance, `nobody else speaks for it (${cause})`);
+    return reportStillMaster(instance, `there is no peer to take over (${cause})`);
   if (handingOver !== null) return noEffects(instance);
   return beginHandOver(instance, { towards: 'BACKUP', cause, yielded: true, otherwise: 'go-on' }, deadlineMs, nowMs);
 }
@@ -117,7 +118,7 @@ export function onGroupTakenOver(instance: Instance, { cause }: EventOf<'silence
 export function checkHandOverTimeout(instance: Instance, nowMs: number): Step | undefined {
   const plan = instance.handingOver;
   if (plan === null || nowMs < plan.deadlineMs) return undefined;
-  const cause = `nobody took it over within ${Math.round(nowMs - plan.sinceMs)} ms (${plan.cause})`;
+  const cause = `no peer took over within ${Math.round(nowMs - plan.sinceMs)} ms (${plan.cause})`;
   if (plan.otherwise === 'let-go')
     return chain(releaseAddresses(instance), (next) => leaveMaster(next, plan, nowMs, cause));
   return cancelHandOver(instance, cause, nowMs);

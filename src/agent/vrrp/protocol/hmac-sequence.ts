@@ -15,8 +15,8 @@ export function incrementSequence(sequence: bigint): bigint {
   return BigInt.asUintN(64, sequence + 1n);
 }
 
-export function isAfter(item: bigint, other: bigint): boolean {
-  return BigInt.asIntN(64, item - other) > 0n;
+export function isAfter(sequence: bigint, other: bigint): boolean {
+  return BigInt.asIntN(64, sequence - other) > 0n;
 }
 
 /** Returns how far the sequence number's time is ahead of `epochMs` (negative if behind). */

@@ -22,7 +22,7 @@ export type HmacDropReason =
 export interface HmacPolicy {
   /** The configured key comes first. Keys with the same ID are tried in order. */
   readonly keys: readonly HmacKey[];
-  readonly unsigned: 'believed' | 'refused';
+  readonly unsigned: 'accept' | 'reject';
   readonly tolerance: ClockTolerance;
   readonly senders: ReadonlyMap<Address, SenderState>;
 }
@@ -57,7 +57,7 @@ export function verifyHmac(
 ): Authenticity {
   const { trailer, message, source } = signed;
   if (trailer === null) {
-    if (policy.unsigned === 'refused') return reject('hmac-missing');
+    if (policy.unsigned === 'reject') return reject('hmac-missing');
     return { authentic: true, key: null, sender: undefined, notes: [] };
   }
   const parsed = parseTrailer(trailer);
@@ -85,5 +85,5 @@ function listClockSkewWarnings(
 ): string[] {
   if (Math.abs(aheadMs) <= windowMs / 2) return [];
   const how = aheadMs > 0 ? 'ahead of' : 'behind';
-  return [`its clock is more than ${windowMs / 2000} s ${how} ours: set the clocks (NTP)`];
+  return [`the peer's clock is more than ${windowMs / 2000} s ${how} the local clock: synchronize the clocks (NTP)`];
 }

@@ -66,8 +66,8 @@ export function getHmacKey(settings: HmacSettings): HmacKey | null {
   return key === null || 'problem' in key ? null : key;
 }
 
-function isSameSettings(item: HmacSettings, other: HmacSettings): boolean {
-  return item?.mode === other?.mode && item?.key === other?.key;
+function isSameSettings(settings: HmacSettings, other: HmacSettings): boolean {
+  return settings?.mode === other?.mode && settings?.key === other?.key;
 }
 
 /** Returns the HMAC settings of an instance configuration. */

@@ -22,7 +22,7 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
   // Extension: during a hand-over, any router that advertises is the successor.
   if (higher || updated.handingOver !== null) {
     const masterAdvertMs = setup.version === 3 ? advertIntervalMs : setup.advertIntervalMs;
-    const cause = `${event.source} advertises priority ${priority}, ours is ${updated.priority}`;
+    const cause = `${event.source} advertises priority ${priority}, local priority is ${updated.priority}`;
     return stepDownFor({ ...updated, masterAdvertMs, master: event.source }, event.source, cause, nowMs);
   }
   // Lower priority: RFC 9568 requires an immediate advertisement.
@@ -35,7 +35,7 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
  */
 function onMutualHandOver(instance: Instance, other: Address, nowMs: number): Step {
   if (instance.handingOver?.otherwise !== 'go-on') return noEffects(instance);
-  return chain(cancelHandOver(instance, `${other} gives the role away, too`, nowMs), (next) => reclaim(next, nowMs));
+  return chain(cancelHandOver(instance, `${other} is also giving up the MASTER role`, nowMs), (next) => reclaim(next, nowMs));
 }
 
 /** An instance without a source address always loses the tie. */

@@ -155,12 +155,12 @@ function listMismatchWarnings(advertisement: Advertisement, setup: InstanceSetup
   const theirs = [...advertisement.addresses].sort().join(' ');
   const ours = [...setup.advertised].sort().join(' ');
   return [
-    ...(theirs === ours ? [] : [`it advertises ${theirs}, we have ${ours}`]),
+    ...(theirs === ours ? [] : [`the peer advertises VIPs ${theirs}, but the local VIPs are ${ours}`]),
     ...(advertisement.advertIntervalMs === setup.advertIntervalMs
       ? []
-      : [`its interval is ${advertisement.advertIntervalMs} ms, ours ${setup.advertIntervalMs} ms`]),
+      : [`the peer's advertisement interval is ${advertisement.advertIntervalMs} ms, but the local one is ${setup.advertIntervalMs} ms`]),
     ...(advertisement.priority === 255 && setup.basePriority === 255
-      ? ['it says that it owns the addresses, as we do (priority 255)']
+      ? ['the peer also has priority 255; only one router may be the address owner']
       : []),
   ];
 }

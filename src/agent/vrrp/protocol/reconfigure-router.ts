@@ -68,7 +68,7 @@ function removeObsoleteInstances(
   setups: readonly InstanceSetup[],
 ): ReadonlyMap<string, InstanceSetup> {
   const wanted = new Map(setups.map((setup) => [setup.name, setup]));
-  const cause = 'no longer in the configuration';
+  const cause = 'removed from the configuration';
   const ending = draft.instances.filter(({ setup }) => {
     const after = wanted.get(setup.name);
     return after === undefined || !isSameRouter(setup, after);

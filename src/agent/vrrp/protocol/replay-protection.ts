@@ -43,7 +43,8 @@ export function getSetBackThresholdMs(allPeersManaged: boolean, windowMs: number
 export type Freshness =
   | {
       readonly fresh: true;
-      readonly sender: SenderState /** Sender's time minus our wall clock. */;
+      readonly sender: SenderState;
+      /** The sender's time minus our wall clock. */
       readonly aheadMs: number;
     }
   | {
@@ -62,7 +63,7 @@ export function checkFreshness(
   tolerance: ClockTolerance,
 ): Freshness {
   const { nowMs, wallMs } = moment;
-  const isWithin = (item: bigint, epochMs: number): boolean => Math.abs(aheadMs(item, epochMs)) <= tolerance.windowMs;
+  const isWithin = (candidate: bigint, epochMs: number): boolean => Math.abs(aheadMs(candidate, epochMs)) <= tolerance.windowMs;
   const mark = sender?.lastSequence ?? null;
   const isNew = mark === null || isAfter(sequence, mark);
   const isExpected = sender !== undefined && mark !== null && isWithin(sequence, nowMs + sender.offsetMs);

@@ -107,8 +107,8 @@ function findLinkLocalAddress(interfaceName: string, own: readonly HostAddress[]
 }
 
 function resolveTrackers(config: Config, { track }: InstanceConfig): InstanceSetup['track'] {
-  const toTracker = (item: { readonly name: string; readonly weight: number }): Tracker => ({
-    ...item,
+  const toTracker = (tracker: { readonly name: string; readonly weight: number }): Tracker => ({
+    ...tracker,
     reverse: false,
   });
   const scripts = new Map(config.scripts.map((script) => [script.name, script]));

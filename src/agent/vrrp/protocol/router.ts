@@ -32,6 +32,7 @@ import {
 
 export interface Router {
   readonly instances: Readonly<Record<string, Instance>>;
+  /** The state of interfaces and trackers. The field name is part of the recording format. */
   readonly around: TrackedState;
   readonly holds: readonly Hold[];
   /** Duplicate address detection state, by instance name. Missing in recordings of older releases. */

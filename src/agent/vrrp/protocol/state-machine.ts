@@ -1,14 +1,15 @@
 /**
- * The VRRP state machine of one instance: RFC 9568 section 6.4 (RFC 5798 and RFC 3768 section 6.4 where they differ), the
- * branches in the order of the RFC, as one pure function. Additions of ours, each marked: FAULT, sync groups, the start gate,
- * the planned hand-over, adoption after a restart, and stepping down after a stall.
+ * The VRRP state machine of one instance as a pure function. It follows RFC 9568 section 6.4 (and RFC 5798 and RFC 3768
+ * where they differ), with the branches in RFC order. Behaviour beyond the RFC is marked "Extension": FAULT, sync
+ * groups, the start gate (conditions for becoming MASTER), the planned hand-over, adoption of VIPs after a restart, and
+ * stepping down after a stall.
  *
  * ```
- *            startup                    Active_Down_Timer, nobody heard
+ *            startup                    Active_Down_Timer expires
  *   INIT ─────────────▶ BACKUP ────────────────────────────────────────▶ MASTER
  *     │ owner (255) or    ▲ │ ◀───────────────────────────────────────────  │
- *     │ adopted           │ │   higher priority heard, handed over, stall    │
- *     └──────▶ MASTER     │ ▼ faults                                  faults │
+ *     │ adopted           │ │   higher priority seen, hand-over, stall      │
+ *     └──────▶ MASTER     │ ▼ faults                                 faults │
  *                         FAULT ◀───────────────────────────────────────────┘
  * ```
  */
@@ -164,7 +165,7 @@ function stepDownIfStalled(instance: Instance, event: InstanceEvent, nowMs: numb
   const silentMs = nowMs - lastAdvertMs;
   // An instance without peers cannot have been replaced, so it stays MASTER.
   if (silentMs <= limitMs || (setup.transport === 'unicast' && hasNoPeers(setup))) return undefined;
-  const cause = `stalled: nothing was sent for ${Math.round(silentMs)} ms, longer than master_down (${Math.round(limitMs)} ms)`;
+  const cause = `VRRP process stalled: no advertisement sent for ${Math.round(silentMs)} ms, longer than master_down (${Math.round(limitMs)} ms)`;
   const waitMs = toldIntervalMs + skewMs(setup.version, priority, toldIntervalMs);
   return chain(releaseAddresses(instance), (next) =>
     next.handingOver === null
@@ -187,9 +188,9 @@ function onStartup(instance: Instance, { found, silentMs, isMoved = false }: Eve
   if (found === 'fresh') return adoptMaster(updated, nowMs, isMoved); // Extension: hitless restart.
   // The address owner becomes MASTER immediately.
   if (updated.priority === 255 && setup.syncGroup === null && updated.waitingFor === null)
-    return becomeMaster(updated, nowMs, 'owner of the addresses (priority 255)');
+    return becomeMaster(updated, nowMs, 'address owner (priority 255)');
   // Extension: leftover VIPs show that this director was MASTER recently, so wait only one interval for another MASTER.
-  if (found === 'stale') return becomeBackup(updated, nowMs, 'started, addresses left over', setup.advertIntervalMs);
+  if (found === 'stale') return becomeBackup(updated, nowMs, 'started with VIPs left by the previous process', setup.advertIntervalMs);
   return becomeBackup(updated, nowMs, 'started', updated.priority === 255 ? 0 : undefined);
 }
 
@@ -219,7 +220,7 @@ function onMasterPacketDropped(instance: Instance, event: EventOf<'dropped'>, no
   const { instance: counted } = countDrop(instance, event);
   const { isAlive, source, reason } = event;
   if (counted.handingOver === null || !isAlive || source === undefined) return noEffects(counted);
-  return stepDownFor({ ...counted, master: source }, source, `${source} advertises (${reason})`, nowMs);
+  return stepDownFor({ ...counted, master: source }, source, `${source} advertises (packet dropped: ${reason})`, nowMs);
 }
 
 function onBackupPacketDropped(instance: Instance, event: EventOf<'dropped'>, nowMs: number): Step {
@@ -264,5 +265,5 @@ function onFaults(instance: Instance, event: EventOf<'faults'>, nowMs: number): 
 function onFaultsWhileInFault(instance: Instance, event: EventOf<'faults'>, nowMs: number): Step {
   const updated: Instance = { ...instance, faults: event.faults };
   if (event.faults.length > 0) return noEffects({ ...updated, cause: event.faults.join(', ') });
-  return becomeBackup(updated, nowMs, `mended: ${instance.cause}`);
+  return becomeBackup(updated, nowMs, `recovered; the fault was: ${instance.cause}`);
 }

@@ -57,7 +57,7 @@ export function becomeMaster(instance: Instance, nowMs: number, cause: string): 
 export function adoptMaster(instance: Instance, nowMs: number, isMoved: boolean): Step {
   const kept = (next: Instance): Step => ({ instance: startMasterTimers(next, nowMs), effects: addAddresses(next) });
   const held = chain(send(instance, nowMs), isMoved ? (next) => takeAddresses(next, nowMs) : kept);
-  const cause = 'adopted: its addresses were renewed just before';
+  const cause = 'adopted the VIPs after a restart or reconfiguration';
   return { instance: enterState(held.instance, 'MASTER', nowMs, cause), effects: held.effects };
 }
 

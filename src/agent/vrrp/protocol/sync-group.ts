@@ -28,7 +28,7 @@ export function handOverGroup(draft: RouterDraft, name: string): void {
   const members = syncGroup === null ? [instance] : (listSyncGroups(draft).get(syncGroup) ?? []);
   const deadlineMs = Math.max(...members.map((member) => getHandOverDeadlineMs(member, draft.nowMs)));
   for (const { setup } of members)
-    draft.dispatch(setup.name, { type: 'hand-over', cause: 'given away on request', deadlineMs });
+    draft.dispatch(setup.name, { type: 'hand-over', cause: 'manual or automatic failover', deadlineMs });
 }
 
 /**
@@ -81,7 +81,7 @@ function promoteGroup(draft: RouterDraft, members: readonly Instance[]): void {
     else
       draft.dispatch(name, {
         type: 'go-on',
-        cause: `sync group ${syncGroup} is whole again, and nobody has taken it over`,
+        cause: `sync group ${syncGroup} recovered before a peer took over`,
       });
   }
 }

@@ -95,7 +95,7 @@ export function getAddressLossDeadlineMs(
 function listInterfaceFaults(setup: InstanceSetup, tracked: TrackedState, nowMs: number): string[] {
   const { interface: name, source } = setup;
   const facts = tracked.interfaces[name];
-  if (facts === undefined) return [`interface ${name} is not there`];
+  if (facts === undefined) return [`interface ${name} does not exist`];
   if (facts.upSinceMs === null) return [`interface ${name} is down`];
   if (source === null) return [`interface ${name} has no link-local IPv6 address`];
   if (facts.addresses.includes(source) || getAddressLossDeadlineMs(setup, tracked, nowMs) !== null)
@@ -112,7 +112,7 @@ function listVipInterfaceFaults(setup: InstanceSetup, { interfaces }: TrackedSta
   const covered = new Set([own, 'lo', virtualMac?.interface, ...track.interfaces.map(({ name }) => name)]);
   const names = new Set(addresses.map((address) => address.interface).filter((name) => !covered.has(name)));
   return [...names].flatMap((name) =>
-    interfaces[name]?.upSinceMs == null ? [`interface ${name}, which has addresses of it, is down`] : [],
+    interfaces[name]?.upSinceMs == null ? [`VIP interface ${name} is down`] : [],
   );
 }
 
@@ -157,13 +157,13 @@ function evaluateStartGate(
   const { linkUpMs, verdicts } = setup.startAfter;
   const upSinceMs = tracked.interfaces[setup.interface]?.upSinceMs ?? null;
   if (upSinceMs !== null && nowMs < upSinceMs + linkUpMs)
-    return { waitingFor: `interface ${setup.interface} up for ${linkUpMs} ms`, opensAtMs: upSinceMs + linkUpMs };
+    return { waitingFor: `interface ${setup.interface} to be up for ${linkUpMs} ms`, opensAtMs: upSinceMs + linkUpMs };
   const timeoutAtMs = tracked.startedAtMs + FIRST_RESULTS_TIMEOUT_MS;
   if (nowMs >= timeoutAtMs) return { waitingFor: null, opensAtMs: null };
   const pending = trackers.find(({ kind, state }) => (kind === 'script' || kind === 'file') && state === 'unknown');
   if (pending !== undefined)
     return { waitingFor: `the first result of ${pending.kind} ${pending.name}`, opensAtMs: timeoutAtMs };
-  if (verdicts && !tracked.ready) return { waitingFor: 'the first verdicts of the checks', opensAtMs: timeoutAtMs };
+  if (verdicts && !tracked.ready) return { waitingFor: 'the first health check results', opensAtMs: timeoutAtMs };
   return { waitingFor: null, opensAtMs: null };
 }
 

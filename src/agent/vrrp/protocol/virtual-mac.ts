@@ -38,6 +38,6 @@ export function getProbeInterface(
 export function listVirtualMacFaults({ virtualMac }: InstanceSetup, { interfaces }: TrackedState): string[] {
   if (virtualMac === undefined) return [];
   const facts = interfaces[virtualMac.interface];
-  if (facts === undefined) return [`interface ${virtualMac.interface}, which has the virtual MAC, is not there`];
+  if (facts === undefined) return [`virtual MAC interface ${virtualMac.interface} does not exist`];
   return facts.problem === undefined ? [] : [facts.problem];
 }

@@ -49,7 +49,7 @@ describe('duplicate address detection at start-up', () => {
     segment.clock.advance(DOWN);
     expect(a.getReport()).toMatchObject({
       state: 'FAULT',
-      cause: `${VIP} on eth1 is in use by ${FOREIGN}, which answers for it and is no director`,
+      cause: `${VIP} on eth1 is already in use by ${FOREIGN}, which is not a director`,
       owners: [claim(VIP, FOREIGN)],
     });
     expect([a.has(VIP), segment.lan.sent]).toEqual([false, []]);

@@ -38,7 +38,7 @@ describe('election', () => {
     expect([a.has(VIP), b.has(VIP)]).toEqual([true, false]);
     expect(a.announced().length).toBe(5);
     expect(b.getReport()).toMatchObject({ master: '10.9.0.1', advertsSent: 0 });
-    expect(a.getReport().cause).toBe('nobody else advertises');
+    expect(a.getReport().cause).toBe('no advertisements from another MASTER');
   });
 
   it('works with multicast', () => {
@@ -58,7 +58,7 @@ describe('election', () => {
     segment.clock.advance(10_000);
     expect(b.getReport().state).toBe('MASTER');
     expect(b.getReport().dropped['password']).toBeGreaterThan(3);
-    expect(b.lines.filter((line) => line.includes('packets are dropped')).length).toBe(1);
+    expect(b.lines.filter((line) => line.includes('dropping VRRP packets')).length).toBe(1);
   });
 
   it('sends advertisements on a fixed schedule without drift', () => {
@@ -78,7 +78,7 @@ describe('losing the MASTER', () => {
     segment.clock.advanceTo(last + DOWN - 1);
     expect(b.getReport().state).toBe('BACKUP');
     segment.clock.advance(1);
-    expect(b.getReport()).toMatchObject({ state: 'MASTER', cause: '10.9.0.1 is not heard any more' });
+    expect(b.getReport()).toMatchObject({ state: 'MASTER', cause: '10.9.0.1 stopped advertising' });
   });
 
   it('after a stop, the BACKUP receives priority 0 and waits only for its skew time', async () => {
@@ -158,7 +158,7 @@ describe('a step-down request', () => {
     segment.clock.advance(610);
     expect(a.getReport()).toMatchObject({
       state: 'BACKUP',
-      cause: 'handed over (given away on request): 10.9.0.2 advertises priority 100, ours is 110',
+      cause: 'handed over (manual or automatic failover): 10.9.0.2 advertises priority 100, local priority is 110',
     });
     segment.clock.advance(30_000);
     expect([a.getReport().state, b.getReport().state, countVipHolders(a, b)]).toEqual(['BACKUP', 'MASTER', 1]);
@@ -264,7 +264,7 @@ describe('the start gate', () => {
   it('keeps the instance BACKUP until the link has been up for the configured time', () => {
     const { segment, a } = createPair({ startAfter: { linkUpMs: 20_000, verdicts: false } });
     segment.clock.advance(19_000);
-    expect(a.getReport()).toMatchObject({ state: 'BACKUP', waitingFor: 'interface eth1 up for 20000 ms' });
+    expect(a.getReport()).toMatchObject({ state: 'BACKUP', waitingFor: 'interface eth1 to be up for 20000 ms' });
     segment.clock.advance(3000);
     expect(a.getReport()).toMatchObject({ state: 'MASTER', waitingFor: null });
   });
@@ -273,7 +273,7 @@ describe('the start gate', () => {
     const config = configuration([instance()], { services: [service] });
     const { segment, a } = createPair({}, config);
     segment.clock.advance(9500);
-    expect(a.getReport()).toMatchObject({ state: 'BACKUP', waitingFor: 'the first verdicts of the checks' });
+    expect(a.getReport()).toMatchObject({ state: 'BACKUP', waitingFor: 'the first health check results' });
     segment.clock.advance(2000);
     expect(a.getReport().state).toBe('MASTER');
     const early = createPair({}, config);
@@ -444,7 +444,7 @@ describe('a stall', () => {
     segment.clock.advance(0);
     expect(a.getReport()).toMatchObject({ state: 'BACKUP', advertsSent: sent });
     expect(a.getReport().cause).toMatch(
-      /^stalled: nothing was sent for 8\d\d\d ms, longer than master_down \(3570 ms\)$/,
+      /^VRRP process stalled: no advertisement sent for 8\d\d\d ms, longer than master_down \(3570 ms\)$/,
     );
     expect(a.loop.report().latenessMs.worst).toBeGreaterThan(7000);
     expect(lines(a)).toEqual([expect.stringMatching(/^warning the VRRP process did not run for [78]\d\d\d ms /)]);
@@ -509,7 +509,7 @@ describe('a sync group', () => {
     expect(states(a)).toEqual(['MASTER', 'FAULT']);
     segment.clock.advance(4000);
     expect(states(a)).toEqual(['FAULT', 'FAULT']);
-    expect(a.getReport('public').cause).toBe('inside of sync group g is in fault: interface eth2 is down');
+    expect(a.getReport('public').cause).toBe('inside of sync group g has a fault: interface eth2 is down');
     segment.clock.advance(1000);
     expect(states(b)).toEqual(['MASTER', 'MASTER']);
     a.kernel.setLink({ index: 3, name: 'eth2' });
@@ -564,7 +564,7 @@ describe('a new configuration', () => {
     expect([a.has(VIP), a.has('10.9.0.101'), a.getReport().state]).toEqual([false, true, 'MASTER']);
     segment.clock.advance(10_000);
     expect(a.transitions.length).toBe(2);
-    expect(b.lines.filter((line) => line.includes('it advertises')).length).toBe(1);
+    expect(b.lines.filter((line) => line.includes('the peer advertises VIPs')).length).toBe(1);
   });
 
   it('changes nothing if it is identical', () => {

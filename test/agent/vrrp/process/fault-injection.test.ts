@@ -1,30 +1,32 @@
 /**
- * Two and three directors with seeded faults: whatever happens, afterwards exactly one is MASTER, soon, and stays it.
+ * Injects seeded random faults into two or three directors. After the faults are repaired, exactly one director must
+ * become MASTER within a time limit, and must stay MASTER.
  *
- * How soon. Let I be the advertisement interval, D the longest master_down among the directors, and T the moment when every
- * process runs, every link is up and the last packet that was under way has arrived; from then on a packet takes at most d.
+ * The limit is derived as follows. I is the advertisement interval and D the longest master_down. At time T every
+ * process is running, every link is up and all delayed packets have arrived. After T, a packet takes at most d.
  *
- * - Several are MASTER at T. Each advertises by T + I (one that stood still for longer than master_down steps down instead), and
- *   of two that hear each other the lower one yields: one is left by T + I + d, which is before T + D.
- * - Nobody is MASTER at T. Every BACKUP has its Active_Down_Timer armed (or has it from T on, when it was in FAULT or starts),
- *   at most D ahead, so by T + D the first one rises and advertises. Of equal priorities all may rise in one moment; d later
- *   the advertisements that they sent have left the one with the highest address.
- * - With `preempt: false` a BACKUP that hears any MASTER sets its timer anew; one whose timer fires before it hears is a second
- *   MASTER, and that is settled by the advertisement that it sends, as above. With `preempt: true`, and for an owner, a higher
- *   BACKUP lets its timer run on, so it takes over by T + D. Nobody rises later: whoever is not MASTER hears one, each I.
- * - The start gate holds a riser back until the link has been up for G; it looks again every I, so it rises by T + G + I. A hold
- *   that ends by T does the same with G = 0.
+ * - Several MASTERs at T: each advertises by T + I (or steps down, if it stalled for longer than master_down), and the
+ *   lower priority steps down. One is left by T + I + d, which is before T + D.
+ * - No MASTER at T: every BACKUP's Active_Down_Timer expires by T + D (one that was in FAULT or is starting sets it at
+ *   T), so the first becomes MASTER by then. BACKUPs of equal priority may do so together; d later, only the one with
+ *   the highest address is left.
+ * - With `preempt: false`, any advertisement resets a BACKUP's timer. If the timer expires first, there is a second
+ *   MASTER, which is resolved as above. With `preempt: true`, and for the address owner, a BACKUP of higher priority
+ *   lets its timer run and takes over by T + D. No BACKUP takes over later, because each receives an advertisement
+ *   every I.
+ * - The start gate blocks a BACKUP until its link has been up for G. It is checked every I, so the BACKUP takes over by
+ *   T + G + I. A hold that ends by T behaves in the same way, with G = 0.
  *
- * So exactly one by T + max(D, G + I) + 2d, and for good: less than the master_down and one interval that are promised. Of
- * preempt_delay P comes one change more: the higher one begins to count when it first hears the lower (I), and from then on
- * what was said of pre-emption holds.
+ * So exactly one MASTER remains by T + max(D, G + I) + 2d, within the documented master_down plus one interval. A
+ * preempt_delay causes one more change: the delay starts when the higher priority first receives an advertisement from
+ * the lower one (within I), and preemption then proceeds as above.
  *
- * A sync group is MASTER as a whole on one director or on none, and its directors rank it alike in all members, so the same
- * holds, with one addition: a group that falls because one member heard its successor says priority 0 on the others'
- * segments, and that sets the timer of a third director there to its skew S, though less may have been left. It rises by
- * T + max(D, G + I) + 2d + S, and S is less than an interval (in version 2 less than a second).
+ * The same holds for a sync group, because directors rank equally in all its members, with one addition. When one member
+ * sees its successor, the others send priority 0 on their segments. That sets a third director's timer to its skew time
+ * S, even if less time was left. The limit is then T + max(D, G + I) + 2d + S, where S is less than one interval (less
+ * than one second in version 2).
  *
- * A hand-over that is under way at T may end with a lower one as MASTER, in time; the higher one pre-empts it as it would any.
+ * A hand-over that is running at T may make a lower priority MASTER within the limit. It is then preempted as usual.
  */
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
@@ -40,7 +42,7 @@ const NAMES = ['a', 'b', 'c'] as const;
 const RANKS = {
   unequal: [110, 100, 90],
   equal: [100, 100, 100],
-  'two alike': [110, 100, 100],
+  'two equal': [110, 100, 100],
   owner: [100, 255, 90],
 };
 /** Weight of the tracked script, large enough to change the order of the priorities. */
@@ -60,10 +62,10 @@ const FAULTS: Readonly<Record<string, InjectFault>> = {
     lan.cut.delete(name);
     for (const pair of [...blockedPaths]) if (pair.includes(name)) blockedPaths.delete(pair);
   },
-  'deaf to all': ({ blockedPaths }, { name }) => {
+  'inbound blocked': ({ blockedPaths }, { name }) => {
     for (const other of NAMES) blockedPaths.add(`${other} ${name}`);
   },
-  'unheard by all': ({ blockedPaths }, { name }) => {
+  'outbound blocked': ({ blockedPaths }, { name }) => {
     for (const other of NAMES) blockedPaths.add(`${name} ${other}`);
   },
   'link down': (_segment, director) => director.link(false),
@@ -234,7 +236,7 @@ class Run {
     const before = this.#history().length;
     this.#segment.clock.advance(5 * downMs);
     this.#checkOne('later');
-    this.#expect(this.#history().length, before, 'no transition any more');
+    this.#expect(this.#history().length, before, 'no further transitions');
   }
 
   #isHandedOver(): boolean {
@@ -249,7 +251,7 @@ class Run {
       const masters = this.#masters(name);
       this.#expect(masters.length, 1, `one MASTER of ${name} ${when}`);
       const holders = this.#directors.filter((director) => director.has(VIPS[name])).map((director) => director.name);
-      this.#expect(holders.join(), masters.join(), `it alone has the address of ${name} ${when}`);
+      this.#expect(holders.join(), masters.join(), `only the MASTER has the VIP of ${name} ${when}`);
     }
   }
 
@@ -270,7 +272,7 @@ class Run {
     const lines = this.#history();
     const fromMs = lines[0]?.at ?? 0;
     const story = lines.map(({ at, text }) => `  ${(at - fromMs).toFixed(3)} ms ${text}`);
-    expect.fail(`${what}: expected ${wanted}, have ${seen}\n${story.join('\n')}`);
+    expect.fail(`${what}: expected ${wanted}, got ${seen}\n${story.join('\n')}`);
   }
 
   #history(): ReturnType<Director['history']> {
@@ -296,7 +298,7 @@ const REGRESSIONS: readonly Scenario[] = [
       noiseSeed: 0,
       faults: [
         { afterMs: 820, on: 'a', kind: 'crash', forMs: 0 },
-        { afterMs: 4732, on: 'a', kind: 'deaf to all', forMs: 0 },
+        { afterMs: 4732, on: 'a', kind: 'inbound blocked', forMs: 0 },
         { afterMs: 2264, on: 'a', kind: 'script succeeds', forMs: 0 },
         { afterMs: 1575, on: 'a', kind: 'yield', forMs: 0 },
         { afterMs: 610, on: 'b', kind: 'yield', forMs: 0 },

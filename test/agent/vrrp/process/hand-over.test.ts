@@ -76,11 +76,11 @@ describe('the old MASTER', () => {
     segment.lan.sent.length = 0;
     a.loop.handleMessage(YIELD);
     segment.clock.advance(6000);
-    expect(a.getReport()).toMatchObject({ state: 'MASTER', handingOver: { cause: 'given away on request' } });
+    expect(a.getReport()).toMatchObject({ state: 'MASTER', handingOver: { cause: 'manual or automatic failover' } });
     segment.clock.advance(3000);
     expect(a.getReport()).toMatchObject({
       state: 'MASTER',
-      cause: expect.stringContaining('nobody took it over within'),
+      cause: expect.stringContaining('no peer took over within'),
     });
     expect(a.getReport().handingOver).toBeUndefined();
     expect(sent(segment, 'a')).toEqual([0, 0, 0, 0, 0, 0, 0, 110, 110, 110]);
@@ -101,7 +101,7 @@ describe('the old MASTER', () => {
     alone.loop.handleMessage(YIELD);
     expect(alone.getReport()).toMatchObject({
       state: 'MASTER',
-      cause: expect.stringContaining('nobody else speaks for it'),
+      cause: expect.stringContaining('there is no peer to take over'),
     });
     expect(a.has(VIP)).toBe(true);
   });
@@ -244,7 +244,7 @@ describe('the successor', () => {
     segment.clock.advance(0);
     expect([showVipHolders(a, b), b.getReport()]).toMatchObject([
       '.X',
-      { state: 'MASTER', cause: '10.9.0.1 hands over' },
+      { state: 'MASTER', cause: '10.9.0.1 handed over the MASTER role' },
     ]);
   });
 
@@ -291,16 +291,16 @@ describe('the successor', () => {
     }));
     const config = configuration([instance({ speakers })]);
     const [a, b, c] = ['a', 'b', 'c'].map((name, index) => segment.host(name, `10.9.0.${index + 1}`, config));
-    if (a === undefined || b === undefined || c === undefined) throw new Error('three hosts');
+    if (a === undefined || b === undefined || c === undefined) throw new Error('expected three hosts');
     segment.clock.advance(5000);
     const untilMs = segment.clock.now() + 15_000;
     b.loop.handleMessage({
       type: 'holds',
-      holds: [{ instance: 'public', reason: 'c takes it', untilMs, endsAlone: false }],
+      holds: [{ instance: 'public', reason: 'failover to c', untilMs, endsAlone: false }],
     });
     a.loop.handleMessage(YIELD);
     segment.clock.advance(700);
-    expect([showVipHolders(a, b, c), b.getReport().waitingFor]).toEqual(['..X', 'c takes it']);
+    expect([showVipHolders(a, b, c), b.getReport().waitingFor]).toEqual(['..X', 'failover to c']);
     segment.clock.advance(20_000);
     expect([showVipHolders(a, b, c), b.getReport().waitingFor]).toEqual(['..X', null]);
   });

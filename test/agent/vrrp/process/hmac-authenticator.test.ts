@@ -135,7 +135,7 @@ describe('an attacker without the key', () => {
     expect([a.state, b.state, b.host.transitions.length]).toEqual(['MASTER', 'BACKUP', 1]);
     expect(a.dropped).toMatchObject({ 'hmac-missing': 40, 'hmac-wrong': 40 });
     expect(b.dropped).toMatchObject({ 'hmac-missing': 40, 'hmac-wrong': 40 });
-    expect(b.host.lines.filter((line) => line.includes('packets are dropped: hmac-missing')).length).toBe(1);
+    expect(b.host.lines.filter((line) => line.includes('dropping VRRP packets: hmac-missing')).length).toBe(1);
   });
 
   it('cannot delay or disturb the successor by replaying the packets of a dead MASTER', () => {
@@ -261,7 +261,7 @@ describe('clocks', () => {
     const b = new Director(segment, 'b', '10.9.0.2', hmac());
     segment.clock.advance(30_000);
     expect(b.state).toBe('BACKUP');
-    expect(b.host.lines.filter((line) => line.includes('its clock is more than 2.5 s ahead of ours')).length).toBe(1);
+    expect(b.host.lines.filter((line) => line.includes("the peer's clock is more than 2.5 s ahead of the local clock")).length).toBe(1);
   });
 });
 

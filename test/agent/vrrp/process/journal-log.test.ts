@@ -4,8 +4,8 @@ import { createChangeLogger, formatLogLine } from '../../../../src/agent/vrrp/pr
 describe('formatLogLine', () => {
   it('includes the priority, the message and the fields', () => {
     expect(
-      formatLogLine('notice', 'public is MASTER', { instance: 'public', cause: 'nobody else "speaks"', vrid: 51 }),
-    ).toBe('<5>public is MASTER instance=public cause="nobody else \\"speaks\\"" vrid=51\n');
+      formatLogLine('notice', 'public is MASTER', { instance: 'public', cause: 'no "other" MASTER', vrid: 51 }),
+    ).toBe('<5>public is MASTER instance=public cause="no \\"other\\" MASTER" vrid=51\n');
   });
 
   it('produces one line even if the input contains control characters', () => {
@@ -21,7 +21,7 @@ describe('createChangeLogger', () => {
   it('logs a failure when it starts, changes and ends', () => {
     for (const message of ['no route', 'no route', 'no buffer', undefined, undefined, 'no route'])
       logChange('a', 'warning', message);
-    expect(lines).toEqual(['warning no route', 'warning no buffer', 'info works again', 'warning no route']);
+    expect(lines).toEqual(['warning no route', 'warning no buffer', 'info problem resolved', 'warning no route']);
   });
 
   it('limits the number of keys that it remembers', () => {

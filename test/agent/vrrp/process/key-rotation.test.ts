@@ -13,10 +13,10 @@ import { electMaster, hmac, type Pair } from './signing-directors.ts';
 describe('an HMAC change applied to one director at a time', () => {
   const OTHER = `9 hex:${'a5'.repeat(32)}`;
   const CHANGES: [string, Partial<InstanceConfig>, Partial<InstanceConfig>][] = [
-    ['another key', hmac(), hmac('enforce', OTHER)],
-    ['another key of the same number', hmac(), hmac('enforce', `7 hex:${'a5'.repeat(32)}`)],
-    ['signing begins', {}, hmac()],
-    ['signing ends', hmac(), {}],
+    ['a new key', hmac(), hmac('enforce', OTHER)],
+    ['a new key with the same ID', hmac(), hmac('enforce', `7 hex:${'a5'.repeat(32)}`)],
+    ['enabling HMAC', {}, hmac()],
+    ['disabling HMAC', hmac(), {}],
     ['from receive to enforce', hmac('receive'), hmac()],
     ['from enforce to receive', hmac(), hmac('receive')],
     ['from permissive to another key', hmac('permissive'), hmac('enforce', OTHER)],

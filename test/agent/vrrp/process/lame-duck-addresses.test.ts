@@ -45,7 +45,7 @@ it.each([true, false])('announces a VIP regardless of the wait result (%s) and l
   virtual.announce(VIPS, 1, 0);
   expect(steps).toEqual(['wait', 'announce']);
   expect(JSON.stringify(log.mock.calls)).toMatch(
-    isUsable ? /^\[\]$/ : /local route of 2001:db8::100.*not there in time/,
+    isUsable ? /^\[\]$/ : /timed out waiting for the local route for 2001:db8::100/,
   );
 });
 

@@ -67,9 +67,9 @@ describe('a recording of the loop', () => {
   it('reports an error if one is already running, none is running, or the file cannot be created', async () => {
     const { a } = createPair();
     const recording = createRecordingControl(a);
-    expect(await recording.end('asked')).toMatchObject({ path: null, error: 'nothing is recorded' });
+    expect(await recording.end('asked')).toMatchObject({ path: null, error: 'no recording is running' });
     const { path } = recording.start();
-    expect(recording.start()).toMatchObject({ path, error: 'a recording runs already' });
+    expect(recording.start()).toMatchObject({ path, error: 'a recording is already running' });
     await recording.end('asked');
     expect(recording.start().error).toMatch(/EEXIST/); // An existing file is never overwritten.
     writeFileSync(join(state, 'file'), '');

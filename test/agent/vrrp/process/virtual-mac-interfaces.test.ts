@@ -146,11 +146,11 @@ describe('the virtual MAC interface', () => {
 
 describe('conflicts and external changes', () => {
   it.each<[string, Partial<Link> & { name: string }, string]>([
-    ['the name', { name: 'vrrp.51' }, "interface vrrp.51 is there and is not lvs-agent's own"],
+    ['the same name', { name: 'vrrp.51' }, 'interface vrrp.51 already exists and was not created by lvs-agent'],
     [
-      'the MAC',
+      'the same MAC',
       { name: 'vrrp4-2-1', mac: MAC, macvlan: { baseIndex: 2, isVepa: false } },
-      `interface vrrp4-2-1 has the virtual MAC ${MAC} already`,
+      `interface vrrp4-2-1 already uses the virtual MAC ${MAC}`,
     ],
   ])('another interface with %s causes FAULT until it is removed, and is not changed', (_what, link, cause) => {
     const segment = new AsyncEventSegment();

@@ -21,13 +21,13 @@ const both = (...rest: [(number | null)?, number?, string?]) => [
 describe('classifying VIPs at start-up', () => {
   it.each([
     ['nothing', [], 'absent'],
-    ['all, renewed lately', both(), 'fresh'],
-    ['all, renewed just within three intervals', both(3, 2999), 'fresh'],
-    ['all, renewed three intervals ago', both(3, 3000), 'stale'],
-    ['all, for ever: a person put them there', both(null), 'stale'],
-    ['all, with a lifetime that is not ours', both(3600), 'stale'],
-    ['one of two', [kernelAddress('10.9.0.100')], 'stale'],
-    ['all, on another interface', both(5, 500, 'eth2'), 'absent'],
+    ['all VIPs, renewed recently', both(), 'fresh'],
+    ['all VIPs, renewed just under three intervals ago', both(3, 2999), 'fresh'],
+    ['all VIPs, renewed three intervals ago', both(3, 3000), 'stale'],
+    ['all VIPs, permanent (added manually)', both(null), 'stale'],
+    ['all VIPs, with a longer lifetime than the process sets', both(3600), 'stale'],
+    ['one of two VIPs', [kernelAddress('10.9.0.100')], 'stale'],
+    ['all VIPs, on another interface', both(5, 500, 'eth2'), 'absent'],
   ] as const)('%s: %s', (_what, kernel, found) => {
     expect(classifyFoundAddresses(setup, kernel, NOW)).toBe(found);
   });

@@ -246,7 +246,7 @@ function formatSentPacket(
   const setup = [after, before]
     .flatMap(({ instances }) => instances[instance]?.setup ?? [])
     .find(({ vrid }) => vrid === advertisement.vrid);
-  if (setup === undefined || setup.source === null) return 'for nobody';
+  if (setup === undefined || setup.source === null) return 'without a source address';
   const { source, transport, group, peers, checksum } = setup;
   return (transport === 'multicast' ? [group] : peers)
     .map((destination) => {

@@ -19,11 +19,11 @@ const VIP = '10.9.0.100';
 const FOREIGN = '02:00:00:00:00:99';
 const PEER = '02:00:00:00:00:01';
 const DOWN = masterDownMs(3, 100, 1000);
-const WAITS = 'what neighbours answer to probes for its addresses';
+const WAITS = 'the duplicate address check of its VIPs';
 const setup = (more: Partial<InstanceSetup> = {}): InstanceSetup =>
   instanceSetup({ neighbours: [address('10.9.0.1')], ...more });
 const fault = (vip = VIP, mac = FOREIGN, on = 'eth1'): string =>
-  `${vip} on ${on} is in use by ${mac}, which answers for it and is no director`;
+  `${vip} on ${on} is already in use by ${mac}, which is not a director`;
 
 /** The router of director 10.9.0.2, started at time 0. */
 class TestRouter extends RouterDriver {
@@ -130,7 +130,7 @@ describe('probes', () => {
       .receive(200)
       .claim(VIP, FOREIGN)
       .until(999 + DOWN);
-    expect(router.getInstance()).toMatchObject({ state: 'MASTER', cause: '10.9.0.1 is not heard any more' });
+    expect(router.getInstance()).toMatchObject({ state: 'MASTER', cause: '10.9.0.1 stopped advertising' });
   });
 
   it.each([0, 1, 99])('stop after an advertisement with priority %i', (priority) => {
@@ -259,7 +259,7 @@ describe('probe replies', () => {
 
   it('without a MAC are a conflict', () => {
     const router = new TestRouter().claim('10.9.0.1', null).claim(VIP, null).until(DOWN);
-    expect(router.getInstance().cause).toBe(fault(VIP, 'a neighbour that does not tell its MAC'));
+    expect(router.getInstance().cause).toBe(fault(VIP, 'a host with an unknown MAC'));
   });
 
   it('for many VIPs from one host are combined into one fault', () => {
@@ -267,7 +267,7 @@ describe('probe replies', () => {
     const router = new TestRouter([setup({ addresses: all })]);
     for (const item of all) router.claim(item.address, FOREIGN);
     expect(router.until(DOWN).getInstance().cause).toBe(
-      `10.9.0.100 10.9.0.101 10.9.0.102 and 2 more on eth1 are in use by ${FOREIGN}, which answers for them and is no director`,
+      `10.9.0.100 10.9.0.101 10.9.0.102 and 2 more on eth1 are already in use by ${FOREIGN}, which is not a director`,
     );
   });
 
@@ -318,7 +318,7 @@ describe('an address conflict', () => {
 
   it('is cleared when a MASTER advertises, because the MASTER answers for the VIP', () => {
     const router = faulty().receive(50);
-    expect(router.getInstance()).toMatchObject({ state: 'BACKUP', cause: `mended: ${fault()}` });
+    expect(router.getInstance()).toMatchObject({ state: 'BACKUP', cause: `recovered; the fault was: ${fault()}` });
     expect(router.router.probing).toEqual({});
   });
 
@@ -331,7 +331,7 @@ describe('an address conflict', () => {
     );
     expect(router.getInstance('inside')).toMatchObject({
       state: 'FAULT',
-      cause: `public of sync group both is in fault: ${fault()}`,
+      cause: `public of sync group both has a fault: ${fault()}`,
     });
     const healed = router.until(4 * DOWN);
     expect([healed.getInstance().state, healed.getInstance('inside').state]).toEqual(['MASTER', 'MASTER']);

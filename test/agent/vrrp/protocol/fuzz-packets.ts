@@ -6,7 +6,7 @@ import { createHmac } from 'node:crypto';
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import type { ReceivedPacket } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
 import { encodeAdvertisement } from '../../../../src/agent/wire/vrrp.ts';
-import { buildTrailer as trailerOf } from '../../../../src/agent/wire/vrrp-hmac.ts';
+import { buildTrailer } from '../../../../src/agent/wire/vrrp-hmac.ts';
 import { type Address, addressFromBytes } from '../../../../src/model/address.ts';
 import type { HmacKey } from '../../../../src/model/config/hmac-key.ts';
 import { address, instanceSetup, VIRTUAL_ADDRESS } from './config-fixtures.ts';
@@ -19,7 +19,7 @@ export interface PacketVariant {
   readonly setup: InstanceSetup;
   readonly peer: Address;
   /** The HMAC key, and whether unsigned advertisements are accepted too. */
-  readonly hmac?: { readonly key: HmacKey; readonly unsigned: 'believed' | 'refused' };
+  readonly hmac?: { readonly key: HmacKey; readonly unsigned: 'accept' | 'reject' };
 }
 
 /** The fixed wall-clock time of these tests, in epoch ms. */
@@ -63,10 +63,10 @@ export const PACKET_VARIANTS: readonly PacketVariant[] = [
   form('version 2, password of 8, 20 addresses', { version: 2, password: 'eightlet', ...holding(many(20)) }),
   v6('IPv6'),
   v6('IPv6, unicast', unicast('fe80::1')),
-  { ...form('version 3, signed'), hmac: { key: KEY, unsigned: 'refused' } },
-  { ...form('version 3, unicast, signed or not', unicast('10.9.0.1')), hmac: { key: KEY, unsigned: 'believed' } },
-  { ...form('version 2, signed', { version: 2 }), hmac: { key: KEY, unsigned: 'refused' } },
-  { ...v6('IPv6, signed'), hmac: { key: KEY, unsigned: 'refused' } },
+  { ...form('version 3, signed'), hmac: { key: KEY, unsigned: 'reject' } },
+  { ...form('version 3, unicast, signed or not', unicast('10.9.0.1')), hmac: { key: KEY, unsigned: 'accept' } },
+  { ...form('version 2, signed', { version: 2 }), hmac: { key: KEY, unsigned: 'reject' } },
+  { ...v6('IPv6, signed'), hmac: { key: KEY, unsigned: 'reject' } },
 ];
 
 let sent = 0n;
@@ -94,18 +94,18 @@ export function validPacket(
   const addresses = setup.advertised;
   const value = { version, vrid, priority, addresses, advertIntervalMs };
   const whole = { ...value, authentication: version === 2 ? authentication : null };
-  const sign = hmac && ((message: Uint8Array) => buildTrailer(message, source, hmac.key, sequence));
+  const sign = hmac && ((message: Uint8Array) => signMessage(message, source, hmac.key, sequence));
   const payload = encodeAdvertisement(whole, checksum, { source, destination }, sign);
   return { payload, source, destination, ttl: 255 };
 }
 
-function buildTrailer(
+function signMessage(
   message: Uint8Array,
   source: Address,
   { id: keyId, bytes: key }: HmacKey,
   sequence: bigint,
 ): Uint8Array {
-  return trailerOf(message, { source, keyId, key, sequence }, (own, bytes) =>
+  return buildTrailer(message, { source, keyId, key, sequence }, (own, bytes) =>
     createHmac('sha256', own).update(bytes).digest(),
   );
 }

@@ -13,7 +13,7 @@ export function findBrokenInvariant(router: Router): string | undefined {
     const masters = members.filter(isMaster);
     const staying = masters.filter(({ handingOver }) => handingOver === null).length;
     if (group !== null && staying > 0 && masters.length < members.length)
-      return `sync group ${group} is MASTER in part`;
+      return `only some members of sync group ${group} are MASTER`;
   }
   return undefined;
 }
@@ -25,7 +25,7 @@ const isLeaving = ({ handingOver }: Instance): boolean => handingOver !== null &
 
 const RULES: readonly { readonly rule: string; readonly holds: (instance: Instance) => boolean }[] = [
   {
-    rule: 'the timers of a MASTER run, all of them and only there',
+    rule: 'all MASTER timers run in MASTER, and none in other states',
     holds: (instance) =>
       [instance.advertAtMs, instance.addressRefreshAtMs, instance.lastAdvertMs].every(
         (atMs) => (atMs !== null) === isMaster(instance),
@@ -33,7 +33,7 @@ const RULES: readonly { readonly rule: string; readonly holds: (instance: Instan
       (isMaster(instance) || (instance.announceAtMs.length === 0 && instance.announceRefreshAtMs === null)),
   },
   {
-    rule: 'a BACKUP waits for its MASTER or for its sync group, nobody else does',
+    rule: 'only a BACKUP runs the master_down timer or waits for its sync group, and it does exactly one of the two',
     holds: (instance) =>
       isBackup(instance)
         ? (instance.masterDownAtMs !== null) !== instance.wantsMaster &&
@@ -42,27 +42,27 @@ const RULES: readonly { readonly rule: string; readonly holds: (instance: Instan
   },
   { rule: 'a MASTER holds its addresses', holds: (instance) => !isMaster(instance) || instance.holdsAddresses },
   {
-    rule: 'a FAULT has a reason, and no other that runs has one, unless it hands over',
+    rule: 'a running instance has faults if and only if it is in FAULT, except during a hand-over',
     holds: (instance) =>
       instance.state === 'INIT' || instance.faults.length > 0 === (instance.state === 'FAULT') || isLeaving(instance),
   },
   {
-    rule: 'a MASTER alone hands over, and has its addresses on no loopback; a BACKUP alone awaits a relay',
+    rule: 'only a MASTER hands over, a MASTER is never a lame duck, and only a BACKUP waits for a relay',
     holds: (instance) =>
       (instance.handingOver === null || isMaster(instance)) &&
       (instance.lameDuck === null || !isMaster(instance)) &&
       (instance.relay === null || isBackup(instance)),
   },
   {
-    rule: 'a MASTER follows nobody',
+    rule: 'a MASTER knows no other MASTER and has not yielded',
     holds: (instance) => !isMaster(instance) || (instance.master === null && !instance.yielded),
   },
   {
-    rule: 'announcements are in order',
+    rule: 'announcement times are in ascending order',
     holds: ({ announceAtMs }) => announceAtMs.every((atMs, index) => atMs >= (announceAtMs[index - 1] ?? atMs)),
   },
   {
-    rule: 'every time is a number',
+    rule: 'every time is a finite number or null',
     holds: (instance) =>
       Object.entries(instance).every(([key, value]) => !key.endsWith('Ms') || [value].flat().every(isTime)),
   },

@@ -131,7 +131,7 @@ function checkPacket(
   const rule = hmac && {
     keyId: hmac.key.id,
     key: hmac.key.bytes,
-    isRequired: hmac.unsigned === 'refused',
+    isRequired: hmac.unsigned === 'reject',
     wallSeconds: WALL_MS / 1000,
     windowSeconds: 5,
     last: senders.get(packet.source)?.lastSequence ?? null,
@@ -148,8 +148,8 @@ function checkPacket(
     isAccepted !== isValidPacket(setup, packet, rule) && `${verdict}, wrongly`,
     !isAccepted &&
       (effects.length > 0 || !isUntouched(before, after, isAlive)) &&
-      `${verdict}, and it changed something`,
-    effects.some(({ type }) => type === 'unexpected') && 'the event was refused',
+      `${verdict}, but the packet changed the state`,
+    effects.some(({ type }) => type === 'unexpected') && 'the event was reported as unexpected',
     findBrokenInvariant(after),
   ];
   return { router: after, verdict, problem: problems.find((problem) => typeof problem === 'string') };

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { createRecordingSerializer, type RecordingLine } from '../../../../src/agent/vrrp/protocol/recording-format.ts';
 import { newRouter, type RouterEvent, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
@@ -58,7 +59,13 @@ describe('a recording', () => {
     const broken = readRecording(text.slice(0, -20));
     expect(broken).toMatchObject({ end: undefined, steps: { length: 6 } });
     expect(firstDifference(broken)).toBeUndefined();
-    expect(() => readRecording('{"type":"step"}\n')).toThrow('no recording');
+    expect(() => readRecording('{"type":"step"}\n')).toThrow('not a recording');
+  });
+
+  it('made by an older release, with the old wording of causes and faults, still replays', () => {
+    const text = readFileSync(`${import.meta.dirname}/legacy-recording.jsonl`, 'utf8');
+    expect(text).toContain('given away on request');
+    expect(firstDifference(readRecording(text))).toBeUndefined();
   });
 
   it('can be converted to a conformance case', () => {

@@ -16,5 +16,5 @@ if (path === undefined || name === undefined || rfc === undefined || asks === un
 
 const recording = readRecording(readFileSync(path, 'utf8'));
 const difference = firstDifference(recording);
-if (difference !== undefined) throw new Error(`it does not replay: ${JSON.stringify(difference)}`);
+if (difference !== undefined) throw new Error(`the replay differs from the recording: ${JSON.stringify(difference)}`);
 writeCase(recordingToCase(recording, name, { rfc, asks, ...(ours === undefined ? {} : { ours }) }));

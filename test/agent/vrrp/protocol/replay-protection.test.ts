@@ -70,12 +70,12 @@ describe('an advertisement from a new sender', () => {
 
 describe('an advertisement from a known sender', () => {
   it.each([
-    ['the same again', sequenceAt(WALL), 0, 'hmac-replayed'],
-    ['one before', sequenceAt(WALL) - 1n, 0, 'hmac-replayed'],
-    ['the next', sequenceAt(WALL) + 1n, 0, 'fresh'],
-    ['one of a second later, then', sequenceAt(WALL + 1_000), 1_000, 'fresh'],
-    ['an old one, an hour later', sequenceAt(WALL), 3_600_000, 'hmac-replayed'],
-    ['one that it kept for an hour', sequenceAt(WALL + 1), 3_600_000, 'hmac-stale, alive'],
+    ['is a replay if it repeats the last sequence number', sequenceAt(WALL), 0, 'hmac-replayed'],
+    ['is a replay if it has an earlier sequence number', sequenceAt(WALL) - 1n, 0, 'hmac-replayed'],
+    ['is fresh if it has the next sequence number', sequenceAt(WALL) + 1n, 0, 'fresh'],
+    ['is fresh if it is sent and received a second later', sequenceAt(WALL + 1_000), 1_000, 'fresh'],
+    ['is a replay if it repeats the last sequence number an hour later', sequenceAt(WALL), 3_600_000, 'hmac-replayed'],
+    ['is stale if it was delayed by an hour', sequenceAt(WALL + 1), 3_600_000, 'hmac-stale, alive'],
   ])('%s', (_name, sequence, ms, expected) => {
     expect(verdict(knownSender(), sequence, ms)).toBe(expected);
   });

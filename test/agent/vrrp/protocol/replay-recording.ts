@@ -6,6 +6,7 @@ import type {
   RecordingStart,
 } from '../../../../src/agent/vrrp/protocol/recording-format.ts';
 import { stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import { updateWording } from './legacy-wording.ts';
 
 export interface Recording {
   readonly start: RecordingStart;
@@ -15,19 +16,19 @@ export interface Recording {
 }
 
 /**
- * Ignores an incomplete last line.
+ * Ignores an incomplete last line, and translates the texts of older releases to the current wording.
  * @throws if the text is not a recording
  */
 export function readRecording(text: string): Recording {
   const whole = text.slice(0, text.lastIndexOf('\n') + 1).trimEnd();
-  const lines = whole.split('\n').map((line) => JSON.parse(line) as RecordingLine);
+  const lines = whole.split('\n').map((line) => JSON.parse(updateWording(line)) as RecordingLine);
   const [start] = lines;
-  if (start?.type !== 'start' || start.format !== 1) throw new Error('no recording of a form that is known here');
+  if (start?.type !== 'start' || start.format !== 1) throw new Error('not a recording, or its format is unknown');
   const steps = lines.filter((line) => line.type === 'step');
   return { start, steps, end: lines.find((line) => line.type === 'end') };
 }
 
-/** Plays it again. @returns the first step that comes out otherwise than recorded, or undefined when none does, to the last bit */
+/** Replays a recording and returns the first step whose result differs from it, or undefined if all match exactly. */
 export function firstDifference({
   start,
   steps,

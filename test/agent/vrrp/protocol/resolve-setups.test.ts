@@ -42,9 +42,9 @@ describe('resolveSetups', () => {
 
   it.each([
     ['10.9.1.77', 'eth2', 'the network that contains it'],
-    ['10.1.2.3', 'eth3', 'the only one, however wide'],
-    ['10.9.0.77', 'eth1', 'the narrowest of two'],
-    ['192.0.2.1', 'eth1', 'none: the interface of the instance'],
+    ['10.1.2.3', 'eth3', 'the only matching network, although it is wide'],
+    ['10.9.0.77', 'eth1', 'the more specific of two networks'],
+    ['192.0.2.1', 'eth1', 'no matching network, so the interface of the instance'],
   ])('puts %s on %s: %s', (text, on) => {
     const [setup] = resolveSetups(configuration([instance({ vips: [vip(text)] })]), 'a', HOST).instances;
     expect(setup?.addresses[0]?.interface).toBe(on);

@@ -106,7 +106,7 @@ describe('a hold', () => {
     const slow = configuration([instance({ startAfter: { linkUpMs: 5_000, verdicts: false } })]);
     const gated = new TestRouter(slow).hold(held({ untilMs: 2_000 }));
     expect(gated.describeState()).toBe('BACKUP, waits for release by root');
-    expect(gated.until(2_001).describeState()).toBe('BACKUP, waits for interface eth1 up for 5000 ms');
+    expect(gated.until(2_001).describeState()).toBe('BACKUP, waits for interface eth1 to be up for 5000 ms');
   });
 
   it('on one member keeps the whole sync group from becoming MASTER', () => {

@@ -103,7 +103,7 @@ describe('a tracker', () => {
       ['tracked file /run/x exists'],
     ],
     [
-      'several add up',
+      'several weights are summed',
       { scripts: [tracker('x', -20)], files: [tracker('/run/x', -60)], services: [tracker('http', 30)] },
       { scripts: { x: 'down' }, files: { '/run/x': 'down' }, services: { http: 'up' } },
       60,
@@ -177,7 +177,7 @@ describe('an interface that carries only VIPs', () => {
   };
 
   it('causes a fault when it is down or missing, unless it is tracked explicitly', () => {
-    const isDown = (name: string) => [`interface ${name}, which has addresses of it, is down`];
+    const isDown = (name: string) => [`VIP interface ${name} is down`];
     expect([withVipOn('eth0'), withVipOn('eth2'), withVipOn('eth9')]).toEqual([[], isDown('eth2'), isDown('eth9')]);
     expect([withVipOn('eth1'), withVipOn('lo')]).toEqual([[], []]);
     expect(withVipOn('eth2', { interfaces: [tracker('eth2', -20)] })).toEqual([]);
@@ -189,14 +189,14 @@ describe('the start gate', () => {
     ['waits for a script of weight 0', { scripts: [tracker('x', 0)] }, {}, 'the first result of script x'],
     ['waits for a script with a weight', { scripts: [tracker('x', -5)] }, {}, 'the first result of script x'],
     ['waits for a file', { files: [tracker('/run/x', 0)] }, {}, 'the first result of file /run/x'],
-    ['opens with the result', { files: [tracker('/run/x', 0)] }, { files: { '/run/x': 'up' } }, null],
+    ['opens when the result arrives', { files: [tracker('/run/x', 0)] }, { files: { '/run/x': 'up' } }, null],
     [
-      'does not wait for a script that has a state to start from',
+      'does not wait for a script that has a start state',
       { scripts: [tracker('x', 0, { start: 'up' })] },
       {},
       null,
     ],
-    ['leaves services to the first verdicts', { services: [tracker('http', 0)] }, {}, null],
+    ['does not wait for a tracked service', { services: [tracker('http', 0)] }, {}, null],
   ])('%s', (_name, track, more, waitingFor) => {
     const setup = tracking(track);
     const opensAtMs = waitingFor === null ? null : FIRST_RESULTS_TIMEOUT_MS;
