@@ -52,7 +52,7 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   [HEALTH]: { imports: [CONFIG] },
   'agent/checks/probes': { imports: [ADDRESS, CONFIG, WIRE, HEALTH, `${KERNEL}(types)`], io: true },
   'agent/ipvs/table': { imports: [ADDRESS, CONFIG, WIRE] },
-  'agent/vrrp/protocol': { imports: [ADDRESS, CONFIG, WIRE] },
+  'agent/vrrp/protocol': { imports: [ADDRESS, CONFIG, WIRE, `${STATUS}(types)`] },
   'agent/vrrp/process': {
     imports: [ADDRESS, CONFIG, STATUS, WIRE, KERNEL, 'agent/vrrp/protocol', 'agent/runtime/', 'agent/config/'],
     io: true,

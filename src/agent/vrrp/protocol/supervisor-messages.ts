@@ -4,10 +4,11 @@
  * different release. On connection, the VRRP process sends a full `report` and the supervisor sends `tracking`.
  */
 import type { Config } from '../../../model/config/config.ts';
+import type { InstanceState } from '../../../model/status/agent-state.ts';
 import type { Hold } from './takeover-hold.ts';
 
-export type TrackerState = 'up' | 'down' | 'unknown';
-export type TrackerKind = 'interface' | 'script' | 'service' | 'file';
+export type TrackerState = TrackerReport['state'];
+export type TrackerKind = TrackerReport['kind'];
 
 /** Supervisor → VRRP process. */
 export type ToVrrp =
@@ -38,84 +39,23 @@ export type ToVrrp =
   /** Starts or stops a recording (recording-format.ts). */
   | { readonly type: 'record'; readonly on: boolean };
 
-/** One thing that an instance tracks. */
-export interface TrackerReport {
-  readonly kind: TrackerKind;
-  /** Of a file, its path. */
-  readonly name: string;
-  readonly weight: number;
-  /** As it was told: of a file, down while it exists. */
-  readonly state: TrackerState;
-  /** Whether it counts as down, with `reverse`. */
-  readonly isDown: boolean;
-}
+type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> };
 
-/** How the advertisements of an instance are signed; of keys, their numbers. */
-export interface HmacReport {
-  /** As the configuration says; off: it says nothing, and others may still sign. */
-  readonly mode: 'receive' | 'permissive' | 'enforce' | 'off';
-  /** Of the configured key. */
-  readonly keyId: number | null;
-  /** Of what it signs with; null: it does not sign. */
-  readonly signsWith: number | null;
-  /** Whether only what is configured is sent: all others have the same configuration. */
-  readonly agreed: boolean;
-  /** Whether only what is configured is believed. */
-  readonly settled: boolean;
-  /** When one was last believed that the configuration alone would not believe, epoch ms; null: never. */
-  readonly formerAt: number | null;
-}
+/** The reports are derived from the agent's state format. Its fields are documented in model/status/instance-state.ts. */
+type ApiInstanceState = DeepReadonly<InstanceState>;
 
-/** Somebody who speaks for the VRID and is none of us, or is and says something else; times are epoch ms. */
-export interface UnknownRouterReport {
-  readonly source: string;
-  /** A director of the topology, or a peer. */
-  readonly isKnown: boolean;
-  readonly version: 2 | 3;
-  readonly priority: number;
-  readonly addresses: readonly string[];
-  readonly since: number;
-  readonly at: number;
-}
+/** The supervisor adds `error`, because it runs the scripts and reads the files. */
+export type TrackerReport = Omit<ApiInstanceState['trackers'][number], 'error'>;
 
-/** One instance as the VRRP process sees it; the same fields as `vrrp.instances` of the agent's state. */
-export interface InstanceReport {
-  readonly name: string;
-  readonly vrid: number;
-  readonly version: 2 | 3;
-  readonly interface: string;
-  readonly state: 'INIT' | 'BACKUP' | 'MASTER' | 'FAULT';
-  readonly since: number;
-  readonly cause: string;
-  readonly priority: number;
-  readonly basePriority: number;
-  readonly vips: readonly string[];
-  readonly master: string | null;
-  readonly advertIntervalMs: number;
-  readonly advertsSent: number;
-  readonly advertsReceived: number;
-  readonly dropped: Readonly<Record<string, number>>;
-  readonly waitingFor: string | null;
-  /** Changes of state since the process started. This and what follows is not told by a process of an earlier release. */
+export type HmacReport = NonNullable<ApiInstanceState['hmac']>;
+
+export type UnknownRouterReport = NonNullable<ApiInstanceState['strangers']>[number];
+
+/** The supervisor adds `speech` (the protocol parameters) from the configuration. */
+export interface InstanceReport extends Omit<ApiInstanceState, 'speech' | 'transitions' | 'trackers'> {
+  /** Older releases of the VRRP process omit `transitions` and `trackers`. */
   readonly transitions?: number;
   readonly trackers?: readonly TrackerReport[];
-  /** Of its advertisements. */
-  readonly source?: string;
-  /** The interface that its addresses are on, with the virtual router's own MAC; absent: none. */
-  readonly virtualMac?: { readonly interface: string; readonly mac: string };
-  /** The last advertisement that counted; `at` is epoch ms. */
-  readonly lastAdvert?: { readonly source: string; readonly priority: number; readonly at: number } | null;
-  /** The last one that was not believed, by reason. */
-  readonly lastDropped?: Readonly<Record<string, { readonly source: string; readonly at: number }>>;
-  /** null: nothing is signed. */
-  readonly hmac?: HmacReport | null;
-  /** MASTER that has sent priority 0, and serves on until another advertises or the deadline is over. */
-  readonly handingOver?: { readonly since: number; readonly deadline: number; readonly cause: string } | undefined;
-  /** Its addresses are on the loopback, silent, for connections that only this director knows. */
-  readonly lameDuckUntil?: number | undefined;
-  /** Foreign owners of its addresses, found before it served; releases of lvsctl 0.1.0 and earlier tell neither these nor strangers. */
-  readonly owners?: readonly { readonly address: string; readonly interface: string; readonly mac: string | null }[];
-  readonly strangers?: readonly UnknownRouterReport[];
 }
 
 /** VRRP process → supervisor. */
