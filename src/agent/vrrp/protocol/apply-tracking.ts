@@ -1,9 +1,9 @@
 /** Applies the current tracker states to all instances as priority, gate and fault events. */
 
-import { canServe } from './can-serve.ts';
+import type { InstanceSetup } from './instance-setup.ts';
 import type { Instance } from './instance-state.ts';
 import type { RouterDraft } from './router-draft.ts';
-import type { Eligibility } from './tracking.ts';
+import type { Eligibility, TrackedState } from './tracking.ts';
 
 export function applyTracking(draft: RouterDraft): void {
   const eligibilities = new Map(
@@ -35,4 +35,14 @@ function listFaults(
         (fault) => `${other.setup.name} of sync group ${setup.syncGroup} has a fault: ${fault}`,
       ),
     );
+}
+
+/**
+ * Whether a MASTER with a fault can keep serving until a peer takes over: it can still send and receive advertisements,
+ * and clients can still reach its VIPs.
+ */
+function canServe(setup: InstanceSetup, { interfaces }: Pick<TrackedState, 'interfaces'>): boolean {
+  const isUp = (name: string): boolean => (interfaces[name]?.upSinceMs ?? null) !== null;
+  const hasSource = setup.source !== null && interfaces[setup.interface]?.addresses.includes(setup.source);
+  return hasSource === true && [setup.interface, ...setup.addresses.map((address) => address.interface)].every(isUp);
 }
