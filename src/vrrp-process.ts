@@ -76,9 +76,13 @@ const stop = startVrrpProcess(
 for (const signal of ['SIGTERM', 'SIGINT'] as const) {
   process.once(signal, () => {
     const release = isHandoverRequested(values);
-    log('notice', release ? 'stopping: handing over the MASTER roles' : 'restarting: the VIPs stay in place for the next process', {
-      signal,
-    });
+    log(
+      'notice',
+      release ? 'stopping: handing over the MASTER roles' : 'restarting: the VIPs stay in place for the next process',
+      {
+        signal,
+      },
+    );
     void stop(release).finally(() => process.exit(0));
   });
 }

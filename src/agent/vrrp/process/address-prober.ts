@@ -49,7 +49,11 @@ export class AddressProber {
     this.#listen({ interface: interfaceName, family: getFamily(first) });
     for (const address of addresses) {
       const frame = getFamily(address) === 4 ? encodeArpProbe(mac, address) : encodeDadSolicitation(mac, address);
-      this.#logChange(`sending address probes on ${interfaceName}`, 'warning', frames.sendFrame(interfaceName, frame)?.message);
+      this.#logChange(
+        `sending address probes on ${interfaceName}`,
+        'warning',
+        frames.sendFrame(interfaceName, frame)?.message,
+      );
     }
   }
 

@@ -32,10 +32,10 @@ export class AnnouncementQueue {
    */
   add(addresses: readonly VirtualAddress[], rounds: number, intervalMs: number): void {
     if (rounds === 0) return;
-    for (const address of addresses) {
-      const { pending } = this.#getQueue(address.interface);
-      const before = pending.get(address.address);
-      pending.set(address.address, { vip: address, rounds: Math.max(rounds, before?.rounds ?? 0), intervalMs });
+    for (const vip of addresses) {
+      const { pending } = this.#getQueue(vip.interface);
+      const before = pending.get(vip.address);
+      pending.set(vip.address, { vip, rounds: Math.max(rounds, before?.rounds ?? 0), intervalMs });
     }
   }
 

@@ -161,9 +161,13 @@ export class HmacAuthenticator {
   #applyRotation(name: string, state: InstanceHmacState, rotation: KeyRotation): void {
     const signing = getSigningKey(rotation);
     if (state.signing?.id !== signing?.id && (state.signing !== null || signing !== null))
-      this.#log('notice', `${name} ${signing === null ? 'now sends unsigned advertisements' : `signs with key ${signing.id}`}`, {
-        instance: name,
-      });
+      this.#log(
+        'notice',
+        `${name} ${signing === null ? 'now sends unsigned advertisements' : `signs with key ${signing.id}`}`,
+        {
+          instance: name,
+        },
+      );
     state.rotation = rotation;
     state.signing = signing;
     state.keys = listAcceptedSettings(rotation).flatMap((settings) => getHmacKey(settings) ?? []);

@@ -26,10 +26,10 @@ export class LameDuckAddresses {
   /** Adds the VIPs to the loopback before removing them from their interfaces, so that they are local at all times. */
   moveToLoopback(addresses: readonly VirtualAddress[], validSeconds: number): void {
     const permanent = this.#listPermanentAddresses();
-    for (const address of addresses) {
-      if (address.interface !== LOOPBACK && !permanent.has(address.address)) {
-        const error = this.#kernel.add({ ...toLoopbackAddress(address), label: null, broadcast: null, validSeconds });
-        this.#logChange(`adding ${address.address} to ${LOOPBACK}`, 'error', error?.message);
+    for (const vip of addresses) {
+      if (vip.interface !== LOOPBACK && !permanent.has(vip.address)) {
+        const error = this.#kernel.add({ ...toLoopbackAddress(vip), label: null, broadcast: null, validSeconds });
+        this.#logChange(`adding ${vip.address} to ${LOOPBACK}`, 'error', error?.message);
       }
     }
     this.#virtual.awaitUsable(addresses);
@@ -39,11 +39,10 @@ export class LameDuckAddresses {
   removeFromLoopback(addresses: readonly VirtualAddress[]): void {
     this.#virtual.awaitUsable(addresses); // Wait until the VIPs are usable on their interfaces, if they were added back.
     const permanent = this.#listPermanentAddresses();
-    for (const address of addresses) {
-      if (address.interface === LOOPBACK || permanent.has(address.address)) continue;
-      const error = this.#kernel.remove(toLoopbackAddress(address));
-      if (error !== undefined)
-        this.#logChange(`removing ${address.address} from ${LOOPBACK}`, 'error', error.message);
+    for (const vip of addresses) {
+      if (vip.interface === LOOPBACK || permanent.has(vip.address)) continue;
+      const error = this.#kernel.remove(toLoopbackAddress(vip));
+      if (error !== undefined) this.#logChange(`removing ${vip.address} from ${LOOPBACK}`, 'error', error.message);
     }
   }
 

@@ -135,6 +135,8 @@ function loadKeyRotations(
     const rotations = readHmacState({ hmacState: protections, lastGood: join(dirname(config), 'last-good.json') });
     if (rotations !== undefined) loop.setKeyRotations(rotations);
   } catch (error) {
-    log('error', 'cannot read the HMAC key rotation state; keeping the current keys', { error: (error as Error).message });
+    log('error', 'cannot read the HMAC key rotation state; keeping the current keys', {
+      error: (error as Error).message,
+    });
   }
 }

@@ -54,7 +54,9 @@ export class MulticastMonitor {
           if (packet.destination === group) this.#onPacket(packet, this.#open.get(key)?.setups ?? []);
         },
         onError: ({ message }) =>
-          this.#logChange(`listening for VRRP multicast on ${interfaceName}`, 'info', message, { interface: interfaceName }),
+          this.#logChange(`listening for VRRP multicast on ${interfaceName}`, 'info', message, {
+            interface: interfaceName,
+          }),
       },
     );
     this.#open.set(key, { socket, setups });

@@ -35,7 +35,9 @@ export class LinkServer {
     rmSync(path, { force: true });
     const mask = process.umask(0o177);
     this.#server = createServer((socket) => this.#serve(socket));
-    this.#server.on('error', (error) => this.#log('error', 'error on the socket to the agent', { path, error: error.message }));
+    this.#server.on('error', (error) =>
+      this.#log('error', 'error on the socket to the agent', { path, error: error.message }),
+    );
     this.#server.listen(path, () => chmodSync(path, 0o600));
     process.umask(mask);
   }
@@ -66,7 +68,8 @@ export class LinkServer {
 
   #receive(socket: Socket, line: string): void {
     const message = parseMessage(line);
-    if (message === undefined) this.#log('warning', 'ignored an invalid or unknown message from the agent', { length: line.length });
+    if (message === undefined)
+      this.#log('warning', 'ignored an invalid or unknown message from the agent', { length: line.length });
     else this.#handlers.onMessage(message, (reply) => this.#write(socket, reply));
   }
 

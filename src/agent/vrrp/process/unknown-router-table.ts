@@ -29,7 +29,7 @@ export class UnknownRouterTable {
   record(instance: string, router: UnknownRouter, nowMs: number): void {
     const present = this.#listUnexpired(instance, nowMs);
     const before = present.find(({ source }) => source === router.source);
-    const others = present.filter((stranger) => stranger !== before).slice(1 - MAX_ROUTERS_PER_INSTANCE);
+    const others = present.filter((entry) => entry !== before).slice(1 - MAX_ROUTERS_PER_INSTANCE);
     this.#byInstance.set(instance, [...others, { ...router, sinceMs: before?.sinceMs ?? nowMs, atMs: nowMs }]);
   }
 

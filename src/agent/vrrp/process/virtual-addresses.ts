@@ -17,17 +17,17 @@ export class VirtualAddresses {
 
   /** Adds the addresses. For an address that already exists, this renews its lifetime. */
   addOrRenew(addresses: readonly VirtualAddress[], validSeconds: number): void {
-    for (const address of addresses) {
-      const error = this.#kernel.add({ ...address, validSeconds });
-      this.#logChange(`adding ${address.address} to ${address.interface}`, 'error', error?.message);
+    for (const vip of addresses) {
+      const error = this.#kernel.add({ ...vip, validSeconds });
+      this.#logChange(`adding ${vip.address} to ${vip.interface}`, 'error', error?.message);
     }
   }
 
   release(addresses: readonly VirtualAddress[]): void {
     this.#announcer.cancel(addresses);
-    for (const address of addresses) {
-      const error = this.#kernel.remove(address);
-      if (error !== undefined) this.#logChange(`removing ${address.address}`, 'error', error.message);
+    for (const vip of addresses) {
+      const error = this.#kernel.remove(vip);
+      if (error !== undefined) this.#logChange(`removing ${vip.address}`, 'error', error.message);
     }
   }
 

@@ -47,9 +47,9 @@ export class VirtualInterfaces {
     this.#problems = problems;
     for (const { name } of wanted.values()) this.#logChange(name, 'error', problems[name], { interface: name });
     const now = obsolete.length > 0 || hasCreated ? read() : host;
-    const ours = now.links.filter(isVirtualMacLink);
-    this.#up = new Map(ours.map(({ name, up }) => [name, up]));
-    this.#indexes = ours.map(({ index }) => index);
+    const managed = now.links.filter(isVirtualMacLink);
+    this.#up = new Map(managed.map(({ name, up }) => [name, up]));
+    this.#indexes = managed.map(({ index }) => index);
     return now;
   }
 

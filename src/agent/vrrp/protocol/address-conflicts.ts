@@ -36,11 +36,13 @@ export function listProbeTargets(
 ): ProbeTargets[] {
   const isUsable = (address: Address): boolean => getFamily(address) === setup.family && !vips.has(address);
   const wanted = setup.addresses.filter(({ address }) => addresses.includes(address));
-  return [...Map.groupBy(wanted, (address) => getProbeInterface(setup, address))].map(([interfaceName, ours]) => {
-    const own = interfaces[interfaceName]?.addresses.find(isUsable) ?? [];
-    const telling = [own, setup.neighbours.filter(isUsable)].flat();
-    return { interface: interfaceName, wanted: ours.map(({ address }) => address), identifying: telling };
-  });
+  return [...Map.groupBy(wanted, (address) => getProbeInterface(setup, address))].map(
+    ([interfaceName, interfaceVips]) => {
+      const own = interfaces[interfaceName]?.addresses.find(isUsable) ?? [];
+      const identifying = [own, setup.neighbours.filter(isUsable)].flat();
+      return { interface: interfaceName, wanted: interfaceVips.map(({ address }) => address), identifying };
+    },
+  );
 }
 
 /**
@@ -74,8 +76,8 @@ export function formatConflictFaults(conflicts: readonly Claim[]): string[] {
     const { interface: interfaceName = '', mac = null } = claims[0] ?? {};
     const shown = claims.slice(0, MAX_ADDRESSES_SHOWN).map(({ address }) => address);
     const more = claims.length > MAX_ADDRESSES_SHOWN ? ` and ${claims.length - MAX_ADDRESSES_SHOWN} more` : '';
-    const who = mac === null ? 'a host with an unknown MAC' : mac;
+    const host = mac === null ? 'a host with an unknown MAC' : mac;
     const verb = claims.length === 1 ? 'is' : 'are';
-    return `${shown.join(' ')}${more} on ${interfaceName} ${verb} already in use by ${who}, which is not a director`;
+    return `${shown.join(' ')}${more} on ${interfaceName} ${verb} already in use by ${host}, which is not a director`;
   });
 }

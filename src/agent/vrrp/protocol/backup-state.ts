@@ -101,7 +101,8 @@ export function promoteBackup(instance: Instance, _event: EventOf<'promote'>, no
 }
 
 function describeTakeover({ master, relay }: Instance): string {
-  if (relay !== null) return relay.handsOver ? `${relay.to} handed over the MASTER role` : `${relay.to} was preempted (lower priority)`;
+  if (relay !== null)
+    return relay.handsOver ? `${relay.to} handed over the MASTER role` : `${relay.to} was preempted (lower priority)`;
   return master === null ? 'no advertisements from another MASTER' : `${master} stopped advertising`;
 }
 

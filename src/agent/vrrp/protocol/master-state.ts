@@ -35,7 +35,9 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
  */
 function onMutualHandOver(instance: Instance, other: Address, nowMs: number): Step {
   if (instance.handingOver?.otherwise !== 'go-on') return noEffects(instance);
-  return chain(cancelHandOver(instance, `${other} is also giving up the MASTER role`, nowMs), (next) => reclaim(next, nowMs));
+  return chain(cancelHandOver(instance, `${other} is also giving up the MASTER role`, nowMs), (next) =>
+    reclaim(next, nowMs),
+  );
 }
 
 /** An instance without a source address always loses the tie. */

@@ -158,7 +158,9 @@ function listMismatchWarnings(advertisement: Advertisement, setup: InstanceSetup
     ...(theirs === ours ? [] : [`the peer advertises VIPs ${theirs}, but the local VIPs are ${ours}`]),
     ...(advertisement.advertIntervalMs === setup.advertIntervalMs
       ? []
-      : [`the peer's advertisement interval is ${advertisement.advertIntervalMs} ms, but the local one is ${setup.advertIntervalMs} ms`]),
+      : [
+          `the peer's advertisement interval is ${advertisement.advertIntervalMs} ms, but the local one is ${setup.advertIntervalMs} ms`,
+        ]),
     ...(advertisement.priority === 255 && setup.basePriority === 255
       ? ['the peer also has priority 255; only one router may be the address owner']
       : []),

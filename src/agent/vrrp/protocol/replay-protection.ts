@@ -63,7 +63,8 @@ export function checkFreshness(
   tolerance: ClockTolerance,
 ): Freshness {
   const { nowMs, wallMs } = moment;
-  const isWithin = (candidate: bigint, epochMs: number): boolean => Math.abs(aheadMs(candidate, epochMs)) <= tolerance.windowMs;
+  const isWithin = (candidate: bigint, epochMs: number): boolean =>
+    Math.abs(aheadMs(candidate, epochMs)) <= tolerance.windowMs;
   const mark = sender?.lastSequence ?? null;
   const isNew = mark === null || isAfter(sequence, mark);
   const isExpected = sender !== undefined && mark !== null && isWithin(sequence, nowMs + sender.offsetMs);

@@ -191,11 +191,11 @@ function reconcile(draft: RouterDraft): void {
 function onAddressesRemoved(draft: RouterDraft, interfaceName: string, addresses: readonly Address[]): void {
   for (const { setup, state } of draft.instances) {
     if (state !== 'MASTER') continue;
-    const ours = setup.addresses.filter(
+    const removed = setup.addresses.filter(
       ({ interface: addressInterface, address }) => addressInterface === interfaceName && addresses.includes(address),
     );
-    if (ours.length > 0)
-      draft.dispatch(setup.name, { type: 'addresses-removed', addresses: ours.map(({ address }) => address) });
+    if (removed.length > 0)
+      draft.dispatch(setup.name, { type: 'addresses-removed', addresses: removed.map(({ address }) => address) });
   }
 }
 

@@ -190,7 +190,8 @@ function onStartup(instance: Instance, { found, silentMs, isMoved = false }: Eve
   if (updated.priority === 255 && setup.syncGroup === null && updated.waitingFor === null)
     return becomeMaster(updated, nowMs, 'address owner (priority 255)');
   // Extension: leftover VIPs show that this director was MASTER recently, so wait only one interval for another MASTER.
-  if (found === 'stale') return becomeBackup(updated, nowMs, 'started with VIPs left by the previous process', setup.advertIntervalMs);
+  if (found === 'stale')
+    return becomeBackup(updated, nowMs, 'started with VIPs left by the previous process', setup.advertIntervalMs);
   return becomeBackup(updated, nowMs, 'started', updated.priority === 255 ? 0 : undefined);
 }
 

@@ -111,9 +111,7 @@ function listVipInterfaceFaults(setup: InstanceSetup, { interfaces }: TrackedSta
   const { interface: own, addresses, track, virtualMac } = setup;
   const covered = new Set([own, 'lo', virtualMac?.interface, ...track.interfaces.map(({ name }) => name)]);
   const names = new Set(addresses.map((address) => address.interface).filter((name) => !covered.has(name)));
-  return [...names].flatMap((name) =>
-    interfaces[name]?.upSinceMs == null ? [`VIP interface ${name} is down`] : [],
-  );
+  return [...names].flatMap((name) => (interfaces[name]?.upSinceMs == null ? [`VIP interface ${name} is down`] : []));
 }
 
 /** Returns all trackers of the instance with their current state. */

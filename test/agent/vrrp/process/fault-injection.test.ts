@@ -139,15 +139,15 @@ type Scenario = typeof scenario extends fc.Arbitrary<infer Value> ? Value : neve
 /** Version 2 intervals are whole seconds. */
 const getIntervalMs = ({ version, intervalMs }: Scenario): number => (version === 2 ? 1000 : intervalMs);
 
-function buildConfig(item: Scenario): Config {
+function buildConfig(input: Scenario): Config {
   const speakers = (on: string, net: number) =>
-    NAMES.slice(0, item.count).map((director, index) => ({
+    NAMES.slice(0, input.count).map((director, index) => ({
       director,
       interface: on,
       source: address(`10.9.${net}.${index + 1}`),
-      priority: RANKS[item.ranks][index] ?? 0,
+      priority: RANKS[input.ranks][index] ?? 0,
     }));
-  const { version, transport, preempt, preemptDelayMs, linkUpMs } = item;
+  const { version, transport, preempt, preemptDelayMs, linkUpMs } = input;
   const track = { interfaces: [], scripts: [{ name: 'x', weight: WEIGHT }], services: [], files: [] };
   const startAfter = { linkUpMs, verdicts: false };
   const common = {
@@ -157,10 +157,10 @@ function buildConfig(item: Scenario): Config {
     preemptDelayMs,
     startAfter,
     track,
-    advertIntervalMs: getIntervalMs(item),
+    advertIntervalMs: getIntervalMs(input),
   };
   const outside = instance({ ...common, speakers: speakers('eth1', 0) });
-  if (!item.isGroup) return configuration([outside]);
+  if (!input.isGroup) return configuration([outside]);
   const inside = { name: 'inside', vrid: 52, vips: [vip(VIPS.inside)], speakers: speakers('eth2', 1) };
   const syncGroups = [{ name: 'g', members: ['public', 'inside'], notify: outside.notify, alert: false }];
   return configuration([outside, instance({ ...common, ...inside })], { syncGroups });
@@ -172,12 +172,12 @@ class Run {
   readonly #directors: readonly Director[];
   readonly #instances: readonly (keyof typeof VIPS)[];
 
-  constructor(item: Scenario) {
-    const config = buildConfig(item);
-    this.#scenario = item;
-    this.#segment = new FaultySegment(item.noiseSeed);
-    this.#instances = item.isGroup ? ['public', 'inside'] : ['public'];
-    this.#directors = NAMES.slice(0, item.count).map((name, index) => {
+  constructor(input: Scenario) {
+    const config = buildConfig(input);
+    this.#scenario = input;
+    this.#segment = new FaultySegment(input.noiseSeed);
+    this.#instances = input.isGroup ? ['public', 'inside'] : ['public'];
+    this.#directors = NAMES.slice(0, input.count).map((name, index) => {
       return new Director(this.#segment, name, `10.9.0.${index + 1}`, config);
     });
   }
@@ -271,8 +271,8 @@ class Run {
     if (seen === wanted) return;
     const lines = this.#history();
     const fromMs = lines[0]?.at ?? 0;
-    const story = lines.map(({ at, text }) => `  ${(at - fromMs).toFixed(3)} ms ${text}`);
-    expect.fail(`${what}: expected ${wanted}, got ${seen}\n${story.join('\n')}`);
+    const history = lines.map(({ at, text }) => `  ${(at - fromMs).toFixed(3)} ms ${text}`);
+    expect.fail(`${what}: expected ${wanted}, got ${seen}\n${history.join('\n')}`);
   }
 
   #history(): ReturnType<Director['history']> {
@@ -351,8 +351,8 @@ describe('directors under random faults', () => {
     `\`converge to one stable MASTER in time (${RUNS} runs)\``,
     () => {
       fc.assert(
-        fc.property(scenario, (item) => new Run(item).play()),
-        { numRuns: RUNS, examples: REGRESSIONS.map((item): [Scenario] => [item]) },
+        fc.property(scenario, (input) => new Run(input).play()),
+        { numRuns: RUNS, examples: REGRESSIONS.map((input): [Scenario] => [input]) },
       );
     },
     SOAK_MS,

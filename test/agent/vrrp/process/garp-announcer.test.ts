@@ -68,21 +68,21 @@ describe('AnnouncementQueue', () => {
 });
 
 describe('Announcer', () => {
-  function announcer(beforeTurn: () => void = () => undefined) {
+  function createAnnouncer(beforeBatch: () => void = () => undefined) {
     const clock = new FakeClock(1000);
     const frames = new FakeFrameSender();
     frames.macs.set('eth1', Uint8Array.from([2, 0, 0, 0, 0, 1]));
     return {
       clock,
       frames,
-      announcer: new Announcer({ frames, clock, log: () => undefined, beforeBatch: beforeTurn }),
+      announcer: new Announcer({ frames, clock, log: () => undefined, beforeBatch }),
     };
   }
 
   it('sends the first batch immediately and splits large bursts so that timers can run', () => {
     const sent: number[] = [];
-    const { clock, frames, announcer: one } = announcer(() => sent.push(frames.frames.length));
-    one.announce(vips(1000), 5, 0);
+    const { clock, frames, announcer } = createAnnouncer(() => sent.push(frames.frames.length));
+    announcer.announce(vips(1000), 5, 0);
     expect(frames.frames.length).toBe(64);
     clock.advance(0);
     expect(sent).toEqual(Array.from({ length: 78 }, (_, index) => 64 * (index + 1)));
@@ -91,17 +91,17 @@ describe('Announcer', () => {
 
   it('calls beforeBatch before each later batch and skips addresses cancelled there', () => {
     const held = vips(3);
-    const { clock, frames, announcer: one } = announcer(() => one.cancel(held));
-    one.announce(held, 5, 100);
+    const { clock, frames, announcer } = createAnnouncer(() => announcer.cancel(held));
+    announcer.announce(held, 5, 100);
     clock.advance(10_000);
     expect(frames.frames.length).toBe(1);
   });
 
   it('sends nothing on an interface without a MAC or after stop', () => {
-    const { clock, frames, announcer: one } = announcer();
-    one.announce(vips(3, 'lo'), 5, 0);
-    one.announce(vips(3), 5, 100);
-    one.stop();
+    const { clock, frames, announcer } = createAnnouncer();
+    announcer.announce(vips(3, 'lo'), 5, 0);
+    announcer.announce(vips(3), 5, 100);
+    announcer.stop();
     clock.advance(10_000);
     expect(frames.frames.length).toBe(1);
   });

@@ -27,7 +27,7 @@ function createForger(segment: Segment, source = '10.9.0.1'): (payload: Uint8Arr
     transport: 'unicast',
     group: address('224.0.0.18'),
   } as const;
-  const socket = segment.lan.host('stranger').open(options, { onPacket: () => {}, onError: () => {} });
+  const socket = segment.lan.host('attacker').open(options, { onPacket: () => {}, onError: () => {} });
   return (payload) => {
     expect(socket.send(payload, address('10.9.0.2'))).toBeUndefined();
     expect(socket.send(payload, address('10.9.0.1'))).toBeUndefined();
@@ -261,7 +261,10 @@ describe('clocks', () => {
     const b = new Director(segment, 'b', '10.9.0.2', hmac());
     segment.clock.advance(30_000);
     expect(b.state).toBe('BACKUP');
-    expect(b.host.lines.filter((line) => line.includes("the peer's clock is more than 2.5 s ahead of the local clock")).length).toBe(1);
+    expect(
+      b.host.lines.filter((line) => line.includes("the peer's clock is more than 2.5 s ahead of the local clock"))
+        .length,
+    ).toBe(1);
   });
 });
 

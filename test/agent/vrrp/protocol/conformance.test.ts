@@ -7,13 +7,13 @@ import { play, readCases, rewrite } from './conformance-case.ts';
 const CASES = readCases();
 
 describe('conformance', () => {
-  it.each(CASES.map((item) => [item.name, item] as const))('%s', (_name, item) => {
-    const outputs = play(item);
-    if (process.env['LVSCTL_TEST_REWRITE'] === '1') rewrite(item, outputs);
-    else expect(outputs).toEqual(item.outputs);
+  it.each(CASES.map((testCase) => [testCase.name, testCase] as const))('%s', (_name, testCase) => {
+    const outputs = play(testCase);
+    if (process.env['LVSCTL_TEST_REWRITE'] === '1') rewrite(testCase, outputs);
+    else expect(outputs).toEqual(testCase.outputs);
   });
 
-  it.each(CASES.map((item) => [item.name, item.setup] as const))(
+  it.each(CASES.map((testCase) => [testCase.name, testCase.setup] as const))(
     '%s cites its source',
     (_name, { rfc, asks, ours }) => {
       expect(rfc).toMatch(/^RFC (9568|5798|3768|2338|5227|4862) section \d+(\.\d+)*(, erratum \d+)?$|^none$/);
@@ -60,7 +60,7 @@ const TRANSITIONS = [
 ];
 
 describe('the conformance cases', () => {
-  const outputs = CASES.flatMap((item) => item.outputs);
+  const outputs = CASES.flatMap((testCase) => testCase.outputs);
   it('cover every drop reason', () => {
     const seen = outputs.flatMap(({ packet }) => packet?.replace(/^(dropped|foreign): /, '') ?? []);
     expect(Object.keys(REASONS).filter((reason) => !seen.includes(reason))).toEqual([]);

@@ -81,11 +81,11 @@ describe('a key rotation', () => {
 class Directors {
   #generation = 1;
   #wanted: HmacSettings;
-  readonly #all: { generation: number; ring: KeyRotation; readonly heard: number[] }[];
+  readonly #all: { generation: number; rotation: KeyRotation; readonly seenGenerations: number[] }[];
 
   constructor(first: HmacSettings) {
     this.#wanted = first;
-    this.#all = [0, 1, 2].map(() => ({ generation: 1, ring: rotation(first), heard: [1, 1, 1] }));
+    this.#all = [0, 1, 2].map(() => ({ generation: 1, rotation: rotation(first), seenGenerations: [1, 1, 1] }));
   }
 
   topology(wanted: HmacSettings): void {
@@ -95,30 +95,30 @@ class Directors {
 
   install(who: number): void {
     const director = this.#all[who]!;
-    director.ring = startRotation(director.ring, this.#wanted);
+    director.rotation = startRotation(director.rotation, this.#wanted);
     director.generation = this.#generation;
     this.#switchIfInSync(who);
   }
 
   receiveGeneration(who: number, of: number): void {
-    this.#all[who]!.heard[of] = this.#all[of]!.generation;
+    this.#all[who]!.seenGenerations[of] = this.#all[of]!.generation;
     this.#switchIfInSync(who);
   }
 
   /** Simulates a minute in which all directors send with the configured settings, which completes the rotation. */
   quiet(): void {
-    if (!this.#all.every((item) => item.generation === this.#generation && isSendingWantedKey(item.ring))) return;
-    for (const director of this.#all) director.ring = finishRotation(director.ring);
+    if (!this.#all.every((item) => item.generation === this.#generation && isSendingWantedKey(item.rotation))) return;
+    for (const director of this.#all) director.rotation = finishRotation(director.rotation);
   }
 
   get isUnderstood(): boolean {
-    return this.#all.every((receiver) => this.#all.every((sender) => understands(receiver.ring, sender.ring)));
+    return this.#all.every((receiver) => this.#all.every((sender) => understands(receiver.rotation, sender.rotation)));
   }
 
   #switchIfInSync(who: number): void {
     const one = this.#all[who]!;
-    const all = one.heard.every((theirs, index) => index === who || theirs === one.generation);
-    if (!isSendingWantedKey(one.ring) && all) one.ring = switchToWantedKey(one.ring);
+    const all = one.seenGenerations.every((theirs, index) => index === who || theirs === one.generation);
+    if (!isSendingWantedKey(one.rotation) && all) one.rotation = switchToWantedKey(one.rotation);
   }
 }
 

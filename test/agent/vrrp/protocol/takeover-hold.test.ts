@@ -58,14 +58,14 @@ class TestRouter extends RouterDriver {
 
 describe('a hold', () => {
   it('keeps its instance from becoming MASTER and does not affect others', () => {
-    const router = new TestRouter().hold(held()).until(60_000);
-    expect(router.describeState()).toBe('BACKUP, waits for release by root');
-    expect(router.describeState('second')).toBe('MASTER');
+    const driver = new TestRouter().hold(held()).until(60_000);
+    expect(driver.describeState()).toBe('BACKUP, waits for release by root');
+    expect(driver.describeState('second')).toBe('MASTER');
   });
 
   it('without an instance name applies to all instances', () => {
-    const router = new TestRouter().hold(held({ instance: null })).until(60_000);
-    expect([router.describeState('second'), router.describeState('quick')]).toEqual(
+    const driver = new TestRouter().hold(held({ instance: null })).until(60_000);
+    expect([driver.describeState('second'), driver.describeState('quick')]).toEqual(
       Array(2).fill('BACKUP, waits for release by root'),
     );
   });
@@ -84,9 +84,9 @@ describe('a hold', () => {
   });
 
   it('does not hide that the MASTER has stopped advertising', () => {
-    const router = new TestRouter().hold(held()).receive(110);
-    expect(router.router.instances['public']?.master).toBe('10.9.0.1');
-    expect(router.until(10_000).router.instances['public']?.master).toBeNull();
+    const driver = new TestRouter().hold(held()).receive(110);
+    expect(driver.router.instances['public']?.master).toBe('10.9.0.1');
+    expect(driver.until(10_000).router.instances['public']?.master).toBeNull();
   });
 
   it('ends within one interval after the supervisor removes it', () => {
@@ -94,15 +94,15 @@ describe('a hold', () => {
   });
 
   it('ends within one interval after its expiry time', () => {
-    const router = new TestRouter().hold(held({ untilMs: 30_000 }));
-    expect(router.until(29_999).describeState()).toBe('BACKUP, waits for release by root');
-    expect(router.until(31_000).describeState()).toBe('MASTER');
+    const driver = new TestRouter().hold(held({ untilMs: 30_000 }));
+    expect(driver.until(29_999).describeState()).toBe('BACKUP, waits for release by root');
+    expect(driver.until(31_000).describeState()).toBe('MASTER');
   });
 
   it('leaves other holds and wait reasons in place when it ends', () => {
-    const router = new TestRouter().hold(held({ untilMs: 10_000 }), held({ instance: null, reason: 'generation 8' }));
-    expect(router.describeState()).toBe('BACKUP, waits for release by root; generation 8');
-    expect(router.until(10_001).describeState()).toBe('BACKUP, waits for generation 8');
+    const driver = new TestRouter().hold(held({ untilMs: 10_000 }), held({ instance: null, reason: 'generation 8' }));
+    expect(driver.describeState()).toBe('BACKUP, waits for release by root; generation 8');
+    expect(driver.until(10_001).describeState()).toBe('BACKUP, waits for generation 8');
     const slow = configuration([instance({ startAfter: { linkUpMs: 5_000, verdicts: false } })]);
     const gated = new TestRouter(slow).hold(held({ untilMs: 2_000 }));
     expect(gated.describeState()).toBe('BACKUP, waits for release by root');
@@ -111,16 +111,16 @@ describe('a hold', () => {
 
   it('on one member keeps the whole sync group from becoming MASTER', () => {
     const syncGroups = [{ name: 'g', members: ['public', 'second'], notify: instance().notify, alert: false }];
-    const router = new TestRouter({ ...config, syncGroups });
+    const driver = new TestRouter({ ...config, syncGroups });
     // `second` is ready to take over, while `public` has just received an advertisement.
-    router.until(3_500).receive(110).until(3_800);
-    expect(router.router.instances['second']?.wantsMaster).toBe(true);
-    router.hold(held({ instance: 'second' })).until(60_000);
-    expect([router.describeState(), router.describeState('second')]).toEqual([
+    driver.until(3_500).receive(110).until(3_800);
+    expect(driver.router.instances['second']?.wantsMaster).toBe(true);
+    driver.hold(held({ instance: 'second' })).until(60_000);
+    expect([driver.describeState(), driver.describeState('second')]).toEqual([
       'BACKUP',
       'BACKUP, waits for release by root',
     ]);
-    expect(router.hold().until(62_000).describeState('second')).toBe('MASTER');
+    expect(driver.hold().until(62_000).describeState('second')).toBe('MASTER');
   });
 });
 
@@ -128,15 +128,15 @@ describe('a hold with endsAlone', () => {
   const fence = held({ instance: null, reason: 'generation 8', endsAlone: true });
 
   it('lasts while advertisements from a MASTER arrive', () => {
-    const router = new TestRouter().hold(fence);
-    for (let atMs = 1_000; atMs <= 60_000; atMs += 1_000) router.until(atMs).receive(90).receive(0);
-    expect(router.describeState()).toBe('BACKUP, waits for generation 8');
+    const driver = new TestRouter().hold(fence);
+    for (let atMs = 1_000; atMs <= 60_000; atMs += 1_000) driver.until(atMs).receive(90).receive(0);
+    expect(driver.describeState()).toBe('BACKUP, waits for generation 8');
   });
 
   it('ends three master_down intervals after the last advertisement', () => {
-    const router = new TestRouter().hold(fence).until(5_000).receive(110);
-    expect(router.until(5_000 + 3 * DOWN - 1).describeState()).toBe('BACKUP, waits for generation 8');
-    expect(router.until(5_000 + 3 * DOWN + 1_000).describeState()).toBe('MASTER');
+    const driver = new TestRouter().hold(fence).until(5_000).receive(110);
+    expect(driver.until(5_000 + 3 * DOWN - 1).describeState()).toBe('BACKUP, waits for generation 8');
+    expect(driver.until(5_000 + 3 * DOWN + 1_000).describeState()).toBe('MASTER');
   });
 
   it('counts from start-up or from the end of a fault if no advertisement was received', () => {

@@ -190,12 +190,7 @@ describe('the start gate', () => {
     ['waits for a script with a weight', { scripts: [tracker('x', -5)] }, {}, 'the first result of script x'],
     ['waits for a file', { files: [tracker('/run/x', 0)] }, {}, 'the first result of file /run/x'],
     ['opens when the result arrives', { files: [tracker('/run/x', 0)] }, { files: { '/run/x': 'up' } }, null],
-    [
-      'does not wait for a script that has a start state',
-      { scripts: [tracker('x', 0, { start: 'up' })] },
-      {},
-      null,
-    ],
+    ['does not wait for a script that has a start state', { scripts: [tracker('x', 0, { start: 'up' })] }, {}, null],
     ['does not wait for a tracked service', { services: [tracker('http', 0)] }, {}, null],
   ])('%s', (_name, track, more, waitingFor) => {
     const setup = tracking(track);
