@@ -24,7 +24,7 @@ export class RecordingControl {
       const begin = (...now: Parameters<Parameters<VrrpLoop['attachObserver']>[0]>): Recorder =>
         new Recorder(this.#options(), ...now);
       this.#recorder = this.#loop.attachObserver(begin);
-      this.#options().log('notice', 'recording', { path: this.#recorder.path });
+      this.#options().log('notice', 'recording started', { path: this.#recorder.path });
       return buildReply(this.#recorder, null);
     } catch (error) {
       const { message } = error as Error;

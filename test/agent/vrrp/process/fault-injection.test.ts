@@ -348,7 +348,7 @@ const REGRESSIONS: readonly Scenario[] = [
 
 describe('directors under random faults', () => {
   it(
-    `\`converge to one stable MASTER in time (${RUNS} runs)\``,
+    `converge to one stable MASTER in time (${RUNS} runs)`,
     () => {
       fc.assert(
         fc.property(scenario, (input) => new Run(input).play()),

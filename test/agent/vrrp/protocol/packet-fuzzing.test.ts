@@ -186,7 +186,7 @@ const formatPacket = (form: PacketVariant, { payload, ...envelope }: ReceivedPac
 
 describe('fuzzed packets', () => {
   it(
-    `\`${COUNT} packets never break the router, and invalid ones change only counters\``,
+    `${COUNT} packets never break the router, and invalid ones change only counters`,
     () => {
       const verdicts = flood(COUNT);
       console.log(`verdicts: ${[...verdicts].map(([verdict, count]) => `${verdict} ${count}`).join(', ')}`);
