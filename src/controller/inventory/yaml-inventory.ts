@@ -79,7 +79,7 @@ function parseScalarSection(section: string, raw: Raw, group: InventoryGroup, co
     return;
   }
   const expected = `a mapping of ${section}, with a colon after each name`;
-  context.findings.push(createNodeError(raw, `invalid value ${describeNode(raw)}`, expected));
+  context.findings.push(createNodeError(raw, `${describeNode(raw)} is not valid here`, expected));
 }
 
 function parseSection(section: string, raw: RawMap, group: InventoryGroup, context: ParseContext): void {

@@ -35,7 +35,7 @@ export class KeywordReader {
     if (raw === undefined || (raw.kind === 'scalar' && raw.value === null)) return null;
     checkTemplates(this.source, raw);
     if (raw.kind === 'scalar') return raw.source;
-    reportError(this.source, raw, `invalid value ${describeNode(raw)}`, 'a string');
+    reportError(this.source, raw, `${describeNode(raw)} is not valid here`, 'a string');
     return null;
   }
 
@@ -45,7 +45,7 @@ export class KeywordReader {
     const value = this.value(key);
     if (raw === undefined || typeof value === 'boolean' || isTemplated(value)) return value;
     if (typeof value === 'string' && /^(?:true|yes|on|false|no|off)$/i.test(value)) return /^(?:t|y|on)/i.test(value);
-    reportError(this.source, raw, `invalid value ${describeNode(raw)}`, 'true or false');
+    reportError(this.source, raw, `${describeNode(raw)} is not valid here`, 'true or false');
     return undefined;
   }
 
@@ -55,7 +55,7 @@ export class KeywordReader {
     if (raw === undefined || isTemplated(value)) return value;
     const number = typeof value === 'string' && value.trim() !== '' ? Number(value) : value;
     if (typeof number === 'number' && number >= 0 && Number.isFinite(number)) return number;
-    reportError(this.source, raw, `invalid value ${describeNode(raw)}`, 'a number');
+    reportError(this.source, raw, `${describeNode(raw)} is not valid here`, 'a number');
     return undefined;
   }
 
@@ -66,7 +66,7 @@ export class KeywordReader {
     checkTemplates(this.source, raw);
     if (raw.kind === 'scalar') return raw.source.split(',').map((part) => part.trim());
     if (raw.kind === 'list' && raw.items.every(({ kind }) => kind === 'scalar')) return raw.items.map(getSourceText);
-    reportError(this.source, raw, `invalid value ${describeNode(raw)}`, 'a string or a list of strings');
+    reportError(this.source, raw, `${describeNode(raw)} is not valid here`, 'a string or a list of strings');
     return [];
   }
 
@@ -77,7 +77,12 @@ export class KeywordReader {
     const items = raw.kind === 'list' ? raw.items : [raw];
     return items.flatMap((item): Condition[] => {
       if (item.kind !== 'scalar') {
-        reportError(this.source, item, `invalid value ${describeNode(item)}`, 'an expression or a list of expressions');
+        reportError(
+          this.source,
+          item,
+          `${describeNode(item)} is not valid here`,
+          'an expression or a list of expressions',
+        );
         return [];
       }
       const expression = stripBraces(item.source);
@@ -107,7 +112,7 @@ const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
 
 export function parseVariables(source: SourceFile, raw: Raw): Variables {
   if (raw.kind !== 'map') {
-    reportError(source, raw, `invalid value ${describeNode(raw)}`, 'a mapping of variable names to values');
+    reportError(source, raw, `${describeNode(raw)} is not valid here`, 'a mapping of variable names to values');
     return {};
   }
   checkTemplates(source, raw);

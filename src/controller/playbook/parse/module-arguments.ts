@@ -75,7 +75,7 @@ function splitFreeForm(text: string, known: readonly string[]): { text: string; 
 function getMappingEntries(source: SourceFile, raw: Raw | undefined): readonly (readonly [string, Raw])[] {
   if (raw === undefined) return [];
   if (raw.kind === 'map') return [...raw.entries];
-  reportError(source, raw, `invalid value ${describeNode(raw)}`, 'a mapping of arguments');
+  reportError(source, raw, `${describeNode(raw)} is not valid here`, 'a mapping of arguments');
   return [];
 }
 
@@ -114,7 +114,7 @@ function checkValue(source: SourceFile, key: string, argument: ModuleArgument, r
 function checkExpressions(source: SourceFile, raw: Raw): void {
   for (const item of raw.kind === 'list' ? raw.items : [raw]) {
     if (item.kind === 'scalar') checkExpression(source, item, item.source);
-    else reportError(source, item, `invalid value ${describeNode(item)}`, 'an expression');
+    else reportError(source, item, `${describeNode(item)} is not valid here`, 'an expression');
   }
 }
 

@@ -58,7 +58,7 @@ function parseImportedPlays(source: SourceFile, raw: RawMap, fileName: Raw): Pla
     reportError(
       source,
       fileName,
-      `invalid value ${describeNode(fileName)}`,
+      `${describeNode(fileName)} is not valid here`,
       'the file name of a playbook, without {{ }}',
     );
     return [];
@@ -115,7 +115,7 @@ function parseMaxFailPercentage(source: SourceFile, fields: KeywordReader): numb
   const value = fields.number('max_fail_percentage');
   if (value === undefined) return null;
   if (typeof value === 'number' && value <= 100) return value;
-  reportError(source, fields.raw('max_fail_percentage') as Raw, `invalid value ${value}`, 'a number from 0 to 100');
+  reportError(source, fields.raw('max_fail_percentage') as Raw, `${value} is not valid here`, 'a number from 0 to 100');
   return null;
 }
 
@@ -128,7 +128,7 @@ function parseSerial(source: SourceFile, fields: KeywordReader): Play['serial'] 
     const text = item.kind === 'scalar' ? item.source : '';
     if (isTemplated(text)) return [text];
     const batch = parseBatchSize(text);
-    if (batch === null) reportError(source, item, `invalid value ${describeNode(item)}`, BATCH_SIZE_SYNTAX);
+    if (batch === null) reportError(source, item, `${describeNode(item)} is not valid here`, BATCH_SIZE_SYNTAX);
     return batch === null ? [] : [batch];
   });
 }
@@ -138,7 +138,7 @@ function parseVarsFiles(source: SourceFile, fields: KeywordReader): VarsFile[] {
   if (raw === undefined) return [];
   return (raw.kind === 'list' ? raw.items : [raw]).flatMap((item): VarsFile[] => {
     if (item.kind !== 'scalar' || typeof item.value !== 'string') {
-      reportError(source, item, `invalid value ${describeNode(item)}`, 'a file name');
+      reportError(source, item, `${describeNode(item)} is not valid here`, 'a file name');
       return [];
     }
     const names = isTemplated(item.value) ? findMatchingFiles(source, item.value) : [item.value];
@@ -165,10 +165,10 @@ function parseVarsFile(source: SourceFile, raw: Raw, name: string): Variables {
 function parsePrompts(source: SourceFile, fields: KeywordReader): Prompt[] {
   const raw = fields.raw('vars_prompt');
   if (raw === undefined) return [];
-  if (raw.kind !== 'list') reportError(source, raw, `invalid value ${describeNode(raw)}`, 'a list of prompts');
+  if (raw.kind !== 'list') reportError(source, raw, `${describeNode(raw)} is not valid here`, 'a list of prompts');
   return (raw.kind === 'list' ? raw.items : []).flatMap((item): Prompt[] => {
     if (item.kind !== 'map') {
-      reportError(source, item, `invalid value ${describeNode(item)}`, 'a mapping with name and prompt');
+      reportError(source, item, `${describeNode(item)} is not valid here`, 'a mapping with name and prompt');
       return [];
     }
     checkKeys(source, item, ['name', 'prompt', 'private', 'default']);

@@ -20,7 +20,7 @@ const MAX_DEPTH = 20;
 export function parseItems(source: SourceFile, raw: Raw | undefined, inherited: TaskSettings, depth = 0): PlayItem[] {
   if (raw === undefined || (raw.kind === 'scalar' && raw.value === null)) return [];
   if (raw.kind !== 'list') {
-    reportError(source, raw, `invalid value ${describeNode(raw)}`, 'a list of tasks');
+    reportError(source, raw, `${describeNode(raw)} is not valid here`, 'a list of tasks');
     return [];
   }
   return raw.items.flatMap((item): PlayItem[] => {
@@ -198,7 +198,7 @@ function parseLoop(fields: KeywordReader): Loop | null {
   const [loopKey] = loopKeys;
   const control = fields.raw('loop_control');
   if (control !== undefined && control.kind !== 'map')
-    reportError(source, control, `invalid value ${describeNode(control)}`, 'a mapping');
+    reportError(source, control, `${describeNode(control)} is not valid here`, 'a mapping');
   if (control?.kind === 'map') checkKeys(source, control, LOOP_CONTROL_KEYWORDS);
   if (loopKey === undefined) return null;
   const raw = fields.raw(loopKey) as Raw;

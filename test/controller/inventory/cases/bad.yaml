@@ -23,8 +23,8 @@ all:
 all:
   hosts: [web1, web2]
   vars: 5
-#! 2:10: all.hosts: invalid value a list (expected a mapping of hosts, with a colon after each name)
-#! 3:9: all.vars: invalid value 5 (expected a mapping of vars, with a colon after each name)
+#! 2:10: all.hosts: a list is not valid here (expected a mapping of hosts, with a colon after each name)
+#! 3:9: all.vars: 5 is not valid here (expected a mapping of vars, with a colon after each name)
 --- # invalid ranges
 all:
   hosts:
@@ -48,13 +48,13 @@ all:
     web2: { ansible_ssh_common_args: -F /etc/ssh/other }
     web3: { ansible_ssh_common_args: "-o ProxyCommand='ssh x" }
     web4: { ansible_ssh_common_args: -o Compression }
-#! 2:25: all.vars.ansible_port: 'ssh' does not fit here (expected a port from 1 to 65535)
-#! 2:44: all.vars.ansible_user: 1000 does not fit here (expected text)
-#! 2:66: all.vars.ansible_become: 'maybe' does not fit here (expected true or false)
-#! 2:93: all.vars.ansible_connection: 'winrm' does not fit here (expected one of ssh, smart, paramiko, paramiko_ssh, local)
+#! 2:25: all.vars.ansible_port: 'ssh' is not valid here (expected a port from 1 to 65535)
+#! 2:44: all.vars.ansible_user: 1000 is not valid here (expected text)
+#! 2:66: all.vars.ansible_become: 'maybe' is not valid here (expected true or false)
+#! 2:93: all.vars.ansible_connection: 'winrm' is not valid here (expected one of ssh, smart, paramiko, paramiko_ssh, local)
 #! 4:27: all.hosts.web1.ansible_host: '{{ x() }}' is an unsupported template: connection variables support only {{ VARIABLE }} (expected text)
-#! 4:63: all.hosts.web1.ansible_become_method: 'su' does not fit here (expected one of sudo, doas)
-#! 4:88: all.hosts.web1.ansible_become_user: 'bob' does not fit here (expected 'root')
+#! 4:63: all.hosts.web1.ansible_become_method: 'su' is not valid here (expected one of sudo, doas)
+#! 4:88: all.hosts.web1.ansible_become_user: 'bob' is not valid here (expected 'root')
 #! 5:38: all.hosts.web2.ansible_ssh_common_args: unsupported argument '-F'; the supported options are -o, -J, -i, -l and -p (expected ssh arguments)
 #! 5:38: all.hosts.web2.ansible_ssh_common_args: unsupported argument '/etc/ssh/other'; the supported options are -o, -J, -i, -l and -p (expected ssh arguments)
 #! 6:38: all.hosts.web3.ansible_ssh_common_args: missing closing quote (expected ssh arguments)
@@ -75,7 +75,7 @@ all:
     ansible_become_password: !vault |
       $ANSIBLE_VAULT;1.1;AES256
       62313365396662343061393464336163383764373764613633653634306231386433626436623361
-#! 3:30: this is encrypted by ansible-vault, which is not read: decrypt it into a file that only you can read
+#! 3:30: content encrypted by ansible-vault is not supported; decrypt it into a file that only you can read
 --- # a cycle of three groups
 a: { children: { b: { children: { c: } } } }
 c: { children: { a: } }

@@ -34,7 +34,7 @@ describe('parsePlaybook', () => {
 `,
     });
     expect(found).toEqual([
-      "play.yml:2:20: [0].serial[2]: invalid value 'few' (expected a number of hosts such as 2, a percentage such as 25%, or a list of these)",
+      "play.yml:2:20: [0].serial[2]: 'few' is not valid here (expected a number of hosts such as 2, a percentage such as 25%, or a list of these)",
       "play.yml:3:3: [0].roles: 'roles' is not supported: load the role's tasks with import_tasks and its variables with vars_files",
       "play.yml:4:3: [0].taks: unknown keyword or module 'taks' (did you mean 'tags'?)",
       "play.yml:6:7: [0].tasks[0].comand: unknown keyword or module 'comand' (did you mean 'command'?)",
@@ -44,7 +44,7 @@ describe('parsePlaybook', () => {
       "play.yml:7:50: [0].tasks[1].copy.mode: mode 644 has no leading zero, so it is read as decimal instead of octal (expected '0644')",
       "play.yml:8:15: [0].tasks[1].when: expected the end of the expression but found '=' (in 'a = b')",
       "play.yml:9:27: [0].tasks[2].debug.msg: unknown filter 'nofilter' (in '{{ x | nofilter }}')",
-      "play.yml:10:15: [0].tasks[2].become: invalid value 'maybe' (expected true or false)",
+      "play.yml:10:15: [0].tasks[2].become: 'maybe' is not valid here (expected true or false)",
       'play.yml:11:22: [0].tasks[3].include_tasks: cannot read the file /b/missing.yml',
       'play.yml:12:7: [0].tasks[4]: this task has more than one module: command and copy (expected exactly one)',
     ]);
