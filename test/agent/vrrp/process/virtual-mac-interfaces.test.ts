@@ -185,7 +185,7 @@ describe('conflicts and external changes', () => {
     const config = configuration([instance({ virtualMac })]);
     const a = segment.host('a', '10.9.0.1', config, kernel, (dependencies) => ({ ...dependencies, macvlans }));
     segment.clock.advance(10_000);
-    const cause = 'cannot make interface vrrp.51 on eth1: this kernel has no macvlan (ENOTSUP)';
+    const cause = 'cannot create interface vrrp.51 on eth1: the kernel does not support macvlan (ENOTSUP)';
     expect(a.getReport()).toMatchObject({ state: 'FAULT', cause });
     expect(a.has(VIP)).toBe(false);
   });
