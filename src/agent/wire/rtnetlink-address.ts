@@ -1,38 +1,34 @@
-/** rtnetlink (rtnetlink(7)): addresses as values. Everything in host order but the addresses themselves. */
+/** Converts between interface addresses and rtnetlink messages (rtnetlink(7)), using the codecs of the `netlink` package. */
+import {
+  formatAddress,
+  formatAddressMessage,
+  MessageType,
+  parseAddressMessage,
+  RouteScope,
+} from 'netlink/dist/rt/structs.js';
+import { AttrStream } from 'netlink/dist/structs.js';
 import { type Address, addressFromBytes, addressToBytes, type Family, getFamily } from '../../model/address.ts';
-import { MalformedError, Reader, Writer } from './byte-cursor.ts';
-import { type Attributes, AttributeWriter, decodeAttributes } from './netlink-attributes.ts';
+import { MalformedError } from './byte-cursor.ts';
+import { decodeBuffer } from './library-decoder.ts';
 
-export const RTM_NEWADDR = 20;
-export const RTM_DELADDR = 21;
-export const RTM_GETADDR = 22;
+export const RTM_NEWADDR: number = MessageType.NEWADDR;
+export const RTM_DELADDR: number = MessageType.DELADDR;
+export const RTM_GETADDR: number = MessageType.GETADDR;
 
 const AF_INET = 2;
 const AF_INET6 = 10;
-
 /** uapi/linux/if_addr.h. */
-const IFA_ADDRESS = 1;
-const IFA_LOCAL = 2;
-const IFA_LABEL = 3;
-const IFA_BROADCAST = 4;
-const IFA_CACHEINFO = 6;
-const IFA_FLAGS = 8;
-const IFA_PROTO = 11;
-const IFA_F_SECONDARY = 0x01;
-const IFA_F_NODAD = 0x02;
-const IFA_F_DADFAILED = 0x08;
-const IFA_F_TENTATIVE = 0x40;
 const INFINITY_LIFE_TIME = 0xffff_ffff;
 
-export type AddressScope = 'global' | 'site' | 'link' | 'host' | 'nowhere';
+const SCOPES = {
+  global: RouteScope.UNIVERSE,
+  site: RouteScope.SITE,
+  link: RouteScope.LINK,
+  host: RouteScope.HOST,
+  nowhere: RouteScope.NOWHERE,
+} as const;
 
-const SCOPES: readonly (readonly [AddressScope, number])[] = [
-  ['global', 0],
-  ['site', 200],
-  ['link', 253],
-  ['host', 254],
-  ['nowhere', 255],
-];
+export type AddressScope = keyof typeof SCOPES;
 
 export interface AddressMessage {
   readonly ifindex: number;
@@ -45,17 +41,15 @@ export interface AddressMessage {
   readonly secondary: boolean;
   readonly tentative: boolean;
   readonly dadFailed: boolean;
-  /** IFA_PROTO (rtm_protocol-like, since Linux 5.18); 0 when not told. */
-  readonly protocol: number;
-  /** Remaining when read, whole seconds; null: for ever. */
+  /** The remaining lifetime in whole seconds, or null if the address does not expire. */
   readonly validSeconds: number | null;
   readonly preferredSeconds: number | null;
-  /** In hundredths of a second since boot. */
+  /** When the address was created and last updated, in hundredths of a second since boot. */
   readonly createdCs: number;
   readonly updatedCs: number;
 }
 
-/** What a request to add says; to delete, only the first three matter. */
+/** A request to add an address. A request to delete one uses only the first three fields. */
 export interface AddressRequestMessage {
   readonly ifindex: number;
   readonly address: Address;
@@ -66,86 +60,74 @@ export interface AddressRequestMessage {
   readonly validSeconds: number | null;
 }
 
-/** ifaddrmsg of zeros: every family. */
+/** Encodes a request for the addresses of all families. */
 export function encodeAddressDump(): Uint8Array {
-  return new Uint8Array(8);
+  return formatAddress({});
 }
 
-/** ifaddrmsg: family u8 | prefix u8 | flags u8 | scope u8 | index u32. */
 export function encodeAddress(request: AddressRequestMessage): Uint8Array {
-  const { address, broadcast, label, validSeconds } = request;
-  const bytes = addressToBytes(address);
-  const header = new Writer(8)
-    .u8(getFamily(address) === 4 ? AF_INET : AF_INET6)
-    .u8(request.prefixLength)
-    .u8(0)
-    .u8(SCOPES.find(([name]) => name === request.scope)?.[1] ?? 0)
-    .u32Host(request.ifindex);
-  const attributes = new AttributeWriter().raw(IFA_LOCAL, bytes).raw(IFA_ADDRESS, bytes);
-  if (broadcast !== null) attributes.raw(IFA_BROADCAST, addressToBytes(broadcast));
-  if (label !== null) attributes.text(IFA_LABEL, label);
-  // A VIP that waits for duplicate address detection (RFC 4862) answers nobody meanwhile; VRRP has settled who owns it.
-  if (getFamily(address) === 6) attributes.u32(IFA_FLAGS, IFA_F_NODAD);
-  const valid = validSeconds ?? INFINITY_LIFE_TIME;
-  // IPv6 would else choose the VIP as source of the host's own traffic (RFC 6724 rule 3 avoids a deprecated address); IPv4 takes
-  // the interface's first address, which a VIP is not.
-  const preferred = getFamily(address) === 6 ? 0 : valid;
-  attributes.raw(IFA_CACHEINFO, new Writer(16).u32Host(preferred).u32Host(valid).zeros(8).done());
-  return header.bytes(attributes.done()).done();
+  const { address, broadcast, label, prefixLength, scope, ifindex } = request;
+  const isIpv6 = getFamily(address) === 6;
+  const bytes = Buffer.from(addressToBytes(address));
+  const valid = request.validSeconds ?? INFINITY_LIFE_TIME;
+  const data = { family: isIpv6 ? AF_INET6 : AF_INET, prefixlen: prefixLength, scope: SCOPES[scope], index: ifindex };
+  const attrs = {
+    local: bytes,
+    address: bytes,
+    ...(broadcast === null ? {} : { broadcast: Buffer.from(addressToBytes(broadcast)) }),
+    ...(label === null ? {} : { label }),
+    // Skip duplicate address detection (RFC 4862): the VIP would be unusable while it runs, and VRRP has already
+    // decided who holds the address.
+    ...(isIpv6 ? { flags: { nodad: true } as const } : {}),
+    // Deprecate an IPv6 VIP, so that the host does not use it as a source address (RFC 6724 rule 3). IPv4 uses the
+    // interface's first address, which is not a VIP.
+    cacheInfo: { ifaPrefered: isIpv6 ? 0 : valid, ifaValid: valid },
+  };
+  const out = new AttrStream();
+  formatAddressMessage({ kind: 'address', data, attrs }, out);
+  return Uint8Array.from(Buffer.concat(out.bufs));
 }
 
-/** @throws MalformedError, also for a family that is neither IPv4 nor IPv6 */
+/** @throws MalformedError, also if the family is neither IPv4 nor IPv6 */
 export function decodeAddress(payload: Uint8Array): AddressMessage {
-  const input = new Reader(payload);
-  const family = decodeFamily(input.u8());
-  const prefixLength = input.u8();
-  const shortFlags = input.u8();
-  const scopeNumber = input.u8();
-  const ifindex = input.u32Host();
-  const attributes = decodeAttributes(input.rest());
-  const flags = attributes.get(IFA_FLAGS) === undefined ? shortFlags : attributes.u32(IFA_FLAGS);
-  const broadcast = attributes.get(IFA_BROADCAST);
+  const { data, attrs } = decodeBuffer(payload, parseAddressMessage);
+  const family = decodeFamily(data.family);
+  const flags = attrs.flags ?? data.flags ?? {};
+  const { ifaValid, ifaPrefered, cstamp = 0, tstamp = 0 } = attrs.cacheInfo ?? {};
   return {
-    ifindex,
+    ifindex: data.index ?? 0,
     family,
-    // On a point-to-point link IFA_ADDRESS is the peer and IFA_LOCAL ours; IPv6 tells only IFA_ADDRESS without a peer.
-    address: decodeIp(attributes.get(IFA_LOCAL) ?? attributes.getRequired(IFA_ADDRESS), family),
-    prefixLength,
-    scope: SCOPES.find(([, number]) => number === scopeNumber)?.[0] ?? 'global',
-    label: attributes.get(IFA_LABEL) === undefined ? null : attributes.text(IFA_LABEL),
-    broadcast: broadcast === undefined ? null : decodeIp(broadcast, family),
-    secondary: family === 4 && (flags & IFA_F_SECONDARY) !== 0,
-    tentative: (flags & IFA_F_TENTATIVE) !== 0,
-    dadFailed: (flags & IFA_F_DADFAILED) !== 0,
-    protocol: attributes.get(IFA_PROTO) === undefined ? 0 : attributes.u8(IFA_PROTO),
-    ...decodeCacheInfo(attributes),
+    // On a point-to-point link, IFA_LOCAL is the local address and IFA_ADDRESS is the peer's. An IPv6 address without a
+    // peer has only IFA_ADDRESS.
+    address: decodeIp(attrs.local ?? attrs.address, family),
+    prefixLength: data.prefixlen ?? 0,
+    scope: (Object.keys(SCOPES) as AddressScope[]).find((name) => SCOPES[name] === data.scope) ?? 'global',
+    label: attrs.label ?? null,
+    broadcast: attrs.broadcast === undefined ? null : decodeIp(attrs.broadcast, family),
+    secondary: family === 4 && flags.secondary === true,
+    tentative: flags.tentative === true,
+    dadFailed: flags.dadfailed === true,
+    validSeconds: decodeLifetime(ifaValid),
+    preferredSeconds: decodeLifetime(ifaPrefered),
+    createdCs: cstamp,
+    updatedCs: tstamp,
   };
 }
 
-function decodeFamily(number: number): Family {
+function decodeFamily(number: number | undefined): Family {
   if (number === AF_INET) return 4;
   if (number === AF_INET6) return 6;
-  throw new MalformedError(`address of family ${number}`);
+  throw new MalformedError(`unknown address family ${number}`);
 }
 
-function decodeIp(bytes: Uint8Array, family: Family): Address {
-  if (bytes.length !== (family === 4 ? 4 : 16))
-    throw new MalformedError(`IPv${family} address of ${bytes.length} bytes`);
+function decodeIp(bytes: Uint8Array | undefined, family: Family): Address {
+  if (bytes === undefined) throw new MalformedError('the address attribute is missing');
+  if (bytes.length !== (family === 4 ? 4 : 16)) {
+    throw new MalformedError(`invalid IPv${family} address length: ${bytes.length} bytes`);
+  }
   return addressFromBytes(bytes);
 }
 
-/** ifa_cacheinfo: preferred u32 | valid u32 | created u32 | updated u32; the last two are the kernel's. */
-function decodeCacheInfo(
-  attributes: Attributes,
-): Pick<AddressMessage, 'validSeconds' | 'preferredSeconds' | 'createdCs' | 'updatedCs'> {
-  const bytes = attributes.get(IFA_CACHEINFO);
-  if (bytes === undefined) return { validSeconds: null, preferredSeconds: null, createdCs: 0, updatedCs: 0 };
-  const input = new Reader(bytes);
-  const [preferred, valid] = [input.u32Host(), input.u32Host()];
-  return {
-    validSeconds: valid === INFINITY_LIFE_TIME ? null : valid,
-    preferredSeconds: preferred === INFINITY_LIFE_TIME ? null : preferred,
-    createdCs: input.u32Host(),
-    updatedCs: input.u32Host(),
-  };
+function decodeLifetime(seconds = INFINITY_LIFE_TIME): number | null {
+  return seconds === INFINITY_LIFE_TIME ? null : seconds;
 }

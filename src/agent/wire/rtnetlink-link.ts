@@ -1,37 +1,44 @@
-/** rtnetlink (rtnetlink(7)): links as values, read and changed. Everything in host order. */
-import { Reader, Writer } from './byte-cursor.ts';
+/** Converts between links and rtnetlink messages (rtnetlink(7)), using the codecs of the `netlink` package. */
+import {
+  formatInfo,
+  formatLinkProtocolInfoInet6,
+  formatMacvlan,
+  In6AddrGenMode,
+  type LinkAttrs,
+  parseInfo,
+  parseMacvlan,
+} from 'netlink/dist/rt/ifla.js';
+import { formatLinkMessage, type Link, MessageType, parseLink } from 'netlink/dist/rt/structs.js';
+import {
+  AttrStream,
+  formatAttribute,
+  getObject,
+  getString,
+  getU32,
+  putMap,
+  putU32,
+  type StreamData,
+} from 'netlink/dist/structs.js';
+import { MalformedError } from './byte-cursor.ts';
+import { align } from './host-byte-order.ts';
+import { decodeBuffer } from './library-decoder.ts';
 import { formatMac } from './mac.ts';
-import { type Attributes, AttributeWriter, decodeAttributes } from './netlink-attributes.ts';
 
-export const RTM_NEWLINK = 16;
-export const RTM_DELLINK = 17;
-export const RTM_GETLINK = 18;
+export const RTM_NEWLINK: number = MessageType.NEWLINK;
+export const RTM_DELLINK: number = MessageType.DELLINK;
+export const RTM_GETLINK: number = MessageType.GETLINK;
 
 const AF_INET = 2;
 const AF_INET6 = 10;
-
-/** uapi/linux/if.h. */
-const IFF_UP = 0x1;
-const IFF_RUNNING = 0x40;
-const IFF_LOWER_UP = 0x10000;
+/** The size of struct ifinfomsg. */
+const HEADER_BYTES = 16;
 
 /** uapi/linux/if_link.h. */
-const IFLA_ADDRESS = 1;
-const IFLA_IFNAME = 3;
-const IFLA_MTU = 4;
-const IFLA_LINK = 5;
-const IFLA_LINKINFO = 18;
-const IFLA_IFALIAS = 20;
-const IFLA_AF_SPEC = 26;
-const IFLA_INFO_KIND = 1;
-const IFLA_INFO_DATA = 2;
-const IFLA_MACVLAN_MODE = 1;
-const MACVLAN_MODE_VEPA = 2;
+const IFLA = { address: 1, ifname: 3, mtu: 4, link: 5, linkinfo: 18, ifalias: 20 } as const;
 const IFLA_INET_CONF = 1;
-const IFLA_INET6_ADDR_GEN_MODE = 8;
-const IN6_ADDR_GEN_MODE_NONE = 1;
+const MACVLAN_MODE_VEPA = 2;
 
-/** Settings of IPv4 on one link (uapi/linux/ip.h, IPV4_DEVCONF_*), by their names below net.ipv4.conf. */
+/** Per-link IPv4 settings (IPV4_DEVCONF_* in uapi/linux/ip.h), by their names under net.ipv4.conf. */
 const IPV4_SETTINGS = { rp_filter: 8, arp_filter: 13, arp_ignore: 19 } as const;
 
 export type Ipv4Settings = Readonly<Partial<Record<keyof typeof IPV4_SETTINGS, number>>>;
@@ -45,121 +52,127 @@ export interface LinkMessage {
   readonly running: boolean;
   /** IFF_LOWER_UP. */
   readonly carrier: boolean;
-  /** `02:00:00:00:00:01`, empty where it has none. */
+  /** For example `02:00:00:00:00:01`. Empty if the link has no Ethernet address. */
   readonly mac: string;
   readonly mtu: number;
-  /** What someone wrote to it (IFLA_IFALIAS), empty where nobody did. */
+  /** The link's description (IFLA_IFALIAS), or an empty string. */
   readonly alias: string;
-  /** Of a macvlan, what it lies on and whether its mode is VEPA; null: it is none. */
+  /** The parent interface and mode of a macvlan, or null for other links. */
   readonly macvlan: { readonly baseIndex: number; readonly isVepa: boolean } | null;
 }
 
-/** The body of a dump request for links: ifinfomsg of zeros (the strict check wants it whole). */
+/** Encodes a request for all links. The kernel's strict check requires the complete, zeroed header. */
 export function encodeLinkDump(): Uint8Array {
-  return new Uint8Array(16);
+  return encodeLink({}, {});
 }
 
-/** ifinfomsg: family u8 | pad | type u16 | index i32 | flags u32 | change u32. @throws MalformedError */
+/** @throws MalformedError */
 export function decodeLink(payload: Uint8Array): LinkMessage {
-  const input = new Reader(payload);
-  input.skip(4);
-  const [index, flags] = [input.i32Host(), input.u32Host()];
-  input.skip(4);
-  const attributes = decodeAttributes(input.rest());
-  return {
-    index,
-    name: attributes.text(IFLA_IFNAME),
-    up: (flags & IFF_UP) !== 0,
-    running: (flags & IFF_RUNNING) !== 0,
-    carrier: (flags & IFF_LOWER_UP) !== 0,
-    mac: decodeMac(attributes.get(IFLA_ADDRESS)),
-    mtu: attributes.get(IFLA_MTU) === undefined ? 0 : attributes.u32(IFLA_MTU),
-    alias: attributes.get(IFLA_IFALIAS) === undefined ? '' : attributes.text(IFLA_IFALIAS),
-    macvlan: decodeMacvlan(attributes),
-  };
+  return decodeBuffer(payload, (buffer) => {
+    const { index = 0, flags = {} } = parseLink(buffer.subarray(0, HEADER_BYTES));
+    const attrs = parseUsedAttributes(buffer.subarray(HEADER_BYTES));
+    if (attrs.ifname === undefined) throw new MalformedError('the link name attribute is missing');
+    return {
+      index,
+      name: attrs.ifname,
+      up: flags.up === true,
+      running: flags.running === true,
+      carrier: flags.lowerUp === true,
+      mac: decodeMac(attrs.address),
+      mtu: attrs.mtu ?? 0,
+      alias: attrs.ifalias ?? '',
+      macvlan: decodeMacvlan(attrs),
+    };
+  });
 }
 
-/** Only Ethernet's six bytes; tunnels carry an IP address there, loopback zeros. */
+/**
+ * The package's parseLinkAttrs also validates statistics, SR-IOV and XDP attributes. An unexpected layout in any of
+ * them, on any link of the host, would fail the whole dump, so only the attributes that the agent uses are parsed.
+ */
+function parseUsedAttributes(buffer: Buffer): LinkAttrs {
+  return getObject<LinkAttrs>(buffer, {
+    [IFLA.address]: (address, attrs) => Object.assign(attrs, { address }),
+    [IFLA.ifname]: (data, attrs) => Object.assign(attrs, { ifname: getString(data) }),
+    [IFLA.mtu]: (data, attrs) => Object.assign(attrs, { mtu: getU32(data) }),
+    [IFLA.link]: (link, attrs) => Object.assign(attrs, { link }),
+    [IFLA.linkinfo]: (linkinfo, attrs) => Object.assign(attrs, { linkinfo }),
+    [IFLA.ifalias]: (data, attrs) => Object.assign(attrs, { ifalias: getString(data) }),
+  });
+}
+
+/** Accepts only Ethernet addresses. A tunnel has an IP address in this attribute, and the loopback has zeros. */
 function decodeMac(bytes: Uint8Array | undefined): string {
   if (bytes?.length !== 6 || bytes.every((byte) => byte === 0)) return '';
   return formatMac(bytes);
 }
 
-/** Word that a link is gone may tell less of it. */
-function decodeMacvlan(attributes: Attributes): LinkMessage['macvlan'] {
-  if (attributes.get(IFLA_LINKINFO) === undefined) return null;
-  const info = attributes.nested(IFLA_LINKINFO);
-  if (info.get(IFLA_INFO_KIND) === undefined || info.text(IFLA_INFO_KIND) !== 'macvlan') return null;
-  const mode = info.get(IFLA_INFO_DATA) === undefined ? 0 : info.nested(IFLA_INFO_DATA).u32(IFLA_MACVLAN_MODE);
-  const baseIndex = attributes.get(IFLA_LINK) === undefined ? 0 : attributes.u32(IFLA_LINK);
-  return { baseIndex, isVepa: mode === MACVLAN_MODE_VEPA };
+/** The event for a deleted link may lack the mode and the parent. */
+function decodeMacvlan({ linkinfo, link }: LinkAttrs): LinkMessage['macvlan'] {
+  const info = linkinfo === undefined ? undefined : parseInfo(linkinfo);
+  if (info?.kind !== 'macvlan') return null;
+  const mode = info.data === undefined ? undefined : parseMacvlan(info.data).mode;
+  return { baseIndex: link === undefined ? 0 : getU32(link), isVepa: mode === MACVLAN_MODE_VEPA };
 }
 
 export interface MacvlanRequest {
   readonly name: string;
   readonly baseIndex: number;
-  /** `00:00:5e:00:01:33`. */
+  /** For example `00:00:5e:00:01:33`. */
   readonly mac: string;
 }
 
 /**
- * To make a macvlan that is down. VEPA: it talks to nobody within the host, and what another MASTER sends from the same MAC is
- * heard by the base, which no other mode without bridging allows: in private mode the kernel takes it for the macvlan's own
- * (drivers/net/macvlan.c, macvlan_handle_frame), and two MASTERs would never hear of each other.
+ * Encodes a request to create a macvlan that is down, in VEPA mode. VEPA is the only non-bridging mode in which the
+ * parent interface receives what another MASTER sends from the same virtual MAC. In private mode the kernel treats
+ * those frames as the macvlan's own (drivers/net/macvlan.c, macvlan_handle_frame), so two MASTERs would never detect
+ * each other.
  */
 export function encodeMacvlan({ name, baseIndex, mac }: MacvlanRequest): Uint8Array {
-  const bytes = Uint8Array.from(mac.split(':'), (byte) => Number.parseInt(byte, 16));
-  const attributes = new AttributeWriter()
-    .text(IFLA_IFNAME, name)
-    .u32(IFLA_LINK, baseIndex)
-    .raw(IFLA_ADDRESS, bytes)
-    .nested(IFLA_LINKINFO, (info) =>
-      info
-        .text(IFLA_INFO_KIND, 'macvlan')
-        .nested(IFLA_INFO_DATA, (data) => data.u32(IFLA_MACVLAN_MODE, MACVLAN_MODE_VEPA)),
-    );
-  return header({}).bytes(attributes.done()).done();
+  const address = Buffer.from(mac.replaceAll(':', ''), 'hex');
+  const data = concatenate(formatMacvlan({ mode: MACVLAN_MODE_VEPA }));
+  const linkinfo = concatenate(formatInfo({ kind: 'macvlan', data }));
+  return encodeLink({}, { ifname: name, link: putU32(baseIndex), address, linkinfo });
 }
 
-/** By name, as all below: a link that was made by the message before has no index that is known yet. */
+/** This request and the next three identify the link by name, because the index of a new link is not known yet. */
 export function encodeAlias(name: string, alias: string): Uint8Array {
-  return header({}).bytes(named(name).text(IFLA_IFALIAS, alias).done()).done();
+  return encodeLink({}, { ifname: name, ifalias: alias });
 }
 
 export function encodeIpv4Settings(name: string, settings: Ipv4Settings): Uint8Array {
-  const attributes = named(name).nested(IFLA_AF_SPEC, (families) =>
-    families.nested(AF_INET, (inet) =>
-      inet.nested(IFLA_INET_CONF, (conf) => {
-        for (const [key, value] of Object.entries(settings)) conf.u32(IPV4_SETTINGS[key as keyof Ipv4Settings], value);
-      }),
-    ),
+  const values = new Map(
+    Object.entries(settings).map(([key, value]) => [IPV4_SETTINGS[key as keyof Ipv4Settings], value]),
   );
-  return header({}).bytes(attributes.done()).done();
+  const data = concatenate(putMap(values, putU32));
+  // The package's typed formatters never set NLA_F_NESTED, which strict validation in the kernel requires.
+  const conf = concatenate(formatAttribute({ type: IFLA_INET_CONF, nested: true, data }));
+  return encodeLink({}, { ifname: name, afSpec: new Map([[AF_INET, conf]]) });
 }
 
-/** No link-local IPv6 address by itself. */
+/** Encodes a request that stops the kernel from generating a link-local IPv6 address for the link. */
 export function encodeNoIpv6Address(name: string): Uint8Array {
-  const attributes = named(name).nested(IFLA_AF_SPEC, (families) =>
-    families.nested(AF_INET6, (inet6) => inet6.u8(IFLA_INET6_ADDR_GEN_MODE, IN6_ADDR_GEN_MODE_NONE)),
-  );
-  return header({}).bytes(attributes.done()).done();
+  const inet6 = concatenate(formatLinkProtocolInfoInet6({ addrGenMode: In6AddrGenMode.NONE }));
+  return encodeLink({}, { ifname: name, afSpec: new Map([[AF_INET6, inet6]]) });
 }
 
 export function encodeUp(name: string, up: boolean): Uint8Array {
-  return header({ flags: up ? IFF_UP : 0, change: IFF_UP })
-    .bytes(named(name).done())
-    .done();
+  return encodeLink({ flags: up ? { up } : {}, change: { up: true } }, { ifname: name });
 }
 
-/** By index: of two links that had one name in turn, only the one that was seen. */
+/** Identifies the link by index, so that a newer link with the same name is not deleted. */
 export function encodeLinkRemoval(index: number): Uint8Array {
-  return header({ index }).done();
+  return encodeLink({ index }, {});
 }
 
-function named(name: string): AttributeWriter {
-  return new AttributeWriter().text(IFLA_IFNAME, name);
+function encodeLink(data: Link, attrs: LinkAttrs): Uint8Array {
+  return Uint8Array.from(concatenate((out) => formatLinkMessage({ kind: 'link', data, attrs }, out)));
 }
 
-function header({ index = 0, flags = 0, change = 0 }): Writer {
-  return new Writer(16).zeros(4).u32Host(index).u32Host(flags).u32Host(change);
+/** Serializes a formatter's output and pads it to 4 bytes, which the package omits after the last attribute. */
+function concatenate(data: StreamData): Buffer {
+  const out = new AttrStream();
+  out.emit(data);
+  const bytes = Buffer.concat(out.bufs);
+  return Buffer.concat([bytes], align(bytes.length));
 }

@@ -1,28 +1,26 @@
-/** rtnetlink (rtnetlink(7)): the routes by which a host takes packets to an IPv6 address for its own. */
+/** Lists the local IPv6 routes (rtnetlink(7)), which make the host accept packets for an address. */
+import { formatRoute, MessageType, parseRoute, parseRouteAttrs, RoutingTableClass } from 'netlink/dist/rt/structs.js';
 import { type Address, addressFromBytes } from '../../model/address.ts';
-import { Reader, Writer } from './byte-cursor.ts';
-import { decodeAttributes } from './netlink-attributes.ts';
+import { decodeBuffer } from './library-decoder.ts';
 
-export const RTM_GETROUTE = 26;
+export const RTM_GETROUTE: number = MessageType.GETROUTE;
 
 const AF_INET6 = 10;
-/** uapi/linux/rtnetlink.h. */
-const RT_TABLE_LOCAL = 255;
-const RTN_LOCAL = 2;
-const RTA_DST = 1;
-const RTA_OIF = 4;
+/** The size of struct rtmsg. */
+const HEADER_BYTES = 12;
 
-/** rtmsg: family | lengths of destination, of source | tos | table | protocol | scope | type, u8 each | flags u32. */
 export function encodeLocalRouteDump(): Uint8Array {
-  return new Writer(12).u8(AF_INET6).zeros(3).u8(RT_TABLE_LOCAL).zeros(2).u8(RTN_LOCAL).zeros(4).done();
+  return formatRoute({ family: AF_INET6, table: RoutingTableClass.LOCAL, type: 'LOCAL' });
 }
 
-/** @returns undefined: a route of another kind, as kernels before 4.20 list them all. @throws MalformedError */
+/**
+ * @returns undefined for any other route; kernels before 4.20 ignore the dump's filter and list them all
+ * @throws MalformedError
+ */
 export function decodeLocalRoute(payload: Uint8Array): { address: Address; ifindex: number } | undefined {
-  const input = new Reader(payload);
-  const type = input.bytes(12)[7];
-  const attributes = decodeAttributes(input.rest());
-  const destination = attributes.get(RTA_DST);
-  if (type !== RTN_LOCAL || destination?.length !== 16 || attributes.get(RTA_OIF) === undefined) return undefined;
-  return { address: addressFromBytes(destination), ifindex: attributes.u32(RTA_OIF) };
+  return decodeBuffer(payload, (buffer) => {
+    if (parseRoute(buffer.subarray(0, HEADER_BYTES)).type !== 'LOCAL') return undefined;
+    const { dst, oif } = parseRouteAttrs(buffer.subarray(HEADER_BYTES));
+    return dst?.length === 16 && oif !== undefined ? { address: addressFromBytes(dst), ifindex: oif } : undefined;
+  });
 }

@@ -103,7 +103,7 @@ describe('rtnetlink addresses', () => {
     }
     expect(() => decodeAddress(fromHex('1c20000002000000'))).toThrow('family 28');
     expect(() => decodeAddress(fromHex('0220000002000000' + '070001000a010100'))).toThrow('3 bytes');
-    expect(() => decodeAddress(fromHex('0220000002000000'))).toThrow('attribute 1 is missing');
+    expect(() => decodeAddress(fromHex('0220000002000000'))).toThrow('the address attribute is missing');
   });
 
   it('report the local address of a point-to-point pair', () => {

@@ -52,7 +52,7 @@ describe('rtnetlink links', () => {
 
   it('are rejected if truncated or without a name', () => {
     expect(() => decodeLink(new Uint8Array(15))).toThrow(MalformedError);
-    expect(() => decodeLink(new Uint8Array(16))).toThrow('attribute 3 is missing');
+    expect(() => decodeLink(new Uint8Array(16))).toThrow('the link name attribute is missing');
   });
 
   it('report the parent, mode and alias of a macvlan', () => {
@@ -77,6 +77,12 @@ describe('rtnetlink links', () => {
     expect(link(`10001200${kind}`)).toMatchObject({ macvlan: { baseIndex: 0, isVepa: false } });
     expect(link(`1c001200${kind}0c0002000800010004000000`)).toMatchObject({ macvlan: { isVepa: false } });
     expect(() => link(`16001200${kind}0600020004000100`)).toThrow(MalformedError);
+  });
+
+  it('are decoded even if an unused attribute has an unexpected layout', () => {
+    const name = '070003006c6f0000';
+    // IFLA_STATS64 with only four bytes.
+    expect(decodeLink(fromHex(`${'00'.repeat(16)}${name}0800170000000000`)).name).toBe('lo');
   });
 
   it('throw only MalformedError for arbitrary bytes', () => {

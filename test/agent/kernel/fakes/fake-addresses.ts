@@ -87,7 +87,6 @@ export class FakeAddresses implements Addresses {
       secondary: false,
       tentative: false,
       dadFailed: false,
-      protocol: 0,
       validSeconds: request.validSeconds,
       preferredSeconds: getFamily(request.address) === 6 ? 0 : request.validSeconds,
       createdAtMs: old?.createdAtMs ?? nowMs,
