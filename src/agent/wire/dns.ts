@@ -1,15 +1,28 @@
 /**
- * Questions and answers of DNS (RFC 1035 section 4), as much as a check of a name server needs: one question, and of the answer
- * its header and its answer section. Records are told as text, field by field, as zone files write them.
+ * Encodes DNS queries and decodes responses (RFC 1035 section 4) for the DNS check, using the `dns-packet` package.
+ * Only the header, the question and the answer section are read. Records are returned as text fields.
  */
-import { addressFromBytes } from '../../model/address.ts';
-import { MalformedError, Reader, Writer } from './byte-cursor.ts';
+import dnsPacket, { type MxData, type SoaData, type SrvData } from 'dns-packet';
+import { parseAddress } from '../../model/address.ts';
+import { MalformedError, Reader } from './byte-cursor.ts';
+import { decodeBuffer } from './library-decoder.ts';
+
+/** A decoder that reports the number of bytes it last consumed in `decode.bytes`. */
+interface Codec<Value> {
+  readonly decode: ((buffer: Buffer, offset: number) => Value) & { readonly bytes: number };
+}
+
+/**
+ * The package's field codecs, which its type definitions omit. Its whole-message decoder is not suitable: it ignores
+ * the declared length of most records, and rejects a truncated response that declares more records than it contains.
+ */
+const codecs = dnsPacket as unknown as { name: Codec<string>; record(type: RecordType): Codec<unknown> };
 
 export const RECORD_TYPES = { A: 1, NS: 2, CNAME: 5, SOA: 6, PTR: 12, MX: 15, TXT: 16, AAAA: 28, SRV: 33 } as const;
 export type RecordType = keyof typeof RECORD_TYPES;
 
 export interface DnsQuestion {
-  /** Labels with dots between them, with or without one at the end; `.` is the root. */
+  /** A domain name, with or without the trailing dot. `.` is the root. */
   readonly name: string;
   readonly type: RecordType;
 }
@@ -17,151 +30,121 @@ export interface DnsQuestion {
 export interface DnsAnswer {
   readonly id: number;
   readonly isResponse: boolean;
-  /** More would not have fitted: what stands here may be a part. */
+  /** The TC flag: the response did not fit, so records may be missing. */
   readonly isTruncated: boolean;
   readonly rcode: number;
-  /** What it answers, in lower case and without the dot at the end; null when it does not say. */
+  /** The question, with its name in lower case and without the trailing dot. null if the response has none. */
   readonly question: { readonly name: string; readonly type: number } | null;
-  /** Of the answer section and the class IN. */
+  /** The records of class IN in the answer section. */
   readonly records: readonly DnsRecord[];
 }
 
 export interface DnsRecord {
   readonly type: number;
-  /** Addresses in canonical form, names in lower case and without the dot at the end, numbers, texts. None of a type that is not known. */
+  /** Addresses are canonical, and names are in lower case without the trailing dot. Empty for unknown types. */
   readonly fields: readonly string[];
 }
 
 const CLASS_IN = 1;
 const RESPONSE = 0x8000;
-const TRUNCATED = 0x0200;
-const RECURSION_DESIRED = 0x0100;
-/** Section 2.3.4. */
-const MAX_LABEL = 63;
-const MAX_NAME = 255;
+/** RFC 1035 section 2.3.4. */
+const MAX_LABEL_BYTES = 63;
+const MAX_NAME_BYTES = 255;
 
 /**
- * Recursion is desired: a resolver that is asked without would only tell what it knows by chance.
- * @throws RangeError for a name that DNS cannot carry
+ * Sets "recursion desired", because otherwise a resolver would answer only from its cache.
+ * @throws RangeError if the name is not a valid domain name
  */
 export function encodeQuery(id: number, { name, type }: DnsQuestion): Uint8Array {
-  const out = new Writer(64).u16(id).u16(RECURSION_DESIRED).u16(1).u16(0).u16(0).u16(0);
-  const start = out.length;
-  for (const label of name === '.' ? [] : name.replace(/\.$/, '').split('.')) {
-    const bytes = new TextEncoder().encode(label);
-    if (bytes.length === 0 || bytes.length > MAX_LABEL) throw new RangeError(`'${name}' has a label that is no label`);
-    out.u8(bytes.length).bytes(bytes);
+  const labels = name === '.' ? [] : name.replace(/\.$/, '').split('.');
+  const lengths = labels.map((label) => Buffer.byteLength(label));
+  if (lengths.some((length) => length === 0 || length > MAX_LABEL_BYTES)) {
+    throw new RangeError(`'${name}' has a label that is empty or longer than ${MAX_LABEL_BYTES} bytes`);
   }
-  out.u8(0);
-  if (out.length - start > MAX_NAME) throw new RangeError(`'${name}' is too long for a name`);
-  return out.u16(RECORD_TYPES[type]).u16(CLASS_IN).done();
+  if (lengths.reduce((sum, length) => sum + length + 1, 1) > MAX_NAME_BYTES) {
+    throw new RangeError(`'${name}' is longer than ${MAX_NAME_BYTES} bytes`);
+  }
+  return Uint8Array.from(dnsPacket.encode({ id, flags: dnsPacket.RECURSION_DESIRED, questions: [{ name, type }] }));
 }
 
 /** @throws MalformedError */
-export function decodeAnswer(message: Uint8Array): DnsAnswer {
-  const reader = new Reader(message);
-  const [id, flags] = [reader.u16(), reader.u16()];
-  const [questions, answers] = [reader.u16(), reader.u16()];
-  reader.skip(4);
-  if (questions > 1) throw new MalformedError(`${questions} questions in one message`);
-  const header = {
-    id,
-    isResponse: (flags & RESPONSE) !== 0,
-    isTruncated: (flags & TRUNCATED) !== 0,
-    rcode: flags & 15,
-  };
-  const question = questions === 0 ? null : readQuestion(message, reader);
-  const records: DnsRecord[] = [];
-  for (let index = 0; index < answers; index++) {
-    // The count of an answer that was cut off may be that of the whole.
-    if (header.isTruncated && reader.remaining === 0) break;
-    const record = readRecord(message, reader);
-    if (record !== undefined) records.push(record);
-  }
-  return { ...header, question, records };
-}
-
-function readQuestion(message: Uint8Array, reader: Reader): { name: string; type: number } {
-  const question = { name: readName(message, reader), type: reader.u16() };
-  reader.skip(2);
-  return question;
-}
-
-function readRecord(message: Uint8Array, reader: Reader): DnsRecord | undefined {
-  readName(message, reader);
-  const [type, inClass] = [reader.u16(), reader.u16()];
-  reader.skip(4); // time to live
-  const length = reader.u16();
-  const end = reader.offset + length;
-  if (inClass !== CLASS_IN) {
-    reader.skip(length);
-    return undefined;
-  }
-  const fields = readFields(message, reader, type, length);
-  if (reader.offset !== end) throw new MalformedError(`a record of type ${type} is not as long as it says`);
-  return { type, fields };
-}
-
-function readFields(message: Uint8Array, reader: Reader, type: number, length: number): string[] {
-  const name = (): string => readName(message, reader);
-  const short = (): string => String(reader.u16());
-  const long = (): string => String(reader.u32());
-  switch (type) {
-    case RECORD_TYPES.A:
-      return [addressFromBytes(reader.bytes(4))];
-    case RECORD_TYPES.AAAA:
-      return [addressFromBytes(reader.bytes(16))];
-    case RECORD_TYPES.NS:
-    case RECORD_TYPES.CNAME:
-    case RECORD_TYPES.PTR:
-      return [name()];
-    case RECORD_TYPES.MX:
-      return [short(), name()];
-    case RECORD_TYPES.SRV:
-      return [short(), short(), short(), name()];
-    case RECORD_TYPES.SOA:
-      return [name(), name(), long(), long(), long(), long(), long()];
-    case RECORD_TYPES.TXT:
-      return readTexts(reader, reader.offset + length);
-    default:
-      reader.skip(length);
-      return [];
-  }
-}
-
-function readTexts(reader: Reader, end: number): string[] {
-  const texts: string[] = [];
-  while (reader.offset < end) texts.push(new TextDecoder().decode(reader.bytes(reader.u8())));
-  return texts;
-}
-
-/** A name may go on at an earlier place of the message (section 4.1.4); always earlier, so that it comes to an end. */
-function readName(message: Uint8Array, from: Reader): string {
-  const labels: string[] = [];
-  let reader = from;
-  let earliest = from.offset;
-  let length = 1;
-  for (;;) {
-    const size = reader.u8();
-    if (size === 0) return labels.length === 0 ? '.' : labels.join('.');
-    if (size > 0xbf) {
-      const target = ((size & 0x3f) << 8) | reader.u8();
-      if (target >= earliest) throw new MalformedError('a compressed name does not point back');
-      earliest = target;
-      reader = new Reader(message.subarray(target));
-      continue;
+export function decodeAnswer(bytes: Uint8Array): DnsAnswer {
+  return decodeBuffer(bytes, (message) => {
+    const reader = new Reader(message);
+    const [id, flags, questions, answers] = [reader.u16(), reader.u16(), reader.u16(), reader.u16()];
+    reader.skip(4); // The counts of the authority and additional sections.
+    if (questions > 1) throw new MalformedError(`expected one question, found ${questions}`);
+    const isTruncated = (flags & dnsPacket.TRUNCATED_RESPONSE) !== 0;
+    const question = questions === 0 ? null : readEntryHeader(message, reader);
+    const records: DnsRecord[] = [];
+    // A truncated response may declare the record count of the complete response.
+    for (let index = 0; index < answers && !(isTruncated && reader.remaining === 0); index++) {
+      const record = readRecord(message, reader);
+      if (record !== undefined) records.push(record);
     }
-    length += size + 1;
-    if (size > MAX_LABEL || length > MAX_NAME) throw new MalformedError('a name is longer than names are');
-    labels.push(labelText(reader.bytes(size)));
+    return {
+      id,
+      isResponse: (flags & RESPONSE) !== 0,
+      isTruncated,
+      rcode: flags & 15,
+      question: question && { name: question.name, type: question.type },
+      records,
+    };
+  });
+}
+
+/** Reads the name, type and class with which both questions and records start. */
+function readEntryHeader(message: Buffer, reader: Reader): { name: string; type: number; isInternet: boolean } {
+  const name = formatName(codecs.name.decode(message, reader.offset));
+  reader.skip(codecs.name.decode.bytes);
+  return { name, type: reader.u16(), isInternet: reader.u16() === CLASS_IN };
+}
+
+function readRecord(message: Buffer, reader: Reader): DnsRecord | undefined {
+  const { type, isInternet } = readEntryHeader(message, reader);
+  reader.skip(4); // The TTL.
+  const start = reader.offset;
+  reader.skip(reader.u16());
+  if (!isInternet) return undefined;
+  const typeName = (Object.keys(RECORD_TYPES) as RecordType[]).find((name) => RECORD_TYPES[name] === type);
+  if (typeName === undefined) return { type, fields: [] };
+  const { decode } = codecs.record(typeName);
+  const data = decode(message.subarray(0, reader.offset), start);
+  if (start + decode.bytes !== reader.offset) throw new MalformedError(`${typeName} record has the wrong length`);
+  return { type, fields: toFields(typeName, data) };
+}
+
+function toFields(type: RecordType, data: unknown): string[] {
+  switch (type) {
+    case 'A':
+    case 'AAAA':
+      return [parseAddress(data as string) ?? (data as string)];
+    case 'NS':
+    case 'CNAME':
+    case 'PTR':
+      return [formatName(data as string)];
+    case 'MX': {
+      const { preference, exchange } = data as MxData;
+      return [String(preference), formatName(exchange)];
+    }
+    case 'SRV': {
+      const { priority, weight, port, target } = data as SrvData;
+      return [...[priority, weight, port].map(String), formatName(target)];
+    }
+    case 'SOA': {
+      const { mname, rname, serial, refresh, retry, expire, minimum } = data as SoaData;
+      // The package escapes dots within a label in the mailbox name only. Undo that, to format all names alike.
+      const names = [mname, rname.replaceAll('\\.', '.')].map(formatName);
+      return [...names, ...[serial, refresh, retry, expire, minimum].map(String)];
+    }
+    case 'TXT':
+      return (data as Buffer[]).map((text) => new TextDecoder().decode(text));
   }
 }
 
-/** Section 5.1: what would not stand for itself is escaped. */
-function labelText(label: Uint8Array): string {
-  return Array.from(label, (byte) => {
-    if (byte === 0x2e || byte === 0x5c) return `\\${String.fromCharCode(byte)}`;
-    if (byte < 0x21 || byte > 0x7e) return `\\${String(byte).padStart(3, '0')}`;
-    return String.fromCharCode(byte).toLowerCase();
-  }).join('');
+/** Converts a name to lower case and escapes spaces, control and non-ASCII bytes as in zone files (section 5.1). */
+function formatName(name: string): string {
+  return Array.from(Buffer.from(name), (byte) =>
+    byte < 0x21 || byte > 0x7e ? `\\${String(byte).padStart(3, '0')}` : String.fromCharCode(byte).toLowerCase(),
+  ).join('');
 }

@@ -59,9 +59,9 @@ describe('a DNS response', () => {
     });
   });
 
-  it('escapes special characters in names as zone files do', () => {
-    const record = '0002 0001 00000000 0006 04 2e5c2041 00';
-    expect(decodeAnswer(answer('0002', record)).records[0]?.fields).toEqual(['\\.\\\\\\032a']);
+  it('escapes spaces and control characters in names as zone files do', () => {
+    const record = '0002 0001 00000000 0007 05 2e5c20411b 00';
+    expect(decodeAnswer(answer('0002', record)).records[0]?.fields).toEqual(['.\\\\032a\\027']);
   });
 
   it('decodes the header, skips other classes and gives no fields for unknown types', () => {

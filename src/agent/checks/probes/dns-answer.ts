@@ -42,7 +42,9 @@ function formatRecord(fields: readonly string[], type: RecordType): string {
 function normalizeExpected(expect: string, type: RecordType): string {
   if (type === 'TXT') return expect;
   if (type === 'A' || type === 'AAAA') return parseAddress(expect) ?? expect;
-  return expect.trim().split(/\s+/).map(normalizeName).join(' ');
+  const fields = expect.trim().split(/\s+/).map(normalizeName);
+  // Zone files escape a dot or backslash within a label, but decoded names do not.
+  return fields.join(' ').replace(/\\([.\\])/g, '$1');
 }
 
 function normalizeName(name: string): string {

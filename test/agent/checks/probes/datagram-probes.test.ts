@@ -104,6 +104,8 @@ function dnsAnswer(request: Uint8Array, flags: string, ...records: string[]): Ui
 
 const A = (bytes: string): string => `c00c 0001 0001 00000e10 0004 ${bytes}`;
 const CNAME = 'c00c 0005 0001 00000e10 0002 c010';
+/** The name has one label that contains a dot and a backslash, followed by `example`. */
+const PTR = 'c00c 000c 0001 00000e10 0008 05 612e625c63 c010';
 const MX = 'c00c 000f 0001 00000e10 0009 000a 04 4d61696c c010';
 const TXT = 'c00c 0010 0001 00000e10 0004 01 61 01 62';
 
@@ -129,6 +131,7 @@ describe('dns', () => {
       (uint8Array) => [dnsAnswer(uint8Array, '8380', A('c0000201'))],
     ],
     ['a name in different letter case', 'CNAME', 'Example.', (uint8Array) => [dnsAnswer(uint8Array, '8180', CNAME)]],
+    ['a name with zone file escapes', 'PTR', 'a\\.b\\\\c.example', (query) => [dnsAnswer(query, '8180', PTR)]],
     ['a field of an MX', 'MX', 'mail.example', (uint8Array) => [dnsAnswer(uint8Array, '8180', MX)]],
     ['all fields of an MX', 'MX', '10  MAIL.example.', (uint8Array) => [dnsAnswer(uint8Array, '8180', MX)]],
     ['an answer after a junk datagram', 'A', null, (uint8Array) => [hex('00'), dnsAnswer(uint8Array, '8180')]],
