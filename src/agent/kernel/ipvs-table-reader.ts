@@ -8,7 +8,7 @@
  *
  * Unchanged services and an unchanged table keep their object identity, so callers can skip comparing them.
  */
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import {
   type DestinationEntry,
   getServiceFamily,
@@ -100,7 +100,7 @@ export class TableReader {
         entries.push(before.entry);
         continue;
       }
-      if (dumpCount > 0 && dumpCount % DUMPS_PER_TICK === 0) await turn();
+      if (dumpCount > 0 && dumpCount % DUMPS_PER_TICK === 0) await yieldToEventLoop();
       dumpCount += 1;
       const known = { ...this.#readDestinations(head, before), head, listed, rereadsLeft };
       this.#cache.set(head.key, known);

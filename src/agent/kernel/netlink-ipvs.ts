@@ -1,5 +1,5 @@
 /** Implements {@link Ipvs} with generic netlink. */
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { decodeFamilyId, encodeFamilyRequest, GENL_ID_CTRL } from '../wire/genetlink.ts';
 import { type IpvsChange, type ServiceId, type SyncDaemon, serviceKey } from '../wire/ipvs.ts';
 import { encodeChange, encodeDestinationDump } from '../wire/ipvs-codec.ts';
@@ -145,7 +145,7 @@ async function applyChanges(
   const context = { operation: 'change IPVS table', target: '' };
   const results: (KernelError | undefined)[] = [];
   for (const chunk of encodeInChunks(changes)) {
-    if (results.length > 0) await turn();
+    if (results.length > 0) await yieldToEventLoop();
     const requests = chunk.map(({ payload }) => ({ type, flags: 0, payload }));
     const acks = channel.socket.batch(requests, context);
     for (const [index, { change }] of chunk.entries()) {

@@ -168,7 +168,7 @@ export class NetlinkSocket {
       if (interrupted) return null;
       const isUnchanged =
         before?.datagrams.length === datagrams.length &&
-        datagrams.every((uint8Array, at) => uint8Array === before.datagrams[at]);
+        datagrams.every((datagram, at) => datagram === before.datagrams[at]);
       return isUnchanged ? before : { datagrams };
     }
   }

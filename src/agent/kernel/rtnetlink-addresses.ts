@@ -98,8 +98,8 @@ function haveLocalRoutes(socket: NetlinkSocket, addresses: readonly KernelAddres
   const request = { type: RTM_GETROUTE, flags: 0, payload: encodeLocalRouteDump() };
   const dump = socket.dump(request, { operation: 'list local routes', target: '' });
   const routes = decodeDump(dump).flatMap(({ payload }) => decodeLocalRoute(payload) ?? []);
-  return addresses.every((item) =>
-    routes.some(({ address, ifindex }) => address === item.address && ifindex === item.ifindex),
+  return addresses.every((added) =>
+    routes.some(({ address, ifindex }) => address === added.address && ifindex === added.ifindex),
   );
 }
 

@@ -98,9 +98,9 @@ static void set_priority(pid_t pid) {
   snprintf(path, sizeof path, "/proc/%d/task", pid);
   DIR *tasks = policy == SCHED_OTHER ? NULL : opendir(path);
   if (tasks == NULL) return;
-  for (struct dirent *item; (item = readdir(tasks)) != NULL;)
-    if (item->d_name[0] != '.' && sched_setscheduler(atoi(item->d_name), policy, &priority) < 0)
-      dprintf(2, "<4>cannot set real-time priority for thread %s: %s\n", item->d_name, strerror(errno));
+  for (struct dirent *task; (task = readdir(tasks)) != NULL;)
+    if (task->d_name[0] != '.' && sched_setscheduler(atoi(task->d_name), policy, &priority) < 0)
+      dprintf(2, "<4>cannot set real-time priority for thread %s: %s\n", task->d_name, strerror(errno));
   closedir(tasks);
 }
 
@@ -216,7 +216,8 @@ int main(int argc, char **argv, char **environment) {
   sched_getparam(0, &priority);
   sigset_t handled, old_mask;
   sigemptyset(&handled);
-  for (const int *item = (const int[]){SIGCHLD, SIGHUP, SIGTERM, SIGINT, 0}; *item; item++) sigaddset(&handled, *item);
+  for (const int *number = (const int[]){SIGCHLD, SIGHUP, SIGTERM, SIGINT, 0}; *number; number++)
+    sigaddset(&handled, *number);
   sigprocmask(SIG_BLOCK, &handled, &old_mask);
   int signals = signalfd(-1, &handled, SFD_CLOEXEC | SFD_NONBLOCK);
   if (signals < 0) return 1;

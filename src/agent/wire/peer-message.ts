@@ -74,9 +74,9 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   for (const text of [cluster, director, hash, digest, ...masters]) writeText(writer, text);
   for (const entry of message.entries) writer.bytes(encodeEntry(entry));
   if (message.blind !== null) {
-    const blind = new Writer(64);
-    for (const address of message.blind) writeText(blind, address);
-    const bytes = blind.done();
+    const part = new Writer(64);
+    for (const address of message.blind) writeText(part, address);
+    const bytes = part.done();
     writer.u8(PART_DEGRADED).u16(bytes.length).bytes(bytes);
   }
   return writer.done();

@@ -125,9 +125,9 @@ describe('a DNS response', () => {
     const name = fc.array(label, { minLength: 1, maxLength: 5 }).map((labels) => labels.join('.'));
     const type = fc.constantFrom(...(Object.keys(RECORD_TYPES) as RecordType[]));
     fc.assert(
-      fc.property(fc.nat(0xffff), name, type, (id, asked, kind) => {
-        const { question, ...header } = decodeAnswer(encodeQuery(id, { name: asked, type: kind }));
-        expect(question).toEqual({ name: asked, type: RECORD_TYPES[kind] });
+      fc.property(fc.nat(0xffff), name, type, (id, queriedName, kind) => {
+        const { question, ...header } = decodeAnswer(encodeQuery(id, { name: queriedName, type: kind }));
+        expect(question).toEqual({ name: queriedName, type: RECORD_TYPES[kind] });
         expect(header).toMatchObject({ id, isResponse: false, records: [] });
       }),
     );

@@ -75,11 +75,11 @@ function listSorryTargets({ sorry }: ServiceConfig): ProbeTarget[] {
 
 function groupByProbe(destinations: readonly CheckedDestination[]): ReadonlyMap<string, readonly CheckedDestination[]> {
   const users = new Map<string, CheckedDestination[]>();
-  for (const judged of destinations) {
-    for (const key of judged.probes) {
+  for (const destination of destinations) {
+    for (const key of destination.probes) {
       const known = users.get(key);
-      if (known === undefined) users.set(key, [judged]);
-      else known.push(judged);
+      if (known === undefined) users.set(key, [destination]);
+      else known.push(destination);
     }
   }
   return users;

@@ -34,7 +34,7 @@ export class DesiredTableCache {
         return [service, { revision, isTimeDependent: isTimeDependent(service, inputs), services: desired }];
       }),
     );
-    const table = [...[...this.#entries.values()].flatMap((kept) => kept.services), ...extraServices];
+    const table = [...[...this.#entries.values()].flatMap((entry) => entry.services), ...extraServices];
     const isSame =
       table.length === this.#table.length && table.every((service, index) => service === this.#table[index]);
     if (!isSame) this.#table = table;

@@ -67,8 +67,8 @@ function findNextTimestamp(target: Entry, since: number, { overrides, removals }
  * old.
  */
 function dropExpired(entries: readonly Entry[], wallMs: number): OverrideSet {
-  const overrides = entries.filter(isOverride).filter((word) => !hasExpired(word, wallMs));
-  const ended = entries.filter((word) => !isOverride(word) || hasExpired(word, wallMs));
+  const overrides = entries.filter(isOverride).filter((entry) => !hasExpired(entry, wallMs));
+  const ended = entries.filter((entry) => !isOverride(entry) || hasExpired(entry, wallMs));
   const removals = ended.map(({ realserver, service, since }) => ({ realserver, service, since }));
   return { overrides, removals: removals.filter(({ since }) => since > wallMs - TOMBSTONE_TTL_MS) };
 }

@@ -34,8 +34,8 @@ export function listStandbyServices(
 
 /** Returns the keys of the kernel services that belong to these configured services. */
 export function listServiceKeys(services: readonly ServiceConfig[]): string[] {
-  const judge = () => ({ verdict: 'unknown', forMs: 0 }) as const;
-  return buildDesiredTable({ services }, { getHealth: judge, overrides: [], wallMs: 0 }).map(({ service }) =>
+  const getHealth = () => ({ verdict: 'unknown', forMs: 0 }) as const;
+  return buildDesiredTable({ services }, { getHealth, overrides: [], wallMs: 0 }).map(({ service }) =>
     serviceKey(service.id),
   );
 }

@@ -39,12 +39,12 @@ describe('a service whose realservers all fail at once', () => {
   const up = NAMES.map((name) => member(name, 'up'));
 
   it('keeps them in service', () => {
-    const health = applyUpdates(up, NAMES.map((name) => member(name, 'down'))); // biome-ignore format: one look beside the other
+    const health = applyUpdates(up, NAMES.map((name) => member(name, 'down'))); // biome-ignore format: keeps both updates on one line
     expect([NAMES.filter((name) => isKeptByFailOpen(health, name)), health.quorum]).toEqual([NAMES, 'up']);
   });
 
   it('takes them out of service if the failures are deliberate (file checks)', () => {
-    const health = applyUpdates(up, NAMES.map((name) => member(name, 'down', true))); // biome-ignore format: one look beside the other
+    const health = applyUpdates(up, NAMES.map((name) => member(name, 'down', true))); // biome-ignore format: keeps both updates on one line
     expect([NAMES.filter((name) => isKeptByFailOpen(health, name)), health.quorum]).toEqual([[], 'down']);
   });
 

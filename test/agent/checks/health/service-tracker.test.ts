@@ -35,8 +35,12 @@ describe('the realservers of a service', () => {
   ): HealthStatus => {
     const realservers = Object.entries(weights).map(([name, weight]) => ({ name, weight }));
     const service = { realservers, quorum: { weight: needed } } as unknown as ServiceConfig;
-    const judged = Object.keys(verdicts).map((realserver) => ({ service: 's', realserver, probes: [realserver] }));
-    return evaluateTrackedService(service, judged, ([key = '']) => ({ verdict: verdicts[key] ?? 'unknown' }));
+    const destinations = Object.keys(verdicts).map((realserver) => ({
+      service: 's',
+      realserver,
+      probes: [realserver],
+    }));
+    return evaluateTrackedService(service, destinations, ([key = '']) => ({ verdict: verdicts[key] ?? 'unknown' }));
   };
 
   it.each<[string, Record<string, number>, Record<string, HealthStatus>, number, HealthStatus]>([

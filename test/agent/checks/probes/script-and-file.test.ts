@@ -60,7 +60,7 @@ describe('file', () => {
   afterAll(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'up');
   const probeFile = (item: string) =>
-    runProbe(buildCheck({ kind: 'file', path: item }), () => Promise.reject(new Error('not asked')));
+    runProbe(buildCheck({ kind: 'file', path: item }), () => Promise.reject(new Error('no script should run')));
 
   it('is up while the file exists', async () => {
     expect(await probeFile(path)).toMatchObject({ ok: false, error: `${path} does not exist` });

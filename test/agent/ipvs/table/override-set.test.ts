@@ -79,16 +79,18 @@ const anyEntry = fc.record({
 const anyOverrideSet = fc.array(anyEntry, { maxLength: 8 }).map((entries) =>
   mergeOverrides(
     {
-      overrides: entries.filter((word) => !word.isRemoval).map(({ isRemoval: _, ...one }) => drain(one.since, one)),
+      overrides: entries
+        .filter((entry) => !entry.isRemoval)
+        .map(({ isRemoval: _, ...fields }) => drain(fields.since, fields)),
       removals: entries
-        .filter((word) => word.isRemoval)
+        .filter((entry) => entry.isRemoval)
         .map(({ realserver, service, since }) => ({ realserver, service, since })),
     },
     EMPTY,
     NOW,
   ),
 );
-const text = (said: OverrideSet): string => serializeOverrideSet(said, NOW);
+const text = (set: OverrideSet): string => serializeOverrideSet(set, NOW);
 
 describe('directors that exchange their override sets', () => {
   it('converge regardless of order and repetition', () => {

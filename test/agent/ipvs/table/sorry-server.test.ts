@@ -21,9 +21,9 @@ function table(
   { overrides = [] as Override[], down = [] as string[], policy = SERVES } = {},
 ): string[] {
   const { config } = storedConfig(webTopology({ ports: [80, 80], service }));
-  const judge = (_service: string, realserver: string) =>
+  const getHealth = (_service: string, realserver: string) =>
     ({ verdict: down.includes(realserver) ? 'down' : 'up', forMs: 0 }) as const;
-  const [first] = buildDesiredTable(config, { getHealth: judge, policy: () => policy, overrides, wallMs: 0 });
+  const [first] = buildDesiredTable(config, { getHealth, policy: () => policy, overrides, wallMs: 0 });
   return (first?.destinations ?? []).map(
     (destination) => `${destinationKey(destination)} ${destination.forward} ${destination.weight}`,
   );
