@@ -1,6 +1,8 @@
 /** Entry point of lvsctl: parses the command line and loads only the module of the requested command. */
+
 import { Command, CommanderError, Option } from 'commander';
 import { CATALOGUE } from './controller/commands/catalogue.ts';
+import { EXIT } from './controller/output/exit-code.ts';
 import { reportFailure } from './controller/output/report-error.ts';
 
 const EXAMPLES = `
@@ -69,6 +71,6 @@ try {
   const program = await buildProgram(argv);
   await program.parseAsync(argv.length > 0 ? argv : ['--help'], { from: 'user' });
 } catch (error) {
-  if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : 5;
+  if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? EXIT.success : EXIT.badInput;
   else process.exitCode = reportFailure(error, argv);
 }

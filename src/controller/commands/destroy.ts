@@ -6,7 +6,7 @@ import type { HostFailure } from '../cluster/failure.ts';
 import { closeHostConnections, type HostSnapshot } from '../cluster/hosts.ts';
 import type { HostPlan } from '../cluster/plan/plan.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../cluster/plan/snapshot.ts';
-import { type Outcome, toExitCode } from '../output/exit-code.ts';
+import { EXIT, type Outcome, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput, type Output } from '../output/output.ts';
 import { canPrompt, confirm } from '../output/prompt.ts';
@@ -144,14 +144,14 @@ function listHostsWithChanges(plans: readonly HostPlan[]): string[] {
 
 async function confirmDestroy(output: Output, cluster: string, only: readonly string[] | null): Promise<void> {
   if (!canPrompt(output))
-    throw new Failure(5, 'cannot ask for confirmation: there is no terminal', [
+    throw new Failure(EXIT.badInput, 'cannot ask for confirmation: there is no terminal', [
       'use --yes to destroy without confirmation',
     ]);
   const what =
     only === null
       ? `Stop all services of ${cluster} and remove everything listed above?`
       : 'Remove everything listed above?';
-  if (!(await confirm(what))) throw new Failure(130, 'cancelled: nothing was changed');
+  if (!(await confirm(what))) throw new Failure(EXIT.interrupted, 'cancelled: nothing was changed');
 }
 
 async function executeDestroy(

@@ -1,8 +1,10 @@
 /** `lvsctl digest`: prints the hashes of a web page, for use in an HTTP health check. */
+
 import { createHash } from 'node:crypto';
 import { request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { Command } from 'commander';
+import { EXIT, type ExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput, type GlobalOptions } from '../output/output.ts';
 
@@ -46,11 +48,13 @@ export function digestCommand(): Command {
 async function run(text: string, options: DigestOptions): Promise<void> {
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol))
-    throw new Failure(5, `${text} is not a valid http or https URL`, ['example: http://10.77.1.21/index.html']);
+    throw new Failure(EXIT.badInput, `${text} is not a valid http or https URL`, [
+      'example: http://10.77.1.21/index.html',
+    ]);
   const output = createOutput(options);
   const { status, body } = await fetchPage(url, options);
   if (status > 299)
-    throw new Failure(2, `${text} returned HTTP status ${status}`, [
+    throw new Failure(EXIT.failed, `${text} returned HTTP status ${status}`, [
       'check the path, or set the virtual host with --host',
     ]);
   const [md5, sha256] = ['md5', 'sha256'].map((kind) => createHash(kind).update(body).digest('hex'));
@@ -63,9 +67,11 @@ async function run(text: string, options: DigestOptions): Promise<void> {
 function fetchPage(url: URL, { host, insecure }: DigestOptions): Promise<Page> {
   return new Promise((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void => {
-      const [code, reason] =
-        error.name === 'TimeoutError' ? [4, `no response within ${TIMEOUT_MS / 1000} s`] : classifyRequestError(error);
-      reject(new Failure(code as 2 | 4, `${url.href}: ${reason}`, [], { cause: error }));
+      const [code, reason]: [ExitCode, string] =
+        error.name === 'TimeoutError'
+          ? [EXIT.unreachable, `no response within ${TIMEOUT_MS / 1000} s`]
+          : classifyRequestError(error);
+      reject(new Failure(code, `${url.href}: ${reason}`, [], { cause: error }));
     };
     const request = (url.protocol === 'https:' ? requestHttps : requestHttp)(url, {
       agent: false,
@@ -90,10 +96,10 @@ function fetchPage(url: URL, { host, insecure }: DigestOptions): Promise<Page> {
   });
 }
 
-function classifyRequestError(error: NodeJS.ErrnoException): [2 | 4, string] {
+function classifyRequestError(error: NodeJS.ErrnoException): [ExitCode, string] {
   const isUnreachable = /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ETIMEDOUT|ENOTFOUND|EAI_AGAIN)$/.test(
     error.code ?? '',
   );
-  if (error.name === 'AbortError') return [4, `no response within ${TIMEOUT_MS / 1000} s`];
-  return [isUnreachable ? 4 : 2, error.message];
+  if (error.name === 'AbortError') return [EXIT.unreachable, `no response within ${TIMEOUT_MS / 1000} s`];
+  return [isUnreachable ? EXIT.unreachable : EXIT.failed, error.message];
 }

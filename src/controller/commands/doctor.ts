@@ -11,7 +11,7 @@ import type { Finding } from '../cluster/doctor/finding.ts';
 import { formatSupportBundle } from '../cluster/doctor/support-bundle.ts';
 import { closeHostConnections } from '../cluster/hosts.ts';
 import { escapeControlChars } from '../output/escape-control.ts';
-import { toExitCode } from '../output/exit-code.ts';
+import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput, type Output } from '../output/output.ts';
 import { type ClusterOptions, openCluster, readCluster } from './context/cluster.ts';
@@ -53,7 +53,7 @@ async function run(options: DoctorOptions): Promise<number> {
   const cluster = await openCluster(options);
   const { config } = cluster;
   if (options.service !== undefined && !config.services.some(({ name }) => name === options.service))
-    throw new Failure(5, `the topology has no service ${options.service}`, [
+    throw new Failure(EXIT.badInput, `the topology has no service ${options.service}`, [
       `known services: ${config.services.map(({ name }) => name).join(', ')}`,
     ]);
   const snapshot = await readCluster({ ...cluster, connect: withConnectDeadline(cluster.connect) });
@@ -64,7 +64,9 @@ async function run(options: DoctorOptions): Promise<number> {
       const text = await readFile(getTopologyPath(options), 'utf8');
       const bundle = formatSupportBundle(evidence, findings, text, process.env['LVSCTL_VERSION'] ?? 'development');
       await writeFile(options.bundle, bundle, { mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
-        throw new Failure(5, `cannot write ${options.bundle}: ${describeFileError(error)}`, [], { cause: error });
+        throw new Failure(EXIT.badInput, `cannot write ${options.bundle}: ${describeFileError(error)}`, [], {
+          cause: error,
+        });
       });
       output.note(`wrote the collected data to ${options.bundle}, with secrets masked`);
     }

@@ -15,7 +15,7 @@ import { fetchStoredEvents, followEvents } from '../cluster/event-stream.ts';
 import { toHostFailure } from '../cluster/failure.ts';
 import type { Target } from '../cluster/hosts.ts';
 import { escapeControlChars } from '../output/escape-control.ts';
-import { toExitCode } from '../output/exit-code.ts';
+import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput, type Output } from '../output/output.ts';
 import type { Connect } from '../transport/ssh/connection.ts';
@@ -77,7 +77,8 @@ async function run(options: EventsOptions): Promise<number> {
 
 function parseEventFilter({ since, instance, service, realserver, level }: EventsOptions): EventFilter {
   const ms = since === 'all' ? Number.POSITIVE_INFINITY : parseDuration(since);
-  if (ms === undefined) throw new Failure(5, `--since ${since}: expected a duration such as 10m or 2d, or all`);
+  if (ms === undefined)
+    throw new Failure(EXIT.badInput, `--since ${since}: expected a duration such as 10m or 2d, or all`);
   return {
     instance: instance ?? null,
     service: service ?? null,
@@ -103,7 +104,7 @@ async function printStoredEvents(
   show(sortEvents(read.flatMap((item) => (Array.isArray(item) ? item : []))));
   const failures = read.flatMap((item) => (Array.isArray(item) ? [] : [item]));
   for (const { message, hints } of failures) output.warn([message, ...hints].join('\n  '));
-  return failures.length < directors.length ? 0 : toExitCode(failures.map(({ kind }) => kind));
+  return failures.length < directors.length ? EXIT.success : toExitCode(failures.map(({ kind }) => kind));
 }
 
 /**

@@ -1,6 +1,8 @@
 /** `lvsctl explain KEY`: prints a topology key's meaning, its default, and the reason for the default. */
+
 import { Command } from 'commander';
 import { explainKey, type KeyDoc } from '../../model/config/explain-keys.ts';
+import { EXIT } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput, type GlobalOptions } from '../output/output.ts';
 import type { Style } from '../output/style.ts';
@@ -25,7 +27,7 @@ Examples:
           suggestion === null
             ? 'to list the keys of a section, run for example `lvsctl explain services`'
             : `did you mean '${suggestion}'?`;
-        throw new Failure(5, `unknown topology key '${key}'`, [hint]);
+        throw new Failure(EXIT.badInput, `unknown topology key '${key}'`, [hint]);
       }
       output.document(found);
       output.text(found.map((doc) => formatKeyDoc(doc, output.style)).join('\n\n'));

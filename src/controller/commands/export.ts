@@ -7,7 +7,7 @@ import { formatAnsibleInventory } from '../convert/ansible-inventory.ts';
 import { formatDnsZone } from '../convert/dns-zone.ts';
 import { formatIpvsadmRules } from '../convert/ipvsadm-rules.ts';
 import { exportKeepalived } from '../convert/keepalived/export/export-keepalived.ts';
-import { toExitCode } from '../output/exit-code.ts';
+import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput } from '../output/output.ts';
 import { resolveSecrets } from './context/secrets.ts';
@@ -85,10 +85,12 @@ function dnsCommand(): Command {
       const options = getExportOptions(topology, command);
       const ttl = options.ttl ?? '300';
       if (!/^\d{1,9}$/.test(ttl))
-        throw new Failure(5, `--ttl '${ttl}': expected a number of seconds`, ['example: --ttl 300']);
+        throw new Failure(EXIT.badInput, `--ttl '${ttl}': expected a number of seconds`, ['example: --ttl 300']);
       const config = await readTopology(options);
       if (Object.keys(config.dns).length === 0)
-        throw new Failure(5, 'the topology has no `dns` section', ['example: dns: { www.example.com: [192.0.2.100] }']);
+        throw new Failure(EXIT.badInput, 'the topology has no `dns` section', [
+          'example: dns: { www.example.com: [192.0.2.100] }',
+        ]);
       print(formatDnsZone(config, Number(ttl)), options);
     });
 }
@@ -120,10 +122,10 @@ async function exportFiles(options: ExportOptions): Promise<number> {
   const names = files.map(({ director }) => director).join(', ');
   const [first, ...others] = selected;
   if (first === undefined)
-    throw new Failure(5, `the topology has no director ${options.director}`, [`known directors: ${names}`]);
+    throw new Failure(EXIT.badInput, `the topology has no director ${options.director}`, [`known directors: ${names}`]);
   if (options.out !== undefined) await writeFiles(options.out, selected);
   else if (others.length > 0 && !output.json)
-    throw new Failure(5, `the topology has several directors: ${names}`, [
+    throw new Failure(EXIT.badInput, `the topology has several directors: ${names}`, [
       'select one with --director, or write all to a folder with -o',
     ]);
   else output.text(first.text.trimEnd());
@@ -144,8 +146,13 @@ async function writeFiles(folder: string, files: readonly { director: string; te
     await mkdir(folder, { recursive: true });
     for (const { director, text } of files) await writeFile(join(folder, `${director}.conf`), text, { mode: 0o600 });
   } catch (error) {
-    throw new Failure(5, `cannot write to ${folder}: ${describeFileError(error as NodeJS.ErrnoException)}`, [], {
-      cause: error,
-    });
+    throw new Failure(
+      EXIT.badInput,
+      `cannot write to ${folder}: ${describeFileError(error as NodeJS.ErrnoException)}`,
+      [],
+      {
+        cause: error,
+      },
+    );
   }
 }

@@ -12,7 +12,7 @@ import { type ImportResult, importKeepalived } from '../convert/keepalived/impor
 import { formatImportNote, type ImportNote } from '../convert/keepalived/import/import-notes.ts';
 import type { IncludeResolver } from '../convert/keepalived/import/statement-parser.ts';
 import { escapeControlChars } from '../output/escape-control.ts';
-import { toExitCode } from '../output/exit-code.ts';
+import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput, type GlobalOptions, type Output } from '../output/output.ts';
 import { describeFileError } from './context/topology.ts';
@@ -66,7 +66,9 @@ async function run(files: readonly string[], options: ImportOptions): Promise<nu
 
 async function readText(path: string): Promise<string> {
   return readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    throw new Failure(5, `cannot read ${path}: ${describeFileError(error)}`, ['check the path'], { cause: error });
+    throw new Failure(EXIT.badInput, `cannot read ${path}: ${describeFileError(error)}`, ['check the path'], {
+      cause: error,
+    });
   });
 }
 
@@ -94,7 +96,7 @@ function printImportResult({ topology, notes }: ImportResult, output: Output): n
     // If nothing could be imported, the `lost` notes may be the reason, so print them with the errors.
     const blockingNotes = notes.filter(({ kind }) => kind === 'wrong' || kind === 'lost');
     for (const note of blockingNotes) output.messages.write(`${escapeControlChars(formatImportNote(note))}\n`);
-    throw new Failure(5, 'nothing was imported', [
+    throw new Failure(EXIT.badInput, 'nothing was imported', [
       'fix the lines listed above, or start a new topology with lvsctl init',
     ]);
   }
@@ -126,12 +128,14 @@ function parseDipOption(text: string): DirectorAddress {
   const address = parseAddress(addressText);
   if (director !== undefined && interfaceName !== undefined && address !== undefined)
     return { director, interface: interfaceName, address };
-  throw new Failure(5, `--dip '${text}': expected DIRECTOR:INTERFACE=ADDRESS`, ['example: --dip lb1:eth0=10.0.0.11']);
+  throw new Failure(EXIT.badInput, `--dip '${text}': expected DIRECTOR:INTERFACE=ADDRESS`, [
+    'example: --dip lb1:eth0=10.0.0.11',
+  ]);
 }
 
 function parseNameOption(text: string): [Address, string] {
   const [, addressText = '', name] = /^([^=]+)=([A-Za-z0-9][A-Za-z0-9._-]{0,62})$/.exec(text) ?? [];
   const address = parseAddress(addressText);
   if (name !== undefined && address !== undefined) return [address, name];
-  throw new Failure(5, `--name '${text}': expected ADDRESS=NAME`, ['example: --name 10.0.0.21=web1']);
+  throw new Failure(EXIT.badInput, `--name '${text}': expected ADDRESS=NAME`, ['example: --name 10.0.0.21=web1']);
 }

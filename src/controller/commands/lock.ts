@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import { type HostFailure, toHostFailure } from '../cluster/failure.ts';
 import { breakLock, inspectLock, type LockStatus } from '../cluster/lock.ts';
-import { type Outcome, toExitCode } from '../output/exit-code.ts';
+import { EXIT, type Outcome, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput } from '../output/output.ts';
 import type { Connection } from '../transport/ssh/connection.ts';
@@ -62,7 +62,7 @@ async function release(options: ReleaseOptions): Promise<number> {
       const [first] = active;
       if (first !== undefined && !options.force)
         throw new Failure(
-          6,
+          EXIT.lockHeld,
           `${first.director}: the lock is held by ${formatLockHolder(first.lock)}; that run is still active`,
           ['wait for it to finish, or terminate it with: lvsctl lock release --force'],
         );

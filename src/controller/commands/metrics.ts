@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { formatClusterMetrics } from '../../model/status/metrics.ts';
 import { withConnectDeadline } from '../cluster/connect-deadline.ts';
 import { closeDirectors, openDirectors, pollDirectors } from '../cluster/poll-directors.ts';
-import { toExitCode } from '../output/exit-code.ts';
+import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput } from '../output/output.ts';
 import { type ClusterOptions, openCluster } from './context/cluster.ts';
@@ -36,7 +36,7 @@ async function run(names: readonly string[], options: ClusterOptions): Promise<n
   const known = directors.map(({ wanted }) => wanted.host);
   const unknown = names.filter((name) => !known.includes(name));
   if (unknown.length > 0)
-    throw new Failure(5, `the topology has no director ${unknown.join(', ')}`, [
+    throw new Failure(EXIT.badInput, `the topology has no director ${unknown.join(', ')}`, [
       `known directors: ${known.join(', ')}`,
     ]);
   const selected = directors.filter(({ wanted }) => names.length === 0 || names.includes(wanted.host));
@@ -46,7 +46,7 @@ async function run(names: readonly string[], options: ClusterOptions): Promise<n
     output.text(formatClusterMetrics(views).trimEnd());
     output.document({ schema: 1, text: formatClusterMetrics(views) });
     for (const { silence } of views) if (silence !== null) output.warn(silence);
-    if (views.some(({ state }) => state !== null)) return 0;
+    if (views.some(({ state }) => state !== null)) return EXIT.success;
     return toExitCode(watched.map(({ failure }) => failure?.kind ?? 'failed'));
   } finally {
     await closeDirectors(watched);

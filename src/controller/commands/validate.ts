@@ -1,6 +1,8 @@
 /** `lvsctl validate`: reports all errors in a topology. Does not connect to any host. */
+
 import { Command } from 'commander';
 import type { Config } from '../../model/config/config.ts';
+import { EXIT } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput } from '../output/output.ts';
 import { loadTopologyFile, printProblems, reportInvalidFile, type TopologyOptions } from './context/topology.ts';
@@ -29,7 +31,7 @@ async function validate(topology: string | undefined, _options: unknown, command
   if ('problems' in loaded) {
     output.document({ file, valid: false, problems: loaded.problems, warnings: [] });
     if (!output.json) throw reportInvalidFile(file, loaded.problems, output);
-    throw new Failure(5, `${file} is not valid`);
+    throw new Failure(EXIT.badInput, `${file} is not valid`);
   }
   const { config, warnings } = loaded;
   output.document({ file, valid: true, problems: [], warnings });

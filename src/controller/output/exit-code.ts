@@ -1,10 +1,24 @@
 /** The exit codes of all commands, and their precedence when hosts have different outcomes. */
 
-/**
- * 0 done · 1 unexpected · 2 differences found (plan) or a host failed (apply, play) · 3 stopped by policy · 4 hosts
- * unreachable only · 5 bad input or usage · 6 lock held · 7 host key or authentication refused · 130 interrupted.
- */
-export type ExitCode = 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 | 130;
+export const EXIT = {
+  success: 0,
+  unexpected: 1,
+  /** A host failed (apply, play), or differences were found (plan). */
+  failed: 2,
+  /** A safety check stopped the run. */
+  policy: 3,
+  /** Some hosts were unreachable, but none failed. */
+  unreachable: 4,
+  /** Invalid input or usage. */
+  badInput: 5,
+  /** Another run holds the cluster lock. */
+  lockHeld: 6,
+  /** A host key or the authentication was refused. */
+  accessDenied: 7,
+  interrupted: 130,
+} as const;
+
+export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
 /**
  * The result of a run or host, before it is mapped to an exit code. Code 2 has two outcomes with different precedence.
@@ -23,16 +37,16 @@ export type Outcome =
 
 /** Ordered from lowest to highest precedence. */
 const RANKS: readonly (readonly [Outcome, ExitCode])[] = [
-  ['done', 0],
-  ['differences', 2],
-  ['unreachable', 4],
-  ['failed', 2],
-  ['policy', 3],
-  ['input', 5],
-  ['locked', 6],
-  ['refused', 7],
-  ['unexpected', 1],
-  ['interrupted', 130],
+  ['done', EXIT.success],
+  ['differences', EXIT.failed],
+  ['unreachable', EXIT.unreachable],
+  ['failed', EXIT.failed],
+  ['policy', EXIT.policy],
+  ['input', EXIT.badInput],
+  ['locked', EXIT.lockHeld],
+  ['refused', EXIT.accessDenied],
+  ['unexpected', EXIT.unexpected],
+  ['interrupted', EXIT.interrupted],
 ];
 
 const CODES: ReadonlyMap<Outcome, ExitCode> = new Map(RANKS);
@@ -47,11 +61,11 @@ export function toExitCode(outcomes: Iterable<Outcome>): ExitCode {
   for (const outcome of outcomes) {
     if ((RANK.get(outcome) ?? 0) > (RANK.get(worst) ?? 0)) worst = outcome;
   }
-  return CODES.get(worst) ?? 1;
+  return CODES.get(worst) ?? EXIT.unexpected;
 }
 
 /** Maps a failure's exit code back to its outcome. */
 export function exitCodeToOutcome(code: ExitCode): Outcome {
-  if (code === 2) return 'failed';
+  if (code === EXIT.failed) return 'failed';
   return RANKS.find(([, other]) => other === code)?.[0] ?? 'unexpected';
 }

@@ -1,5 +1,5 @@
 /** Prints the error that ended a command, and maps it to an exit code. */
-import type { ExitCode } from './exit-code.ts';
+import { EXIT, type ExitCode } from './exit-code.ts';
 import { createOutput, type Output } from './output.ts';
 
 /**
@@ -11,7 +11,7 @@ export interface ExpectedError extends Error {
   readonly hints: readonly string[];
 }
 
-const CODES: readonly unknown[] = [0, 1, 2, 3, 4, 5, 6, 7, 130];
+const CODES: readonly unknown[] = Object.values(EXIT);
 
 export function isExpectedError(error: unknown): error is ExpectedError {
   return (
@@ -32,14 +32,14 @@ export function reportError(error: unknown, output: Output): ExitCode {
   }
   if (error instanceof Error && error.name === 'AbortError') {
     output.error('interrupted');
-    return 130;
+    return EXIT.interrupted;
   }
   const text = error instanceof Error ? error.message : String(error);
   const [line = ''] = text.split('\n');
   const hint = output.verbosity >= 2 ? '' : ' (use -vv for a stack trace)';
   output.error(`unexpected: ${line || 'no error message'}${hint}`);
   if (output.verbosity >= 2) output.detail(formatStack(error));
-  return 1;
+  return EXIT.unexpected;
 }
 
 /**

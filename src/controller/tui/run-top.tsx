@@ -1,5 +1,7 @@
 /** Runs the full-screen UI of `lvsctl top`, and restores the terminal however it ends. */
+
 import { render, type useApp } from 'ink';
+import { EXIT } from '../output/exit-code.ts';
 import { App } from './components/app.tsx';
 import type { Effect } from './state/key-bindings.ts';
 import type { ClusterOperation } from './state/operation-dialogs.ts';
@@ -21,9 +23,9 @@ const TICK_MS = 100;
  * @returns the exit code
  */
 export async function runTop({ store, isAscii, isSpoken, refresh, executeOperation }: RunTopOptions): Promise<number> {
-  let code = 0;
+  let code: number = EXIT.success;
   const runEffect = (effect: Effect, app: ReturnType<typeof useApp>): void => {
-    if (effect.type === 'interrupt') code = 130;
+    if (effect.type === 'interrupt') code = EXIT.interrupted;
     if (effect.type === 'quit' || effect.type === 'interrupt') app.exit();
     else if (effect.type === 'suspend') void app.suspendTerminal(stopUntilForeground);
     else if (effect.type === 'refresh') refresh();
@@ -37,7 +39,7 @@ export async function runTop({ store, isAscii, isSpoken, refresh, executeOperati
     isScreenReaderEnabled: isSpoken,
   });
   const end = (signal: NodeJS.Signals): void => {
-    code = signal === 'SIGINT' ? 130 : 0;
+    code = signal === 'SIGINT' ? EXIT.interrupted : EXIT.success;
     instance.unmount();
   };
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;

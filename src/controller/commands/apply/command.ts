@@ -8,7 +8,7 @@ import { removeStaleLocks } from '../../cluster/lock.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
 import type { SavedPlan } from '../../cluster/plan/saved-plan.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/snapshot.ts';
-import { type Outcome, toExitCode } from '../../output/exit-code.ts';
+import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { canPrompt, confirm } from '../../output/prompt.ts';
@@ -113,7 +113,7 @@ function mergeSavedPlanOptions(
   const conflictingOption = cliOptions.limit ?? cliOptions.service;
   if (conflictingOption !== undefined)
     throw new Failure(
-      5,
+      EXIT.badInput,
       '--limit and --service cannot be used with a saved plan: the plan already selects hosts and services',
     );
   return {
@@ -181,10 +181,10 @@ function printPlanOnly(
 
 async function confirmApply(output: Output): Promise<void> {
   if (!canPrompt(output))
-    throw new Failure(5, 'cannot ask for confirmation: there is no terminal', [
+    throw new Failure(EXIT.badInput, 'cannot ask for confirmation: there is no terminal', [
       'use --yes to apply without confirmation',
     ]);
-  if (!(await confirm('Apply these changes?'))) throw new Failure(130, 'cancelled: nothing was changed');
+  if (!(await confirm('Apply these changes?'))) throw new Failure(EXIT.interrupted, 'cancelled: nothing was changed');
 }
 
 function buildRecaps(plans: readonly HostPlan[], hosts: readonly HostRun[]) {

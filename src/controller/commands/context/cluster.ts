@@ -2,6 +2,7 @@
  * Turns command-line options into a cluster context (configuration, hosts, connection settings) and gathers the hosts'
  * facts.
  */
+
 import { createHash } from 'node:crypto';
 import type { Config } from '../../../model/config/config.ts';
 import { closeHostConnections, type HostSnapshot, readHosts, type Target } from '../../cluster/hosts.ts';
@@ -12,6 +13,7 @@ import { buildDesiredHosts } from '../../host/desired/build-hosts.ts';
 import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
 import type { Host } from '../../inventory/host.ts';
 import { indexHostsByGroup, matchHosts } from '../../inventory/host-pattern.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput } from '../../output/output.ts';
 import { canPrompt, promptSecret } from '../../output/prompt.ts';
@@ -130,13 +132,15 @@ async function parseLimit(
   if (limit === undefined) return () => true;
   const failed = limit.includes('@failed') ? await findLastFailedHosts(cluster) : [];
   if (failed === null)
-    throw new Failure(5, `--limit @failed: this machine has no record of an earlier run on ${cluster}`);
+    throw new Failure(EXIT.badInput, `--limit @failed: this machine has no record of an earlier run on ${cluster}`);
   const found = matchHosts(limit, indexHostsByGroup(hosts), new Map([['failed', failed]]));
   if ('hosts' in found && found.hosts.length > 0) return (name) => found.hosts.includes(name);
-  if ('hosts' in found) throw new Failure(5, `--limit ${limit} matches no host`);
+  if ('hosts' in found) throw new Failure(EXIT.badInput, `--limit ${limit} matches no host`);
   const problems = found.problems.map(
     ({ message, suggestion }) => `${message}${suggestion === null ? '' : `; did you mean ${suggestion}?`}`,
   );
   const knownNames = [...new Set(hosts.flatMap(({ name, groups }) => [name, ...groups]))];
-  throw new Failure(5, `--limit: ${problems.join('; ')}`, [`known hosts and groups: ${knownNames.join(', ')}`]);
+  throw new Failure(EXIT.badInput, `--limit: ${problems.join('; ')}`, [
+    `known hosts and groups: ${knownNames.join(', ')}`,
+  ]);
 }

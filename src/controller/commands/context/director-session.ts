@@ -17,7 +17,7 @@ import {
 import { findFormerRealservers } from '../../cluster/drain/former-realservers.ts';
 import { createHostFailure } from '../../cluster/failure.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
-import { toExitCode } from '../../output/exit-code.ts';
+import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { type ClusterOptions, openCluster } from './cluster.ts';
 
@@ -89,7 +89,7 @@ export function resolveDrainTargets(config: Config, names: Omit<DrainSelection, 
     return subjectsOf(config, names);
   } catch (error) {
     if (!(error instanceof UnknownNamesError)) throw error;
-    throw new Failure(5, error.message, error.hints, { cause: error });
+    throw new Failure(EXIT.badInput, error.message, error.hints, { cause: error });
   }
 }
 

@@ -1,4 +1,5 @@
 /** Signal handling. The first Ctrl-C stops after the current host; the second stops immediately. */
+import { EXIT, type ExitCode } from '../../output/exit-code.ts';
 
 export interface Interrupt {
   /** Aborts on the first Ctrl-C: start nothing new, and stop waiting for work that has not started. */
@@ -34,7 +35,7 @@ export function handleInterrupts(onFirst: () => void): Interrupt {
  * Runs `work` until SIGINT, SIGTERM or SIGHUP aborts it, and returns exit code 130. If stdout is closed instead (`|
  * head`), it aborts the work and returns 0.
  */
-export async function runUntilInterrupted(work: (signal: AbortSignal) => Promise<void>): Promise<0 | 130> {
+export async function runUntilInterrupted(work: (signal: AbortSignal) => Promise<void>): Promise<ExitCode> {
   const controller = new AbortController();
   const abort = (): void => controller.abort();
   let isStdoutOpen = true;
@@ -47,7 +48,7 @@ export async function runUntilInterrupted(work: (signal: AbortSignal) => Promise
   for (const name of signals) process.on(name, abort);
   try {
     await work(controller.signal);
-    return isStdoutOpen ? 130 : 0;
+    return isStdoutOpen ? EXIT.interrupted : EXIT.success;
   } finally {
     process.stdout.off('error', onStdoutClosed);
     for (const name of signals) process.off(name, abort);

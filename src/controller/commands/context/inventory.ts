@@ -2,12 +2,14 @@
  * Reads an inventory from a file, a folder, or a host list (`host1,host2,`), with the group_vars and host_vars next to
  * it.
  */
+
 import { type Dirent, existsSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { dirname, extname, join, resolve } from 'node:path';
 import type { Inventory } from '../../inventory/host.ts';
 import { type InventoryFile, loadInventories } from '../../inventory/load-inventory.ts';
 import type { VarsFile } from '../../inventory/vars-files.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type GlobalOptions } from '../../output/output.ts';
 import { describeFileError, reportInvalidFile } from './topology.ts';
@@ -29,7 +31,7 @@ export async function readInventory(
     if (files.length === 0) {
       const reason =
         'it contains no inventory file (as in Ansible, .ini, .cfg, .txt and .md files in a folder are ignored)';
-      throw new Failure(5, `cannot use the folder ${path} as an inventory: ${reason}`);
+      throw new Failure(EXIT.badInput, `cannot use the folder ${path} as an inventory: ${reason}`);
     }
     const vars = await Promise.all([...new Set(folders.map((folder) => resolve(folder)))].map(readVarsFolders));
     const loaded = loadInventories(files, vars.flat(), path);
@@ -39,7 +41,9 @@ export async function readInventory(
     if (error instanceof Failure) throw error;
     const { path: failedPath = path } = error as NodeJS.ErrnoException;
     const reason = `cannot read the inventory ${failedPath}: ${describeFileError(error as NodeJS.ErrnoException)}`;
-    throw new Failure(5, reason, ['check the -i option, or the `inventory` key in the topology'], { cause: error });
+    throw new Failure(EXIT.badInput, reason, ['check the -i option, or the `inventory` key in the topology'], {
+      cause: error,
+    });
   }
 }
 

@@ -1,11 +1,12 @@
 /** Converts a failure to acquire the cluster lock into an exit code and a message. */
 
 import { LockHeldError } from '../../cluster/lock.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 
 /** @param interrupted - aborted if the operator interrupted the wait for the lock */
 export function toLockFailure(error: unknown, interrupted: AbortSignal): unknown {
-  if (error instanceof LockHeldError) return new Failure(6, error.message, error.hints, { cause: error });
+  if (error instanceof LockHeldError) return new Failure(EXIT.lockHeld, error.message, error.hints, { cause: error });
   if (!interrupted.aborted) return error;
-  return new Failure(130, 'interrupted before anything was changed', [], { cause: error });
+  return new Failure(EXIT.interrupted, 'interrupted before anything was changed', [], { cause: error });
 }

@@ -3,6 +3,7 @@
 import { findInUseReasons } from '../../cluster/destroy/in-use.ts';
 import { findRemovals } from '../../cluster/plan/blast-radius.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/snapshot.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 
 /** Lists the removals if they exceed what an ordinary change removes. Otherwise returns an empty list. */
@@ -22,13 +23,13 @@ export function requireRemovalsAllowed(
 ): void {
   if (allowedCount !== undefined && !/^\d{1,9}$/.test(allowedCount))
     throw new Failure(
-      5,
+      EXIT.badInput,
       `${optionPrefix}${allowedCount}: expected the number of services that may be removed, such as 1`,
     );
   const removals = findLargeRemovals(view);
   if (removals.length <= Number(allowedCount ?? 0)) return;
   throw new Failure(
-    3,
+    EXIT.policy,
     `nothing was applied, because the change would remove services that clients can use now:\n  ${removals.join('\n  ')}`,
     [`if this is intended, add ${optionPrefix}${removals.length}`],
   );
@@ -39,5 +40,5 @@ export function requireHostsUnused({ config, readings }: ClusterSnapshot, hosts:
   const needs = findInUseReasons(config, collectAgentStates(readings), hosts);
   if (needs.length === 0) return;
   const hints = [...new Set(needs.map(({ hint }) => hint))];
-  throw new Failure(3, `nothing was removed: ${needs.map(({ why }) => why).join('; ')}`, hints);
+  throw new Failure(EXIT.policy, `nothing was removed: ${needs.map(({ why }) => why).join('; ')}`, hints);
 }

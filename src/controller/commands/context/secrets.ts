@@ -1,10 +1,12 @@
 /** Resolves a topology's secrets on the operator's machine. The agents receive the values, never the sources. */
+
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import type { Config, SecretSource } from '../../../model/config/config.ts';
 import { HMAC_KEY_FORMAT, parseHmacKey } from '../../../model/config/hmac-key.ts';
 import { isSecret } from '../../cluster/redact.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { describeFileError } from './topology.ts';
 
@@ -19,7 +21,7 @@ export async function resolveSecrets(config: Config): Promise<Config> {
     const { source, value } = config.instances[index]?.hmac?.key ?? {};
     if ('problem' in key)
       throw new Failure(
-        5,
+        EXIT.badInput,
         `vrrp.${name}.hmac: the key from \${${source}:${value}} ${key.problem}; expected ${HMAC_KEY_FORMAT}`,
       );
   }
@@ -37,7 +39,8 @@ async function resolveValue(value: unknown): Promise<unknown> {
 }
 
 async function fetchSecret({ source, value }: SecretSource): Promise<string> {
-  const fail = (reason: string) => new Failure(5, `cannot read the secret \${${source}:${value}}: ${reason}`);
+  const fail = (reason: string) =>
+    new Failure(EXIT.badInput, `cannot read the secret \${${source}:${value}}: ${reason}`);
   switch (source) {
     case 'literal':
       return value;

@@ -1,6 +1,8 @@
 /** Command-line options that several commands share: host selection, service selection and the lock timeout. */
+
 import type { Command } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import type { Output } from '../../output/output.ts';
 import type { ClusterContext, ClusterOptions } from './cluster.ts';
@@ -35,7 +37,8 @@ export function addLockWaitOption(command: Command): Command {
  */
 export function parseLockWait({ lockWait = '20s' }: SelectionOptions): number {
   const ms = parseDuration(lockWait);
-  if (ms === undefined) throw new Failure(5, `--lock-wait ${lockWait}: expected a duration such as 30s or 5m`);
+  if (ms === undefined)
+    throw new Failure(EXIT.badInput, `--lock-wait ${lockWait}: expected a duration such as 30s or 5m`);
   return ms;
 }
 
@@ -46,5 +49,5 @@ export function listHosts({ config, targets }: ClusterContext, output: Output): 
   }));
   output.document({ schema: 1, cluster: config.cluster, hosts });
   output.text(hosts.map(({ host }) => host).join('\n'));
-  return 0;
+  return EXIT.success;
 }

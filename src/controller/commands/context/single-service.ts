@@ -2,6 +2,7 @@
  * Implements `--service`: the desired state is the directors' running configuration, with only that service taken from
  * the topology.
  */
+
 import type { Config } from '../../../model/config/config.ts';
 import { type HostSnapshot, rereadHosts } from '../../cluster/hosts.ts';
 import { mergeSingleService, parseRunningConfig, preserveSysctls } from '../../cluster/plan/single-service.ts';
@@ -14,6 +15,7 @@ import {
 } from '../../cluster/plan/snapshot.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import { buildDesiredHosts } from '../../host/desired/build-hosts.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { quote } from '../../transport/shell/quote.ts';
 
@@ -30,7 +32,8 @@ export async function readForService(
 ): Promise<ClusterSnapshot & { readonly again: (readings: readonly HostSnapshot[]) => ClusterSnapshot }> {
   const running = await fetchRunningConfig(initialReadings, environment);
   const config = mergeSingleService(running, topology, service);
-  if ('problem' in config) throw new Failure(5, `--service ${service}: ${config.problem}`, [FULL_APPLY_HINT]);
+  if ('problem' in config)
+    throw new Failure(EXIT.badInput, `--service ${service}: ${config.problem}`, [FULL_APPLY_HINT]);
   const hosts = new Set(buildDesiredHosts(config).map(({ host }) => host));
   const again = (readings: readonly HostSnapshot[]): ClusterSnapshot => {
     requireUnchangedConfig(initialReadings, readings);
@@ -50,9 +53,11 @@ export async function readForService(
 function requireUnchangedConfig(first: readonly HostSnapshot[], now: readonly HostSnapshot[]): void {
   const hash = collectAgentStates(first)[0]?.config.hash;
   if (collectAgentStates(now).every(({ config }) => config.hash === hash)) return;
-  throw new Failure(5, '--service: nothing was applied, because another run has changed the cluster in the meantime', [
-    'run the command again',
-  ]);
+  throw new Failure(
+    EXIT.badInput,
+    '--service: nothing was applied, because another run has changed the cluster in the meantime',
+    ['run the command again'],
+  );
 }
 
 function keepCurrentSysctls(reading: HostSnapshot): HostSnapshot {
@@ -72,17 +77,19 @@ async function fetchRunningConfig(
   const hashes = new Set(directors.map(({ facts }) => facts.agent?.state?.config.hash));
   const [first] = directors;
   if (first === undefined)
-    throw new Failure(5, '--service: cannot read the running configuration: no director has a responding agent', [
-      FULL_APPLY_HINT,
-    ]);
+    throw new Failure(
+      EXIT.badInput,
+      '--service: cannot read the running configuration: no director has a responding agent',
+      [FULL_APPLY_HINT],
+    );
   if (hashes.size > 1)
-    throw new Failure(5, '--service: the directors have different configurations', [FULL_APPLY_HINT]);
+    throw new Failure(EXIT.badInput, '--service: the directors have different configurations', [FULL_APPLY_HINT]);
   const { steps } = await first.connection.runScript([
     { name: 'configuration', text: `cat ${quote(AGENT_PATHS.config)}` },
   ]);
   const config = parseRunningConfig(steps[0]?.stdout ?? '', digest);
   if (config !== null) return config;
-  throw new Failure(5, `--service: cannot read the running configuration of ${first.target.wanted.host}`, [
+  throw new Failure(EXIT.badInput, `--service: cannot read the running configuration of ${first.target.wanted.host}`, [
     FULL_APPLY_HINT,
   ]);
 }

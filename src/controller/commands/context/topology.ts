@@ -1,4 +1,5 @@
 /** Loads the topology file, so that all commands use the same search path, messages and exit code. */
+
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, resolve } from 'node:path';
@@ -6,6 +7,7 @@ import type { Config } from '../../../model/config/config.ts';
 import { type LoadedTopology, loadTopology } from '../../../model/config/load-topology.ts';
 import { formatProblem, type Problem } from '../../../model/config/problem.ts';
 import { escapeControlChars } from '../../output/escape-control.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type GlobalOptions, type Output } from '../../output/output.ts';
 
@@ -31,7 +33,9 @@ export async function loadTopologyFile(
       options.topology === undefined
         ? 'specify a topology with -t FILE or $LVSCTL_TOPOLOGY, or create one with `lvsctl init`'
         : 'check the path, or create a topology with `lvsctl init`';
-    throw new Failure(5, `cannot read the topology ${file}: ${describeFileError(error)}`, [hint], { cause: error });
+    throw new Failure(EXIT.badInput, `cannot read the topology ${file}: ${describeFileError(error)}`, [hint], {
+      cause: error,
+    });
   });
   return { file, ...loadTopology(text, file, dirname(resolve(file))) };
 }
@@ -65,5 +69,5 @@ export function printProblems(problems: readonly Problem[], output: Output): voi
 export function reportInvalidFile(file: string, problems: readonly Problem[], output: Output): Failure {
   printProblems(problems, output);
   const errors = problems.filter(({ severity }) => severity === 'error').length;
-  return new Failure(5, `${file} has ${errors} error${errors === 1 ? '' : 's'}`);
+  return new Failure(EXIT.badInput, `${file} has ${errors} error${errors === 1 ? '' : 's'}`);
 }

@@ -12,7 +12,7 @@ import {
   findPersistentServices,
   getDrainTimeout,
 } from '../../cluster/drain/drain-plan.ts';
-import { type Outcome, toExitCode } from '../../output/exit-code.ts';
+import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
@@ -99,10 +99,10 @@ function parseDrainOptions({ timeout, for: period, reason }: DrainCommandOptions
     if (text === undefined) return null;
     const ms = parseDuration(text);
     if (ms !== undefined && ms > 0) return ms;
-    throw new Failure(5, `--${option} ${text}: expected a duration such as 30s, 10m or 2h`);
+    throw new Failure(EXIT.badInput, `--${option} ${text}: expected a duration such as 30s, 10m or 2h`);
   };
   if (reason !== undefined && reason.length > MAX_REASON_LENGTH)
-    throw new Failure(5, `--reason: expected at most ${MAX_REASON_LENGTH} characters`);
+    throw new Failure(EXIT.badInput, `--reason: expected at most ${MAX_REASON_LENGTH} characters`);
   return { forMs: parseDurationOption('for', period), timeoutMs: parseDurationOption('timeout', timeout) };
 }
 
@@ -141,7 +141,8 @@ function buildScopeArgs({ service = [], topology, inventory }: DrainCommandOptio
 
 function enforceObjections(objections: readonly string[], isForced: boolean, output: Output): void {
   if (objections.length === 0) return;
-  if (!isForced) throw new Failure(3, `nothing was drained: ${objections.join('; ')}`, ['use --force to drain anyway']);
+  if (!isForced)
+    throw new Failure(EXIT.policy, `nothing was drained: ${objections.join('; ')}`, ['use --force to drain anyway']);
   for (const objection of objections) output.warn(objection);
 }
 

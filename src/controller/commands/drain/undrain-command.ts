@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import { classifyUndrainTargets } from '../../cluster/drain/drain-plan.ts';
 import { undrain } from '../../cluster/drain/undrain.ts';
-import { toExitCode } from '../../output/exit-code.ts';
+import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput } from '../../output/output.ts';
 import type { ClusterOptions } from '../context/cluster.ts';
@@ -67,7 +67,7 @@ async function run(names: readonly string[], options: UndrainCommandOptions): Pr
 function createFullyDrainedFailure(realservers: readonly string[]): Failure {
   const [first = ''] = realservers;
   return new Failure(
-    2,
+    EXIT.failed,
     `cannot undrain with --service: ${realservers.join(' and ')} ${realservers.length > 1 ? 'are' : 'is'} drained in all services`,
     [
       `run lvsctl undrain ${first}, then lvsctl drain ${first} --service NAME for each service that should stay drained`,

@@ -18,7 +18,7 @@ import {
 } from '../../cluster/failover/failover-plan.ts';
 import { acquireLock } from '../../cluster/lock.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
-import { type Outcome, toExitCode } from '../../output/exit-code.ts';
+import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress } from '../../output/progress.ts';
@@ -106,7 +106,7 @@ async function failover(instance: string | null, options: FailoverOptions): Prom
 }
 
 function createUnreachableFailure({ kind, message, hints }: NonNullable<PolledDirector['failure']>): Failure {
-  const code = kind === 'refused' ? 7 : kind === 'unreachable' ? 4 : 2;
+  const code = kind === 'refused' ? EXIT.accessDenied : kind === 'unreachable' ? EXIT.unreachable : EXIT.failed;
   return new Failure(code, `failover requires all directors to be reachable: ${message}`, [
     ...hints,
     'or log in to the MASTER and run: lvs-agent ctl failover INSTANCE',
@@ -121,12 +121,13 @@ interface FailoverLimits {
 
 function parseFailoverLimits({ wait, timeout, allowLoss, yes, to, back }: FailoverOptions): FailoverLimits {
   if (to !== undefined && back)
-    throw new Failure(5, '--to and --back cannot be used together', ['use only one of them']);
+    throw new Failure(EXIT.badInput, '--to and --back cannot be used together', ['use only one of them']);
   const waitMs = parseDuration(timeout);
-  if (waitMs === undefined) throw new Failure(5, `--timeout ${timeout}: expected a duration such as 30s or 2m`);
+  if (waitMs === undefined)
+    throw new Failure(EXIT.badInput, `--timeout ${timeout}: expected a duration such as 30s or 2m`);
   const count = allowLoss === undefined ? null : Number(allowLoss);
   if (allowLoss !== undefined && !/^\d{1,9}$/.test(allowLoss))
-    throw new Failure(5, `--allow-loss ${allowLoss}: expected a number of connections`);
+    throw new Failure(EXIT.badInput, `--allow-loss ${allowLoss}: expected a number of connections`);
   return { waitMs: wait ? waitMs : 0, allowLoss: count ?? (yes ? Number.POSITIVE_INFINITY : null) };
 }
 
@@ -171,7 +172,7 @@ function translatePlanErrors<Result>(work: () => Result): Result {
     return work();
   } catch (error) {
     if (!(error instanceof FailoverRefusedError)) throw error;
-    throw new Failure(error.isUsage ? 5 : 2, error.message, error.hints, { cause: error });
+    throw new Failure(error.isUsage ? EXIT.badInput : EXIT.failed, error.message, error.hints, { cause: error });
   }
 }
 

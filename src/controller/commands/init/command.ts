@@ -1,7 +1,9 @@
 /** `lvsctl init`: writes a commented example topology and inventory. Never overwrites a file. */
+
 import { mkdir, stat, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command } from 'commander';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput } from '../../output/output.ts';
 import { describeFileError } from '../context/topology.ts';
@@ -28,10 +30,10 @@ async function init(dir: string, _options: unknown, command: Command): Promise<v
       () => true,
       () => false,
     );
-    if (exists) throw new Failure(5, `${path} already exists`, ['choose another folder: lvsctl init DIR']);
+    if (exists) throw new Failure(EXIT.badInput, `${path} already exists`, ['choose another folder: lvsctl init DIR']);
   }
   await writeStarterFiles(dir).catch((error: NodeJS.ErrnoException) => {
-    throw new Failure(5, `cannot write to ${dir}: ${describeFileError(error)}`, [], { cause: error });
+    throw new Failure(EXIT.badInput, `cannot write to ${dir}: ${describeFileError(error)}`, [], { cause: error });
   });
   output.document({ files: paths });
   output.text(paths.map((path) => `wrote ${path}`).join('\n'));

@@ -1,4 +1,5 @@
 /** `lvsctl lab`: the command-line interface of vm-lab. */
+
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { Command, Option } from 'commander';
@@ -10,6 +11,7 @@ import { type Place, placeOf } from '../../../../vm-lab/place.ts';
 import { readRecord } from '../../../../vm-lab/record.ts';
 import { type HostStatus, type LabStatus, labStatus } from '../../../../vm-lab/status.ts';
 import { down, up } from '../../../../vm-lab/up.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress } from '../../output/progress.ts';
 import { formatTable } from '../../output/table.ts';
@@ -76,9 +78,9 @@ async function labUp({ name, profile }: LabNameOption & { profile: Profile }, co
 function abortLabUp(place: Place): void {
   const undo = async () => {
     if ((await readRecord(place)) === undefined) await down(place);
-    process.exit(130);
+    process.exit(EXIT.interrupted);
   };
-  undo().catch(() => process.exit(1));
+  undo().catch(() => process.exit(EXIT.unexpected));
 }
 
 async function labDown({ name }: LabNameOption, command: Command): Promise<void> {
@@ -132,7 +134,7 @@ async function labProxy(name: string, port: string, options: LabNameOption): Pro
   const lab = await openLab(options.name);
   const host = hostOf(name);
   if (!/^\d{1,5}$/.test(port))
-    throw new LabError(`invalid port ${JSON.stringify(port)}: expected a number`, { code: 5 });
+    throw new LabError(`invalid port ${JSON.stringify(port)}: expected a number`, { code: EXIT.badInput });
   await runInForeground([lab.place.proxy, addressOf(host, 'mgmt'), port]);
 }
 

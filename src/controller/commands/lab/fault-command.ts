@@ -1,10 +1,12 @@
 /** `lvsctl lab fault`: injects a fault into the lab, or clears it. */
+
 import { Command } from 'commander';
 import { cut, delay, heal, loss, powerOff, powerOn, reboot, stall } from '../../../../vm-lab/faults.ts';
 import { type Lab, openLab } from '../../../../vm-lab/lab.ts';
 import { LabError } from '../../../../vm-lab/lab-error.ts';
 import { hostOf, machineOf, networkOf } from '../../../../vm-lab/layout.ts';
 import { parseDurationMs, parsePercent } from '../../../../vm-lab/measure.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { createOutput } from '../../output/output.ts';
 
 interface Fault {
@@ -86,10 +88,11 @@ export function faultCommand(): Command {
 /** Validates the fault name and argument count before it opens the lab, so that a mistyped command injects nothing. */
 async function labFault(what: string, words: string[], { name }: { name?: string }, command: Command): Promise<void> {
   const fault = FAULTS[what];
-  if (fault === undefined) throw new LabError(`unknown fault ${JSON.stringify(what)}`, { code: 5, hints: USAGES });
+  if (fault === undefined)
+    throw new LabError(`unknown fault ${JSON.stringify(what)}`, { code: EXIT.badInput, hints: USAGES });
   const [minArgs, maxArgs] = fault.words;
   if (words.length < minArgs || words.length > maxArgs) {
-    throw new LabError(`usage: lvsctl lab fault ${what} ${fault.usage}`, { code: 5 });
+    throw new LabError(`usage: lvsctl lab fault ${what} ${fault.usage}`, { code: EXIT.badInput });
   }
   await fault.inject(await openLab(name), ...words);
   createOutput(command.optsWithGlobals()).document({ fault: what, words });
@@ -99,7 +102,7 @@ async function labFault(what: string, words: string[], { name }: { name?: string
 function createInterruptSignal(): AbortSignal {
   const controller = new AbortController();
   const abort = () => {
-    process.exitCode = 130;
+    process.exitCode = EXIT.interrupted;
     controller.abort();
   };
   process.on('SIGINT', abort).on('SIGTERM', abort);

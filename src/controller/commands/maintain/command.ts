@@ -14,7 +14,7 @@ import {
 } from '../../cluster/maintenance/batches.ts';
 import { fetchAllStates, SshDirectorConnections } from '../../cluster/maintenance/director-connections.ts';
 import { type MaintenanceReporter, maintain } from '../../cluster/maintenance/maintain.ts';
-import { toExitCode } from '../../output/exit-code.ts';
+import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
@@ -111,11 +111,12 @@ interface MaintainSettings {
 
 function parseMaintainOptions({ serial, maxFail, timeout }: MaintainOptions): MaintainSettings {
   const sizes = parseSerial(serial);
-  if (sizes === null) throw new Failure(5, `--serial ${serial}: expected 2, 25%, or a sequence such as 1,2,50%`);
-  if (!/^\d{1,6}$/.test(maxFail)) throw new Failure(5, `--max-fail ${maxFail}: expected a number of hosts`);
+  if (sizes === null)
+    throw new Failure(EXIT.badInput, `--serial ${serial}: expected 2, 25%, or a sequence such as 1,2,50%`);
+  if (!/^\d{1,6}$/.test(maxFail)) throw new Failure(EXIT.badInput, `--max-fail ${maxFail}: expected a number of hosts`);
   const timeoutMs = timeout === undefined ? null : parseDuration(timeout);
   if (timeoutMs === undefined || timeoutMs === 0)
-    throw new Failure(5, `--timeout ${timeout}: expected a duration such as 30s or 10m`);
+    throw new Failure(EXIT.badInput, `--timeout ${timeout}: expected a duration such as 30s or 10m`);
   return { serial: sizes, maxFail: Number(maxFail), timeoutMs };
 }
 
@@ -177,7 +178,7 @@ function translateUnknownNames<Result>(find: () => Result): Result {
     return find();
   } catch (error) {
     if (!(error instanceof UnknownNamesError)) throw error;
-    throw new Failure(5, error.message, error.hints, { cause: error });
+    throw new Failure(EXIT.badInput, error.message, error.hints, { cause: error });
   }
 }
 
@@ -215,5 +216,5 @@ function printDryRun(
   const preview = previewBatches(config, states, hosts, serial);
   output.text(formatDryRun(preview, what));
   output.document({ schema: 1, cluster: config.cluster, run: what, ...preview });
-  return preview.objections.length === 0 ? 0 : 3;
+  return preview.objections.length === 0 ? EXIT.success : EXIT.policy;
 }

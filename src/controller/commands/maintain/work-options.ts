@@ -2,6 +2,7 @@
 
 import { createCommandWork, type MaintenanceWork } from '../../cluster/maintenance/command-work.ts';
 import { HostSessions } from '../../cluster/maintenance/host-sessions.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import type { Output } from '../../output/output.ts';
 import type { Playbook } from '../../playbook/definition/playbook.ts';
@@ -34,7 +35,9 @@ export async function createWork(
   );
   const { run = '', playbook: file } = options;
   if ((run.trim() === '') === (file === undefined))
-    throw new Failure(5, 'specify exactly one of --run and --playbook', ["example: --run 'apt-get -y upgrade'"]);
+    throw new Failure(EXIT.badInput, 'specify exactly one of --run and --playbook', [
+      "example: --run 'apt-get -y upgrade'",
+    ]);
   if (file === undefined) return createCommandWork(run, connections);
   const read = parsePlaybook(file, DISK_FILES);
   if ('problems' in read) throw reportInvalidFile(file, read.problems, output);
@@ -46,7 +49,7 @@ export async function createWork(
   const covered = new Set(playbook.plays.flatMap((play) => matchPlayHosts(play, playHosts, vars)));
   const uncovered = names.filter((name) => !covered.has(name));
   if (uncovered.length > 0)
-    throw new Failure(5, `${file} has no play for ${uncovered.join(', ')}`, [
+    throw new Failure(EXIT.badInput, `${file} has no play for ${uncovered.join(', ')}`, [
       'use `hosts: all` to run a play on every host under maintenance',
     ]);
   const baseOptions = {
@@ -70,7 +73,7 @@ export async function createWork(
 function rejectClusterModules(playbook: Playbook): void {
   if (usesCluster(playbook))
     throw new Failure(
-      5,
+      EXIT.badInput,
       `cannot use ${playbook.file} with maintain: it uses cluster modules, and maintain controls the cluster itself`,
       ['remove drain, undrain, failover and other cluster tasks, or run the playbook with lvsctl play'],
     );

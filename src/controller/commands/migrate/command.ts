@@ -15,7 +15,7 @@ import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import { listMixedConfigs } from '../../host/desired/mixed-cluster.ts';
 import { type KeepalivedFacts, keepalivedFact } from '../../host/facts/keepalived.ts';
 import { isKeepalivedRunning, KEEPALIVED_UNIT } from '../../host/operations/keepalived-service.ts';
-import { type Outcome, toExitCode } from '../../output/exit-code.ts';
+import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { canPrompt, confirm } from '../../output/prompt.ts';
@@ -73,7 +73,9 @@ async function migrate(director: string, options: MigrateOptions): Promise<numbe
   };
   const names = cluster.targets.map(({ wanted: absolutePattern }) => absolutePattern.host);
   if (!names.includes(director))
-    throw new Failure(5, `the topology has no director ${director}`, [`known directors: ${names.join(', ')}`]);
+    throw new Failure(EXIT.badInput, `the topology has no director ${director}`, [
+      `known directors: ${names.join(', ')}`,
+    ]);
   const before = await readCluster(cluster);
   const keepalived = findKeepalivedDirectors(cluster.config, before.readings);
   // Build the desired state for after the migration: the director runs keepalived then only with --back.
@@ -211,11 +213,11 @@ function createIncludeResolver({ files }: KeepalivedFacts): IncludeResolver {
 
 async function confirmMigration(output: Output, { director, back }: MigrationPlan): Promise<void> {
   if (!canPrompt(output))
-    throw new Failure(5, 'cannot ask for confirmation: there is no terminal', [
+    throw new Failure(EXIT.badInput, 'cannot ask for confirmation: there is no terminal', [
       'use --yes to migrate without confirmation',
     ]);
   const what = back ? `Restore keepalived on ${director}?` : `Migrate ${director}?`;
-  if (!(await confirm(what))) throw new Failure(130, 'cancelled: nothing was changed');
+  if (!(await confirm(what))) throw new Failure(EXIT.interrupted, 'cancelled: nothing was changed');
 }
 
 async function migrateUnderLock(

@@ -1,4 +1,5 @@
 /** Reads and writes saved plans: `plan -o FILE` writes one, and `apply FILE` applies it. */
+
 import { randomBytes, scryptSync } from 'node:crypto';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { hostname, userInfo } from 'node:os';
@@ -11,6 +12,7 @@ import {
   type SavedPlan,
   toSavedHosts,
 } from '../../cluster/plan/saved-plan.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { type ClusterContext, sha256Hex } from '../context/cluster.ts';
 import type { SelectionOptions } from '../context/shared-options.ts';
@@ -48,9 +50,14 @@ export async function savePlan(file: string, planned: PlanToSave, options: Selec
     await rename(temporaryFile, file);
   } catch (error) {
     await rm(temporaryFile, { force: true }).catch(() => undefined);
-    throw new Failure(5, `cannot write the plan to ${file}: ${describeFileError(error as NodeJS.ErrnoException)}`, [], {
-      cause: error,
-    });
+    throw new Failure(
+      EXIT.badInput,
+      `cannot write the plan to ${file}: ${describeFileError(error as NodeJS.ErrnoException)}`,
+      [],
+      {
+        cause: error,
+      },
+    );
   }
 }
 
@@ -63,7 +70,7 @@ export async function readSavedPlan(file: string | undefined): Promise<SavedPlan
   if (!isSavedPlan(text)) return null;
   const plan = parseSavedPlan(text);
   if (!('problem' in plan)) return plan;
-  throw new Failure(5, `${file} is not a valid plan for this version of lvsctl: ${plan.problem}`, [
+  throw new Failure(EXIT.badInput, `${file} is not a valid plan for this version of lvsctl: ${plan.problem}`, [
     'create it again with lvsctl plan -o FILE',
   ]);
 }
@@ -75,7 +82,7 @@ export async function readSavedPlan(file: string | undefined): Promise<SavedPlan
  */
 export function requireCurrentPlan(saved: SavedPlan, plans: readonly HostPlan[], configHash: string): void {
   for (const { failure } of plans)
-    if (failure?.kind === 'refused') throw new Failure(7, failure.message, failure.hints);
+    if (failure?.kind === 'refused') throw new Failure(EXIT.accessDenied, failure.message, failure.hints);
   const { topology, madeAt, seal, hosts } = saved;
   rejectChanges(
     [
@@ -102,7 +109,7 @@ function hashWithSalt(configHash: string, salt: string): string {
 function rejectChanges(changes: readonly string[], since: string): void {
   if (changes.length === 0) return;
   throw new Failure(
-    5,
+    EXIT.badInput,
     `nothing was applied: the plan is out of date. Changes since ${since}:\n  ${changes.join('\n  ')}`,
     ['create and review a new plan'],
   );

@@ -1,6 +1,6 @@
 /** `lvsctl play`: runs an Ansible-style playbook on the hosts of a topology or an inventory. */
 import { Command } from 'commander';
-import { exitCodeToOutcome, type Outcome, toExitCode } from '../../output/exit-code.ts';
+import { EXIT, exitCodeToOutcome, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { canPrompt, promptSecret } from '../../output/prompt.ts';
@@ -102,7 +102,7 @@ async function run(file: string, options: PlayCommandOptions): Promise<number> {
     const plays = listPlays(read.playbook, (play) => matchPlayHosts(play, playHosts, vars), tagSelection);
     output.document({ schema: 1, playbook: file, plays });
     output.text(formatPlayList(file, plays, { hosts: listHosts, tasks: listTasks, tags: listTags }));
-    return 0;
+    return EXIT.success;
   }
   return executePlaybook(
     read.playbook,
@@ -164,9 +164,14 @@ async function executePlaybook(
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
     const hints = [...taken].map((name) => `${name} stays drained`);
-    throw new Failure(5, `${playbook.file}: template error in the value of a keyword: ${error.message}`, hints, {
-      cause: error,
-    });
+    throw new Failure(
+      EXIT.badInput,
+      `${playbook.file}: template error in the value of a keyword: ${error.message}`,
+      hints,
+      {
+        cause: error,
+      },
+    );
   } finally {
     history?.close(end);
     reporter.end();
@@ -178,7 +183,7 @@ async function executePlaybook(
 export function createPromptHandler(output: Output): PlayOptions['ask'] {
   return async (question) => {
     if (canPrompt(output)) return promptSecret(`${question}: `);
-    throw new Failure(5, `the playbook prompts for "${question}", but there is no terminal`, [
+    throw new Failure(EXIT.badInput, `the playbook prompts for "${question}", but there is no terminal`, [
       'set the variable with -e NAME=VALUE',
     ]);
   };
@@ -201,7 +206,7 @@ function printPlayResult(
     ...(ended === 'policy' ? ['policy' as const] : ended === 'stopped' ? ['interrupted' as const] : []),
   ];
   const code = toExitCode(outcomes);
-  const drained = code === 0 ? [] : taken;
+  const drained = code === EXIT.success ? [] : taken;
   output.event({ type: 'end', ended, hosts, notBegun, drained, code });
   output.text(`\n${formatRecap(recaps, output.style)}`);
   for (const { host, failure } of hosts) if (failure !== null) output.error(`${host}: ${failure}`);

@@ -1,4 +1,5 @@
 /** Loads the hosts of a playbook run from a topology, an inventory, or both. */
+
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
@@ -8,6 +9,7 @@ import { parseYamlDocument } from '../../../model/config/parser/yaml-document.ts
 import type { Host } from '../../inventory/host.ts';
 import { indexHostsByGroup, matchHosts } from '../../inventory/host-pattern.ts';
 import { resolveAllHosts, resolveInventoryHosts } from '../../inventory/resolve-hosts.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import type { Playbook } from '../../playbook/definition/playbook.ts';
 import type { PlayHost } from '../../playbook/run/host-state.ts';
@@ -95,11 +97,13 @@ async function resolveLimit(
   if (limit === undefined) return null;
   const failed = limit.includes('@failed') ? await findLastFailedHosts(playbook) : [];
   if (failed === null)
-    throw new Failure(5, '--limit @failed: this machine has no record of an earlier run of this playbook');
+    throw new Failure(EXIT.badInput, '--limit @failed: this machine has no record of an earlier run of this playbook');
   const matched = matchHosts(limit, indexHostsByGroup(hosts), new Map([['failed', failed]]));
   if ('hosts' in matched) return matched.hosts;
   const messages = matched.problems.map(
     ({ message, suggestion }) => `${message}${suggestion ? `; did you mean '${suggestion}'?` : ''}`,
   );
-  throw new Failure(5, `--limit: ${messages.join('; ')}`, [`known hosts: ${hosts.map(({ name }) => name).join(', ')}`]);
+  throw new Failure(EXIT.badInput, `--limit: ${messages.join('; ')}`, [
+    `known hosts: ${hosts.map(({ name }) => name).join(', ')}`,
+  ]);
 }

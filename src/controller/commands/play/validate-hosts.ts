@@ -1,6 +1,8 @@
 /** Validates a playbook's `hosts` patterns and `delegate_to` names before the run. */
+
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import { type Groups, matchHosts } from '../../inventory/host-pattern.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import type { Output } from '../../output/output.ts';
 import type { Play, Playbook, PlayItem, Task, Variables } from '../../playbook/definition/playbook.ts';
@@ -37,7 +39,7 @@ export function checkHosts(playbook: Playbook, playHosts: PlaybookHosts, vars: V
   ];
   if (all.length > 0) throw reportInvalidFile(playbook.file, all, output);
   if (playbook.plays.every((play) => matchPlayHosts(play, playHosts, vars).length === 0))
-    throw new Failure(5, 'the playbook matches no host', [
+    throw new Failure(EXIT.badInput, 'the playbook matches no host', [
       playHosts.limit === null ? 'check the `hosts` of each play' : 'check --limit and the `hosts` of each play',
     ]);
 }

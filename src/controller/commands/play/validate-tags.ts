@@ -1,7 +1,9 @@
 /**
  * Validates `--tags` and `--skip-tags`. A misspelled tag would run nothing, or run the tasks that it was meant to skip.
  */
+
 import { suggestName } from '../../../model/config/suggest-name.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import type { Playbook, PlayItem } from '../../playbook/definition/playbook.ts';
 import type { TagSelection } from './list-plays.ts';
@@ -15,9 +17,11 @@ export function checkTags({ plays }: Playbook, { tags, skipTags }: TagSelection)
   const unknown = [...(tags ?? []), ...skipTags].find((tag) => tag !== '' && !known.includes(tag));
   if (unknown === undefined) return;
   const guess = suggestName(unknown, known);
-  throw new Failure(5, `no task has the tag '${unknown}'${guess === null ? '' : `; did you mean '${guess}'?`}`, [
-    `known tags: ${known.join(', ')}`,
-  ]);
+  throw new Failure(
+    EXIT.badInput,
+    `no task has the tag '${unknown}'${guess === null ? '' : `; did you mean '${guess}'?`}`,
+    [`known tags: ${known.join(', ')}`],
+  );
 }
 
 function listTags(item: PlayItem): readonly string[] {

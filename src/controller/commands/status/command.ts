@@ -11,7 +11,7 @@ import {
   pollDirectors,
   reconnectDirectors,
 } from '../../cluster/poll-directors.ts';
-import { type Outcome, toExitCode } from '../../output/exit-code.ts';
+import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { type ClusterOptions, openCluster } from '../context/cluster.ts';
@@ -63,7 +63,7 @@ async function status(options: StatusOptions): Promise<number> {
   const unknown = options.service?.filter((name) => !config.services.some((service) => service.name === name)) ?? [];
   if (unknown.length > 0) {
     const known = config.services.map(({ name }) => name).join(', ');
-    throw new Failure(5, `the topology has no service ${unknown.join(', ')}`, [`known services: ${known}`]);
+    throw new Failure(EXIT.badInput, `the topology has no service ${unknown.join(', ')}`, [`known services: ${known}`]);
   }
   const watched = await openDirectors(
     targets.filter(({ wanted }) => wanted.director !== null),

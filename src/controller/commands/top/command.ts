@@ -1,8 +1,10 @@
 /** `lvsctl top`: a live full-screen view of the cluster, with keys to drain, set weights and fail over. */
+
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Command } from 'commander';
 import { LiveDirector } from '../../cluster/live-director.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { readRuns } from '../../output/run-log.ts';
 import { isUtf8Locale, shouldUseColor } from '../../output/style.ts';
@@ -124,5 +126,7 @@ function checkTerminal(): void {
   const isDumb = process.env['TERM'] === 'dumb';
   if (process.stdout.isTTY && process.stdin.isTTY && !isDumb) return;
   const reason = isDumb ? 'TERM=dumb does not support full-screen output' : 'stdin or stdout is not a terminal';
-  throw new Failure(5, `lvsctl top needs a terminal: ${reason}`, ['use `lvsctl status --watch` for plain-text output']);
+  throw new Failure(EXIT.badInput, `lvsctl top needs a terminal: ${reason}`, [
+    'use `lvsctl status --watch` for plain-text output',
+  ]);
 }
