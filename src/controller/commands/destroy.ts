@@ -1,4 +1,5 @@
 /** `lvsctl destroy`: removes everything that apply installed, and nothing else. */
+
 import { Command } from 'commander';
 import { destroyHosts, listRemainingModules, planDestroy as undoing } from '../cluster/destroy/destroy.ts';
 import { findInUseReasons, type InUseReason } from '../cluster/destroy/in-use.ts';
@@ -6,12 +7,11 @@ import type { HostFailure } from '../cluster/failure.ts';
 import { closeHostConnections, type HostSnapshot } from '../cluster/hosts.ts';
 import type { HostPlan } from '../cluster/plan/plan.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../cluster/plan/snapshot.ts';
-import { EXIT, type Outcome, toExitCode } from '../output/exit-code.ts';
-import { Failure } from '../output/failure.ts';
+import { getRunOutcome, type Outcome, toExitCode } from '../output/exit-code.ts';
 import { createOutput, type Output } from '../output/output.ts';
-import { canPrompt, confirm } from '../output/prompt.ts';
 import { type ClusterContext, openCluster, type RefreshableSnapshot, readCluster } from './context/cluster.ts';
 import { runUnderLock } from './context/locked-run.ts';
+import { requireConfirmation } from './context/operator.ts';
 import { requireHostsUnused } from './context/removal-guards.ts';
 import { addLockWaitOption, parseLockWait, type SelectionOptions } from './context/shared-options.ts';
 import { formatPlan } from './plan/render.ts';
@@ -143,15 +143,11 @@ function listHostsWithChanges(plans: readonly HostPlan[]): string[] {
 }
 
 async function confirmDestroy(output: Output, cluster: string, only: readonly string[] | null): Promise<void> {
-  if (!canPrompt(output))
-    throw new Failure(EXIT.badInput, 'cannot ask for confirmation: there is no terminal', [
-      'use --yes to destroy without confirmation',
-    ]);
-  const what =
+  const question =
     only === null
       ? `Stop all services of ${cluster} and remove everything listed above?`
       : 'Remove everything listed above?';
-  if (!(await confirm(what))) throw new Failure(EXIT.interrupted, 'cancelled: nothing was changed');
+  await requireConfirmation(output, 'destroy', question);
 }
 
 async function executeDestroy(
@@ -178,10 +174,6 @@ async function executeDestroy(
   if (ended === 'done') output.text(`removed everything that lvsctl installed on ${hosts.length} hosts`);
   else output.note(`destroy ${ended}: completed removals are kept; run lvsctl destroy again to continue`);
   return [...hosts.flatMap(({ failure }): Outcome[] => (failure === null ? [] : [failure.kind])), getRunOutcome(ended)];
-}
-
-function getRunOutcome(ended: 'done' | 'failed' | 'stopped'): Outcome {
-  return ended === 'stopped' ? 'interrupted' : ended;
 }
 
 function buildDestroyDocument({ config }: RefreshableSnapshot, plans: readonly HostPlan[], ended: string) {

@@ -2,6 +2,7 @@
  * `lvsctl import`: converts keepalived.conf to a topology on stdout, and lists the settings that were not imported on
  * stderr.
  */
+
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
@@ -15,6 +16,7 @@ import { escapeControlChars } from '../output/escape-control.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput, type GlobalOptions, type Output } from '../output/output.ts';
+import { collectRepeated } from './context/shared-options.ts';
 import { describeFileError } from './context/topology.ts';
 
 interface ImportOptions extends GlobalOptions {
@@ -36,12 +38,15 @@ Examples:
 Exit codes: 0 everything was imported; 2 some settings were not imported; 5 the files are unreadable or invalid.`;
 
 export function importCommand(): Command {
-  const collect = (item: string, before: readonly string[] = []) => [...before, item];
   return new Command('import')
     .description('Converts one or two keepalived.conf files to a topology. Does not connect to any host.')
     .argument('<files...>', 'FILE or DIRECTOR=FILE; without DIRECTOR, the name is derived from the file')
-    .option('--dip <director:interface=address>', "a director's own address, if its file does not contain it", collect)
-    .option('--name <address=name>', 'name for the realserver with this address', collect)
+    .option(
+      '--dip <director:interface=address>',
+      "a director's own address, if its file does not contain it",
+      collectRepeated,
+    )
+    .option('--name <address=name>', 'name for the realserver with this address', collectRepeated)
     .option('--cluster <name>', 'name of the cluster')
     .addHelpText('after', EXAMPLES)
     .action(async (files: string[], _options, command: Command) => {

@@ -69,3 +69,8 @@ export function exitCodeToOutcome(code: ExitCode): Outcome {
   if (code === EXIT.failed) return 'failed';
   return RANKS.find(([, other]) => other === code)?.[0] ?? 'unexpected';
 }
+
+/** Maps the way in which an apply, destroy or migration ended to its outcome. */
+export function getRunOutcome(ended: 'done' | 'failed' | 'stopped'): Outcome {
+  return ended === 'stopped' ? 'interrupted' : ended;
+}

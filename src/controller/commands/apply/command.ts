@@ -1,6 +1,7 @@
 /** `lvsctl apply`: shows the plan, asks for confirmation, and applies it. */
+
 import { Command } from 'commander';
-import { applyHosts, type RunOutcome } from '../../cluster/apply/apply.ts';
+import { applyHosts } from '../../cluster/apply/apply.ts';
 import { findAbsentDirectors, isApplyBlocked, needsPartialFlag } from '../../cluster/apply/partial.ts';
 import type { HostRun, Run } from '../../cluster/apply/run.ts';
 import { closeHostConnections } from '../../cluster/hosts.ts';
@@ -8,14 +9,14 @@ import { removeStaleLocks } from '../../cluster/lock.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
 import type { SavedPlan } from '../../cluster/plan/saved-plan.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/snapshot.ts';
-import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
+import { EXIT, getRunOutcome, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
-import { canPrompt, confirm } from '../../output/prompt.ts';
 import { formatRecap } from '../../output/recap.ts';
 import { createHostsProgress } from '../../tui/hosts-progress.ts';
 import { openCluster, type RefreshableSnapshot, readCluster } from '../context/cluster.ts';
 import { type LockedRunOptions, runUnderLock } from '../context/locked-run.ts';
+import { requireConfirmation } from '../context/operator.ts';
 import { requireRemovalsAllowed } from '../context/removal-guards.ts';
 import {
   addLimitOptions,
@@ -28,8 +29,7 @@ import { getPlanOutcome, printPlanProblems } from '../plan/command.ts';
 import { collectFileChanges, type FileChangesByHost } from '../plan/diff.ts';
 import { readSavedPlan, requireCurrentPlan, requireUnchangedPlan } from '../plan/plan-file.ts';
 import { buildPlanDocument, formatPlan } from '../plan/render.ts';
-import { buildHostRecap } from './recap.ts';
-import { formatFinalNotes, formatPartialHint, formatRemainingHosts } from './render.ts';
+import { buildHostRecap, formatFinalNotes, formatPartialHint, formatRemainingHosts } from './render.ts';
 
 interface ApplyOptions extends SelectionOptions {
   readonly yes?: boolean;
@@ -92,7 +92,7 @@ async function apply(cliOptions: ApplyOptions): Promise<number> {
     output.styledNote(formatPlan(plans, output.messageStyle, output.verbosity > 0, contents));
     const recheck = (view: ClusterSnapshot) => requireRemovalsAllowed(view, options.allowRemovals);
     recheck(snapshot);
-    if (saved === null && !options.yes) await confirmApply(output);
+    if (saved === null && !options.yes) await requireConfirmation(output, 'apply', 'Apply these changes?');
     // A plan that the operator has reviewed must still be the same once the lock is held.
     const approvedPlans = saved !== null || !options.yes ? plans : null;
     const { connect, leftOut } = cluster;
@@ -179,14 +179,6 @@ function printPlanOnly(
   return toExitCode(check ? outcomes : outcomes.filter((outcome) => outcome !== 'differences'));
 }
 
-async function confirmApply(output: Output): Promise<void> {
-  if (!canPrompt(output))
-    throw new Failure(EXIT.badInput, 'cannot ask for confirmation: there is no terminal', [
-      'use --yes to apply without confirmation',
-    ]);
-  if (!(await confirm('Apply these changes?'))) throw new Failure(EXIT.interrupted, 'cancelled: nothing was changed');
-}
-
 function buildRecaps(plans: readonly HostPlan[], hosts: readonly HostRun[]) {
   return plans.map((plan) =>
     buildHostRecap(
@@ -198,8 +190,4 @@ function buildRecaps(plans: readonly HostPlan[], hosts: readonly HostRun[]) {
 
 function getHostOutcome({ failure }: HostRun): Outcome {
   return failure === null ? 'done' : failure.kind === 'unreachable' ? 'failed' : failure.kind;
-}
-
-function getRunOutcome(ended: RunOutcome): Outcome {
-  return ended === 'stopped' ? 'interrupted' : ended;
 }

@@ -1,10 +1,11 @@
-/** Notes printed on stderr after an apply: skipped directors, instances still held as BACKUP, and how to resume. */
+/** Output after an apply: the recap, and notes on skipped directors, held instances and how to resume. */
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import { findAbsentDirectors } from '../../cluster/apply/partial.ts';
 import type { HostRun } from '../../cluster/apply/run.ts';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
 import { listHeldInstances } from '../../host/operations/vrrp-holds.ts';
+import type { HostRecap } from '../../output/recap.ts';
 
 /** Explains that the apply did not start only because some directors are unavailable. */
 export function formatPartialHint(plans: readonly HostPlan[]): string {
@@ -58,4 +59,24 @@ export function formatRemainingHosts(plans: readonly HostPlan[]): string[] {
     ...(done && done.length > 0 ? [`up to date: ${done.join(', ')}`] : []),
     ...(pending && pending.length > 0 ? [`changes pending: ${pending.join(', ')}`] : []),
   ];
+}
+
+/**
+ * Builds a host's PLAY RECAP line.
+ * `ok` counts fact gathering and every successful operation, changed or not. `skipped` counts operations that were not
+ * needed.
+ */
+export function buildHostRecap(plan: HostPlan, run: HostRun | undefined): HostRecap {
+  const failure = run?.failure ?? plan.failure;
+  const unreachable = failure?.kind === 'unreachable' || failure?.kind === 'refused';
+  return {
+    host: plan.host,
+    ok: run?.ok ?? (plan.failure === null ? 1 : 0),
+    changed: run?.changed ?? 0,
+    unreachable: unreachable ? 1 : 0,
+    failed: failure?.kind === 'failed' || (failure === null && plan.problems.length > 0) ? 1 : 0,
+    skipped: Object.keys(plan.reasons).length,
+    rescued: 0,
+    ignored: 0,
+  };
 }

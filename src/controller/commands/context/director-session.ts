@@ -2,7 +2,6 @@
  * Connects to all directors for drain and undrain, and records which ones are unavailable. These commands take no lock,
  * so that they work in an emergency.
  */
-import { hostname, userInfo } from 'node:os';
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
@@ -69,11 +68,6 @@ export async function withDirectors<Result>(
   } finally {
     await closeDirectors(watched);
   }
-}
-
-/** Returns `user@host`, which is recorded as the owner of drains and locks. */
-export function getOperatorId(): string {
-  return `${userInfo().username}@${hostname()}`;
 }
 
 function isUnknownRealserver(config: Config, name: string): boolean {

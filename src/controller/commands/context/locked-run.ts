@@ -1,6 +1,5 @@
 /** Runs work on hosts while holding the cluster lock, with progress output, run history and Ctrl-C handling. */
-import { randomUUID } from 'node:crypto';
-import { hostname, userInfo } from 'node:os';
+
 import type { Config } from '../../../model/config/config.ts';
 import type { HostRun, Run, RunEvent } from '../../cluster/apply/run.ts';
 import { type HostSnapshot, rereadHosts } from '../../cluster/hosts.ts';
@@ -15,6 +14,7 @@ import type { Connect } from '../../transport/ssh/connection.ts';
 import { handleInterrupts, type Interrupt } from './interrupt.ts';
 import { type ExcludedDirectors, lockWithExcludedDirectors } from './lock-excluded-directors.ts';
 import { toLockFailure } from './lock-failure.ts';
+import { createLockHolder } from './operator.ts';
 
 export interface LockedRunOptions extends ExcludedDirectors {
   /** The purpose of the run, shown to other runs that wait for the lock. */
@@ -55,20 +55,16 @@ export async function runUnderLock<Result>(
   const endInterrupt = (): void => {
     if (options.interrupt === undefined) interrupt.end();
   };
-  const holder = { token: randomUUID(), who: `${userInfo().username}@${hostname()}`, since: new Date().toISOString() };
+  const holder = createLockHolder(why);
   const lock = await lockWithExcludedDirectors(
     options,
     (line) => progress.line(line),
     (others) =>
-      acquireLock(
-        [...directors, ...others],
-        { ...holder, why },
-        {
-          signal: interrupt.first,
-          onWait: (host, reason) => progress.doing(host, reason),
-          ...(lockWaitMs === undefined ? {} : { waitMs: lockWaitMs }),
-        },
-      ),
+      acquireLock([...directors, ...others], holder, {
+        signal: interrupt.first,
+        onWait: (host, reason) => progress.doing(host, reason),
+        ...(lockWaitMs === undefined ? {} : { waitMs: lockWaitMs }),
+      }),
   ).catch((error: unknown) => {
     endInterrupt();
     progress.end();

@@ -51,3 +51,8 @@ export function listHosts({ config, targets }: ClusterContext, output: Output): 
   output.text(hosts.map(({ host }) => host).join('\n'));
   return EXIT.success;
 }
+
+/** Commander argument parser that collects the values of a repeatable option. */
+export function collectRepeated(value: string, previous: string[] = []): string[] {
+  return [...previous, value];
+}

@@ -2,6 +2,7 @@
  * `lvsctl drain`: sets a realserver's weight to 0 on every director until undrain, and optionally waits for its last
  * connection.
  */
+
 import { Command } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
 import { type DrainResult, drain, type RealserverDrainResult } from '../../cluster/drain/drain.ts';
@@ -16,9 +17,12 @@ import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
+import { throttleProgress } from '../../output/progress-throttle.ts';
 import type { ClusterOptions } from '../context/cluster.ts';
-import { type DirectorSession, getOperatorId, withDirectors } from '../context/director-session.ts';
+import { type DirectorSession, withDirectors } from '../context/director-session.ts';
 import { handleInterrupts } from '../context/interrupt.ts';
+import { getOperatorId } from '../context/operator.ts';
+import { collectRepeated } from '../context/shared-options.ts';
 import { buildDrainDocument, printDirectorFailures, printDrainResult } from './render.ts';
 
 interface DrainCommandOptions extends ClusterOptions {
@@ -79,11 +83,6 @@ export function drainCommand(): Command {
     .action(async (names: string[], _options, command: Command) => {
       process.exitCode = await run(names, command.optsWithGlobals<DrainCommandOptions>());
     });
-}
-
-/** Commander argument parser that collects the values of a repeatable option. */
-export function collectRepeated(value: string, previous: string[] = []): string[] {
-  return [...previous, value];
 }
 
 interface DrainDurations {
@@ -175,7 +174,7 @@ async function executeDrain(
       owner: getOperatorId(),
       persistent: findPersistentServices(config),
       orders,
-      doing: isLive(output) ? progress.doing : sparsely(progress.doing),
+      doing: isLive(output) ? progress.doing : throttleProgress(progress.doing),
       stopping: interrupt.stopping,
     });
     // A request that the operator aborted after the drain was acknowledged is not a director failure.
@@ -185,19 +184,6 @@ async function executeDrain(
     progress.end();
     interrupt.end();
   }
-}
-
-const SPARSE_MS = 10_000;
-
-/** Throttles progress for plain output, where every update is a new line. */
-function sparsely(doing: (host: string, what: string) => void): typeof doing {
-  const said = new Map<string, { readonly what: string; readonly atMs: number }>();
-  return (host, what) => {
-    const [last, nowMs] = [said.get(host), performance.now()];
-    if (last !== undefined && (last.what === what || nowMs - last.atMs < SPARSE_MS)) return;
-    said.set(host, { what, atMs: nowMs });
-    doing(host, what);
-  };
 }
 
 function getDrainOutcome({ outcome }: RealserverDrainResult): Outcome {

@@ -1,4 +1,5 @@
 /** `lvsctl undrain`: restores the weight of drained realservers on every director. */
+
 import { Command } from 'commander';
 import { classifyUndrainTargets } from '../../cluster/drain/drain-plan.ts';
 import { undrain } from '../../cluster/drain/undrain.ts';
@@ -7,7 +8,7 @@ import { Failure } from '../../output/failure.ts';
 import { createOutput } from '../../output/output.ts';
 import type { ClusterOptions } from '../context/cluster.ts';
 import { withDirectors } from '../context/director-session.ts';
-import { collectRepeated } from './drain-command.ts';
+import { collectRepeated } from '../context/shared-options.ts';
 import { buildUndrainDocument, printDirectorFailures, printUndrainResult } from './render.ts';
 
 interface UndrainCommandOptions extends ClusterOptions {

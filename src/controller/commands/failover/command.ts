@@ -2,8 +2,7 @@
  * `lvsctl failover`: moves the MASTER role to another director, or back. The old MASTER serves until the new one has
  * taken over.
  */
-import { randomUUID } from 'node:crypto';
-import { hostname, userInfo } from 'node:os';
+
 import { Command } from 'commander';
 import type { Config } from '../../../model/config/config.ts';
 import { parseDuration } from '../../../model/config/duration.ts';
@@ -26,6 +25,7 @@ import { canPrompt, confirm } from '../../output/prompt.ts';
 import { type ClusterOptions, openCluster } from '../context/cluster.ts';
 import { handleInterrupts } from '../context/interrupt.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
+import { createLockHolder } from '../context/operator.ts';
 import { buildFailoverDocument, printHandOverResult } from './render.ts';
 
 interface FailoverOptions extends ClusterOptions {
@@ -140,13 +140,11 @@ async function withFailoverLock<Result>(
   const interrupt = handleInterrupts(() =>
     output.note('stopping after the current hand-over; the agents will finish syncing its connections on their own'),
   );
-  const holder = { token: randomUUID(), who: `${userInfo().username}@${hostname()}`, since: new Date().toISOString() };
   const connections = watched.flatMap(({ connection }) => connection ?? []);
-  const lock = await acquireLock(
-    connections,
-    { ...holder, why: `failover of ${cluster}` },
-    { signal: interrupt.first, onWait: (host, why) => output.note(`${host}: ${why}`) },
-  ).catch((error: unknown) => {
+  const lock = await acquireLock(connections, createLockHolder(`failover of ${cluster}`), {
+    signal: interrupt.first,
+    onWait: (host, why) => output.note(`${host}: ${why}`),
+  }).catch((error: unknown) => {
     interrupt.end();
     throw toLockFailure(error, interrupt.first);
   });

@@ -1,5 +1,5 @@
 /** `lvsctl maintain`: drains hosts in batches, runs a command or playbook on them, and returns them to service. */
-import { randomUUID } from 'node:crypto';
+
 import { Command } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
 import { UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
@@ -21,10 +21,10 @@ import { createProgress, isLive } from '../../output/progress.ts';
 import { throttleProgress } from '../../output/progress-throttle.ts';
 import { createHostsProgress } from '../../tui/hosts-progress.ts';
 import { type ClusterContext, openCluster } from '../context/cluster.ts';
-import { getOperatorId } from '../context/director-session.ts';
 import { handleInterrupts } from '../context/interrupt.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
-import { collectRepeated } from '../drain/drain-command.ts';
+import { createLockHolder, getOperatorId } from '../context/operator.ts';
+import { collectRepeated } from '../context/shared-options.ts';
 import {
   buildMaintenanceDocument,
   formatDryRun,
@@ -188,7 +188,7 @@ async function acquireLock(
   signal: AbortSignal,
   onWait: (host: string, why: string) => void,
 ) {
-  const holder = { token: randomUUID(), who: getOperatorId(), since: new Date().toISOString(), why };
+  const holder = createLockHolder(why);
   await directorConnections.lock(holder, { signal, onWait }).catch((error: unknown) => {
     throw toLockFailure(error, signal);
   });

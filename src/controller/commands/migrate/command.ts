@@ -1,4 +1,5 @@
 /** `lvsctl migrate DIRECTOR`: replaces keepalived with lvs-agent on one director, or reverts that. */
+
 import { posix } from 'node:path';
 import { Command } from 'commander';
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
@@ -15,12 +16,12 @@ import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import { listMixedConfigs } from '../../host/desired/mixed-cluster.ts';
 import { type KeepalivedFacts, keepalivedFact } from '../../host/facts/keepalived.ts';
 import { isKeepalivedRunning, KEEPALIVED_UNIT } from '../../host/operations/keepalived-service.ts';
-import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
+import { EXIT, getRunOutcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
-import { canPrompt, confirm } from '../../output/prompt.ts';
 import { type ClusterContext, type ClusterOptions, openCluster, readCluster, sha256Hex } from '../context/cluster.ts';
 import { runUnderLock } from '../context/locked-run.ts';
+import { requireConfirmation } from '../context/operator.ts';
 import { type CheckedMigration, printMigrationPlan, printMigrationResult } from './render.ts';
 
 interface MigrateOptions extends ClusterOptions {
@@ -212,12 +213,8 @@ function createIncludeResolver({ files }: KeepalivedFacts): IncludeResolver {
 }
 
 async function confirmMigration(output: Output, { director, back }: MigrationPlan): Promise<void> {
-  if (!canPrompt(output))
-    throw new Failure(EXIT.badInput, 'cannot ask for confirmation: there is no terminal', [
-      'use --yes to migrate without confirmation',
-    ]);
-  const what = back ? `Restore keepalived on ${director}?` : `Migrate ${director}?`;
-  if (!(await confirm(what))) throw new Failure(EXIT.interrupted, 'cancelled: nothing was changed');
+  const question = back ? `Restore keepalived on ${director}?` : `Migrate ${director}?`;
+  await requireConfirmation(output, 'migrate', question);
 }
 
 async function migrateUnderLock(
@@ -240,8 +237,4 @@ async function migrateUnderLock(
       others: run.hosts.filter((hostRun) => hostRun !== host),
     });
   });
-}
-
-function getRunOutcome(ended: RunOutcome): Outcome {
-  return ended === 'stopped' ? 'interrupted' : ended;
 }

@@ -2,7 +2,6 @@
 
 import { randomBytes, scryptSync } from 'node:crypto';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { hostname, userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
 import {
@@ -15,6 +14,7 @@ import {
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { type ClusterContext, sha256Hex } from '../context/cluster.ts';
+import { getOperatorId } from '../context/operator.ts';
 import type { SelectionOptions } from '../context/shared-options.ts';
 import { describeFileError, getTopologyPath } from '../context/topology.ts';
 
@@ -34,7 +34,7 @@ export async function savePlan(file: string, planned: PlanToSave, options: Selec
     lvsctl: 'plan',
     schema: 1,
     madeAt: new Date().toISOString(),
-    madeBy: `${userInfo().username}@${hostname()}`,
+    madeBy: getOperatorId(),
     cluster: config.cluster,
     topology: resolve(getTopologyPath(options)),
     inventory: inventory === null ? null : resolve(inventory),

@@ -21,7 +21,14 @@ import { type ClusterOptions, openCluster, type RefreshableSnapshot, readCluster
 import type { Interrupt } from '../context/interrupt.ts';
 import { type LockedRunOptions, runUnderLock } from '../context/locked-run.ts';
 import { requireHostsUnused, requireRemovalsAllowed } from '../context/removal-guards.ts';
-import { drainHosts, failoverFrom, type TrafficContext, undrainHosts, waitUntilHealthy } from './traffic-modules.ts';
+import {
+  createFailedResult,
+  drainHosts,
+  failoverFrom,
+  type TrafficContext,
+  undrainHosts,
+  waitUntilHealthy,
+} from './traffic-modules.ts';
 
 export interface ClusterModulesContext extends Pick<TrafficContext, 'config' | 'doing' | 'taken'> {
   readonly interrupt: Interrupt;
@@ -141,10 +148,6 @@ async function runLockedTask(
     ended: await work(run),
   }));
   return new Map([...predicted].map(([host, request]) => [host, getHostResult(hosts, host, request, ended)]));
-}
-
-function createFailedResult(msg: string): ModuleResult {
-  return { changed: false, failed: true, msg };
 }
 
 function formatBlockers(plans: readonly HostPlan[]): string {

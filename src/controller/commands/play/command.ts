@@ -1,4 +1,5 @@
 /** `lvsctl play`: runs an Ansible-style playbook on the hosts of a topology or an inventory. */
+
 import { Command } from 'commander';
 import { EXIT, exitCodeToOutcome, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
@@ -13,8 +14,8 @@ import type { PlayOptions } from '../../playbook/run/run-context.ts';
 import { type PlaybookOutcome, runPlaybook } from '../../playbook/run/run-playbook.ts';
 import type { ClusterOptions } from '../context/cluster.ts';
 import { handleInterrupts } from '../context/interrupt.ts';
+import { collectRepeated } from '../context/shared-options.ts';
 import { reportInvalidFile } from '../context/topology.ts';
-import { collectRepeated } from '../drain/drain-command.ts';
 import { createPlaybookCluster } from './cluster-modules.ts';
 import { parseExtraVars } from './extra-vars.ts';
 import { formatPlayList, listPlays } from './list-plays.ts';

@@ -2,12 +2,13 @@
  * Records playbook runs in the local run history, so that `--limit @failed` can select the hosts that failed in the
  * last run.
  */
+
 import { resolve } from 'node:path';
 import { findLastFailedHosts as failedLastTime, openRunHistory } from '../../cluster/run-history.ts';
 import type { Playbook } from '../../playbook/definition/playbook.ts';
 import type { PlayEvent } from '../../playbook/run/play-events.ts';
 import type { PlaybookOutcome } from '../../playbook/run/run-playbook.ts';
-import { getOperatorId } from '../context/director-session.ts';
+import { getOperatorId } from '../context/operator.ts';
 
 /** Playbook runs are recorded under this key instead of a cluster name. */
 function getHistoryKey({ file }: Playbook): string {

@@ -2,7 +2,7 @@
  * Implements the playbook modules drain, undrain, failover and wait_healthy. The first three behave like the lvsctl
  * commands.
  */
-import { randomUUID } from 'node:crypto';
+
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Config } from '../../../model/config/config.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
@@ -32,13 +32,9 @@ import type { ModuleResult } from '../../playbook/definition/module.ts';
 import { decideUndrain, excludeForeignDrains, type UndrainDecision } from '../../playbook/drain-ownership.ts';
 import { findHealthProblem } from '../../playbook/host-health.ts';
 import { type ClusterOptions, openCluster } from '../context/cluster.ts';
-import {
-  type DirectorSession,
-  getOperatorId,
-  resolveDrainTargets,
-  withDirectors,
-} from '../context/director-session.ts';
+import { type DirectorSession, resolveDrainTargets, withDirectors } from '../context/director-session.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
+import { createLockHolder, getOperatorId } from '../context/operator.ts';
 
 export interface TrafficContext {
   readonly config: Config;
@@ -159,7 +155,7 @@ function mapAllTo(names: readonly string[], result: ModuleResult): ResultsByHost
   return new Map(names.map((name) => [name, result]));
 }
 
-function createFailedResult(msg: string): ModuleResult {
+export function createFailedResult(msg: string): ModuleResult {
   return { changed: false, failed: true, msg };
 }
 
@@ -253,10 +249,6 @@ async function handOverRole(
   if (result.outcome === 'refused')
     return `failover refused: ${formatConnectionCount(result.lost)} would be lost (NAT)`;
   return (result.left ?? 0) > 0 ? `${formatConnectionCount(result.left ?? 0)} not yet synced to ${move.to}` : null;
-}
-
-function createLockHolder(why: string) {
-  return { token: randomUUID(), who: getOperatorId(), since: new Date().toISOString(), why };
 }
 
 /** Returns the next instance that the director must hand over, or undefined if none is left. */

@@ -1,4 +1,5 @@
 /** `lvsctl status`: prints the VRRP states and IPVS tables of all directors, once or every second. */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import { Command } from 'commander';
 import { formatUtcTime } from '../../../model/status/drain.ts';
@@ -16,7 +17,7 @@ import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { type ClusterOptions, openCluster } from '../context/cluster.ts';
 import { runUntilInterrupted } from '../context/interrupt.ts';
-import { collectRepeated } from '../drain/drain-command.ts';
+import { collectRepeated } from '../context/shared-options.ts';
 import {
   buildStatusDocument,
   filterByServices,

@@ -2,12 +2,13 @@
  * Executes operations started in `lvsctl top`. All but a weight change run the normal lvsctl command, with all its
  * safety checks.
  */
+
 import { execFile } from 'node:child_process';
 import { createDirectorAgent } from '../../cluster/director-agent.ts';
 import type { LiveDirector } from '../../cluster/live-director.ts';
 import type { ClusterOperation } from '../../tui/state/operation-dialogs.ts';
 import type { ClusterOptions } from '../context/cluster.ts';
-import { getOperatorId } from '../context/director-session.ts';
+import { getOperatorId } from '../context/operator.ts';
 import { getTopologyPath } from '../context/topology.ts';
 
 /** Returns the lvsctl arguments that perform the operation. */

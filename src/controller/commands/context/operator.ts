@@ -1,0 +1,30 @@
+/** Identifies the operator in locks, drains, saved plans and the run history, and asks them to confirm changes. */
+import { randomUUID } from 'node:crypto';
+import { hostname, userInfo } from 'node:os';
+import type { LockHolder } from '../../cluster/lock.ts';
+import { EXIT } from '../../output/exit-code.ts';
+import { Failure } from '../../output/failure.ts';
+import type { Output } from '../../output/output.ts';
+import { canPrompt, confirm } from '../../output/prompt.ts';
+
+/** Returns `user@host`. */
+export function getOperatorId(): string {
+  return `${userInfo().username}@${hostname()}`;
+}
+
+/** @param why - the purpose of the run, shown to other runs that wait for the lock */
+export function createLockHolder(why: string): LockHolder {
+  return { token: randomUUID(), who: getOperatorId(), since: new Date().toISOString(), why };
+}
+
+/**
+ * @param command - the name of the command, for the hint about --yes
+ * @throws Failure (bad input) if there is no terminal, or (interrupted) if the operator declines
+ */
+export async function requireConfirmation(output: Output, command: string, question: string): Promise<void> {
+  if (!canPrompt(output))
+    throw new Failure(EXIT.badInput, 'cannot ask for confirmation: there is no terminal', [
+      `use --yes to ${command} without confirmation`,
+    ]);
+  if (!(await confirm(question))) throw new Failure(EXIT.interrupted, 'cancelled: nothing was changed');
+}
