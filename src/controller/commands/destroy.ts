@@ -1,7 +1,7 @@
 /** `lvsctl destroy`: removes everything that apply installed, and nothing else. */
 
 import { Command } from 'commander';
-import { destroyHosts, listRemainingModules, planDestroy as undoing } from '../cluster/destroy/destroy.ts';
+import { destroyHosts, listRemainingModules, planDestroy } from '../cluster/destroy/destroy.ts';
 import { findInUseReasons, type InUseReason } from '../cluster/destroy/in-use.ts';
 import type { HostFailure } from '../cluster/failure.ts';
 import { closeHostConnections, type HostSnapshot } from '../cluster/hosts.ts';
@@ -58,7 +58,7 @@ async function destroy(options: DestroyOptions): Promise<number> {
   const cluster = await openCluster(options, { isWhole: true });
   const snapshot = await readCluster(cluster);
   try {
-    const destroyPlan = planDestroy(snapshot, options.limit === undefined ? null : cluster.isSelected);
+    const destroyPlan = buildDestroyPlan(snapshot, options.limit === undefined ? null : cluster.isSelected);
     const { plans, failures, only } = destroyPlan;
     for (const { message, hints } of failures) output.error([message, ...hints].join('\n  '));
     const isBlocked = failures.length > 0 && !options.partial;
@@ -105,7 +105,7 @@ interface DestroyPlan {
 }
 
 /** @param isSelected - null selects all hosts */
-function planDestroy(snapshot: RefreshableSnapshot, isSelected: ClusterContext['isSelected'] | null): DestroyPlan {
+function buildDestroyPlan(snapshot: RefreshableSnapshot, isSelected: ClusterContext['isSelected'] | null): DestroyPlan {
   const { config, readings } = snapshot;
   const selected = readings.filter(({ target }) => isSelected?.(target.wanted.host) ?? true);
   const plans = selected.map((reading) => planHostDestroy(reading, snapshot));
@@ -133,7 +133,7 @@ function planHostDestroy(reading: HostSnapshot, { shared }: RefreshableSnapshot)
     problems: [],
     warnings: [],
     unmanaged: false,
-    changes: 'facts' in reading ? undoing(reading, shared) : [],
+    changes: 'facts' in reading ? planDestroy(reading, shared) : [],
     failure: 'failure' in reading ? reading.failure : null,
   };
 }

@@ -80,13 +80,13 @@ async function run(options: DoctorOptions): Promise<number> {
 
 function printFindings(findings: readonly Finding[], cluster: string, output: Output): void {
   const { style } = output;
-  for (const { severity, step, what, seen, mend } of findings) {
+  for (const { severity, step, what, seen: evidence, mend: fixes } of findings) {
     const sign = severity === 'problem' ? style.bad('✗') : style.attention('·');
     const lines = [
       `${sign} ${step}: ${escapeControlChars(what)}`,
-      `    ${style.dim('evidence:')} ${escapeControlChars(seen)}`,
+      `    ${style.dim('evidence:')} ${escapeControlChars(evidence)}`,
     ];
-    output.text([...lines, ...mend.map((line) => `    ${style.good('fix:')} ${escapeControlChars(line)}`)].join('\n'));
+    output.text([...lines, ...fixes.map((line) => `    ${style.good('fix:')} ${escapeControlChars(line)}`)].join('\n'));
   }
   const problems = findings.filter(({ severity }) => severity === 'problem').length;
   const count = `${problems} problem${problems === 1 ? '' : 's'} found in ${cluster}`;

@@ -96,13 +96,13 @@ async function printStoredEvents(
   output: Output,
 ): Promise<number> {
   const { signal } = new AbortController();
-  const read = await Promise.all(
+  const results = await Promise.all(
     directors.map((target) =>
       fetchStoredEvents(target, connect, signal).catch((error: unknown) => toHostFailure(target.wanted.host, error)),
     ),
   );
-  show(sortEvents(read.flatMap((item) => (Array.isArray(item) ? item : []))));
-  const failures = read.flatMap((item) => (Array.isArray(item) ? [] : [item]));
+  show(sortEvents(results.flatMap((result) => (Array.isArray(result) ? result : []))));
+  const failures = results.flatMap((result) => (Array.isArray(result) ? [] : [result]));
   for (const { message, hints } of failures) output.warn([message, ...hints].join('\n  '));
   return failures.length < directors.length ? EXIT.success : toExitCode(failures.map(({ kind }) => kind));
 }

@@ -67,13 +67,13 @@ async function release(options: ReleaseOptions): Promise<number> {
           ['wait for it to finish, or terminate it with: lvsctl lock release --force'],
         );
       return Promise.all(
-        locks.map(async (seen) => {
-          if (seen.lock === null || seen.connection === null) return seen;
+        locks.map(async (entry) => {
+          if (entry.lock === null || entry.connection === null) return entry;
           try {
-            await breakLock(seen.connection);
-            return seen;
+            await breakLock(entry.connection);
+            return entry;
           } catch (error) {
-            return { ...seen, failure: toHostFailure(seen.director, error) };
+            return { ...entry, failure: toHostFailure(entry.director, error) };
           }
         }),
       );

@@ -61,7 +61,7 @@ export interface TerminalCapabilities {
   /** Whether output must be limited to ASCII. */
   readonly ascii: boolean;
   /** Whether a screen reader is in use. */
-  readonly spoken: boolean;
+  readonly screenReader: boolean;
 }
 
 export interface OutputStreams {
@@ -112,7 +112,7 @@ export function createOutput(options: GlobalOptions = {}, streams: OutputStreams
 }
 
 function detectCapabilities(color: boolean, env: OutputStreams['env']): TerminalCapabilities {
-  return { color, ascii: !isUtf8Locale(env), spoken: env['INK_SCREEN_READER'] === 'true' };
+  return { color, ascii: !isUtf8Locale(env), screenReader: env['INK_SCREEN_READER'] === 'true' };
 }
 
 const failedSinks = new WeakSet<Sink>();

@@ -42,7 +42,7 @@ export function createProgress(output: Output, options: ProgressOptions = {}): P
 
 /** Whether lines may be redrawn in place. A screen reader would read every redraw aloud. */
 export function isLive({ interactive, screen }: Output): boolean {
-  return interactive && !screen.spoken;
+  return interactive && !screen.screenReader;
 }
 
 /** Also writes progress to the run log, which `lvsctl top` shows in its runs view, even in another terminal. */

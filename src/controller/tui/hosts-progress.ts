@@ -26,7 +26,7 @@ export interface HostProgressRow extends HostActivity {
 export interface HostsProgressOptions {
   readonly now?: () => number;
   /** Whether the table stays at the end. Use false if other output reports each host's result. @default true */
-  readonly stays?: boolean;
+  readonly keepsLines?: boolean;
 }
 
 export interface HostsProgress extends Progress {
@@ -35,7 +35,7 @@ export interface HostsProgress extends Progress {
 }
 
 export function createHostsProgress({ messages, screen }: Output, options: HostsProgressOptions = {}): HostsProgress {
-  const { now = Date.now, stays = true } = options;
+  const { now = Date.now, keepsLines = true } = options;
   const theme = createTheme(screen);
   const lines = new LiveLines(messages);
   const hosts = new Map<string, HostProgressRow>();
@@ -66,7 +66,7 @@ export function createHostsProgress({ messages, screen }: Output, options: Hosts
     },
     end() {
       clearInterval(ticking);
-      const left = stays ? [...hosts.values()].flatMap(toFinalRows) : [];
+      const left = keepsLines ? [...hosts.values()].flatMap(toFinalRows) : [];
       lines.leave(renderHostLines(left, { room: left.length, width: lines.width, nowMs: now(), theme }));
       hosts.clear();
     },
@@ -103,35 +103,35 @@ export function renderHostLines(hosts: readonly HostProgressRow[], { width, room
   const urgency = ({ finish }: HostProgressRow): number => (finish === null ? 0 : finish === 'bad' ? 1 : 2);
   const rows = fitsAll ? hosts : hosts.toSorted((a, b) => urgency(a) - urgency(b)).slice(0, Math.max(0, room - 1));
   const listing = createListing(buildTable(rows, nowMs, theme), DEFAULT_LIST_SETTINGS);
-  const look = { look: DEFAULT_LIST_SETTINGS, selected: -1, marks: new Set<string>(), theme };
-  const { rows: lines } = renderGrid(listing, { width, from: 0, to: rows.length, ...look });
+  const settings = { settings: DEFAULT_LIST_SETTINGS, selected: -1, marks: new Set<string>(), theme };
+  const { rows: lines } = renderGrid(listing, { width, from: 0, to: rows.length, ...settings });
   const rest = hosts.length - rows.length;
-  return fitsAll ? [...lines] : [...lines, theme.paint('dim', `  ${theme.sign.more} and ${rest} more`)];
+  return fitsAll ? [...lines] : [...lines, theme.paint('dim', `  ${theme.symbols.more} and ${rest} more`)];
 }
 
 function buildTable(
   rows: readonly HostProgressRow[],
   nowMs: number,
-  { sign }: Theme,
+  { symbols }: Theme,
 ): TableDefinition<HostProgressRow> {
   return {
     columns: [
       { title: '', text: ({ host }) => host },
       {
         title: '',
-        text: ({ finish }) => getHostStateCell(finish, true, sign).text,
-        tone: ({ finish }) => getHostStateCell(finish, true, sign).tone,
+        text: ({ finish }) => getHostStateCell(finish, true, symbols).text,
+        tone: ({ finish }) => getHostStateCell(finish, true, symbols).tone,
       },
       {
         title: '',
         align: 'right',
-        spare: 1,
+        dropOrder: 1,
         text: ({ finish, at, beganAt }) => formatAge((finish === null ? nowMs : at) - beganAt),
       },
       { title: '', isWide: true, text: ({ what }) => what },
     ],
     rows,
-    keyOf: ({ host }) => host,
+    getKey: ({ host }) => host,
     empty: '',
   };
 }

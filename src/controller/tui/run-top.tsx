@@ -10,10 +10,10 @@ import type { Store } from './state/store.ts';
 export interface RunTopOptions {
   readonly store: Store;
   readonly isAscii: boolean;
-  readonly isSpoken: boolean;
+  readonly isScreenReader: boolean;
   readonly refresh: () => void;
   /** Resolves to a one-line result message. */
-  readonly executeOperation: (order: ClusterOperation) => Promise<string>;
+  readonly executeOperation: (operation: ClusterOperation) => Promise<string>;
 }
 
 const TICK_MS = 100;
@@ -22,21 +22,27 @@ const TICK_MS = 100;
  * Runs until the operator quits.
  * @returns the exit code
  */
-export async function runTop({ store, isAscii, isSpoken, refresh, executeOperation }: RunTopOptions): Promise<number> {
+export async function runTop({
+  store,
+  isAscii,
+  isScreenReader,
+  refresh,
+  executeOperation,
+}: RunTopOptions): Promise<number> {
   let code: number = EXIT.success;
   const runEffect = (effect: Effect, app: ReturnType<typeof useApp>): void => {
     if (effect.type === 'interrupt') code = EXIT.interrupted;
     if (effect.type === 'quit' || effect.type === 'interrupt') app.exit();
     else if (effect.type === 'suspend') void app.suspendTerminal(stopUntilForeground);
     else if (effect.type === 'refresh') refresh();
-    else void executeOperation(effect.order).then((note) => store.dispatch({ type: 'tell', note }));
+    else void executeOperation(effect.operation).then((note) => store.dispatch({ type: 'show-note', note }));
   };
   const instance = render(<App store={store} isAscii={isAscii} runEffect={runEffect} />, {
     exitOnCtrlC: false,
     patchConsole: false,
     interactive: true,
-    alternateScreen: !isSpoken,
-    isScreenReaderEnabled: isSpoken,
+    alternateScreen: !isScreenReader,
+    isScreenReaderEnabled: isScreenReader,
   });
   const end = (signal: NodeJS.Signals): void => {
     code = signal === 'SIGINT' ? EXIT.interrupted : EXIT.success;

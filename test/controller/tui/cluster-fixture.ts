@@ -89,11 +89,11 @@ export function createModel(
   change: Partial<Model> = {},
   kept: Preferences = DEFAULT_PREFERENCES,
 ): Model {
-  const heardMs = Math.max(...cluster.directors.map((director) => director.heardMs));
+  const updatedMs = Math.max(...cluster.directors.map((director) => director.updatedMs));
   return {
     cluster,
     ui: createUiState(kept),
-    nowMs: heardMs,
+    nowMs: updatedMs,
     connections: null,
     runs: [],
     isReadonly: false,

@@ -57,9 +57,9 @@ export async function openCluster(options: ClusterOptions, { isWhole = false } =
   const connections = new Map(hosts.map((host) => [host.name, connectionTo(host)] as const));
   const { createConnect } = await import('../../transport/ssh/connect.ts');
   const wanted = buildDesiredHosts(config).filter(({ host }) => isWhole || isSelected(host));
-  const targets = wanted.flatMap((item) => {
-    const connection = connections.get(item.host);
-    return connection === undefined ? [] : [{ wanted: item, connection }];
+  const targets = wanted.flatMap((desired) => {
+    const connection = connections.get(desired.host);
+    return connection === undefined ? [] : [{ wanted: desired, connection }];
   });
   const leftOut = config.directors.flatMap(({ name }) =>
     isWhole || isSelected(name) ? [] : (connections.get(name) ?? []),
@@ -89,7 +89,7 @@ export async function readCluster(
   // Hash the agent releases while the facts are being gathered.
   const hashing = Promise.all([hashRelease('x64'), hashRelease('arm64')]);
   const localRelease = hashing.then(([x64, arm64]) => (process.arch === 'arm64' ? arm64 : x64));
-  const release = localRelease.then((item) => ('hash' in item ? item.hash : null));
+  const release = localRelease.then((built) => ('hash' in built ? built.hash : null));
   release.catch(() => undefined);
   const readings = await readHosts(targets, { connect, release });
   try {

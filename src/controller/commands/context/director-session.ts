@@ -8,11 +8,7 @@ import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { DirectorFailure } from '../../cluster/broadcast.ts';
 import { withConnectDeadline } from '../../cluster/connect-deadline.ts';
 import { createDirectorAgent, type DirectorAgent } from '../../cluster/director-agent.ts';
-import {
-  type DrainTarget,
-  resolveDrainTargets as subjectsOf,
-  UnknownNamesError,
-} from '../../cluster/drain/drain-plan.ts';
+import { type DrainTarget, resolveDrainTargets, UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
 import { findFormerRealservers } from '../../cluster/drain/former-realservers.ts';
 import { createHostFailure } from '../../cluster/failure.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
@@ -51,7 +47,7 @@ export async function withDirectors<Result>(
   // directors' drains.
   const unknownNames = names.verb === 'undrain' ? names.names.filter((name) => isUnknownRealserver(config, name)) : [];
   const rest = { ...names, names: names.names.filter((name) => !unknownNames.includes(name)) };
-  const present = rest.names.length === 0 && unknownNames.length > 0 ? [] : resolveDrainTargets(config, rest);
+  const present = rest.names.length === 0 && unknownNames.length > 0 ? [] : requireDrainTargets(config, rest);
   const watched = await openDirectors(
     targets.filter(({ wanted }) => wanted.director !== null),
     withConnectDeadline(connect),
@@ -62,7 +58,7 @@ export async function withDirectors<Result>(
     const states = views.flatMap(({ state }) => (state === null ? [] : [state]));
     if (states.length === 0) throw createNoDirectorFailure(absent, names.verb);
     const former = findFormerRealservers(states, { ...names, names: unknownNames });
-    if (former.length < unknownNames.length) resolveDrainTargets(config, names);
+    if (former.length < unknownNames.length) requireDrainTargets(config, names);
     const subjects = [...present, ...former];
     return await work({ config, subjects, states, agents: createAgents(watched, states, signal), absent });
   } finally {
@@ -78,9 +74,9 @@ function isUnknownRealserver(config: Config, name: string): boolean {
 }
 
 /** @throws Failure (bad input) if a realserver, group or service name is unknown */
-export function resolveDrainTargets(config: Config, names: Omit<DrainSelection, 'verb'>): DrainTarget[] {
+export function requireDrainTargets(config: Config, names: Omit<DrainSelection, 'verb'>): DrainTarget[] {
   try {
-    return subjectsOf(config, names);
+    return resolveDrainTargets(config, names);
   } catch (error) {
     if (!(error instanceof UnknownNamesError)) throw error;
     throw new Failure(EXIT.badInput, error.message, error.hints, { cause: error });

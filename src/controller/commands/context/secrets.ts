@@ -33,7 +33,7 @@ async function resolveValue(value: unknown): Promise<unknown> {
   if (typeof value !== 'object' || value === null) return value;
   if (isSecret(value)) return { source: 'literal', value: await fetchSecret(value) };
   const entries = await Promise.all(
-    Object.entries(value).map(async ([key, one]) => [key, await resolveValue(one)] as const),
+    Object.entries(value).map(async ([key, child]) => [key, await resolveValue(child)] as const),
   );
   return Object.fromEntries(entries);
 }

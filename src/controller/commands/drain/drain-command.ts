@@ -134,8 +134,8 @@ async function run(names: readonly string[], options: DrainCommandOptions): Prom
 }
 
 function buildScopeArgs({ service = [], topology, inventory }: DrainCommandOptions): string[] {
-  const given = (option: string, value: string | undefined): string[] => (value === undefined ? [] : [option, value]);
-  return [...service.flatMap((name) => ['--service', name]), ...given('-t', topology), ...given('-i', inventory)];
+  const toArgs = (option: string, value: string | undefined): string[] => (value === undefined ? [] : [option, value]);
+  return [...service.flatMap((name) => ['--service', name]), ...toArgs('-t', topology), ...toArgs('-i', inventory)];
 }
 
 function enforceObjections(objections: readonly string[], isForced: boolean, output: Output): void {

@@ -23,10 +23,10 @@ export function printLeftoverDrains(
   drained: readonly OverrideState[],
   hosts: readonly MaintainedHost[],
 ): void {
-  for (const item of drained) {
-    if (hosts.some(({ name }) => name === item.realserver))
-      output.note(`${formatLeftoverDrain(item)}; this run resumes its maintenance`);
-    else output.warn(`${formatLeftoverDrain(item)}; to return it to service, run lvsctl undrain ${item.realserver}`);
+  for (const drain of drained) {
+    if (hosts.some(({ name }) => name === drain.realserver))
+      output.note(`${formatLeftoverDrain(drain)}; this run resumes its maintenance`);
+    else output.warn(`${formatLeftoverDrain(drain)}; to return it to service, run lvsctl undrain ${drain.realserver}`);
   }
 }
 

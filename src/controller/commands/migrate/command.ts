@@ -5,7 +5,7 @@ import { Command } from 'commander';
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import { closeHostConnections, type HostSnapshot } from '../../cluster/hosts.ts';
 import { type DirectorMigrationState, getMigrationState } from '../../cluster/migration/director-state.ts';
-import { migrate as performed } from '../../cluster/migration/migrate.ts';
+import { migrate as runMigration } from '../../cluster/migration/migrate.ts';
 import { type MigrationPlan, planMigration } from '../../cluster/migration/plan.ts';
 import { withRaisedPriority } from '../../cluster/migration/raise-priority.ts';
 import { planHosts } from '../../cluster/plan/plan.ts';
@@ -228,7 +228,7 @@ async function migrateUnderLock(
   return runUnderLock({ ...snapshot, why, absent: unread }, output, async (run) => {
     const host = run.hosts.find(({ target }) => target.wanted.host === migration.director);
     if (host === undefined) return 'failed';
-    return performed({
+    return runMigration({
       config,
       keepalived,
       migration,

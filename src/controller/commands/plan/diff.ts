@@ -1,7 +1,7 @@
 /** Implements `--diff`: shows changes inside managed files and in the agents' configuration. */
 import { structuredPatch } from 'diff';
 import type { HostSnapshot } from '../../cluster/hosts.ts';
-import { diffAgentConfig as configChange } from '../../cluster/plan/config-diff.ts';
+import { diffAgentConfig } from '../../cluster/plan/config-diff.ts';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { FileChange } from '../../host/operations/managed-files.ts';
@@ -22,18 +22,18 @@ export async function collectFileChanges(
   const changes = plans.map(async (plan) => {
     const reading = readings.find(({ target }) => target.wanted.host === plan.host);
     const hasConfigChange = plan.changes.some(({ what }) => what.startsWith('configuration,'));
-    const settings = hasConfigChange && reading !== undefined ? await diffAgentConfig(reading) : [];
+    const settings = hasConfigChange && reading !== undefined ? await fetchAgentConfigChanges(reading) : [];
     return [plan.host, [...plan.files, ...settings]] as const;
   });
   return new Map(await Promise.all(changes));
 }
 
-async function diffAgentConfig(reading: HostSnapshot): Promise<FileChange[]> {
+async function fetchAgentConfigChanges(reading: HostSnapshot): Promise<FileChange[]> {
   const { director } = reading.target.wanted;
   if (!('connection' in reading) || director === null) return [];
   const text = `[ ! -e ${quote(AGENT_PATHS.config)} ] || cat ${quote(AGENT_PATHS.config)}`;
   const { steps } = await reading.connection.runScript([{ name: 'configuration', text }]);
-  return configChange(steps[0]?.stdout ?? '', director.configText);
+  return diffAgentConfig(steps[0]?.stdout ?? '', director.configText);
 }
 
 export function formatDiff(changes: readonly FileChange[], style: Style): string[] {

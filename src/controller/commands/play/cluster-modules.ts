@@ -3,7 +3,7 @@
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import { findAbsentDirectors, isApplyBlocked } from '../../cluster/apply/partial.ts';
 import type { ApplyPhase } from '../../cluster/apply/phases.ts';
-import { applyPhase as applyPart, findPhaseBlocker, listPhaseChanges } from '../../cluster/apply/phases.ts';
+import { applyPhase, findPhaseBlocker, listPhaseChanges } from '../../cluster/apply/phases.ts';
 import type { HostRun, Run } from '../../cluster/apply/run.ts';
 import { destroyHosts, planDestroy } from '../../cluster/destroy/destroy.ts';
 import { findInUseReasons } from '../../cluster/destroy/in-use.ts';
@@ -46,7 +46,7 @@ export function createPlaybookCluster(
   const context: TrafficContext = { ...sharedContext, options, signal, stopping: () => signal.aborted };
   return {
     apply: (part, hosts, check, removals = 0) =>
-      applyPhase(options, output, part, { hosts, check, interrupt, removals }),
+      runApplyTask(options, output, part, { hosts, check, interrupt, removals }),
     undo: (hosts, check) => removeHosts(options, output, { hosts, check, interrupt }),
     drain: (realservers, request) => drainHosts(context, realservers, request),
     undrain: (realservers, request) => undrainHosts(context, realservers, request),
@@ -63,7 +63,7 @@ interface TaskRequest {
   readonly interrupt: Interrupt;
 }
 
-async function applyPhase(
+async function runApplyTask(
   options: ClusterOptions,
   output: Output,
   part: ApplyPhase,
@@ -94,7 +94,7 @@ async function applyPhase(
       interrupt,
       connect: cluster.connect,
     };
-    return await runLockedTask(lockRequest, output, predicted, (run) => applyPart(run, part, hosts));
+    return await runLockedTask(lockRequest, output, predicted, (run) => applyPhase(run, part, hosts));
   } finally {
     await closeHostConnections(snapshot.readings);
   }

@@ -19,7 +19,7 @@ import { createConnectionResolver } from '../context/host-connections.ts';
 import { readInventory } from '../context/inventory.ts';
 import { resolveSecrets } from '../context/secrets.ts';
 import { getTopologyPath, readTopology } from '../context/topology.ts';
-import { findLastFailedHosts } from './run-history.ts';
+import { findFailedPlayHosts } from './run-history.ts';
 
 export interface PlaybookHosts {
   /** null if no topology was given and none is needed. */
@@ -95,7 +95,7 @@ async function resolveLimit(
   hosts: readonly PlayHost[],
 ): Promise<readonly string[] | null> {
   if (limit === undefined) return null;
-  const failed = limit.includes('@failed') ? await findLastFailedHosts(playbook) : [];
+  const failed = limit.includes('@failed') ? await findFailedPlayHosts(playbook) : [];
   if (failed === null)
     throw new Failure(EXIT.badInput, '--limit @failed: this machine has no record of an earlier run of this playbook');
   const matched = matchHosts(limit, indexHostsByGroup(hosts), new Map([['failed', failed]]));

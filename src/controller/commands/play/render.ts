@@ -26,8 +26,8 @@ export function createPlayReporter(output: Output, diff: boolean, now: () => Dat
   output.event(STREAM_VERSION);
   let live: HostsProgress | undefined;
   const progress = createProgress(output, {
-    live: (item) => {
-      live = createHostsProgress(item, { stays: false });
+    live: (liveOutput) => {
+      live = createHostsProgress(liveOutput, { keepsLines: false });
       return live;
     },
   });

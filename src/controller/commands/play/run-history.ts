@@ -4,7 +4,7 @@
  */
 
 import { resolve } from 'node:path';
-import { findLastFailedHosts as failedLastTime, openRunHistory } from '../../cluster/run-history.ts';
+import { findLastFailedHosts, openRunHistory } from '../../cluster/run-history.ts';
 import type { Playbook } from '../../playbook/definition/playbook.ts';
 import type { PlayEvent } from '../../playbook/run/play-events.ts';
 import type { PlaybookOutcome } from '../../playbook/run/run-playbook.ts';
@@ -16,8 +16,8 @@ function getHistoryKey({ file }: Playbook): string {
 }
 
 /** Returns null if no earlier run of the playbook is recorded on this machine. */
-export function findLastFailedHosts(playbook: Playbook): Promise<string[] | null> {
-  return failedLastTime(getHistoryKey(playbook));
+export function findFailedPlayHosts(playbook: Playbook): Promise<string[] | null> {
+  return findLastFailedHosts(getHistoryKey(playbook));
 }
 
 export interface PlayHistory {

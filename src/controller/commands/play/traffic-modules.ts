@@ -32,7 +32,7 @@ import type { ModuleResult } from '../../playbook/definition/module.ts';
 import { decideUndrain, excludeForeignDrains, type UndrainDecision } from '../../playbook/drain-ownership.ts';
 import { findHealthProblem } from '../../playbook/host-health.ts';
 import { type ClusterOptions, openCluster } from '../context/cluster.ts';
-import { type DirectorSession, resolveDrainTargets, withDirectors } from '../context/director-session.ts';
+import { type DirectorSession, requireDrainTargets, withDirectors } from '../context/director-session.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
 import { createLockHolder, getOperatorId } from '../context/operator.ts';
 
@@ -49,13 +49,13 @@ export interface TrafficContext {
 export async function drainHosts(
   context: TrafficContext,
   hosts: readonly string[],
-  wish: DrainTaskOptions,
+  task: DrainTaskOptions,
 ): Promise<ResultsByHost> {
-  const names = filterServingHosts(context.config, hosts, wish.services);
+  const names = filterServingHosts(context.config, hosts, task.services);
   const others = mapAllTo(hosts, { changed: false });
   if (names.length === 0) return others;
-  const request = { verb: 'drain', names, services: wish.services } as const;
-  const work = (session: DirectorSession) => executeDrain(context, session, names, wish);
+  const request = { verb: 'drain', names, services: task.services } as const;
+  const work = (session: DirectorSession) => executeDrain(context, session, names, task);
   return new Map([...others, ...(await withDirectors(context.options, request, work, context.signal))]);
 }
 
@@ -64,7 +64,7 @@ export async function drainHosts(
  * @throws Failure (bad input) if a service is unknown
  */
 function filterServingHosts(config: Config, hosts: readonly string[], wanted: readonly string[] | null): string[] {
-  resolveDrainTargets(config, { names: [], services: wanted });
+  requireDrainTargets(config, { names: [], services: wanted });
   const selected = config.services.filter(({ name }) => wanted === null || wanted.includes(name));
   return hosts.filter((host) => selected.some(({ realservers }) => realservers.some(({ name }) => name === host)));
 }

@@ -108,9 +108,9 @@ async function top(options: TopOptions): Promise<number> {
     return await runTop({
       store,
       isAscii,
-      isSpoken: options.screenReader ?? process.env['INK_SCREEN_READER'] === 'true',
+      isScreenReader: options.screenReader ?? process.env['INK_SCREEN_READER'] === 'true',
       refresh: () => connections.poll(),
-      executeOperation: (order) => executeOperation(order, options, directors),
+      executeOperation: (operation) => executeOperation(operation, options, directors),
     });
   } finally {
     unsubscribe();

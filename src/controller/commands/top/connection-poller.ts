@@ -17,13 +17,13 @@ export function startConnectionPoller(store: Store, directors: readonly LiveDire
     const results = await Promise.allSettled(directors.map(fetchConnectionReport));
     isPolling = false;
     const reports = new Map<string, ConnectionReport>();
-    const silent = new Map<string, string>();
+    const errors = new Map<string, string>();
     for (const [index, result] of results.entries()) {
       const name = directors[index]?.name ?? '';
       if (result.status === 'fulfilled') reports.set(name, result.value);
-      else silent.set(name, (result.reason as Error).message);
+      else errors.set(name, (result.reason as Error).message);
     }
-    store.set({ connections: { reports, silent } });
+    store.set({ connections: { reports, errors } });
   };
   const timer = setInterval(() => {
     if (performance.now() - lastPollMs >= POLL_INTERVAL_MS) void poll();

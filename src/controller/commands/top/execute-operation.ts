@@ -12,20 +12,20 @@ import { getOperatorId } from '../context/operator.ts';
 import { getTopologyPath } from '../context/topology.ts';
 
 /** Returns the lvsctl arguments that perform the operation. */
-export function buildCommandArgs(order: Exclude<ClusterOperation, { deed: 'weight' }>): string[] {
-  if (order.deed === 'failover') return ['failover', order.instance, '--no-wait'];
-  const where = order.service === null ? [] : ['--service', order.service];
-  return [order.deed, ...order.realservers, ...where];
+export function buildCommandArgs(operation: Exclude<ClusterOperation, { kind: 'weight' }>): string[] {
+  if (operation.kind === 'failover') return ['failover', operation.instance, '--no-wait'];
+  const where = operation.service === null ? [] : ['--service', operation.service];
+  return [operation.kind, ...operation.realservers, ...where];
 }
 
 /** @returns a one-line result message; never rejects */
 export async function executeOperation(
-  order: ClusterOperation,
+  operation: ClusterOperation,
   options: ClusterOptions,
   directors: readonly LiveDirector[],
 ): Promise<string> {
-  if (order.deed === 'weight') return await setWeight(order, directors);
-  const commandArgs = buildCommandArgs(order);
+  if (operation.kind === 'weight') return await setWeight(operation, directors);
+  const commandArgs = buildCommandArgs(operation);
   const inventory = options.inventory === undefined ? [] : ['-i', options.inventory];
   const args = [process.argv[1] ?? '', '--no-color', '-t', getTopologyPath(options), ...inventory, ...commandArgs];
   return await new Promise((resolve) => {
@@ -38,7 +38,7 @@ export async function executeOperation(
 }
 
 async function setWeight(
-  { realservers, service, weight }: Extract<ClusterOperation, { deed: 'weight' }>,
+  { realservers, service, weight }: Extract<ClusterOperation, { kind: 'weight' }>,
   directors: readonly LiveDirector[],
 ): Promise<string> {
   const body = { realservers, services: [service], weight, owner: getOperatorId() };

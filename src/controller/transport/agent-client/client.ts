@@ -101,8 +101,8 @@ export function createAgentClient(director: string, dial: Dial): AgentClient {
       const response = await open('GET', path, undefined, signal);
       if (response.statusCode !== 200) {
         const bytes = await readBody(director, response, MAX_RESPONSE_BYTES);
-        const answer = { status: response.statusCode ?? 0, json: parseJsonBody(director, bytes) };
-        throw new AgentFailure(director, { kind: 'refused', ...parseErrorResponse(answer) });
+        const result = { status: response.statusCode ?? 0, json: parseJsonBody(director, bytes) };
+        throw new AgentFailure(director, { kind: 'refused', ...parseErrorResponse(result) });
       }
       try {
         for await (const line of splitLines(response)) yield parseJsonBody(director, Buffer.from(line));

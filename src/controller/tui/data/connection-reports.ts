@@ -4,5 +4,5 @@ import type { ConnectionReport } from '../../../model/status/connection-report.t
 export interface ConnectionReports {
   readonly reports: ReadonlyMap<string, ConnectionReport>;
   /** Error messages by the name of each director that did not respond. */
-  readonly silent: ReadonlyMap<string, string>;
+  readonly errors: ReadonlyMap<string, string>;
 }

@@ -1,7 +1,7 @@
 /** Derives the health labels of realservers and services from one director's checks. Pure. */
 
 import type { AgentState, CheckState, OverrideState, ServiceState } from '../../../model/status/agent-state.ts';
-import { findActiveDrain as drainOf } from '../../../model/status/drain.ts';
+import { findActiveDrain } from '../../../model/status/drain.ts';
 import type { Symbols, Tone } from '../layout/theme.ts';
 
 const KEY_SEPARATOR = '\u0000';
@@ -30,30 +30,30 @@ export interface HealthLabel {
 export function getRealserverHealth(
   state: AgentState | null,
   { service, realserver }: { readonly service: string | null; readonly realserver: string | null },
-  sign: Symbols,
+  symbols: Symbols,
 ): HealthLabel {
   if (state === null || realserver === null) return { word: '', tone: 'plain' };
   const checks = findChecks(state, service, realserver);
   const failed = checks.find(({ verdict }) => verdict === 'down');
-  const down: HealthLabel = { word: `${sign.fault} down`, tone: 'bad' };
-  const drained = findActiveDrain(state, service, realserver);
+  const down: HealthLabel = { word: `${symbols.fault} down`, tone: 'bad' };
+  const drained = findDrain(state, service, realserver);
   if (drained !== undefined)
     return { word: failed ? `${down.word}, drained` : 'drained', tone: failed ? 'bad' : 'attention' };
   if (failed !== undefined) return down;
   if (checks.length === 0) return { word: '', tone: 'dim' };
   if (checks.some(({ verdict }) => verdict === 'unknown'))
-    return { word: `${sign.unknown} unknown`, tone: 'attention' };
-  return { word: `${sign.master} up`, tone: 'good' };
+    return { word: `${symbols.unknown} unknown`, tone: 'attention' };
+  return { word: `${symbols.master} up`, tone: 'good' };
 }
 
 /** Returns a label like `2 of 3 up`. Counts only realservers that are checked or drained. */
 export function getServiceHealth(
   state: AgentState | null,
   { name, destinations }: ServiceState,
-  sign: Symbols,
+  symbols: Symbols,
 ): HealthLabel {
   const all = destinations
-    .map((destination) => getRealserverHealth(state, { service: name, realserver: destination.name }, sign))
+    .map((destination) => getRealserverHealth(state, { service: name, realserver: destination.name }, symbols))
     .filter(({ word }) => word !== '');
   if (all.length === 0) return { word: '', tone: 'plain' };
   const up = all.filter(({ tone }) => tone === 'good').length;
@@ -61,17 +61,19 @@ export function getServiceHealth(
 }
 
 /** Marks a label from a director with stale data, as in `? up?`. */
-export function markStale(health: HealthLabel, sign: Symbols): HealthLabel {
+export function markStale(health: HealthLabel, symbols: Symbols): HealthLabel {
   if (health.word === '') return health;
-  const words = health.word.split(' ').filter((word) => ![sign.master, sign.fault, sign.unknown].includes(word));
-  return { word: `${sign.unknown} ${words.join(' ')}?`, tone: 'attention' };
+  const words = health.word
+    .split(' ')
+    .filter((word) => ![symbols.master, symbols.fault, symbols.unknown].includes(word));
+  return { word: `${symbols.unknown} ${words.join(' ')}?`, tone: 'attention' };
 }
 
-export function findActiveDrain(
+export function findDrain(
   state: AgentState,
   service: string | null,
   realserver: string | null,
 ): OverrideState | undefined {
   if (state.overrides.length === 0 || service === null || realserver === null) return undefined;
-  return drainOf(state, realserver, service);
+  return findActiveDrain(state, realserver, service);
 }

@@ -50,7 +50,7 @@ export interface DestinationRow {
   readonly shown: DirectorService;
   readonly destination: DestinationState;
   /** Its index among the destinations of `shown`. */
-  readonly place: number;
+  readonly index: number;
   readonly all: readonly (DirectorService | undefined)[];
 }
 
@@ -85,8 +85,8 @@ export function buildTableRows({ cluster, perspective, nowMs, everyMs }: RowSour
       wanted ?? (directors[perspective] === undefined ? all.find((placed) => placed !== undefined) : undefined);
     if (shown === undefined) continue;
     rows.push({ kind: 'service', service, shown, all });
-    shown.service.destinations.forEach((destination, place) => {
-      rows.push({ kind: 'destination', service, shown, destination, place, all });
+    shown.service.destinations.forEach((destination, index) => {
+      rows.push({ kind: 'destination', service, shown, destination, index, all });
     });
   }
   return rows;
@@ -122,7 +122,7 @@ function createServingLookup(
 /** Finds the row's destination on another director. */
 export function findDestination(entry: DirectorService | undefined, row: DestinationRow): DestinationState | undefined {
   const { address, port } = row.destination;
-  const same = entry?.service.destinations[row.place];
+  const same = entry?.service.destinations[row.index];
   if (same?.address === address && same.port === port) return same;
   return entry?.service.destinations.find(
     (destination) => destination.address === address && destination.port === port,
@@ -141,7 +141,7 @@ export function getRate(row: TableRow, counter: Counter): number | null {
 }
 
 export function getRowTrend(row: TableRow): Float32Array {
-  return getTrend(row.shown.director.history, row.shown.service, row.kind === 'service' ? 0 : row.place + 1);
+  return getTrend(row.shown.director.history, row.shown.service, row.kind === 'service' ? 0 : row.index + 1);
 }
 
 export function formatEndpoint({ address, port }: { readonly address: string; readonly port: number }): string {

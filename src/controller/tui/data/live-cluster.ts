@@ -12,7 +12,7 @@ export interface LiveDirector {
   /** The latest state, which may be stale. null until the first one arrives. */
   readonly state: AgentState | null;
   /** When `state` arrived, in monotonic milliseconds. */
-  readonly heardMs: number;
+  readonly updatedMs: number;
   /** Why the director is not responding. null if it responds or is still connecting. */
   readonly silence: string | null;
   readonly foreign: DirectorView['foreign'];
@@ -32,10 +32,13 @@ export type ClusterUpdate =
   | { readonly type: 'silent'; readonly view: DirectorView }
   | { readonly type: 'event'; readonly event: AgentEvent };
 
+/** The status text of a director that has not sent its first state yet. */
+const CONNECTING = 'connecting';
+
 const MAX_EVENTS = 2_000;
 
 export function createLiveCluster(name: string, directors: readonly string[]): LiveCluster {
-  const initial = { state: null, heardMs: 0, silence: null, foreign: undefined };
+  const initial = { state: null, updatedMs: 0, silence: null, foreign: undefined };
   return {
     name,
     directors: directors.map((director) => ({ name: director, ...initial, history: new Map() })),
@@ -76,7 +79,7 @@ function updateDirector(
   }
   const { state } = update;
   const history = advanceHistory(liveDirector.history, state);
-  return { ...liveDirector, state, heardMs: nowMs, silence: null, foreign: undefined, history };
+  return { ...liveDirector, state, updatedMs: nowMs, silence: null, foreign: undefined, history };
 }
 
 /** Inserts the event in time order, because the events of different directors arrive out of order. */
@@ -91,9 +94,13 @@ const STALE_GRACE_MS = 750;
 /**
  * Returns the age of stale data in milliseconds, null if the data is current, or Infinity if no state has arrived yet.
  */
-export function getStaleAge({ state, silence, heardMs }: LiveDirector, nowMs: number, everyMs: number): number | null {
+export function getStaleAge(
+  { state, silence, updatedMs }: LiveDirector,
+  nowMs: number,
+  everyMs: number,
+): number | null {
   if (state === null) return Number.POSITIVE_INFINITY;
-  const age = nowMs - heardMs;
+  const age = nowMs - updatedMs;
   return silence !== null || age > everyMs + STALE_GRACE_MS ? age : null;
 }
 
@@ -104,7 +111,7 @@ export function toDirectorViews({ directors }: LiveCluster, nowMs: number, every
     if (foreign !== undefined) return { director, state: null, silence: null, foreign };
     const age = getStaleAge(liveDirector, nowMs, everyMs);
     if (age === null) return { director, state, silence: null };
-    return { director, state: null, silence: silence ?? (state === null ? 'connecting' : 'no response') };
+    return { director, state: null, silence: silence ?? (state === null ? CONNECTING : 'no response') };
   });
 }
 
@@ -113,11 +120,11 @@ export function listClusterAlarms(cluster: LiveCluster, nowMs: number, everyMs: 
   const views = toDirectorViews(cluster, nowMs, everyMs);
   if (views.every(({ state, foreign }) => state === null && foreign === undefined))
     return views.flatMap(({ director, silence }) =>
-      silence === null || silence === 'connecting'
+      silence === null || silence === CONNECTING
         ? []
         : [silence.startsWith(director) ? silence : `${director}: ${silence}`],
     );
-  return collectClusterAlarms(views).filter((alarm) => !alarm.endsWith(': connecting'));
+  return collectClusterAlarms(views).filter((alarm) => !alarm.endsWith(`: ${CONNECTING}`));
 }
 
 /** Formats counts as `3 active, 12 inactive connections`. */

@@ -39,9 +39,9 @@ export function advanceHistory(history: RateHistory, now: AgentState): RateHisto
 /** Stores the current rates as the newest samples. */
 function addRates(samples: Float32Array, { destinations }: ServiceState): void {
   let sum = 0;
-  destinations.forEach((destination, place) => {
+  destinations.forEach((destination, index) => {
     const rate = destination.rates?.connections ?? 0;
-    samples[(place + 2) * HISTORY_LENGTH - 1] = rate;
+    samples[(index + 2) * HISTORY_LENGTH - 1] = rate;
     sum += rate;
   });
   samples[HISTORY_LENGTH - 1] = sum;

@@ -21,8 +21,8 @@ export function getLatestHostActivity(events: readonly RunEvent[]): HostActivity
 }
 
 /** @param isRunning - whether the run is still active; a host that was busy when the run ended is shown as aborted */
-export function getHostStateCell(finish: string | null, isRunning: boolean, sign: Symbols): Omit<Cell, 'span'> {
-  if (finish === 'bad') return { text: `${sign.fault} failed`, tone: 'bad' };
-  if (finish !== null) return { text: `${sign.master} ${finish === 'changed' ? 'changed' : 'ok'}`, tone: 'plain' };
-  return { text: isRunning ? `${sign.selected} busy` : `${sign.unknown} aborted`, tone: 'plain' };
+export function getHostStateCell(finish: string | null, isRunning: boolean, symbols: Symbols): Omit<Cell, 'span'> {
+  if (finish === 'bad') return { text: `${symbols.fault} failed`, tone: 'bad' };
+  if (finish !== null) return { text: `${symbols.master} ${finish === 'changed' ? 'changed' : 'ok'}`, tone: 'plain' };
+  return { text: isRunning ? `${symbols.selected} busy` : `${symbols.unknown} aborted`, tone: 'plain' };
 }

@@ -18,7 +18,7 @@ export interface GridOptions {
   readonly to: number;
   readonly selected: number;
   readonly marks: ReadonlySet<string>;
-  readonly look: ListSettings;
+  readonly settings: ListSettings;
   readonly theme: Theme;
 }
 
@@ -29,7 +29,7 @@ export interface Grid {
 
 interface Layout {
   /** Indexes of the visible columns, in order. `widths` is indexed by column. */
-  readonly places: readonly number[];
+  readonly visible: readonly number[];
   readonly widths: readonly number[];
 }
 
@@ -39,18 +39,26 @@ export function renderGrid(listing: Listing, options: GridOptions): Grid {
   const shown = Array.from({ length }, (_, index) => listing.cells(from + index));
   const titles = listing.columns.map(({ title }) => formatColumnTitle(title, options));
   const layout = computeLayout(listing, titles, shown, width - MARGIN);
-  const head = layout.places.map((place) =>
-    fitToWidth(titles[place] ?? '', layout.widths[place] ?? 0, theme.sign.more, listing.columns[place]?.align),
+  const head = layout.visible.map((columnIndex) =>
+    fitToWidth(
+      titles[columnIndex] ?? '',
+      layout.widths[columnIndex] ?? 0,
+      theme.symbols.more,
+      listing.columns[columnIndex]?.align,
+    ),
   );
   return {
-    head: theme.paint('strong', truncate(`${' '.repeat(MARGIN)}${head.join(' '.repeat(GAP))}`, width, theme.sign.more)),
+    head: theme.paint(
+      'strong',
+      truncate(`${' '.repeat(MARGIN)}${head.join(' '.repeat(GAP))}`, width, theme.symbols.more),
+    ),
     rows: shown.map((cells, index) => renderRow(listing, layout, cells, from + index, options)),
   };
 }
 
-function formatColumnTitle(title: string, { look, theme: { sign } }: GridOptions): string {
-  if (look.sort !== title) return title;
-  return `${title}${look.isReversed ? sign.up : sign.down}`;
+function formatColumnTitle(title: string, { settings, theme: { symbols } }: GridOptions): string {
+  if (settings.sort !== title) return title;
+  return `${title}${settings.isReversed ? symbols.up : symbols.down}`;
 }
 
 function computeLayout(
@@ -61,72 +69,75 @@ function computeLayout(
 ): Layout {
   const natural = measureColumns(titles, rows);
   const heads = rows.flatMap(([first]) => (first !== undefined && first.span > 1 ? [first] : []));
-  const getDropOrder = (place: number): number => columns[place]?.spare ?? 0;
-  let places = columns.map((_column, place) => place);
+  const getDropOrder = (columnIndex: number): number => columns[columnIndex]?.dropOrder ?? 0;
+  let visible = columns.map((_column, columnIndex) => columnIndex);
   for (;;) {
     const widths = [...natural];
-    widenForSpanningCells(heads, widths, places, availableWidth);
-    const wide = places.find((place) => columns[place]?.isWide);
-    const excess = sumWidths(widths, places) - availableWidth;
+    widenForSpanningCells(heads, widths, visible, availableWidth);
+    const wide = visible.find((columnIndex) => columns[columnIndex]?.isWide);
+    const excess = sumWidths(widths, visible) - availableWidth;
     if (wide !== undefined && excess > 0) widths[wide] = Math.max(MIN_WIDE_COLUMN_WIDTH, (widths[wide] ?? 0) - excess);
-    const nextToDrop = places.reduce((best, place) => (getDropOrder(place) > getDropOrder(best) ? place : best), 0);
-    if (sumWidths(widths, places) <= availableWidth || getDropOrder(nextToDrop) === 0) return { places, widths };
-    places = places.filter((place) => getDropOrder(place) !== getDropOrder(nextToDrop));
+    const nextToDrop = visible.reduce(
+      (best, columnIndex) => (getDropOrder(columnIndex) > getDropOrder(best) ? columnIndex : best),
+      0,
+    );
+    if (sumWidths(widths, visible) <= availableWidth || getDropOrder(nextToDrop) === 0) return { visible, widths };
+    visible = visible.filter((columnIndex) => getDropOrder(columnIndex) !== getDropOrder(nextToDrop));
   }
 }
 
 function measureColumns(titles: readonly string[], rows: readonly (readonly Cell[])[]): number[] {
   const widths = titles.map(getTextWidth);
   for (const cells of rows) {
-    let place = 0;
+    let columnIndex = 0;
     for (const { text, span } of cells) {
-      if (span === 1) widths[place] = Math.max(widths[place] ?? 0, getTextWidth(text));
-      place += span;
+      if (span === 1) widths[columnIndex] = Math.max(widths[columnIndex] ?? 0, getTextWidth(text));
+      columnIndex += span;
     }
   }
   return widths;
 }
 
-function sumWidths(widths: readonly number[], places: readonly number[]): number {
-  return places.reduce((sum, place) => sum + (widths[place] ?? 0) + GAP, -GAP);
+function sumWidths(widths: readonly number[], visible: readonly number[]): number {
+  return visible.reduce((sum, columnIndex) => sum + (widths[columnIndex] ?? 0) + GAP, -GAP);
 }
 
 /** Widens the first column to fit cells that span several columns, up to 60 % of the available width. */
 function widenForSpanningCells(
   heads: readonly Cell[],
   widths: number[],
-  places: readonly number[],
+  visible: readonly number[],
   availableWidth: number,
 ): void {
   for (const { text, span } of heads) {
-    const inside = places.filter((place) => place > 0 && place < span);
-    const beside = inside.reduce((sum, place) => sum + (widths[place] ?? 0) + GAP, 0);
+    const inside = visible.filter((columnIndex) => columnIndex > 0 && columnIndex < span);
+    const beside = inside.reduce((sum, columnIndex) => sum + (widths[columnIndex] ?? 0) + GAP, 0);
     widths[0] = Math.max(widths[0] ?? 0, Math.min(getTextWidth(text), Math.floor(availableWidth * 0.6)) - beside);
   }
 }
 
 function renderRow(
   { columns, keyAt }: Listing,
-  { places, widths }: Layout,
+  { visible, widths }: Layout,
   cells: readonly Cell[],
   index: number,
   { width, selected, marks, theme }: GridOptions,
 ): string {
-  const { sign } = theme;
+  const { symbols } = theme;
   const isSelected = index === selected;
-  const signs = `${isSelected ? sign.selected : ' '}${marks.has(keyAt(index) ?? '') ? sign.marked : ' '}`;
+  const gutter = `${isSelected ? symbols.selected : ' '}${marks.has(keyAt(index) ?? '') ? symbols.marked : ' '}`;
   const parts: string[] = [];
-  let [place, left] = [0, width - MARGIN];
+  let [columnIndex, left] = [0, width - MARGIN];
   for (const { text, tone, span } of cells) {
-    const inside = places.filter((candidate) => candidate >= place && candidate < place + span);
-    const align = columns[place]?.align;
-    place += span;
+    const inside = visible.filter((candidate) => candidate >= columnIndex && candidate < columnIndex + span);
+    const align = columns[columnIndex]?.align;
+    columnIndex += span;
     if (inside.length === 0 || left <= 0) continue;
     const cell = inside.reduce((sum, item) => sum + (widths[item] ?? 0) + GAP, -GAP);
-    const shown = fitToWidth(text, Math.min(cell, left), sign.more, align);
+    const shown = fitToWidth(text, Math.min(cell, left), symbols.more, align);
     parts.push(isSelected ? shown : theme.paint(tone, shown));
     left -= cell + GAP;
   }
-  const line = `${signs}${parts.join(' '.repeat(GAP))}`;
-  return isSelected ? theme.selected(fitToWidth(line, width, sign.more)) : line;
+  const line = `${gutter}${parts.join(' '.repeat(GAP))}`;
+  return isSelected ? theme.selected(fitToWidth(line, width, symbols.more)) : line;
 }

@@ -13,7 +13,7 @@ export interface Column<Row> {
    * Drop order when space runs out: the highest value goes first, and equal values go together. @default 0 (never
    * dropped)
    */
-  readonly spare?: number;
+  readonly dropOrder?: number;
   /** Whether the column takes the remaining width, and is truncated to it. */
   readonly isWide?: boolean;
   readonly text: (row: Row) => string;
@@ -25,11 +25,11 @@ export interface Column<Row> {
 export interface TableDefinition<Row> {
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
-  readonly keyOf: (row: Row) => string;
+  readonly getKey: (row: Row) => string;
   /** Whether the row is a child of the nearest preceding non-child row. @default no row is */
-  readonly isBelow?: (row: Row) => boolean;
+  readonly isChild?: (row: Row) => boolean;
   /** Whether parent rows hold totals of their children. If so, a column filter ignores the parent's cells. */
-  readonly isSummed?: boolean;
+  readonly hasTotals?: boolean;
   /** Optional text that replaces the row's first columns, and the number of columns that it spans. */
   readonly title?: (row: Row) => { readonly text: string; readonly columns: number } | null;
   /** A line above the column titles. */
@@ -55,7 +55,7 @@ export interface Cell {
 }
 
 export interface Listing {
-  readonly columns: readonly Pick<Column<never>, 'title' | 'align' | 'spare' | 'isWide'>[];
+  readonly columns: readonly Pick<Column<never>, 'title' | 'align' | 'dropOrder' | 'isWide'>[];
   readonly caption: string | undefined;
   readonly empty: string;
   /** The number of rows that match the filter. */
@@ -67,13 +67,13 @@ export interface Listing {
   cells(index: number): readonly Cell[];
 }
 
-export function createListing<Row>(table: TableDefinition<Row>, look: ListSettings): Listing {
-  const { columns, keyOf } = table;
+export function createListing<Row>(table: TableDefinition<Row>, settings: ListSettings): Listing {
+  const { columns, getKey } = table;
   const titles = columns.map(({ title }) => title);
-  const filter = parseFilter(look.filter, titles);
-  const column = columns.find(({ title }) => title === look.sort);
-  const isPlain = filter === null && column === undefined && !look.isReversed;
-  const rows = isPlain ? table.rows : filterAndSort(table, filter, column, look.isReversed);
+  const filter = parseFilter(settings.filter, titles);
+  const column = columns.find(({ title }) => title === settings.sort);
+  const isPlain = filter === null && column === undefined && !settings.isReversed;
+  const rows = isPlain ? table.rows : filterAndSort(table, filter, column, settings.isReversed);
   return {
     columns,
     caption: table.caption,
@@ -82,7 +82,7 @@ export function createListing<Row>(table: TableDefinition<Row>, look: ListSettin
     total: table.rows.length,
     keyAt: (index) => {
       const row = rows[index];
-      return row === undefined ? undefined : keyOf(row);
+      return row === undefined ? undefined : getKey(row);
     },
     cells: (index) => {
       const row = rows[index];
@@ -101,7 +101,7 @@ function buildCells<Row>({ columns, title }: TableDefinition<Row>, row: Row): Ce
 
 interface Group<Row> {
   readonly head: Row;
-  readonly below: readonly Row[];
+  readonly children: readonly Row[];
 }
 
 function filterAndSort<Row>(
@@ -115,46 +115,46 @@ function filterAndSort<Row>(
   const applyDirection = <Item>(items: readonly Item[]): readonly Item[] =>
     order === null && isReversed ? items.toReversed() : items;
   const sorted = order === null ? applyDirection(groups) : groups.toSorted((a, b) => order(a.head, b.head));
-  return sorted.flatMap(({ head, below }) => [
+  return sorted.flatMap(({ head, children }) => [
     head,
-    ...(order === null ? applyDirection(below) : below.toSorted(order)),
+    ...(order === null ? applyDirection(children) : children.toSorted(order)),
   ]);
 }
 
-function groupRows<Row>({ rows, isBelow }: TableDefinition<Row>): Group<Row>[] {
-  const groups: { head: Row; below: Row[] }[] = [];
+function groupRows<Row>({ rows, isChild }: TableDefinition<Row>): Group<Row>[] {
+  const groups: { head: Row; children: Row[] }[] = [];
   for (const row of rows) {
     const last = groups.at(-1);
-    if (last !== undefined && isBelow?.(row)) last.below.push(row);
-    else groups.push({ head: row, below: [] });
+    if (last !== undefined && isChild?.(row)) last.children.push(row);
+    else groups.push({ head: row, children: [] });
   }
   return groups;
 }
 
 /** A matching parent keeps all its children. Otherwise it is kept only with the children that match. */
 function filterGroup<Row>(
-  { columns, title, isSummed }: TableDefinition<Row>,
+  { columns, title, hasTotals }: TableDefinition<Row>,
   filter: Filter,
-  { head, below }: Group<Row>,
+  { head, children }: Group<Row>,
 ): Group<Row>[] {
   const titles = columns.map((column) => column.title);
   const matches = (row: Row): boolean => {
     const texts = columns.map((column) => column.text(row));
     return matchesFilter(filter, titles, filter.column === null ? [...texts, title?.(row)?.text ?? ''] : texts);
   };
-  if (below.length === 0) return matches(head) ? [{ head, below }] : [];
-  const isHeadMatch = !(isSummed && filter.column !== null) && matches(head) !== filter.isInverted;
-  if (isHeadMatch) return filter.isInverted ? [] : [{ head, below }];
-  const left = below.filter(matches);
-  return left.length > 0 ? [{ head, below: left }] : [];
+  if (children.length === 0) return matches(head) ? [{ head, children }] : [];
+  const isHeadMatch = !(hasTotals && filter.column !== null) && matches(head) !== filter.isInverted;
+  if (isHeadMatch) return filter.isInverted ? [] : [{ head, children }];
+  const left = children.filter(matches);
+  return left.length > 0 ? [{ head, children: left }] : [];
 }
 
 /** Numbers sort in descending order, because operators look for the busiest rows. */
 function createComparator<Row>({ text, value = text }: Column<Row>, isReversed: boolean): (a: Row, b: Row) => number {
   const sign = isReversed ? -1 : 1;
   return (a, b) => {
-    const [one, other] = [value(a), value(b)];
-    if (typeof one === 'number' && typeof other === 'number') return sign * (other - one);
-    return sign * String(one).localeCompare(String(other), 'en', { numeric: true });
+    const [first, second] = [value(a), value(b)];
+    if (typeof first === 'number' && typeof second === 'number') return sign * (second - first);
+    return sign * String(first).localeCompare(String(second), 'en', { numeric: true });
   };
 }

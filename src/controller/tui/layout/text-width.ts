@@ -70,7 +70,7 @@ export function formatLabelledLines(pairs: readonly (readonly [string, string])[
   const labelWidth = Math.max(...pairs.map(([label]) => label.length));
   return pairs.flatMap(([label, text]) =>
     wrapText(toSafeLine(text), width - labelWidth - 2).map(
-      (line, place) => `${(place === 0 ? label : '').padEnd(labelWidth)}  ${line}`,
+      (line, index) => `${(index === 0 ? label : '').padEnd(labelWidth)}  ${line}`,
     ),
   );
 }

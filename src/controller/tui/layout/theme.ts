@@ -10,7 +10,7 @@ export interface Theme {
   paint(tone: Tone, text: string): string;
   /** Highlights the selected line, which also has its own symbol. */
   selected(text: string): string;
-  readonly sign: Symbols;
+  readonly symbols: Symbols;
 }
 
 export interface Symbols {
@@ -79,6 +79,6 @@ export function createTheme({ color, ascii }: { readonly color: boolean; readonl
     hasColor: color,
     paint: (tone, text) => (tone === 'plain' ? text : applyCodes(CODES[tone], text)),
     selected: (text) => applyCodes(['7', '27'], text),
-    sign: ascii ? ASCII : UNICODE,
+    symbols: ascii ? ASCII : UNICODE,
   };
 }

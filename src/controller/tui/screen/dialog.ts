@@ -11,7 +11,7 @@ const MAX_TITLE_LINES = 3;
 
 export function renderDialog(dialog: Dialog, theme: Theme, width: number, room: number): string[] {
   const cut = (lines: readonly string[], maxLines: number): readonly string[] =>
-    lines.length <= maxLines ? lines : [...lines.slice(0, maxLines - 1), theme.sign.more];
+    lines.length <= maxLines ? lines : [...lines.slice(0, maxLines - 1), theme.symbols.more];
   const title = cut(wrapText(toSafeLine(dialog.title), width), MAX_TITLE_LINES).map((line) =>
     theme.paint('strong', line),
   );
@@ -22,10 +22,10 @@ export function renderDialog(dialog: Dialog, theme: Theme, width: number, room: 
 }
 
 /** Puts the choices side by side if they fit, otherwise one per line. */
-function renderChoices({ choices, chosen }: Dialog, { sign, selected }: Theme, width: number): string[] {
-  const plain = choices.map(({ label }, place) =>
-    truncate(`[${place === chosen ? sign.selected : ' '} ${toSafeLine(label)}]`, width, sign.more),
+function renderChoices({ choices, chosen }: Dialog, { symbols, selected }: Theme, width: number): string[] {
+  const plain = choices.map(({ label }, index) =>
+    truncate(`[${index === chosen ? symbols.selected : ' '} ${toSafeLine(label)}]`, width, symbols.more),
   );
-  const painted = plain.map((text, place) => (place === chosen ? selected(text) : text));
+  const painted = plain.map((text, index) => (index === chosen ? selected(text) : text));
   return getTextWidth(plain.join('  ')) <= width ? [painted.join('  ')] : painted;
 }

@@ -26,9 +26,9 @@ export function renderHeader(model: Model, width: number, rows: number): string[
     ...truncateLines(instances, maxLines, (left) => [{ text: `${left} more instances (press 4)`, tone: 'dim' }]),
     ...buildSyncLine(context),
     ...truncateLines(
-      alarms.map((alarm) => [{ text: `${context.sign.alarm} ${alarm}`, tone: 'bad' } as Segment]),
+      alarms.map((alarm) => [{ text: `${context.symbols.alarm} ${alarm}`, tone: 'bad' } as Segment]),
       maxLines,
-      (left) => [{ text: `${context.sign.alarm} ${left} more alarms (press a to see all)`, tone: 'bad' }],
+      (left) => [{ text: `${context.symbols.alarm} ${left} more alarms (press a to see all)`, tone: 'bad' }],
     ),
   ];
   return lines.map((segments) => renderSegments(segments, width, model));
@@ -48,22 +48,25 @@ function buildTitleLine({ ui, isReadonly }: Model, context: ViewContext): Segmen
 }
 
 /** Shows whether the director is live or, if not, the age of its data. */
-function buildDirectorSegment(liveDirector: LiveDirector, { nowMs, everyMs, sign }: ViewContext): Segment {
+function buildDirectorSegment(liveDirector: LiveDirector, { nowMs, everyMs, symbols }: ViewContext): Segment {
   if (liveDirector.foreign !== undefined)
-    return { text: `${liveDirector.name} ${sign.backup} ${liveDirector.foreign.program}`, tone: 'attention' };
+    return { text: `${liveDirector.name} ${symbols.backup} ${liveDirector.foreign.program}`, tone: 'attention' };
   const age = getStaleAge(liveDirector, nowMs, everyMs);
-  if (age === null) return { text: `${liveDirector.name} ${sign.master} live`, tone: 'good' };
+  if (age === null) return { text: `${liveDirector.name} ${symbols.master} live`, tone: 'good' };
   if (liveDirector.state !== null)
-    return { text: `${liveDirector.name} ${sign.fault} data ${formatAge(age)} old`, tone: 'bad' };
+    return { text: `${liveDirector.name} ${symbols.fault} data ${formatAge(age)} old`, tone: 'bad' };
   return liveDirector.silence === null
-    ? { text: `${liveDirector.name} ${sign.unknown} connecting`, tone: 'attention' }
-    : { text: `${liveDirector.name} ${sign.fault} unreachable`, tone: 'bad' };
+    ? { text: `${liveDirector.name} ${symbols.unknown} connecting`, tone: 'attention' }
+    : { text: `${liveDirector.name} ${symbols.fault} unreachable`, tone: 'bad' };
 }
 
 /**
  * Builds lines like `public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100`. Addresses are truncated before roles.
  */
-function buildInstanceLines({ cluster: { directors }, nowMs, everyMs, sign }: ViewContext, width: number): Segment[][] {
+function buildInstanceLines(
+  { cluster: { directors }, nowMs, everyMs, symbols }: ViewContext,
+  width: number,
+): Segment[][] {
   const names = new Set(directors.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []));
   return [...names].map((name) => {
     const on = directors.map((director) => ({
@@ -73,19 +76,19 @@ function buildInstanceLines({ cluster: { directors }, nowMs, everyMs, sign }: Vi
     const vips = on.find(({ instance }) => instance !== undefined)?.instance?.vips ?? [];
     const roles = on.flatMap(({ director, instance }): Segment[] => {
       if (instance === undefined && director.state !== null) return [];
-      const { text, tone } = getVrrpStateCell(instance?.state, getStaleAge(director, nowMs, everyMs) !== null, sign);
+      const { text, tone } = getVrrpStateCell(instance?.state, getStaleAge(director, nowMs, everyMs) !== null, symbols);
       return [{ text: `${director.name} ${text}${instance === undefined ? '' : ` ${instance.priority}`}`, tone }];
     });
     const addresses = vips.length > 2 ? `${vips[0]} and ${vips.length - 1} more` : vips.join(' ');
     const room = width - getTextWidth([name, '', ...roles.map(({ text }) => text)].join('  '));
-    return [{ text: name, tone: 'plain' }, { text: truncate(addresses, room, sign.more), tone: 'plain' }, ...roles];
+    return [{ text: name, tone: 'plain' }, { text: truncate(addresses, room, symbols.more), tone: 'plain' }, ...roles];
   });
 }
 
 /**
  * Builds a line like `sync  eth2  lb1 ● both ways  lb2 ✗ only receives`. Omitted if no director uses connection sync.
  */
-function buildSyncLine({ cluster: { directors }, nowMs, everyMs, sign }: ViewContext): Segment[][] {
+function buildSyncLine({ cluster: { directors }, nowMs, everyMs, symbols }: ViewContext): Segment[][] {
   const on = directors.flatMap((director) => {
     const sync = director.state?.sync;
     return sync === undefined ? [] : [{ director, sync }];
@@ -95,10 +98,10 @@ function buildSyncLine({ cluster: { directors }, nowMs, everyMs, sign }: ViewCon
   const segments = on.map(({ director, sync }): Segment => {
     const text = formatSyncState(sync);
     if (getStaleAge(director, nowMs, everyMs) !== null)
-      return { text: `${director.name} ${sign.unknown} ${text}?`, tone: 'attention' };
+      return { text: `${director.name} ${symbols.unknown} ${text}?`, tone: 'attention' };
     const isBidirectional = sync.sends && sync.hears;
     return {
-      text: `${director.name} ${isBidirectional ? sign.master : sign.fault} ${text}`,
+      text: `${director.name} ${isBidirectional ? symbols.master : symbols.fault} ${text}`,
       tone: isBidirectional ? 'plain' : 'bad',
     };
   });
@@ -120,7 +123,7 @@ function renderSegments(segments: readonly Segment[], width: number, { theme }: 
   let [line, left] = ['', width];
   for (const { text, tone } of segments) {
     if (text === '' || left <= 0) continue;
-    const shown = truncate(toSafeLine(text), left, theme.sign.more);
+    const shown = truncate(toSafeLine(text), left, theme.symbols.more);
     line += `${theme.paint(tone, shown)}${left - getTextWidth(shown) > 2 ? '  ' : ''}`;
     left -= getTextWidth(shown) + 2;
   }

@@ -30,10 +30,10 @@ const OPERATION_KEYS: readonly (readonly [string, string])[] = [
 
 export function renderHelp({ ui, isReadonly }: Model, width: number): string[] {
   const view = getView(ui.place.view);
-  const numbers = VIEWS.map(({ name, about }, index): [string, string] => [`${index + 1} ${name}`, about]);
+  const numbers = VIEWS.map(({ name, description }, index): [string, string] => [`${index + 1} ${name}`, description]);
   const operationKeys = isReadonly ? [] : OPERATION_KEYS;
   const keys = formatLabelledLines([...NAVIGATION_KEYS, ...operationKeys, ['', ''], ...numbers], width - 2).map(
     (line) => `  ${line}`.trimEnd(),
   );
-  return [...wrapText(`${view.name}: ${view.about}`, width), '', ...keys];
+  return [...wrapText(`${view.name}: ${view.description}`, width), '', ...keys];
 }

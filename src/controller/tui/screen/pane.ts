@@ -10,7 +10,7 @@ export function renderPane(model: Model, width: number): string[] {
   if (model.ui.pane === 'help') return renderHelp(model, width);
   if (model.ui.pane === 'detail')
     return formatLabelledLines(getSelectedRowDetails(model)?.facts ?? [['', 'this row no longer exists']], width);
-  const { cluster, nowMs, everyMs, sign } = getViewContext(model);
-  const alarms = listClusterAlarms(cluster, nowMs, everyMs).map((alarm) => [sign.alarm, alarm] as const);
+  const { cluster, nowMs, everyMs, symbols } = getViewContext(model);
+  const alarms = listClusterAlarms(cluster, nowMs, everyMs).map((alarm) => [symbols.alarm, alarm] as const);
   return alarms.length === 0 ? ['no alarms'] : formatLabelledLines(alarms, width);
 }

@@ -20,10 +20,10 @@ export function renderForScreenReader(model: Model): string[] {
   const context = getViewContext(model);
   const listing = getListing(model);
   const index = getSelectedIndex(model, listing);
-  let place = 0;
+  let columnIndex = 0;
   const cells = listing.cells(index).flatMap(({ text, span }) => {
-    const title = span === 1 ? `${listing.columns[place]?.title.replace('  -> ', '')}: ` : '';
-    place += span;
+    const title = span === 1 ? `${listing.columns[columnIndex]?.title.replace('  -> ', '')}: ` : '';
+    columnIndex += span;
     return text.trim() === '' || text === '-' ? [] : [`${title}${text.replace('  -> ', '')}`];
   });
   const alarms = listClusterAlarms(context.cluster, context.nowMs, context.everyMs);

@@ -59,7 +59,7 @@ function renderBody(model: Model, width: number, room: number): Pick<Screen, 'bo
   const maxScroll = Math.max(0, all.length - room);
   const from = Math.min(model.ui.scrolled, maxScroll);
   return {
-    body: all.slice(from, from + room).map((line) => truncate(line, width, model.theme.sign.more)),
+    body: all.slice(from, from + room).map((line) => truncate(line, width, model.theme.symbols.more)),
     maxScroll,
   };
 }
@@ -73,7 +73,7 @@ function renderAnnex(model: Model, width: number, room: number): string[] {
   const maxLines = Math.max(room - listing.count - 2, Math.floor(room / 3), 1);
   const [caption = '', ...lines] = annex(getViewContext(model), listing.keyAt(getSelectedIndex(model, listing)) ?? '')
     .slice(0, maxLines - 1)
-    .map((line) => truncate(`  ${toSafeLine(line)}`, width, theme.sign.more));
+    .map((line) => truncate(`  ${toSafeLine(line)}`, width, theme.symbols.more));
   return lines.length === 0 ? [] : ['', theme.paint('dim', caption), ...lines];
 }
 
@@ -83,12 +83,14 @@ function renderList(model: Model, width: number, room: number): string[] {
   const count = Math.max(1, room - (listing.caption === undefined ? 1 : 2));
   const selected = getSelectedIndex(model, listing);
   const from = Math.max(0, Math.min(selected - Math.floor(count / 2), listing.count - count));
-  const options = { width, from, to: from + count, selected, marks: ui.marks, look: getListSettings(ui), theme };
+  const options = { width, from, to: from + count, selected, marks: ui.marks, settings: getListSettings(ui), theme };
   const { head, rows } = renderGrid(listing, options);
   const caption =
-    listing.caption === undefined ? [] : [theme.paint('dim', truncate(`  ${listing.caption}`, width, theme.sign.more))];
+    listing.caption === undefined
+      ? []
+      : [theme.paint('dim', truncate(`  ${listing.caption}`, width, theme.symbols.more))];
   const emptyMessage = listing.total > 0 ? 'no rows match the filter (Esc clears it)' : listing.empty;
-  return [...caption, head, ...(rows.length > 0 ? rows : [truncate(`  ${emptyMessage}`, width, theme.sign.more)])];
+  return [...caption, head, ...(rows.length > 0 ? rows : [truncate(`  ${emptyMessage}`, width, theme.symbols.more)])];
 }
 
 function renderTabs({ ui, theme }: Model, width: number): string {
@@ -122,7 +124,7 @@ function renderFooter(model: Model, width: number): string[] {
 
 function renderStatusLine(model: Model, width: number): string {
   const { ui, theme } = model;
-  const { more } = theme.sign;
+  const { more } = theme.symbols;
   if (ui.prompt !== null) return truncate(`${PROMPT_PREFIXES[ui.prompt.kind]}${ui.prompt.text}_`, width, more);
   if (ui.pane !== 'list') return theme.paint('dim', truncate('Esc back   arrows scroll', width, more));
   const listing = getListing(model);

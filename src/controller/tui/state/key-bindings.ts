@@ -24,7 +24,7 @@ export type Effect =
   | { readonly type: 'interrupt' }
   | { readonly type: 'suspend' }
   | { readonly type: 'refresh' }
-  | { readonly type: 'carry-out'; readonly order: ClusterOperation };
+  | { readonly type: 'execute'; readonly operation: ClusterOperation };
 
 export type KeyResult = Action | Effect;
 
@@ -53,23 +53,26 @@ function handleDialogKey({ ui: { dialog } }: Model, key: Key): KeyResult[] {
   const closed: KeyResult = { type: 'dialog', dialog: null };
   if (key === 'escape' || key === 'q') return [closed];
   if (key !== 'enter') return [];
-  const order = choices[chosen]?.order ?? null;
-  if (order === null) return [closed];
+  const operation = choices[chosen]?.operation ?? null;
+  if (operation === null) return [closed];
   const progressNote: KeyResult = {
-    type: 'tell',
+    type: 'show-note',
     note: `${dialog.title.replace(/\?$/, '')}: in progress; the result will appear here`,
   };
-  return [closed, { type: 'unmark-all' }, progressNote, { type: 'carry-out', order }];
+  return [closed, { type: 'unmark-all' }, progressNote, { type: 'execute', operation }];
 }
 
 function handlePromptKey(model: Model, prompt: Prompt, key: Key): KeyResult[] {
   const typed = (text: string): KeyResult[] => [
     { type: 'prompt', prompt: { ...prompt, text } },
-    ...(prompt.kind === 'filter' ? [{ type: 'look', look: { filter: text } } as const] : []),
+    ...(prompt.kind === 'filter' ? [{ type: 'set-list-settings', settings: { filter: text } } as const] : []),
   ];
   const closed: KeyResult = { type: 'prompt', prompt: null };
   if (key === 'escape')
-    return [closed, ...(prompt.kind === 'filter' ? [{ type: 'look', look: { filter: '' } } as const] : [])];
+    return [
+      closed,
+      ...(prompt.kind === 'filter' ? [{ type: 'set-list-settings', settings: { filter: '' } } as const] : []),
+    ];
   if (key === 'backspace') return prompt.text === '' ? [closed] : typed([...prompt.text].slice(0, -1).join(''));
   if (key === 'ctrl-u') return typed('');
   if (key !== 'enter') return isCharacterKey(key) ? typed(prompt.text + key) : [];
@@ -88,14 +91,16 @@ function runPromptCommand(text: string): KeyResult[] {
   if (word === '') return [];
   if (word === 'q' || word === 'quit') return [{ type: 'quit' }];
   const found = VIEWS.find(({ name }, index) => name.startsWith(word) || String(index + 1) === word);
-  if (found !== undefined) return [{ type: 'go', place: { view: found.name, scope: null } }];
-  return [{ type: 'tell', note: `unknown view ${word}; available views: ${VIEWS.map(({ name }) => name).join(', ')}` }];
+  if (found !== undefined) return [{ type: 'navigate', place: { view: found.name, scope: null } }];
+  return [
+    { type: 'show-note', note: `unknown view ${word}; available views: ${VIEWS.map(({ name }) => name).join(', ')}` },
+  ];
 }
 
 function submitWeight(model: Model, text: string): KeyResult[] {
   const weight = Number(text);
   if (text.trim() === '' || !Number.isInteger(weight) || weight < 0 || weight > 65_535)
-    return [{ type: 'tell', note: `invalid weight "${text}": expected a number from 0 to 65535` }];
+    return [{ type: 'show-note', note: `invalid weight "${text}": expected a number from 0 to 65535` }];
   const dialog = createWeightDialog(model.cluster, getSelectedRealservers(model), weight);
   return dialog === null ? ONE_SERVICE_NOTE : [{ type: 'dialog', dialog }];
 }
@@ -139,7 +144,7 @@ function moveSelection(model: Model, key: Key, pageRows: number): KeyResult[] | 
 
 function switchViewByNumber(key: Key): KeyResult[] {
   const view = /^[1-9]$/.test(key) ? VIEWS[Number(key) - 1] : undefined;
-  return view === undefined ? [] : [{ type: 'go', place: { view: view.name, scope: null } }];
+  return view === undefined ? [] : [{ type: 'navigate', place: { view: view.name, scope: null } }];
 }
 
 const REFRESH_INTERVALS_MS = [250, 500, 1_000, 2_000, 5_000, 10_000, 30_000];
@@ -153,8 +158,8 @@ const LIST_KEYS: Readonly<Record<Key, (model: Model) => KeyResult[]>> = {
   ':': () => [{ type: 'prompt', prompt: { kind: 'command', text: '' } }],
   '<': (model) => cycleSortColumn(model, -1),
   '>': (model) => cycleSortColumn(model, 1),
-  r: (model) => [{ type: 'look', look: { isReversed: !getListSettings(model.ui).isReversed } }],
-  tab: ({ cluster }) => [{ type: 'turn', directors: cluster.directors.length }],
+  r: (model) => [{ type: 'set-list-settings', settings: { isReversed: !getListSettings(model.ui).isReversed } }],
+  tab: ({ cluster }) => [{ type: 'next-perspective', directors: cluster.directors.length }],
   ' ': toggleMark,
   p: ({ ui, cluster, nowMs }) => [
     { type: 'freeze', frozen: ui.frozen === null ? { cluster: cloneCluster(cluster), nowMs } : null },
@@ -171,14 +176,16 @@ const LIST_KEYS: Readonly<Record<Key, (model: Model) => KeyResult[]>> = {
 };
 
 function setRefreshInterval(everyMs: number | undefined): KeyResult[] {
-  return everyMs === undefined ? [] : [{ type: 'pace', everyMs }];
+  return everyMs === undefined ? [] : [{ type: 'set-interval', everyMs }];
 }
 
 /** Cycles through the columns. The position before the first column is the topology's order. */
 function cycleSortColumn(model: Model, by: 1 | -1): KeyResult[] {
   const titles = [null, ...getListing(model).columns.map(({ title }) => title)];
   const now = titles.indexOf(getListSettings(model.ui).sort);
-  return [{ type: 'look', look: { sort: titles[(now + by + titles.length) % titles.length] ?? null } }];
+  return [
+    { type: 'set-list-settings', settings: { sort: titles[(now + by + titles.length) % titles.length] ?? null } },
+  ];
 }
 
 function toggleMark(model: Model): KeyResult[] {
@@ -189,39 +196,39 @@ function toggleMark(model: Model): KeyResult[] {
 
 /** Opens the view's detail view, restricted to the selected realserver, service or instance. */
 function drillDown(model: Model): KeyResult[] {
-  const { below } = getView(model.ui.place.view);
-  const subject = getSelectedRowDetails(model);
-  const scope = subject?.realserver ?? subject?.service ?? subject?.instance ?? null;
-  if (below === null || scope === null) return [{ type: 'pane', pane: 'detail' }];
-  const place: ViewLocation = { view: below, scope };
-  return [{ type: 'go', place }];
+  const { drillDownView } = getView(model.ui.place.view);
+  const details = getSelectedRowDetails(model);
+  const scope = details?.realserver ?? details?.service ?? details?.instance ?? null;
+  if (drillDownView === null || scope === null) return [{ type: 'pane', pane: 'detail' }];
+  const place: ViewLocation = { view: drillDownView, scope };
+  return [{ type: 'navigate', place }];
 }
 
 /** Each Esc undoes one thing: first the marks, then the filter, then the last view change. */
 function goBack({ ui }: Model): KeyResult[] {
   if (ui.marks.size > 0) return [{ type: 'unmark-all' }];
-  if (getListSettings(ui).filter !== '') return [{ type: 'look', look: { filter: '' } }];
+  if (getListSettings(ui).filter !== '') return [{ type: 'set-list-settings', settings: { filter: '' } }];
   return [{ type: 'go-back' }];
 }
 
-const READONLY_NOTE: KeyResult[] = [{ type: 'tell', note: 'operations are disabled by --readonly' }];
+const READONLY_NOTE: KeyResult[] = [{ type: 'show-note', note: 'operations are disabled by --readonly' }];
 
 function getSelectedRealservers(model: Model): RealserverSelection {
-  const subjects = getTargetKeys(model).flatMap((key) => getRowDetails(model, key) ?? []);
-  const services = [...new Set(subjects.map(({ service }) => service))];
-  const realservers = [...new Set(subjects.flatMap(({ realserver }) => realserver ?? []))];
+  const rows = getTargetKeys(model).flatMap((key) => getRowDetails(model, key) ?? []);
+  const services = [...new Set(rows.map(({ service }) => service))];
+  const realservers = [...new Set(rows.flatMap(({ realserver }) => realserver ?? []))];
   return { realservers, service: services.length === 1 ? (services[0] ?? null) : null };
 }
 
-function openDrainDialog(model: Model, deed: 'drain' | 'undrain'): KeyResult[] {
+function openDrainDialog(model: Model, kind: 'drain' | 'undrain'): KeyResult[] {
   if (model.isReadonly) return READONLY_NOTE;
   const selection = getSelectedRealservers(model);
   if (selection.realservers.length === 0)
-    return [{ type: 'tell', note: 'select a realserver, or mark several with space' }];
-  return [{ type: 'dialog', dialog: createDrainDialog(model.cluster, deed, selection) }];
+    return [{ type: 'show-note', note: 'select a realserver, or mark several with space' }];
+  return [{ type: 'dialog', dialog: createDrainDialog(model.cluster, kind, selection) }];
 }
 
-const ONE_SERVICE_NOTE: KeyResult[] = [{ type: 'tell', note: 'select realservers that belong to one service' }];
+const ONE_SERVICE_NOTE: KeyResult[] = [{ type: 'show-note', note: 'select realservers that belong to one service' }];
 
 function openWeightPrompt(model: Model): KeyResult[] {
   if (model.isReadonly) return READONLY_NOTE;
@@ -235,6 +242,6 @@ function openFailoverDialog(model: Model): KeyResult[] {
   const known = model.cluster.directors.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []);
   const only = new Set(known).size === 1 ? known[0] : undefined;
   const instance = getRowDetails(model, getTargetKeys(model)[0])?.instance ?? only;
-  if (instance === undefined) return [{ type: 'tell', note: 'select an instance in the vrrp view (press 4)' }];
+  if (instance === undefined) return [{ type: 'show-note', note: 'select an instance in the vrrp view (press 4)' }];
   return [{ type: 'dialog', dialog: createFailoverDialog(model.cluster, instance) }];
 }

@@ -24,7 +24,7 @@ export interface Model {
 export function getViewContext({ cluster, ui, nowMs, connections, runs, theme }: Model): ViewContext {
   const { everyMs, perspective, place, frozen } = ui;
   const shown = frozen ?? { cluster, nowMs };
-  return { ...shown, everyMs, perspective, scope: place.scope, connections, runs, sign: theme.sign };
+  return { ...shown, everyMs, perspective, scope: place.scope, connections, runs, symbols: theme.symbols };
 }
 
 let last: { readonly model: Model; readonly listing: Listing } | null = null;
@@ -39,9 +39,9 @@ export function getListing(model: Model): Listing {
 
 /** Time is compared in whole seconds, the precision in which ages are displayed. */
 function isSameList(a: Model, b: Model): boolean {
-  const [one, other] = [a.ui.frozen ?? a, b.ui.frozen ?? b];
+  const [first, second] = [a.ui.frozen ?? a, b.ui.frozen ?? b];
   return (
-    one.cluster === other.cluster &&
+    first.cluster === second.cluster &&
     a.connections === b.connections &&
     a.runs === b.runs &&
     a.theme === b.theme &&
@@ -49,7 +49,7 @@ function isSameList(a: Model, b: Model): boolean {
     a.ui.looks === b.ui.looks &&
     a.ui.perspective === b.ui.perspective &&
     a.ui.everyMs === b.ui.everyMs &&
-    Math.floor(one.nowMs / 1000) === Math.floor(other.nowMs / 1000)
+    Math.floor(first.nowMs / 1000) === Math.floor(second.nowMs / 1000)
   );
 }
 
@@ -63,7 +63,7 @@ export function getSelectedIndex({ ui }: Model, { count, keyAt }: Listing): numb
 }
 
 export function getRowDetails(model: Model, key: string | undefined): RowDetails | null {
-  return key === undefined ? null : getView(model.ui.place.view).subject(getViewContext(model), key);
+  return key === undefined ? null : getView(model.ui.place.view).describe(getViewContext(model), key);
 }
 
 export function getSelectedRowDetails(model: Model): RowDetails | null {

@@ -6,23 +6,23 @@ import { formatConnectionCounts, type LiveCluster } from '../data/live-cluster.t
 
 export type ClusterOperation =
   | {
-      readonly deed: 'drain' | 'undrain';
+      readonly kind: 'drain' | 'undrain';
       readonly realservers: readonly string[];
       /** null means all services of these realservers. */
       readonly service: string | null;
     }
   | {
-      readonly deed: 'weight';
+      readonly kind: 'weight';
       readonly realservers: readonly string[];
       readonly service: string;
       readonly weight: number;
     }
-  | { readonly deed: 'failover'; readonly instance: string };
+  | { readonly kind: 'failover'; readonly instance: string };
 
 export interface Choice {
   readonly label: string;
   /** null cancels the dialog. */
-  readonly order: ClusterOperation | null;
+  readonly operation: ClusterOperation | null;
 }
 
 /** A confirmation dialog. The first choice is always Cancel. */
@@ -34,7 +34,7 @@ export interface Dialog {
   readonly chosen: number;
 }
 
-const CANCEL: Choice = { label: 'Cancel', order: null };
+const CANCEL: Choice = { label: 'Cancel', operation: null };
 
 export interface RealserverSelection {
   readonly realservers: readonly string[];
@@ -44,21 +44,22 @@ export interface RealserverSelection {
 
 export function createDrainDialog(
   cluster: LiveCluster,
-  deed: 'drain' | 'undrain',
+  kind: 'drain' | 'undrain',
   { realservers, service }: RealserverSelection,
 ): Dialog {
   const names = realservers.join(', ');
-  const verb = deed === 'drain' ? 'Drain' : 'Undrain';
-  const only = service === null ? [] : [{ label: `${verb} in ${service} only`, order: { deed, realservers, service } }];
+  const verb = kind === 'drain' ? 'Drain' : 'Undrain';
+  const only =
+    service === null ? [] : [{ label: `${verb} in ${service} only`, operation: { kind, realservers, service } }];
   const explanation =
-    deed === 'drain'
+    kind === 'drain'
       ? 'Sets weight 0 on every director until undrain. Existing connections continue; no new ones are sent.'
       : 'Restores the weight on every director. Traffic resumes if the health checks pass.';
-  const quorum = deed === 'drain' ? formatQuorumLines(cluster, { realservers, service: null }, 0) : [];
+  const quorum = kind === 'drain' ? formatQuorumLines(cluster, { realservers, service: null }, 0) : [];
   return {
     title: `${verb} ${names}?`,
     lines: [...quorum, ...formatConnectionLines(cluster, realservers), '', explanation],
-    choices: [CANCEL, { label: `${verb} in all services`, order: { deed, realservers, service: null } }, ...only],
+    choices: [CANCEL, { label: `${verb} in all services`, operation: { kind, realservers, service: null } }, ...only],
     chosen: 0,
   };
 }
@@ -71,8 +72,8 @@ export function createWeightDialog(
 ): Dialog | null {
   if (service === null || realservers.length === 0) return null;
   const names = realservers.join(', ');
-  const order: ClusterOperation =
-    weight === 0 ? { deed: 'drain', realservers, service } : { deed: 'weight', realservers, service, weight };
+  const operation: ClusterOperation =
+    weight === 0 ? { kind: 'drain', realservers, service } : { kind: 'weight', realservers, service, weight };
   return {
     title: `Set the weight of ${names} to ${weight} in ${service}?`,
     lines: [
@@ -81,17 +82,17 @@ export function createWeightDialog(
       '',
       'Overrides the configured weight on every director until undrain.',
     ],
-    choices: [CANCEL, { label: `Set weight ${weight}`, order }],
+    choices: [CANCEL, { label: `Set weight ${weight}`, operation }],
     chosen: 0,
   };
 }
 
 export function createFailoverDialog({ directors }: LiveCluster, instance: string): Dialog {
   const directorLines = directors.flatMap(({ name, state }) => {
-    const one = state?.vrrp.instances.find((each) => each.name === instance);
-    if (state === null || one === undefined) return [];
-    const waits = one.waitingFor === null ? '' : `, waiting for ${one.waitingFor}`;
-    return [`${name}: ${one.state}, priority ${one.priority}${waits}${formatVipConnections(state, one.vips)}`];
+    const vrrp = state?.vrrp.instances.find((candidate) => candidate.name === instance);
+    if (state === null || vrrp === undefined) return [];
+    const waits = vrrp.waitingFor === null ? '' : `, waiting for ${vrrp.waitingFor}`;
+    return [`${name}: ${vrrp.state}, priority ${vrrp.priority}${waits}${formatVipConnections(state, vrrp.vips)}`];
   });
   return {
     title: `Fail over ${instance} to another director?`,
@@ -101,7 +102,7 @@ export function createFailoverDialog({ directors }: LiveCluster, instance: strin
       'The BACKUP with the highest priority takes over the VIPs, with the whole sync group. ' +
         'In DR and TUN mode no connection is lost. In NAT mode the failover is refused if any would be lost.',
     ],
-    choices: [CANCEL, { label: 'Fail over', order: { deed: 'failover', instance } }],
+    choices: [CANCEL, { label: 'Fail over', operation: { kind: 'failover', instance } }],
     chosen: 0,
   };
 }
@@ -147,12 +148,18 @@ function formatQuorumLines(
       const lost = affected.reduce((sum, { weight }) => sum + weight - newWeight, 0);
       if (lost <= 0) return [];
       const left = quorum.alive - lost;
-      const verdict = left < quorum.needed ? below : 'enough';
-      return [`${name}: weight ${left} of ${quorum.alive} remains, ${quorum.needed} needed: ${verdict}`];
+      const isBelowQuorum = left < quorum.needed;
+      const verdict = isBelowQuorum ? below : 'enough';
+      return [
+        {
+          isBelowQuorum,
+          text: `${name}: weight ${left} of ${quorum.alive} remains, ${quorum.needed} needed: ${verdict}`,
+        },
+      ];
     }),
   );
-  const [few, enough] = [true, false].map((isFew) => lines.filter((line) => line.includes(': BELOW') === isFew));
-  const all = [...new Set([...(few ?? []), ...(enough ?? [])])];
+  const sorted = lines.toSorted((a, b) => Number(b.isBelowQuorum) - Number(a.isBelowQuorum));
+  const all = [...new Set(sorted.map(({ text }) => text))];
   return all.length <= MAX_LINES
     ? all
     : [...all.slice(0, MAX_LINES - 1), `and ${all.length - MAX_LINES + 1} more services`];

@@ -88,5 +88,5 @@ export class Store {
 }
 
 function isEffect(step: Action | Effect): step is Effect {
-  return ['quit', 'interrupt', 'suspend', 'refresh', 'carry-out'].includes(step.type);
+  return ['quit', 'interrupt', 'suspend', 'refresh', 'execute'].includes(step.type);
 }

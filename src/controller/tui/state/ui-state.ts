@@ -44,20 +44,20 @@ export interface UiState {
 }
 
 export type Action =
-  | { readonly type: 'go'; readonly place: ViewLocation }
+  | { readonly type: 'navigate'; readonly place: ViewLocation }
   | { readonly type: 'go-back' }
   | { readonly type: 'select'; readonly selection: Selection }
   | { readonly type: 'mark'; readonly key: string }
   | { readonly type: 'unmark-all' }
-  | { readonly type: 'look'; readonly look: Partial<ListSettings> }
-  | { readonly type: 'turn'; readonly directors: number }
+  | { readonly type: 'set-list-settings'; readonly settings: Partial<ListSettings> }
+  | { readonly type: 'next-perspective'; readonly directors: number }
   | { readonly type: 'pane'; readonly pane: UiState['pane'] }
   | { readonly type: 'scroll'; readonly to: number }
   | { readonly type: 'prompt'; readonly prompt: Prompt | null }
   | { readonly type: 'dialog'; readonly dialog: Dialog | null }
   | { readonly type: 'freeze'; readonly frozen: UiState['frozen'] }
-  | { readonly type: 'pace'; readonly everyMs: number }
-  | { readonly type: 'tell'; readonly note: string | null };
+  | { readonly type: 'set-interval'; readonly everyMs: number }
+  | { readonly type: 'show-note'; readonly note: string | null };
 
 /** The settings that are saved per cluster between runs. */
 export interface Preferences {
@@ -71,8 +71,8 @@ export const DEFAULT_PREFERENCES: Preferences = { view: 'services', looks: {}, e
 /** Invalid or incompatible saved settings fall back to the defaults. */
 export function parsePreferences(value: unknown): Preferences {
   const { view, looks, everyMs } = asRecord(value);
-  const known = Object.entries(asRecord(looks)).map(([name, look]): [string, ListSettings] => {
-    const { sort, isReversed, filter } = asRecord(look);
+  const known = Object.entries(asRecord(looks)).map(([name, settings]): [string, ListSettings] => {
+    const { sort, isReversed, filter } = asRecord(settings);
     return [
       name,
       {
@@ -122,7 +122,7 @@ export function getListSettings({ looks, place }: UiState): ListSettings {
 
 export function reduce(ui: UiState, action: Action): UiState {
   switch (action.type) {
-    case 'go':
+    case 'navigate':
       return navigateTo(
         {
           ...ui,
@@ -140,9 +140,9 @@ export function reduce(ui: UiState, action: Action): UiState {
       return { ...ui, marks: toggleMark(ui.marks, action.key) };
     case 'unmark-all':
       return { ...ui, marks: new Set() };
-    case 'look':
-      return { ...ui, looks: { ...ui.looks, [ui.place.view]: { ...getListSettings(ui), ...action.look } } };
-    case 'turn':
+    case 'set-list-settings':
+      return { ...ui, looks: { ...ui.looks, [ui.place.view]: { ...getListSettings(ui), ...action.settings } } };
+    case 'next-perspective':
       return { ...ui, perspective: nextPerspective(ui.perspective, action.directors) };
     case 'pane':
       return { ...ui, pane: action.pane, scrolled: 0 };
@@ -154,9 +154,9 @@ export function reduce(ui: UiState, action: Action): UiState {
       return { ...ui, dialog: action.dialog };
     case 'freeze':
       return { ...ui, frozen: action.frozen };
-    case 'pace':
+    case 'set-interval':
       return { ...ui, everyMs: action.everyMs };
-    case 'tell':
+    case 'show-note':
       return { ...ui, note: action.note };
   }
 }

@@ -14,9 +14,9 @@ interface Row extends ConnectionGroup {
 
 export const connectionsView: TopView = {
   name: 'connections',
-  about: 'connection counts and states per client; fetched while this view is open',
-  list: (context, look) => createListing(buildTable(context), look),
-  subject: (context, key) => {
+  description: 'connection counts and states per client; fetched while this view is open',
+  list: (context, settings) => createListing(buildTable(context), settings),
+  describe: (context, key) => {
     const row = buildRows(context).find((candidate) => candidate.key === key);
     if (row === undefined) return null;
     const states = Object.entries(row.states).map(([state, count]): [string, string] => [state, String(count)]);
@@ -29,7 +29,7 @@ export const connectionsView: TopView = {
     ];
     return { ...NO_TARGET, director: row.director, facts };
   },
-  below: null,
+  drillDownView: null,
 };
 
 function buildRows({ connections, cluster: { directors }, perspective, scope }: ViewContext): Row[] {
@@ -65,7 +65,7 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
       .slice(0, 3);
     return `${director}: ${isWhole ? '' : 'more than '}${read} (${topStates.map(([state, count]) => `${state} ${count}`).join(', ') || 'none'})`;
   });
-  const silent = [...(connections?.silent ?? [])].map(([director, why]) => `${director}: ${why}`);
+  const errors = [...(connections?.errors ?? [])].map(([director, why]) => `${director}: ${why}`);
   return {
     columns: [
       { title: 'Client', text: ({ client }) => client },
@@ -75,13 +75,13 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
         text: ({ connections: count }) => formatCount(count),
         value: ({ connections: count }) => count,
       },
-      { title: 'Prot', spare: 4, text: ({ protocol }) => protocol.toUpperCase() },
-      { title: 'Listener', spare: 2, text: ({ listener }) => listener },
+      { title: 'Prot', dropOrder: 4, text: ({ protocol }) => protocol.toUpperCase() },
+      { title: 'Listener', dropOrder: 2, text: ({ listener }) => listener },
       { title: 'Realserver', text: ({ realserver }) => realserver },
-      { title: 'Director', spare: 3, text: ({ director }) => director },
+      { title: 'Director', dropOrder: 3, text: ({ director }) => director },
       {
         title: 'States',
-        spare: 1,
+        dropOrder: 1,
         isWide: true,
         text: ({ states }) =>
           Object.entries(states)
@@ -90,8 +90,8 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
       },
     ],
     rows: buildRows(context),
-    keyOf: ({ key }) => key,
-    caption: [scope === null ? 'Connections' : `Connections of ${scope} (Esc: all)`, ...totals, ...silent].join('   '),
+    getKey: ({ key }) => key,
+    caption: [scope === null ? 'Connections' : `Connections of ${scope} (Esc: all)`, ...totals, ...errors].join('   '),
     empty: connections === null ? 'loading connections from the directors' : 'no connections',
   };
 }

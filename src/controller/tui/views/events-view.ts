@@ -7,9 +7,9 @@ import { getEmptyMessage, NO_TARGET, type TopView, type ViewContext } from './vi
 
 export const eventsView: TopView = {
   name: 'events',
-  about: "the directors' events, newest first",
-  list: (context, look) => createListing(buildTable(context), look),
-  subject: ({ cluster, sign }, key) => {
+  description: "the directors' events, newest first",
+  list: (context, settings) => createListing(buildTable(context), settings),
+  describe: ({ cluster, symbols }, key) => {
     const event = cluster.events.find((candidate) => getEventKey(candidate) === key);
     if (event === undefined) return null;
     const { at, director, level, kind, message, fields } = event;
@@ -19,24 +19,24 @@ export const eventsView: TopView = {
       ['Director', director],
       ['Level', level],
       ['Kind', kind],
-      ['Message', formatEventMessage(message, sign)],
+      ['Message', formatEventMessage(message, symbols)],
       ...more,
     ];
     return { ...NO_TARGET, director, facts };
   },
-  below: null,
+  drillDownView: null,
 };
 
 /** Agents always write a Unicode arrow. Replace it with the theme's symbol, for ASCII terminals. */
-export function formatEventMessage(message: string, sign: Symbols): string {
-  return message.replaceAll('→', sign.to);
+export function formatEventMessage(message: string, symbols: Symbols): string {
+  return message.replaceAll('→', symbols.to);
 }
 
 function getEventKey({ director, seq, at }: AgentEvent): string {
   return `${director} ${seq} ${at}`;
 }
 
-function buildTable({ cluster, scope, sign }: ViewContext): TableDefinition<AgentEvent> {
+function buildTable({ cluster, scope, symbols }: ViewContext): TableDefinition<AgentEvent> {
   const now = Math.max(0, ...cluster.directors.map(({ state }) => state?.at ?? 0));
   const isInScope = ({ message, fields }: AgentEvent): boolean =>
     scope === null || message.includes(scope) || Object.values(fields).includes(scope);
@@ -46,15 +46,15 @@ function buildTable({ cluster, scope, sign }: ViewContext): TableDefinition<Agen
       { title: 'Director', text: ({ director }) => director },
       {
         title: 'Level',
-        spare: 2,
+        dropOrder: 2,
         text: ({ level }) => level,
         tone: ({ level }) => (level === 'error' ? 'bad' : level === 'warning' ? 'attention' : 'plain'),
       },
-      { title: 'Kind', spare: 1, text: ({ kind }) => kind },
-      { title: 'Message', isWide: true, text: ({ message }) => formatEventMessage(message, sign) },
+      { title: 'Kind', dropOrder: 1, text: ({ kind }) => kind },
+      { title: 'Message', isWide: true, text: ({ message }) => formatEventMessage(message, symbols) },
     ],
     rows: cluster.events.filter(isInScope).toReversed(),
-    keyOf: getEventKey,
+    getKey: getEventKey,
     caption: scope === null ? 'Events' : `Events about ${scope}   (Esc: all)`,
     empty: getEmptyMessage(cluster, 'no events since the agents started'),
   };

@@ -1,6 +1,6 @@
 /** Builds the details of a row in the services and rates views. */
 import { FORWARD_LABELS, formatServiceLine } from '../../../model/status/status-tables.ts';
-import { findActiveDrain, findChecks } from '../data/health.ts';
+import { findChecks, findDrain } from '../data/health.ts';
 import { buildTableRows, type DirectorService, getRowKey, type TableRow } from '../data/ipvs-rows.ts';
 import { formatAge, formatDateTime } from '../layout/value-format.ts';
 import { NO_TARGET, type RowDetails, type ViewContext } from './view.ts';
@@ -51,15 +51,18 @@ function describeOnDirector({ director, service }: DirectorService, row: TableRo
     ];
   }
   const { address, port, name: realserver } = row.destination;
-  const one = service.destinations.find((each) => each.address === address && each.port === port);
-  if (one === undefined) return [[name, 'not in the IPVS table']];
-  const drained = findActiveDrain(state, service.name, realserver);
+  const destination = service.destinations.find((other) => other.address === address && other.port === port);
+  if (destination === undefined) return [[name, 'not in the IPVS table']];
+  const drained = findDrain(state, service.name, realserver);
   return [
     [
       name,
-      `weight ${one.weight}, ${one.active} active, ${one.inactive} inactive, ${one.persistent} persistent, ${one.connections} total`,
+      `weight ${destination.weight}, ${destination.active} active, ${destination.inactive} inactive, ${destination.persistent} persistent, ${destination.connections} total`,
     ],
-    ['', `InPkts ${one.inPackets}, OutPkts ${one.outPackets}, InBytes ${one.inBytes}, OutBytes ${one.outBytes}`],
+    [
+      '',
+      `InPkts ${destination.inPackets}, OutPkts ${destination.outPackets}, InBytes ${destination.inBytes}, OutBytes ${destination.outBytes}`,
+    ],
     ...(drained === undefined
       ? []
       : [

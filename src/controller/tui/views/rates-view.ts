@@ -19,14 +19,14 @@ import { getEmptyMessage, type TopView, type ViewContext } from './view.ts';
 
 export const ratesView: TopView = {
   name: 'rates',
-  about: 'connections, packets and bytes per second, like ipvsadm -Ln --rate',
-  list: (context, look) => createListing(buildTable(context), look),
-  subject: getIpvsRowDetails,
-  below: 'realservers',
+  description: 'connections, packets and bytes per second, like ipvsadm -Ln --rate',
+  list: (context, settings) => createListing(buildTable(context), settings),
+  describe: getIpvsRowDetails,
+  drillDownView: 'realservers',
 };
 
 function buildTable(context: ViewContext): TableDefinition<TableRow> {
-  const { cluster, perspective, sign } = context;
+  const { cluster, perspective, symbols } = context;
   // Five rate columns per director do not fit side by side, so that mode shows the serving director.
   const source = formatPerspective(cluster, perspective < cluster.directors.length ? perspective : SERVING_DIRECTOR);
   return {
@@ -42,29 +42,29 @@ function buildTable(context: ViewContext): TableDefinition<TableRow> {
       createRateColumn('OutBPS', 'outBytes'),
       {
         title: 'CPS trend',
-        spare: 2,
-        text: (row) => renderSparkline(getRowTrend(row), sign.bars),
+        dropOrder: 2,
+        text: (row) => renderSparkline(getRowTrend(row), symbols.bars),
         value: (row) => getRowTrend(row).at(-1) ?? 0,
       },
       {
         title: 'Realserver',
-        spare: 5,
+        dropOrder: 5,
         text: (row) => (row.kind === 'service' ? '' : (row.destination.name ?? 'unknown')),
       },
     ],
     rows: buildTableRows(context),
-    keyOf: getRowKey,
-    isSummed: true,
-    isBelow: ({ kind }) => kind === 'destination',
+    getKey: getRowKey,
+    hasTotals: true,
+    isChild: ({ kind }) => kind === 'destination',
     caption: `Prot LocalAddress:Port   (counters: ${source}; rates per second)`,
     empty: getEmptyMessage(cluster, 'no director has a service in its IPVS table'),
   };
 }
 
-function createRateColumn(title: string, counter: Counter, spare = 0): Column<TableRow> {
+function createRateColumn(title: string, counter: Counter, dropOrder = 0): Column<TableRow> {
   return {
     title,
-    spare,
+    dropOrder,
     align: 'right',
     text: (row) => formatRate(getRate(row, counter)),
     value: (row) => getRate(row, counter) ?? 0,

@@ -1,6 +1,6 @@
 /** View 3: every health check of every realserver, on each director that runs it. */
 import type { CheckState } from '../../../model/status/agent-state.ts';
-import { findActiveDrain, findChecks, getRealserverHealth, markStale } from '../data/health.ts';
+import { findChecks, findDrain, getRealserverHealth, markStale } from '../data/health.ts';
 import { SERVING_DIRECTOR } from '../data/ipvs-rows.ts';
 import { getStaleAge, type LiveDirector } from '../data/live-cluster.ts';
 import { createListing, type TableDefinition } from '../layout/listing.ts';
@@ -21,16 +21,16 @@ interface Row {
 
 export const realserversView: TopView = {
   name: 'realservers',
-  about: 'health checks (status, latency, last error) and remaining connections of each realserver',
-  list: (context, look) => createListing(buildTable(context), look),
-  subject: (context, key) => {
+  description: 'health checks (status, latency, last error) and remaining connections of each realserver',
+  list: (context, settings) => createListing(buildTable(context), settings),
+  describe: (context, key) => {
     const row = buildRows(context).find((candidate) => candidate.key === key);
     if (row === undefined) return null;
     const { service, realserver } = row;
     const facts: [string, string][] = [['Realserver', realserver], ['Service', service], ...describeCheck(row)];
     return { ...NO_TARGET, service, realserver, facts };
   },
-  below: 'connections',
+  drillDownView: 'connections',
 };
 
 function describeCheck({ director, check }: Row): [string, string][] {
@@ -52,7 +52,7 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
     columns: [
       { title: 'Realserver', text: ({ realserver }) => realserver },
       { title: 'Service', text: ({ service }) => service },
-      { title: 'Director', spare: 1, text: ({ director }) => director.name },
+      { title: 'Director', dropOrder: 1, text: ({ director }) => director.name },
       {
         title: 'Health',
         text: (row) => getRowHealth(row, context).word,
@@ -60,37 +60,37 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
       },
       {
         title: 'For',
-        spare: 4,
+        dropOrder: 4,
         align: 'right',
         text: (row) => (row.check === null ? '-' : formatAge(at(row) - row.check.since)),
         value: (row) => (row.check === null ? 0 : at(row) - row.check.since),
       },
       {
         title: 'Latency',
-        spare: 3,
+        dropOrder: 3,
         align: 'right',
         text: ({ check }) => formatLatency(check?.latencyMs ?? null),
         value: ({ check }) => check?.latencyMs ?? 0,
       },
       {
         title: 'Weight',
-        spare: 5,
+        dropOrder: 5,
         align: 'right',
         text: ({ weight }) => (weight === null ? '-' : String(weight)),
         value: ({ weight }) => weight ?? 0,
       },
       { title: 'Conns', align: 'right', text: (row) => formatConnections(row), value: ({ left }) => left },
-      { title: 'Check', spare: 6, text: ({ check }) => check?.check ?? '' },
+      { title: 'Check', dropOrder: 6, text: ({ check }) => check?.check ?? '' },
       {
         title: 'Last error',
-        spare: 2,
+        dropOrder: 2,
         isWide: true,
         text: ({ check }) => check?.lastError ?? '',
         tone: ({ check }) => (check?.verdict === 'down' ? 'bad' : 'dim'),
       },
     ],
     rows,
-    keyOf: ({ key }) => key,
+    getKey: ({ key }) => key,
     caption: context.scope === null ? 'Realserver checks' : `Checks of ${context.scope}   (Esc: all)`,
     empty: getEmptyMessage(context.cluster, 'no realservers'),
   };
@@ -100,17 +100,19 @@ function formatLatency(latencyMs: number | null): string {
   return latencyMs === null ? '-' : `${latencyMs.toFixed(latencyMs < 10 ? 1 : 0)}ms`;
 }
 
-function getRowHealth({ director, service, realserver, check }: Row, { sign, nowMs, everyMs }: ViewContext) {
-  const overall = getRealserverHealth(director.state, { service, realserver }, sign);
+function getRowHealth({ director, service, realserver, check }: Row, { symbols, nowMs, everyMs }: ViewContext) {
+  const overall = getRealserverHealth(director.state, { service, realserver }, symbols);
   if (overall.word === '') return { ...overall, word: 'unchecked' };
   const own =
-    check?.verdict === 'up' && overall.tone === 'bad' ? { word: `${sign.master} up`, tone: 'good' as const } : overall;
-  return getStaleAge(director, nowMs, everyMs) === null ? own : markStale(own, sign);
+    check?.verdict === 'up' && overall.tone === 'bad'
+      ? { word: `${symbols.master} up`, tone: 'good' as const }
+      : overall;
+  return getStaleAge(director, nowMs, everyMs) === null ? own : markStale(own, symbols);
 }
 
 /** Shows `12 left` for a drained realserver. The drain is complete at 0. */
 function formatConnections({ director, service, realserver, left }: Row): string {
-  const isDrained = director.state !== null && findActiveDrain(director.state, service, realserver) !== undefined;
+  const isDrained = director.state !== null && findDrain(director.state, service, realserver) !== undefined;
   return isDrained ? `${formatCount(left)} left` : formatCount(left);
 }
 

@@ -14,9 +14,9 @@ interface Row {
 
 export const runsView: TopView = {
   name: 'runs',
-  about: 'per-host progress of apply, maintain, play and similar commands on this machine',
-  list: (context, look) => createListing(buildTable(context), look),
-  subject: (context, key) => {
+  description: 'per-host progress of apply, maintain, play and similar commands on this machine',
+  list: (context, settings) => createListing(buildTable(context), settings),
+  describe: (context, key) => {
     const row = buildRows(context).find((candidate) => candidate.key === key);
     if (row === undefined) return null;
     const events = row.run.events.filter(({ host }) => row.host === null || host === row.host.host);
@@ -25,7 +25,7 @@ export const runsView: TopView = {
       .map(({ at, host, what }): [string, string] => [formatTime(at), host === null ? what : `${host}: ${what}`]);
     return { ...NO_TARGET, facts: [['Run', `lvsctl ${row.run.command}`], ...facts] };
   },
-  below: null,
+  drillDownView: null,
 };
 
 function buildRows({ runs }: ViewContext): Row[] {
@@ -36,10 +36,10 @@ function buildRows({ runs }: ViewContext): Row[] {
 }
 
 function buildTable(context: ViewContext): TableDefinition<Row> {
-  const { sign } = context;
+  const { symbols } = context;
   const formatState = ({ run, host }: Row): string => {
     if (host === null) return run.isRunning ? 'running' : 'ended';
-    return getHostStateCell(host.finish, run.isRunning, sign).text;
+    return getHostStateCell(host.finish, run.isRunning, symbols).text;
   };
   const getStartTime = ({ run }: Row): number => Number(run.id.split('-')[0]);
   return {
@@ -52,7 +52,7 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
       },
       {
         title: 'Time (UTC)',
-        spare: 2,
+        dropOrder: 2,
         text: (row) => (row.host === null ? formatDateTime(getStartTime(row)) : formatTime(row.host.at)),
         value: getStartTime,
       },
@@ -63,8 +63,8 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
       },
     ],
     rows: buildRows(context),
-    keyOf: ({ key }) => key,
-    isBelow: ({ host }) => host !== null,
+    getKey: ({ key }) => key,
+    isChild: ({ host }) => host !== null,
     caption: 'Runs on this machine',
     empty: 'no runs on this machine yet',
   };

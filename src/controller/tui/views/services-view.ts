@@ -22,14 +22,14 @@ const DROP_ORDER: Readonly<Record<Count, number>> = { weight: 0, active: 1, inac
 
 export const servicesView: TopView = {
   name: 'services',
-  about: 'virtual services and their realservers, like ipvsadm -Ln',
-  list: (context, look) => createListing(buildTable(context), look),
-  subject: getIpvsRowDetails,
-  below: 'realservers',
+  description: 'virtual services and their realservers, like ipvsadm -Ln',
+  list: (context, settings) => createListing(buildTable(context), settings),
+  describe: getIpvsRowDetails,
+  drillDownView: 'realservers',
 };
 
 function buildTable(context: ViewContext): TableDefinition<TableRow> {
-  const { cluster, perspective, sign } = context;
+  const { cluster, perspective, symbols } = context;
   const isSideBySide = perspective >= cluster.directors.length && cluster.directors.length > 1;
   return {
     columns: [
@@ -39,7 +39,7 @@ function buildTable(context: ViewContext): TableDefinition<TableRow> {
       },
       {
         title: 'Forward',
-        spare: 5,
+        dropOrder: 5,
         text: (row) => (row.kind === 'service' ? '' : FORWARD_LABELS[row.destination.forward]),
       },
       ...(isSideBySide
@@ -47,20 +47,20 @@ function buildTable(context: ViewContext): TableDefinition<TableRow> {
         : createCountColumns(null, '')),
       {
         title: 'Realserver',
-        spare: 4,
+        dropOrder: 4,
         text: (row) => (row.kind === 'service' ? '' : (row.destination.name ?? 'unknown')),
       },
       {
         title: 'Health',
-        spare: isSideBySide ? 2 : 0,
-        text: (row) => getRowHealth(row, sign).word,
-        tone: (row) => getRowHealth(row, sign).tone,
+        dropOrder: isSideBySide ? 2 : 0,
+        text: (row) => getRowHealth(row, symbols).word,
+        tone: (row) => getRowHealth(row, symbols).tone,
       },
     ],
     rows: buildTableRows(context),
-    keyOf: getRowKey,
-    isSummed: true,
-    isBelow: ({ kind }) => kind === 'destination',
+    getKey: getRowKey,
+    hasTotals: true,
+    isChild: ({ kind }) => kind === 'destination',
     title: (row) => (row.kind === 'service' ? { text: formatServiceTitle(row), columns: 2 } : null),
     caption: `Prot LocalAddress:Port Scheduler Flags   (counters: ${formatPerspective(cluster, perspective)})`,
     empty: getEmptyMessage(cluster, 'no director has a service in its IPVS table'),
@@ -71,13 +71,13 @@ export function formatServiceTitle({ shown: { service } }: TableRow): string {
   return `${formatServiceLine(service)}${service.name === null ? '  not in the topology' : `  ${service.name}`}`;
 }
 
-export function getRowHealth(row: TableRow, sign: ViewContext['sign']) {
+export function getRowHealth(row: TableRow, symbols: ViewContext['symbols']) {
   const { director, service, isStale } = row.shown;
   const health =
     row.kind === 'service'
-      ? getServiceHealth(director.state, service, sign)
-      : getRealserverHealth(director.state, { service: service.name, realserver: row.destination.name }, sign);
-  return isStale ? markStale(health, sign) : health;
+      ? getServiceHealth(director.state, service, symbols)
+      : getRealserverHealth(director.state, { service: service.name, realserver: row.destination.name }, symbols);
+  return isStale ? markStale(health, symbols) : health;
 }
 
 /** @param director - the director's index, or null for the director whose counters the row shows */
@@ -92,7 +92,7 @@ function createCountColumns(director: number | null, name: string): Column<Table
   const column = (title: string, count: Count): Column<TableRow> => ({
     title: name === '' ? title : `${name}:${title}`,
     align: 'right',
-    spare: DROP_ORDER[count],
+    dropOrder: DROP_ORDER[count],
     text: (row) => {
       if (row.kind === 'service') return count === 'weight' ? '' : formatCount(sum(row, count));
       const found = getDestination(row)?.[count];

@@ -17,7 +17,7 @@ export interface ViewContext {
   readonly scope: string | null;
   readonly connections: ConnectionReports | null;
   readonly runs: readonly KnownRun[];
-  readonly sign: Symbols;
+  readonly symbols: Symbols;
 }
 
 /** Describes a row: the objects that operations act on, and the content of the details pane. */
@@ -35,13 +35,13 @@ export const NO_TARGET: Omit<RowDetails, 'facts'> = { service: null, realserver:
 export interface TopView {
   readonly name: string;
   /** A one-line description for the help pane (`?`). */
-  readonly about: string;
-  readonly list: (context: ViewContext, look: ListSettings) => Listing;
-  readonly subject: (context: ViewContext, key: string) => RowDetails | null;
+  readonly description: string;
+  readonly list: (context: ViewContext, settings: ListSettings) => Listing;
+  readonly describe: (context: ViewContext, key: string) => RowDetails | null;
   /** Extra lines about the selected row, shown below the table: a caption, then the most important lines first. */
   readonly annex?: (context: ViewContext, key: string) => readonly string[];
   /** The view that Enter opens, restricted to the selected row. */
-  readonly below: string | null;
+  readonly drillDownView: string | null;
 }
 
 /** An empty table means "none" only after at least one director has responded. */

@@ -6,7 +6,7 @@ import type { ViewContext } from './view.ts';
 const MAX_TRANSITIONS = 8;
 
 /** Returns the latest transitions, newest first. */
-export function formatTransitions({ cluster, sign }: ViewContext, instance: string): string[] {
+export function formatTransitions({ cluster, symbols }: ViewContext, instance: string): string[] {
   const now = Math.max(0, ...cluster.directors.map(({ state }) => state?.at ?? 0));
   return cluster.events
     .filter(({ kind, fields }) => kind === 'vrrp' && fields['instance'] === instance && 'from' in fields)
@@ -14,6 +14,6 @@ export function formatTransitions({ cluster, sign }: ViewContext, instance: stri
     .toReversed()
     .map(
       ({ at, director, message }) =>
-        `${formatEventTime(at, now)}  ${director}  ${formatEventMessage(message, sign).replace(`${instance}: `, '')}`,
+        `${formatEventTime(at, now)}  ${director}  ${formatEventMessage(message, symbols).replace(`${instance}: `, '')}`,
     );
 }

@@ -17,9 +17,9 @@ interface Row {
 
 export const vrrpView: TopView = {
   name: 'vrrp',
-  about: 'VRRP instances: state and cause, priority, advertisements, timer lag, last transitions',
-  list: (context, look) => createListing(buildTable(context), look),
-  subject: (context, key) => {
+  description: 'VRRP instances: state and cause, priority, advertisements, timer lag, last transitions',
+  list: (context, settings) => createListing(buildTable(context), settings),
+  describe: (context, key) => {
     const row = buildRows(context).find((candidate) => candidate.key === key);
     if (row === undefined) return null;
     const transitions = formatTransitions(context, row.name).map((line): [string, string] => ['Transition', line]);
@@ -34,7 +34,7 @@ export const vrrpView: TopView = {
     const row = buildRows(context).find((candidate) => candidate.key === key);
     return row === undefined ? [] : [`Last transitions of ${row.name} (UTC)`, ...formatTransitions(context, row.name)];
   },
-  below: 'events',
+  drillDownView: 'events',
 };
 
 function buildTable(context: ViewContext): TableDefinition<Row> {
@@ -46,7 +46,7 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
       { title: 'Instance', text: ({ name }) => name },
       {
         title: 'VRID',
-        spare: 5,
+        dropOrder: 5,
         align: 'right',
         text: ({ instance }) => String(instance?.vrid ?? ''),
         value: ({ instance }) => instance?.vrid ?? 0,
@@ -67,51 +67,51 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
       },
       {
         title: 'Sent',
-        spare: 3,
+        dropOrder: 3,
         align: 'right',
         text: ({ instance }) => String(instance?.advertsSent ?? ''),
         value: ({ instance }) => instance?.advertsSent ?? 0,
       },
       {
         title: 'Received',
-        spare: 3,
+        dropOrder: 3,
         align: 'right',
         text: ({ instance }) => String(instance?.advertsReceived ?? ''),
         value: ({ instance }) => instance?.advertsReceived ?? 0,
       },
       {
         title: 'Lag',
-        spare: 4,
+        dropOrder: 4,
         align: 'right',
         text: (row) => (row.instance === undefined ? '' : `${getTimerLag(row).toFixed(1)}ms`),
         value: getTimerLag,
       },
       {
         title: 'VIPs',
-        spare: 2,
+        dropOrder: 2,
         text: ({ instance }) => (instance?.state === 'MASTER' ? instance.vips.join(' ') : ''),
       },
-      { title: 'Cause', spare: 1, isWide: true, text: ({ instance }) => formatCause(instance) },
+      { title: 'Cause', dropOrder: 1, isWide: true, text: ({ instance }) => formatCause(instance) },
     ],
     rows: buildRows(context),
-    keyOf: ({ key }) => key,
+    getKey: ({ key }) => key,
     caption: 'VRRP instances',
     empty: getEmptyMessage(context.cluster, 'no VRRP instances reported yet'),
   };
 }
 
 /** Returns the symbol, state name and colour. A stale state is shown with question marks. */
-export function getVrrpStateCell(state: string | undefined, isStale: boolean, sign: Symbols): Omit<Cell, 'span'> {
-  if (state === undefined) return { text: `${sign.unknown} unknown`, tone: 'attention' };
-  const mark = state === 'MASTER' ? sign.master : state === 'BACKUP' ? sign.backup : sign.fault;
-  if (isStale) return { text: `${sign.unknown} ${state}?`, tone: 'attention' };
+export function getVrrpStateCell(state: string | undefined, isStale: boolean, symbols: Symbols): Omit<Cell, 'span'> {
+  if (state === undefined) return { text: `${symbols.unknown} unknown`, tone: 'attention' };
+  const mark = state === 'MASTER' ? symbols.master : state === 'BACKUP' ? symbols.backup : symbols.fault;
+  if (isStale) return { text: `${symbols.unknown} ${state}?`, tone: 'attention' };
   return { text: `${mark} ${state}`, tone: state === 'MASTER' ? 'good' : state === 'BACKUP' ? 'plain' : 'bad' };
 }
 
-function getRowState({ director, instance }: Row, { nowMs, everyMs, sign }: ViewContext): Omit<Cell, 'span'> {
+function getRowState({ director, instance }: Row, { nowMs, everyMs, symbols }: ViewContext): Omit<Cell, 'span'> {
   if (director.foreign !== undefined) return { text: director.foreign.program, tone: 'attention' };
   if (director.state !== null && instance === undefined) return { text: 'not a member', tone: 'dim' };
-  const shown = getVrrpStateCell(instance?.state, getStaleAge(director, nowMs, everyMs) !== null, sign);
+  const shown = getVrrpStateCell(instance?.state, getStaleAge(director, nowMs, everyMs) !== null, symbols);
   return instance?.handingOver === undefined ? shown : { ...shown, text: `${shown.text} (handing over)` };
 }
 

@@ -57,7 +57,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
   });
 
   it("shows the age of a director's stale data, and marks its roles as uncertain", () => {
-    const late = createModel(cluster, { nowMs: cluster.directors[0]!.heardMs + 5_000 });
+    const late = createModel(cluster, { nowMs: cluster.directors[0]!.updatedMs + 5_000 });
     const alive = updateCluster(
       cluster,
       { type: 'state', director: 'lb2', state: createAgentState('lb2', SMALL, 6) },
@@ -166,7 +166,7 @@ describe('long text', () => {
     press(store, '3', 'd');
     expect(renderText(store.model(), 80).replaceAll(/\n +/g, ' ')).toContain(`Last error  ${reason}`);
     press(store, 'd');
-    store.dispatch({ type: 'tell', note: reason });
+    store.dispatch({ type: 'show-note', note: reason });
     expect(renderText(store.model(), 80).split('\n').slice(-3).join(' ')).toBe(reason);
     store.end();
   });
@@ -204,19 +204,19 @@ describe('operations', () => {
     );
     expect(press(store, 'enter')).toEqual([]);
     expect(store.model().ui.dialog).toBeNull();
-    const order = { deed: 'drain', realservers: ['web1', 'web2'], service: 'http' };
-    expect(press(store, 'D', 'right', 'right', 'enter')).toEqual([{ type: 'carry-out', order }]);
+    const operation = { kind: 'drain', realservers: ['web1', 'web2'], service: 'http' };
+    expect(press(store, 'D', 'right', 'right', 'enter')).toEqual([{ type: 'execute', operation }]);
   });
 
   it('include failover and setting a weight', () => {
     const store = createStore(cluster);
     expect(press(store, '4', 'F', 'tab', 'enter')).toEqual([
-      { type: 'carry-out', order: { deed: 'failover', instance: 'public' } },
+      { type: 'execute', operation: { kind: 'failover', instance: 'public' } },
     ]);
     press(store, '1', 'j', 'W', 'x', 'enter');
     expect(renderText(store.model())).toContain('invalid weight "x": expected a number from 0 to 65535');
-    const order = { deed: 'weight', realservers: ['web1'], service: 'http', weight: 12 };
-    expect(press(store, 'W', '1', '2', 'enter', 'right', 'enter')).toEqual([{ type: 'carry-out', order }]);
+    const operation = { kind: 'weight', realservers: ['web1'], service: 'http', weight: 12 };
+    expect(press(store, 'W', '1', '2', 'enter', 'right', 'enter')).toEqual([{ type: 'execute', operation }]);
   });
 
   it('are disabled with --readonly', () => {

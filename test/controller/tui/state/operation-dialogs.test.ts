@@ -11,9 +11,9 @@ const cluster = createClusterWith((state) => ({
 
 it('treats weight 0 as a drain, so that the drain checks apply', () => {
   const { dialog } = pressKeys(cluster, ...'jW0', 'enter').ui;
-  expect(dialog?.choices.map(({ order }) => order)).toEqual([
+  expect(dialog?.choices.map(({ operation }) => operation)).toEqual([
     null,
-    { deed: 'drain', realservers: ['web1'], service: 'http' },
+    { kind: 'drain', realservers: ['web1'], service: 'http' },
   ]);
 });
 
