@@ -9,7 +9,7 @@ import type { HostPlan } from '../cluster/plan/plan.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../cluster/plan/snapshot.ts';
 import { getRunOutcome, type Outcome, toExitCode } from '../output/exit-code.ts';
 import { createOutput, type Output } from '../output/output.ts';
-import { type ClusterContext, openCluster, type RefreshableSnapshot, readCluster } from './context/cluster.ts';
+import { type LoadedCluster, openCluster, type RefreshableSnapshot, readCluster } from './context/cluster.ts';
 import { runUnderLock } from './context/locked-run.ts';
 import { requireConfirmation } from './context/operator.ts';
 import { requireHostsUnused } from './context/removal-guards.ts';
@@ -55,7 +55,7 @@ export function destroyCommand(): Command {
 async function destroy(options: DestroyOptions): Promise<number> {
   const output = createOutput(options);
   const lockWaitMs = parseLockWait(options);
-  const cluster = await openCluster(options, { isWhole: true });
+  const cluster = await openCluster(options, { ignoresLimit: true });
   const snapshot = await readCluster(cluster);
   try {
     const destroyPlan = buildDestroyPlan(snapshot, options.limit === undefined ? null : cluster.isSelected);
@@ -105,7 +105,7 @@ interface DestroyPlan {
 }
 
 /** @param isSelected - null selects all hosts */
-function buildDestroyPlan(snapshot: RefreshableSnapshot, isSelected: ClusterContext['isSelected'] | null): DestroyPlan {
+function buildDestroyPlan(snapshot: RefreshableSnapshot, isSelected: LoadedCluster['isSelected'] | null): DestroyPlan {
   const { config, readings } = snapshot;
   const selected = readings.filter(({ target }) => isSelected?.(target.wanted.host) ?? true);
   const plans = selected.map((reading) => planHostDestroy(reading, snapshot));

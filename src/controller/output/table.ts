@@ -8,7 +8,7 @@ export interface TableOptions {
 }
 
 /** Matches colour codes, which have no width on the screen. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: that is what an escape sequence begins with
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern must match control characters
 const ESCAPES = /\x1b\[[0-9;]*m/g;
 
 export function formatTable(rows: readonly (readonly string[])[], options: TableOptions = {}): string {

@@ -104,7 +104,7 @@ describe('the host progress table', () => {
     const quiet = new Screen();
     startProgress(quiet, { ...UTF8, NO_COLOR: '1' });
     progress.done('web1', 'no', 'bad');
-    // biome-ignore lint/suspicious/noControlCharactersInRegex: that is what it is about
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern must match control characters
     expect(quiet.written).not.toMatch(/\x1b\[[\d;]*m/);
     const screenReader = new Screen();
     startProgress(screenReader, { ...UTF8, INK_SCREEN_READER: 'true' });

@@ -95,8 +95,13 @@ async function apply(cliOptions: ApplyOptions): Promise<number> {
     if (saved === null && !options.yes) await requireConfirmation(output, 'apply', 'Apply these changes?');
     // A plan that the operator has reviewed must still be the same once the lock is held.
     const approvedPlans = saved !== null || !options.yes ? plans : null;
-    const { connect, leftOut } = cluster;
-    return await applyPlans({ ...snapshot, connect, leftOut, recheck, lockWaitMs }, plans, approvedPlans, output);
+    const { connect, excludedDirectors } = cluster;
+    return await applyPlans(
+      { ...snapshot, connect, excludedDirectors, recheck, lockWaitMs },
+      plans,
+      approvedPlans,
+      output,
+    );
   } finally {
     await closeHostConnections(snapshot.readings);
   }
@@ -126,7 +131,7 @@ function mergeSavedPlanOptions(
 }
 
 async function applyPlans(
-  snapshot: RefreshableSnapshot & Pick<LockedRunOptions, 'connect' | 'leftOut' | 'recheck' | 'lockWaitMs'>,
+  snapshot: RefreshableSnapshot & Pick<LockedRunOptions, 'connect' | 'excludedDirectors' | 'recheck' | 'lockWaitMs'>,
   plans: readonly HostPlan[],
   approvedPlans: readonly HostPlan[] | null,
   output: Output,

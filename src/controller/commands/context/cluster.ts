@@ -28,12 +28,12 @@ export interface ClusterOptions extends TopologyOptions {
   readonly limit?: string | undefined;
 }
 
-export interface ClusterContext {
+export interface LoadedCluster {
   readonly config: Config;
   /** The hosts selected by --limit. */
   readonly targets: readonly Target[];
   /** The directors excluded by --limit. */
-  readonly leftOut: readonly HostConnection[];
+  readonly excludedDirectors: readonly HostConnection[];
   /** Whether --limit selects the host. */
   readonly isSelected: (host: string) => boolean;
   readonly connect: Connect;
@@ -41,34 +41,34 @@ export interface ClusterContext {
 
 export interface RefreshableSnapshot extends ClusterSnapshot {
   /** Rebuilds the snapshot from newer readings of the same hosts. */
-  readonly again: (readings: readonly HostSnapshot[]) => ClusterSnapshot;
+  readonly rebuild: (readings: readonly HostSnapshot[]) => ClusterSnapshot;
 }
 
 /**
  * Loads the topology, its secrets and the inventory. Does not connect to any host.
- * @param isWhole - include all hosts in `targets`, ignoring --limit
+ * @param ignoresLimit - include all hosts in `targets`, ignoring --limit
  * @throws Failure (bad input) if the topology, inventory, secrets or --limit are invalid
  */
-export async function openCluster(options: ClusterOptions, { isWhole = false } = {}): Promise<ClusterContext> {
+export async function openCluster(options: ClusterOptions, { ignoresLimit = false } = {}): Promise<LoadedCluster> {
   const config = await resolveSecrets(await readTopology(options));
   const hosts = await loadClusterHosts(config, options);
   const isSelected = await parseLimit(config.cluster, hosts, options.limit);
   const connectionTo = createConnectionResolver(config);
   const connections = new Map(hosts.map((host) => [host.name, connectionTo(host)] as const));
   const { createConnect } = await import('../../transport/ssh/connect.ts');
-  const wanted = buildDesiredHosts(config).filter(({ host }) => isWhole || isSelected(host));
+  const wanted = buildDesiredHosts(config).filter(({ host }) => ignoresLimit || isSelected(host));
   const targets = wanted.flatMap((desired) => {
     const connection = connections.get(desired.host);
     return connection === undefined ? [] : [{ wanted: desired, connection }];
   });
-  const leftOut = config.directors.flatMap(({ name }) =>
-    isWhole || isSelected(name) ? [] : (connections.get(name) ?? []),
+  const excludedDirectors = config.directors.flatMap(({ name }) =>
+    ignoresLimit || isSelected(name) ? [] : (connections.get(name) ?? []),
   );
   const isInteractive = canPrompt(createOutput(options));
   const connect = createConnect(
     isInteractive ? { askPassphrase: (file) => promptSecret(`Passphrase for ${file}: `) } : {},
   );
-  return { config, targets, leftOut, isSelected, connect };
+  return { config, targets, excludedDirectors, isSelected, connect };
 }
 
 export interface ReadClusterOptions {
@@ -83,7 +83,7 @@ export interface ReadClusterOptions {
 
 /** Gathers the facts of all hosts in parallel. */
 export async function readCluster(
-  { config, targets, connect }: ClusterContext,
+  { config, targets, connect }: LoadedCluster,
   options: ReadClusterOptions = {},
 ): Promise<RefreshableSnapshot> {
   // Hash the agent releases while the facts are being gathered.
@@ -97,9 +97,9 @@ export async function readCluster(
     const nowSeconds = options.nowSeconds ?? Math.floor(Date.now() / 1000);
     const environment = { digest: sha256Hex, releases: { x64, arm64 }, nowSeconds };
     if (options.service !== undefined) return await readForService(config, options.service, readings, environment);
-    const again = (readings: readonly HostSnapshot[]) =>
+    const rebuild = (readings: readonly HostSnapshot[]) =>
       buildClusterSnapshot(config, findKeepalivedDirectors(config, readings), readings, environment);
-    return { ...again(readings), again };
+    return { ...rebuild(readings), rebuild };
   } catch (error) {
     await closeHostConnections(readings);
     throw error;

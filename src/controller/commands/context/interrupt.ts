@@ -32,8 +32,8 @@ export function handleInterrupts(onFirst: () => void): Interrupt {
 }
 
 /**
- * Runs `work` until SIGINT, SIGTERM or SIGHUP aborts it, and returns exit code 130. If stdout is closed instead (`|
- * head`), it aborts the work and returns 0.
+ * Runs `work` until SIGINT, SIGTERM or SIGHUP aborts it, and returns exit code 130.
+ * If stdout is closed instead (`| head`), it aborts the work and returns 0.
  */
 export async function runUntilInterrupted(work: (signal: AbortSignal) => Promise<void>): Promise<ExitCode> {
   const controller = new AbortController();

@@ -8,7 +8,7 @@ const CONNECT_TIMEOUT_MS = 5_000;
 
 export interface ExcludedDirectors {
   /** Directors that are locked but not read or changed. */
-  readonly leftOut?: readonly HostConnection[];
+  readonly excludedDirectors?: readonly HostConnection[];
   readonly connect?: Connect;
 }
 
@@ -17,7 +17,7 @@ export interface ExcludedDirectors {
  * @param acquire - locks the given directors together with those of the run
  */
 export async function lockWithExcludedDirectors(
-  { leftOut = [], connect }: ExcludedDirectors,
+  { excludedDirectors = [], connect }: ExcludedDirectors,
   printLine: (line: string) => void,
   acquire: (others: readonly Connection[]) => Promise<Lock>,
 ): Promise<Lock> {
@@ -26,7 +26,9 @@ export async function lockWithExcludedDirectors(
       printLine(`continuing without the lock on an excluded director: ${toHostFailure(host.name, error).message}`);
       return undefined;
     });
-  const others = (await Promise.all(leftOut.map(tryConnect))).filter((connection) => connection !== undefined);
+  const others = (await Promise.all(excludedDirectors.map(tryConnect))).filter(
+    (connection) => connection !== undefined,
+  );
   const close = () => Promise.allSettled(others.map((connection) => connection.close()));
   try {
     const lock = await acquire(others);

@@ -23,7 +23,7 @@ export interface LockedRunOptions extends ExcludedDirectors {
   readonly readings: readonly HostSnapshot[];
   readonly shared: ClusterContext;
   /** Recomputes the desired state from the facts read under the lock. If omitted, the desired state is unchanged. */
-  readonly again?: (readings: readonly HostSnapshot[]) => ClusterSnapshot;
+  readonly rebuild?: (readings: readonly HostSnapshot[]) => ClusterSnapshot;
   /** Repeats safety checks on the facts read under the lock. Throws to cancel the work. */
   readonly recheck?: (now: ClusterSnapshot) => void;
   /** Directors that the run skips. */
@@ -45,7 +45,7 @@ export async function runUnderLock<Result>(
   work: (run: Run) => Promise<Result>,
 ): Promise<Result> {
   const { why, config, readings, shared, absent, connect, lockWaitMs } = options;
-  const again = options.again ?? ((now) => ({ config, readings: now, shared }));
+  const rebuild = options.rebuild ?? ((now) => ({ config, readings: now, shared }));
   const present = readings.flatMap((reading) => ('connection' in reading ? [reading] : []));
   const directors = present.filter(({ target }) => target.wanted.director !== null).map(({ connection }) => connection);
   const progress = createProgress(output, { live: options.live });
@@ -78,7 +78,7 @@ export async function runUnderLock<Result>(
     recordUnreadableHosts(readings, journal);
     const { x64, arm64 } = shared.releases;
     const [release] = [x64, arm64].flatMap((item) => ('hash' in item ? [item.hash] : []));
-    const now = again(await rereadHosts(readings, release ?? null));
+    const now = rebuild(await rereadHosts(readings, release ?? null));
     options.recheck?.(now);
     return await work({
       shared: now.shared,

@@ -5,7 +5,7 @@ import { parseDuration } from '../../../model/config/duration.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import type { Output } from '../../output/output.ts';
-import type { ClusterContext, ClusterOptions } from './cluster.ts';
+import type { ClusterOptions, LoadedCluster } from './cluster.ts';
 
 export interface SelectionOptions extends ClusterOptions {
   /** Restricts the change to this service. */
@@ -42,7 +42,7 @@ export function parseLockWait({ lockWait = '20s' }: SelectionOptions): number {
   return ms;
 }
 
-export function listHosts({ config, targets }: ClusterContext, output: Output): number {
+export function listHosts({ config, targets }: LoadedCluster, output: Output): number {
   const hosts = targets.map(({ wanted: { host, director } }) => ({
     host,
     role: director === null ? 'realserver' : 'director',

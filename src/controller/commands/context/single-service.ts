@@ -29,13 +29,13 @@ export async function readForService(
   service: string,
   initialReadings: readonly HostSnapshot[],
   environment: SnapshotInputs,
-): Promise<ClusterSnapshot & { readonly again: (readings: readonly HostSnapshot[]) => ClusterSnapshot }> {
+): Promise<ClusterSnapshot & { readonly rebuild: (readings: readonly HostSnapshot[]) => ClusterSnapshot }> {
   const running = await fetchRunningConfig(initialReadings, environment);
   const config = mergeSingleService(running, topology, service);
   if ('problem' in config)
     throw new Failure(EXIT.badInput, `--service ${service}: ${config.problem}`, [FULL_APPLY_HINT]);
   const hosts = new Set(buildDesiredHosts(config).map(({ host }) => host));
-  const again = (readings: readonly HostSnapshot[]): ClusterSnapshot => {
+  const rebuild = (readings: readonly HostSnapshot[]): ClusterSnapshot => {
     requireUnchangedConfig(initialReadings, readings);
     const view = buildClusterSnapshot(config, findKeepalivedDirectors(config, readings), readings, environment);
     return { ...view, readings: view.readings.map(keepCurrentSysctls) };
@@ -43,7 +43,7 @@ export async function readForService(
   const affected = initialReadings.filter(({ target }) => hosts.has(target.wanted.host));
   const { x64 } = environment.releases;
   const release = 'hash' in x64 ? x64.hash : null;
-  return { ...again(await rereadHosts(again(affected).readings, release)), again };
+  return { ...rebuild(await rereadHosts(rebuild(affected).readings, release)), rebuild };
 }
 
 /**

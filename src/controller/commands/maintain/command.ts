@@ -20,7 +20,7 @@ import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
 import { throttleProgress } from '../../output/progress-throttle.ts';
 import { createHostsProgress } from '../../tui/hosts-progress.ts';
-import { type ClusterContext, openCluster } from '../context/cluster.ts';
+import { type LoadedCluster, openCluster } from '../context/cluster.ts';
 import { handleInterrupts } from '../context/interrupt.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
 import { createLockHolder, getOperatorId } from '../context/operator.ts';
@@ -207,7 +207,7 @@ function createReporter(output: Output, progress: ReturnType<typeof createProgre
 }
 
 function printDryRun(
-  { config }: ClusterContext,
+  { config }: LoadedCluster,
   hosts: readonly MaintainedHost[],
   states: Awaited<ReturnType<typeof fetchAllStates>>,
   { what, serial }: MaintainSettings & { readonly what: string },

@@ -9,7 +9,7 @@ import type { Playbook } from '../../playbook/definition/playbook.ts';
 import { createLocalFileFinder, DISK_FILES } from '../../playbook/local-files.ts';
 import { createPlaybookWork } from '../../playbook/maintenance-work.ts';
 import { parsePlaybook } from '../../playbook/parse/parse-playbook.ts';
-import type { ClusterContext, ClusterOptions } from '../context/cluster.ts';
+import type { ClusterOptions, LoadedCluster } from '../context/cluster.ts';
 import { getTopologyPath, reportInvalidFile } from '../context/topology.ts';
 import { createPromptHandler } from '../play/command.ts';
 import { parseExtraVars } from '../play/extra-vars.ts';
@@ -26,7 +26,7 @@ export interface WorkOptions extends ClusterOptions {
 export async function createWork(
   options: WorkOptions,
   names: readonly string[],
-  { targets, connect }: ClusterContext,
+  { targets, connect }: LoadedCluster,
   output: Output,
 ): Promise<MaintenanceWork> {
   const connections = new HostSessions(

@@ -19,7 +19,7 @@ import { isKeepalivedRunning, KEEPALIVED_UNIT } from '../../host/operations/keep
 import { EXIT, getRunOutcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
-import { type ClusterContext, type ClusterOptions, openCluster, readCluster, sha256Hex } from '../context/cluster.ts';
+import { type ClusterOptions, type LoadedCluster, openCluster, readCluster, sha256Hex } from '../context/cluster.ts';
 import { runUnderLock } from '../context/locked-run.ts';
 import { requireConfirmation } from '../context/operator.ts';
 import { type CheckedMigration, printMigrationPlan, printMigrationResult } from './render.ts';
@@ -111,7 +111,7 @@ function reportUnreadableDirector({ failure }: Extract<HostSnapshot, { failure: 
 }
 
 async function checkMigration(
-  { config }: ClusterContext,
+  { config }: LoadedCluster,
   { readings, shared }: ClusterSnapshot,
   director: string,
   { back = false, partial = false }: MigrateOptions,
@@ -138,7 +138,7 @@ async function checkMigration(
     const host = reading.target.wanted.host;
     if (!(back ? host === director && hasPeerWithAgent(sides, director) : isKeepalivedRunning(reading.facts))) continue;
     const { speech, services, remarks } = await compareKeepalivedConfig(config, reading);
-    const prefixHost = (all: readonly string[]): string[] => all.map((item) => `${host}: ${item}`);
+    const prefixHost = (all: readonly string[]): string[] => all.map((message) => `${host}: ${message}`);
     problems.push(...prefixHost(speech), ...(back ? [] : prefixHost(services)));
     warnings.push(...(back ? prefixHost(services) : []), ...prefixHost(remarks));
   }
@@ -157,7 +157,7 @@ function hasPeerWithAgent(sides: readonly DirectorMigrationState[], director: st
  * Whether the hash belongs to this configuration, or to its variant in which the director's priority is temporarily
  * raised.
  */
-function matchesConfigHash(config: ClusterContext['config'], director: string, hash: string): boolean {
+function matchesConfigHash(config: LoadedCluster['config'], director: string, hash: string): boolean {
   return [config, withRaisedPriority(config, director)].some(
     (candidate) => sha256Hex(serializeConfigForHash(candidate)) === hash,
   );
@@ -184,7 +184,7 @@ function checkPreconditions(
  * with.
  */
 async function compareKeepalivedConfig(
-  config: ClusterContext['config'],
+  config: LoadedCluster['config'],
   reading: Extract<HostSnapshot, { facts: unknown }>,
 ): Promise<KeepalivedCompatibility> {
   const step = { name: keepalivedFact.name, text: keepalivedFact.script({}) };
@@ -218,7 +218,7 @@ async function confirmMigration(output: Output, { director, back }: MigrationPla
 }
 
 async function migrateUnderLock(
-  { config }: ClusterContext,
+  { config }: LoadedCluster,
   snapshot: ClusterSnapshot,
   plan: CheckedMigration & { readonly keepalived: readonly string[] },
   output: Output,

@@ -13,13 +13,13 @@ import {
 } from '../../cluster/plan/saved-plan.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
-import { type ClusterContext, sha256Hex } from '../context/cluster.ts';
+import { type LoadedCluster, sha256Hex } from '../context/cluster.ts';
 import { getOperatorId } from '../context/operator.ts';
 import type { SelectionOptions } from '../context/shared-options.ts';
 import { describeFileError, getTopologyPath } from '../context/topology.ts';
 
 export interface PlanToSave {
-  readonly cluster: ClusterContext;
+  readonly cluster: LoadedCluster;
   readonly plans: readonly HostPlan[];
   readonly configHash: string;
   readonly nowSeconds: number;

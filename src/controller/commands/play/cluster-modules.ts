@@ -30,7 +30,7 @@ import {
   waitUntilHealthy,
 } from './traffic-modules.ts';
 
-export interface ClusterModulesContext extends Pick<TrafficContext, 'config' | 'doing' | 'taken'> {
+export interface ClusterModulesContext extends Pick<TrafficContext, 'config' | 'doing' | 'drainedHosts'> {
   readonly interrupt: Interrupt;
 }
 

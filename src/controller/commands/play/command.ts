@@ -132,7 +132,7 @@ async function executePlaybook(
   const isInteractive = canPrompt(output);
   const reporter = createPlayReporter(output, settings.diff);
   const interrupt = handleInterrupts(() => reporter.note(STOPPING_MESSAGE));
-  const taken = new Set<string>();
+  const drainedHosts = new Set<string>();
   const history = settings.check
     ? null
     : openPlayHistory(playbook, playHosts.limit ?? playHosts.hosts.map(({ name }) => name));
@@ -154,17 +154,22 @@ async function executePlaybook(
       cluster:
         playHosts.config === null
           ? null
-          : createPlaybookCluster(playHosts.options, output, { doing, taken, interrupt, config: playHosts.config }),
+          : createPlaybookCluster(playHosts.options, output, {
+              doing,
+              drainedHosts,
+              interrupt,
+              config: playHosts.config,
+            }),
       localFile: createLocalFileFinder(playbook.file),
       environment: process.env,
       ask: createPromptHandler(output),
     });
     reporter.end();
     logHostResults(end);
-    return printPlayResult(end, [...taken], interrupt.signal.aborted, output);
+    return printPlayResult(end, [...drainedHosts], interrupt.signal.aborted, output);
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
-    const hints = [...taken].map((name) => `${name} stays drained`);
+    const hints = [...drainedHosts].map((name) => `${name} stays drained`);
     throw new Failure(
       EXIT.badInput,
       `${playbook.file}: template error in the value of a keyword: ${error.message}`,
@@ -192,12 +197,12 @@ export function createPromptHandler(output: Output): PlayOptions['ask'] {
 
 /**
  * Prints the recap and errors, and returns the exit code.
- * @param taken - realservers that the run drained and did not undrain; reported only if the run failed, as it may be
+ * @param drainedHosts - realservers that the run drained and did not undrain; reported only if the run failed, as it may be
  * intentional
  */
 function printPlayResult(
   { hosts, ended, notBegun }: PlaybookOutcome,
-  taken: readonly string[],
+  drainedHosts: readonly string[],
   isAborted: boolean,
   output: Output,
 ): number {
@@ -207,7 +212,7 @@ function printPlayResult(
     ...(ended === 'policy' ? ['policy' as const] : ended === 'stopped' ? ['interrupted' as const] : []),
   ];
   const code = toExitCode(outcomes);
-  const drained = code === EXIT.success ? [] : taken;
+  const drained = code === EXIT.success ? [] : drainedHosts;
   output.event({ type: 'end', ended, hosts, notBegun, drained, code });
   output.text(`\n${formatRecap(recaps, output.style)}`);
   for (const { host, failure } of hosts) if (failure !== null) output.error(`${host}: ${failure}`);

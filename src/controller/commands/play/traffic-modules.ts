@@ -41,7 +41,7 @@ export interface TrafficContext {
   readonly options: ClusterOptions;
   readonly doing: (host: string, what: string) => void;
   /** Realservers that this run has drained and not yet undrained. */
-  readonly taken: Set<string>;
+  readonly drainedHosts: Set<string>;
   readonly stopping: () => boolean;
   readonly signal: AbortSignal;
 }
@@ -70,7 +70,7 @@ function filterServingHosts(config: Config, hosts: readonly string[], wanted: re
 }
 
 async function executeDrain(
-  { doing, stopping, taken }: TrafficContext,
+  { doing, stopping, drainedHosts }: TrafficContext,
   { config, subjects, states, agents, absent }: DirectorSession,
   names: readonly string[],
   { check, wait, timeoutMs, reason, force }: DrainTaskOptions,
@@ -84,7 +84,7 @@ async function executeDrain(
   }));
   const isNew = (name: string) => orders.some(({ realservers }) => realservers.includes(name));
   if (check) return new Map(names.map((name) => [name, { changed: isNew(name) }]));
-  for (const name of names.filter(isNew)) taken.add(name);
+  for (const name of names.filter(isNew)) drainedHosts.add(name);
   const { realservers, failures } = await drain({
     subjects,
     orders,
@@ -114,7 +114,7 @@ function toDrainResult({ outcome, seconds, left }: RealserverDrainResult, change
 }
 
 export async function undrainHosts(
-  { options, signal, config, taken }: TrafficContext,
+  { options, signal, config, drainedHosts }: TrafficContext,
   hosts: readonly string[],
   { services, reason, check }: UndrainTaskOptions,
 ): Promise<ResultsByHost> {
@@ -125,7 +125,7 @@ export async function undrainHosts(
     const undrainPlans = subjects.map((subject) => decideUndrain(states, subject, reason));
     const [failure] = [...absent, ...(check ? [] : await executeUndrain(undrainPlans, agents))];
     if (failure !== undefined) return mapAllTo(names, createFailedResult(failure.message));
-    for (const { target, isRefused } of undrainPlans) if (!check && !isRefused) taken.delete(target.realserver);
+    for (const { target, isRefused } of undrainPlans) if (!check && !isRefused) drainedHosts.delete(target.realserver);
     return new Map(undrainPlans.map((plan) => [plan.target.realserver, toUndrainResult(plan)]));
   };
   return new Map([...others, ...(await withDirectors(options, { verb: 'undrain', names, services }, work, signal))]);

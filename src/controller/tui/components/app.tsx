@@ -1,3 +1,4 @@
+/** The React root of `lvsctl top`. */
 import { Box, Text, useApp, useIsScreenReaderEnabled, useWindowSize } from 'ink';
 import { useSyncExternalStore } from 'react';
 import { isTooSmall, MIN_SCREEN_SIZE, renderScreen } from '../screen/screen.ts';

@@ -1,3 +1,4 @@
+/** The frame around a confirmation dialog. */
 import { Box } from 'ink';
 import { Lines } from './lines.tsx';
 

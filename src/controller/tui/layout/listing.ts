@@ -145,8 +145,8 @@ function filterGroup<Row>(
   if (children.length === 0) return matches(head) ? [{ head, children }] : [];
   const isHeadMatch = !(hasTotals && filter.column !== null) && matches(head) !== filter.isInverted;
   if (isHeadMatch) return filter.isInverted ? [] : [{ head, children }];
-  const left = children.filter(matches);
-  return left.length > 0 ? [{ head, children: left }] : [];
+  const matching = children.filter(matches);
+  return matching.length > 0 ? [{ head, children: matching }] : [];
 }
 
 /** Numbers sort in descending order, because operators look for the busiest rows. */

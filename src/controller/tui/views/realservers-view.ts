@@ -103,11 +103,11 @@ function formatLatency(latencyMs: number | null): string {
 function getRowHealth({ director, service, realserver, check }: Row, { symbols, nowMs, everyMs }: ViewContext) {
   const overall = getRealserverHealth(director.state, { service, realserver }, symbols);
   if (overall.word === '') return { ...overall, word: 'unchecked' };
-  const own =
+  const health =
     check?.verdict === 'up' && overall.tone === 'bad'
       ? { word: `${symbols.master} up`, tone: 'good' as const }
       : overall;
-  return getStaleAge(director, nowMs, everyMs) === null ? own : markStale(own, symbols);
+  return getStaleAge(director, nowMs, everyMs) === null ? health : markStale(health, symbols);
 }
 
 /** Shows `12 left` for a drained realserver. The drain is complete at 0. */

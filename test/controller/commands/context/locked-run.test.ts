@@ -38,10 +38,10 @@ function createFakeConnection(name: string, stdout: string, done: string[] = [])
 
 it('also locks the reachable directors that --limit excludes', async () => {
   const done: string[] = [];
-  const leftOut = ['lb1', 'lb2'].map((name) => createFakeConnection(name, '').host);
+  const excludedDirectors = ['lb1', 'lb2'].map((name) => createFakeConnection(name, '').host);
   const connect = async ({ name }: HostConnection) =>
     name === 'lb1' ? Promise.reject(new Error('down')) : createFakeConnection(name, '', done);
-  await runUnderLock({ ...LOCKED, leftOut, connect }, output, async () => done.push('work'));
+  await runUnderLock({ ...LOCKED, excludedDirectors, connect }, output, async () => done.push('work'));
   expect(done).toEqual(['lb2 lock', 'work', 'lb2 unlock', 'lb2 closed']);
 });
 
@@ -67,7 +67,7 @@ it('--service does not revert changes that another run applied in the meantime',
       },
     ];
   };
-  const { again } = await readForService(CONFIG, 'http', running(before), ENVIRONMENT);
-  expect(() => again(running(before))).not.toThrow();
-  expect(() => again(running('another'))).toThrow('another run has changed');
+  const { rebuild } = await readForService(CONFIG, 'http', running(before), ENVIRONMENT);
+  expect(() => rebuild(running(before))).not.toThrow();
+  expect(() => rebuild(running('another'))).toThrow('another run has changed');
 });

@@ -37,8 +37,8 @@ describe('the VRRP HMAC key', () => {
     ['s3cret', 'has 6 bytes'],
     ['hex:0f0f', 'has 2 bytes'],
     [`hex:${'0f'.repeat(32)}0`, 'has half a byte'],
-    [`0 hex:${'0f'.repeat(32)}`, 'has number 0'],
-    [`256 hex:${'0f'.repeat(32)}`, 'has number 256'],
+    [`0 hex:${'0f'.repeat(32)}`, 'has the invalid ID 0'],
+    [`256 hex:${'0f'.repeat(32)}`, 'has the invalid ID 256'],
     ['x'.repeat(65), 'has 65 bytes'],
   ])('is rejected if invalid, naming the file but not the key: %j', async (text, reason) => {
     const refused = await resolveSecrets(configWithKeyFile(text)).catch((error: unknown) => error);

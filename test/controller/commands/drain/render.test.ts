@@ -36,18 +36,18 @@ describe('drain output', () => {
     [
       'drained',
       'out',
-      'web1 is drained and gets no new connections; remaining connections: 2 active, 3 inactive at lb1; nothing at lb2\n',
+      'web1 is drained and gets no new connections; remaining connections: 2 active, 3 inactive on lb1; none on lb2\n',
     ],
     ['empty', 'out', 'web1 is drained and empty after 12.3 s\n'],
     [
       'timeout',
       'err',
-      'error: web1 is not empty after 10 min and stays drained; remaining connections: 2 active, 3 inactive at lb1; nothing at lb2\n',
+      'error: web1 is not empty after 10 min and stays drained; remaining connections: 2 active, 3 inactive on lb1; none on lb2\n',
     ],
     [
       'interrupted',
       'err',
-      'warning: web1 stays drained; remaining connections: 2 active, 3 inactive at lb1; nothing at lb2\n',
+      'warning: web1 stays drained; remaining connections: 2 active, 3 inactive on lb1; none on lb2\n',
     ],
     ['ended', 'err', 'error: web1 is no longer drained: the drain was removed or has expired; '],
     ['unknown', 'err', 'error: cannot check whether web1 is empty: all directors have stopped responding\n'],
@@ -85,7 +85,7 @@ it('reports that the connections of an unreachable director are unknown', () => 
 it('warns that a director that missed the drain may still send traffic', () => {
   const drained = { ...createDrainResult('drained'), left: LEFT.slice(1) };
   expect(captureOutput((output) => printDrainResult(output, drained, null, ['lb1'])).out).toBe(
-    'web1 is drained on lb2, but may still get new connections from lb1; remaining connections: nothing at lb2\n',
+    'web1 is drained on lb2, but may still get new connections from lb1; remaining connections: none on lb2\n',
   );
 });
 

@@ -67,7 +67,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
     expect(text).toContain('lb1 ✗ data 5s old  lb2 ● live');
     expect(text).toContain('lb1 ? MASTER? 110  lb2 ○ BACKUP 100');
     expect(text).toContain('▲ lb1: no response');
-    expect(text).toContain('▲ public has no MASTER among the directors that answer');
+    expect(text).toContain('▲ public has no MASTER among the reachable directors');
   });
 
   it("shows each director's connection sync state, only if sync is configured", () => {
