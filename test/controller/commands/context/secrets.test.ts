@@ -34,19 +34,19 @@ describe('the VRRP HMAC key', () => {
   );
 
   it.each([
-    ['s3cret', 'has 6 bytes'],
-    ['hex:0f0f', 'has 2 bytes'],
-    [`hex:${'0f'.repeat(32)}0`, 'has half a byte'],
+    ['s3cret', 'is 6 bytes long'],
+    ['hex:0f0f', 'is 2 bytes long'],
+    [`hex:${'0f'.repeat(32)}0`, 'has an odd number of hex digits'],
     [`0 hex:${'0f'.repeat(32)}`, 'has the invalid ID 0'],
     [`256 hex:${'0f'.repeat(32)}`, 'has the invalid ID 256'],
-    ['x'.repeat(65), 'has 65 bytes'],
+    ['x'.repeat(65), 'is 65 bytes long'],
   ])('is rejected if invalid, naming the file but not the key: %j', async (text, reason) => {
     const refused = await resolveSecrets(configWithKeyFile(text)).catch((error: unknown) => error);
     if (!(refused instanceof Failure)) throw new Error('expected the key to be rejected');
     const { code, message } = refused;
     expect(code).toBe(5);
     const prefix = `vrrp.public.hmac: the key from \${file:${folder}/vrrp.key}`;
-    expect(message).toContain(`${prefix} ${reason}; expected 32 to 64 bytes`);
+    expect(message).toContain(`${prefix} ${reason}; expected a key of 32 to 64 bytes`);
     expect(message).not.toMatch(/s3cret|0f0f|xxx/);
   });
 });
