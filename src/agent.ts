@@ -1,6 +1,7 @@
 /**
- * The supervisor of a director: `node agent.mjs [--config FILE] [--socket PATH] [--vrrp-socket PATH] [--handover FILE]`.
- * SIGTERM and SIGINT end it; IPVS goes on without it. `node agent.mjs ctl …` asks one that runs.
+ * Entry point of the supervisor process on a director: `node agent.mjs [--config FILE] [--socket PATH] [--vrrp-socket
+ * PATH] [--handover FILE]`. It exits on SIGTERM or SIGINT, and IPVS keeps forwarding without it. `node agent.mjs ctl …`
+ * sends a command to a running agent.
  */
 import { parseArgs } from 'node:util';
 import { runCtl } from './agent/api/ctl-command.ts';
@@ -30,7 +31,7 @@ async function serve(): Promise<void> {
       handover: { type: 'string', default: '/run/lvs-agent/handover' },
     },
   });
-  // A mistake of ours: systemd starts the next process, which adopts what this one left.
+  // An uncaught exception is a bug. Exit, so that systemd starts a new process, which adopts the kernel's state.
   process.on('uncaughtException', (error) => {
     process.stdout.write(`<3>the agent ends on an unforeseen error: ${JSON.stringify(error.stack ?? error.message)}\n`);
     process.exit(1);

@@ -1,4 +1,4 @@
-/** What the supervisor is put together from, and which part tells which other of what. */
+/** Creates the supervisor's components and connects them to each other. */
 import { dirname } from 'node:path';
 import { listMasterVips, VrrpRequests } from './api/vrrp-requests.ts';
 import { ActiveConfig } from './config/active-config.ts';
@@ -27,22 +27,28 @@ export interface ComponentsOptions
   readonly sysctls: Sysctls;
   readonly closed: ClosedConnections;
   readonly runScript: RunScript;
-  /** config.json; last-good.json stands beside it. */
+  /** Path of config.json; last-good.json is in the same folder. */
   readonly configPath: string;
-  /** Of overrides.json, removals.json, holds.json, table.json, the key of the exchange and what {@link Notices} keeps. */
+  /**
+   * Folder of persistent state: overrides.json, removals.json, holds.json, table.json, the peer sync key and the
+   * notification state.
+   */
   readonly stateFolder: string;
-  /** Of what holds for the running kernel only: relays.json, sysctls.json and probe-paths.json. */
+  /** Folder of state that is valid until reboot: relays.json, sysctls.json and probe-paths.json. */
   readonly runtimeFolder: string;
   readonly vrrpSocket: string;
 }
 
-/** What is for the whole of them to do. */
+/** Operations that involve several components, implemented by the supervisor. */
 export interface SupervisorHooks {
-  /** Puts a configuration in force, null: none. @returns what kernel and VRRP process said against it */
+  /**
+   * Applies a configuration, or no configuration if null.
+   * @returns the errors from the kernel and the VRRP process
+   */
   readonly apply: (stored: StoredConfig | null) => Promise<readonly string[]>;
-  /** After every comparison with the kernel. */
+  /** Called after every reconciliation. */
   readonly onReconciled: () => void;
-  /** What the VRRP process has to know on a new connection. */
+  /** Returns the messages to send to the VRRP process on each new connection. */
   readonly getInitialMessages: () => ToVrrp[];
 }
 
@@ -55,7 +61,7 @@ export class Components {
   readonly ipvsController: IpvsController;
   readonly trackers: Trackers;
   readonly link: VrrpClient;
-  /** What people ask of the VRRP process. */
+  /** Operator requests for the VRRP process. */
   readonly vrrp: VrrpRequests;
   readonly notifications: NotificationDispatcher;
   readonly handOvers: HandOverManager;
@@ -180,7 +186,7 @@ export class Components {
       clock,
       getInitialMessages: greeting,
       onTransition: (transition) => {
-        setImmediate(() => this.standby.peerSync.broadcast()); // the report comes right behind it
+        setImmediate(() => this.standby.peerSync.broadcast()); // deferred, because the updated report follows the transition
         this.notifications.onTransition(transition);
         this.handOvers.onTransition(transition.instance, transition.to);
       },

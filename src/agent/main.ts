@@ -1,4 +1,4 @@
-/** Puts the supervisor together on the real system, and keeps systemd informed. */
+/** Starts the supervisor and its API on the real system, and reports readiness and liveness to systemd. */
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { formatMetrics } from '../model/status/metrics.ts';
@@ -22,7 +22,7 @@ import { createProgramRunner, createScriptRunner } from './runtime/script-runner
 import { Supervisor } from './supervisor.ts';
 
 export interface AgentPaths {
-  /** config.json; what else is kept stands beside it. */
+  /** Path of config.json. The other state files are in the same folder. */
   readonly config: string;
   readonly socket: string;
   readonly vrrpSocket: string;
@@ -40,7 +40,7 @@ export interface AgentSystem {
   readonly streams: TcpConnector;
 }
 
-/** @returns stops the agent; the kernel's table stays as it is unless the configuration says otherwise */
+/** @returns a function that stops the agent. The IPVS table stays in place unless `on_stop: flush` is set. */
 export async function runAgent(
   paths: AgentPaths,
   { ipvs, firewall, sysctls, closed, manager, datagrams, peerSockets, streams }: AgentSystem,
@@ -87,14 +87,14 @@ export async function runAgent(
   };
 }
 
-/** From the ordinary loop: when that no longer turns, systemd shall know. */
+/** Feeds the watchdog from the main event loop, so that systemd notices if the loop hangs. */
 function feedWatchdog(manager: ServiceManager): () => void {
   if (manager.watchdogIntervalMs === null) return () => {};
   const timer = setInterval(() => manager.watchdog(), manager.watchdogIntervalMs);
   return () => clearInterval(timer);
 }
 
-/** Beside the bundle in a release, in dist/native/<arch>/ in a clone. */
+/** lvs-run is next to the bundle in a release, and in dist/native/<arch>/ in a source checkout. */
 function findHelperPath(): string {
   const here = import.meta.dirname;
   const candidates = [

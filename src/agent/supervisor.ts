@@ -1,6 +1,6 @@
 /**
- * The supervisor as a whole: the configuration in force, drains, balancing, tracked scripts, and the link to the VRRP process,
- * whose work the addresses are; from its start to its end. The control socket speaks to this.
+ * The supervisor starts, configures and stops the agent's components: configuration, overrides, IPVS, trackers and the
+ * connection to the VRRP process, which manages the VIPs. The API routes call this class.
  */
 import { existsSync } from 'node:fs';
 import type { AgentState } from '../model/status/agent-state.ts';
@@ -14,12 +14,12 @@ import type { HoldManager } from './failover/hold-manager.ts';
 import type { OverrideManager } from './overrides/override-manager.ts';
 import type { ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
 
-/** How long the VRRP process's last word is waited for when both are stopped: it hands its roles over in 5 s at most. */
+/** How long to wait for the VRRP process when both processes are stopped. It needs up to 5 s to hand over its roles. */
 const VRRP_SHUTDOWN_TIMEOUT_MS = 7_000;
 const VRRP_SHUTDOWN_POLL_MS = 20;
 
 export interface SupervisorOptions extends ComponentsOptions {
-  /** Is there when systemd stops the agent for good, and not when it restarts it. */
+  /** Path of a marker file that exists when systemd stops the agent permanently, but not when it restarts it. */
   readonly handoverMark: string;
   readonly release: Release;
 }
@@ -61,7 +61,10 @@ export class Supervisor {
     await Promise.all([notifications.stop(isPermanent), ipvsController.stop(isPermanent)]);
   }
 
-  /** The VRRP process is stopped at the same time: what it gives up is told before our own end is. */
+  /**
+   * The VRRP process is stopping too. Wait for its last transitions, so that they are notified before the agent's own
+   * stop.
+   */
   async #waitForVrrpShutdown(): Promise<void> {
     const { clock } = this.#options;
     const { link, notifications } = this.#components;
@@ -70,7 +73,10 @@ export class Supervisor {
       await new Promise<void>((resolve) => clock.setTimer(clock.now() + VRRP_SHUTDOWN_POLL_MS, resolve));
   }
 
-  /** Puts another configuration in force, or the former one again. @throws Refusal */
+  /**
+   * Activates a new configuration, and rolls back if that fails.
+   * @throws HttpError
+   */
   install(next: StoredConfig): Promise<void> {
     return this.#components.activeConfig.install(next);
   }
@@ -94,7 +100,7 @@ export class Supervisor {
     notifications.configure(stored);
   }
 
-  /** null: there is no configuration yet. */
+  /** null if the agent has no configuration yet. */
   get stored(): StoredConfig | null {
     return this.#components.activeConfig.stored;
   }
@@ -111,7 +117,7 @@ export class Supervisor {
     return this.#components.handOvers;
   }
 
-  /** What people ask of the VRRP process. */
+  /** Operator requests for the VRRP process. */
   get vrrp(): VrrpRequests {
     return this.#components.vrrp;
   }
@@ -120,12 +126,18 @@ export class Supervisor {
     return this.#stateCollector.collect();
   }
 
-  /** Tells the state, then what changes in it. @returns ends that */
+  /**
+   * Streams the state and then its changes.
+   * @returns a function that stops the stream
+   */
   watch(options: Omit<StateStreamOptions, 'clock' | 'read'>): () => void {
     return streamState({ ...options, clock: this.#options.clock, read: () => this.state() });
   }
 
-  /** The VRRP process may become MASTER once IPVS is programmed and the first verdicts are in. */
+  /**
+   * Runs periodic work. Also allows the VRRP process to become MASTER once IPVS is programmed and every check has an
+   * initial result.
+   */
   #onReconciled(): void {
     const { link, overrides, standby, handOvers, ipvsController, stepDown } = this.#components;
     link.checkLiveness();
@@ -138,7 +150,7 @@ export class Supervisor {
     link.send({ type: 'ready' });
   }
 
-  /** The configuration too: either process may have been away while it changed. */
+  /** Includes the configuration, because either process may have been down when it changed. */
   #getInitialMessages(): ToVrrp[] {
     const { activeConfig, trackers, standby } = this.#components;
     const { stored } = activeConfig;

@@ -1,4 +1,7 @@
-/** An agent on a fake kernel, with a real control socket, real probes, realservers on loopback and a VRRP process that listens. */
+/**
+ * Runs an agent with a fake kernel, a real control socket, real probes, realservers on loopback and a fake VRRP
+ * process.
+ */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer as createHttpServer, type Server as HttpServer, request as httpRequest } from 'node:http';
@@ -31,7 +34,7 @@ export class AgentFixture {
   readonly sysctls = new FakeSysctls();
   readonly closed = new FakeClosedConnections();
   readonly manager = new FakeServiceManager();
-  /** May be replaced before it starts. */
+  /** Can be replaced before the agent starts. */
   streams = new FakeTcpConnector();
   readonly lines: string[] = [];
   readonly socket = join(this.folder, 'control.sock');
@@ -82,7 +85,7 @@ export class AgentFixture {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  /** A web server at 127.0.0.(20 + number); its behaviour can be changed. */
+  /** Starts a web server at 127.0.0.(20 + number). Tests can change its behaviour while it runs. */
   async realserver(number: number): Promise<Realserver> {
     const realserver: Realserver = { port: 0, behaviour: 'serve', requests: 0 };
     const server = createHttpServer((_request, response) => {
@@ -109,7 +112,7 @@ export class AgentFixture {
     return { status, json: text === '' ? null : JSON.parse(text) };
   }
 
-  /** What comes until the agent ends it. */
+  /** Returns the complete response body. */
   async text(path: string): Promise<string> {
     return (await this.#send('GET', path)).text;
   }
@@ -128,7 +131,7 @@ export class AgentFixture {
     });
   }
 
-  /** One a line. */
+  /** Returns the events, one JSON line each. */
   async events(): Promise<string[]> {
     return new Promise((resolve, reject) => {
       const request = httpRequest({ socketPath: this.socket, path: '/v1/events', agent: false }, (response) => {
@@ -147,7 +150,7 @@ export class AgentFixture {
     return agentState.parse((await this.request('GET', '/v1/state')).json);
   }
 
-  /** `127.0.0.21:80=1 …` of a service as the kernel has it. */
+  /** Returns a service's kernel weights in the form `127.0.0.21:80=1 …`. */
   async weights(key = 'tcp 10.77.1.100:80'): Promise<string> {
     const entry = (await this.ipvs.read()).find(({ service }) => serviceKey(service.id) === key);
     if (entry === undefined) return 'none';
@@ -163,13 +166,13 @@ export interface Realserver {
   requests: number;
 }
 
-/** Speaks the VRRP process's side of the link. */
+/** Plays the VRRP process's side of the connection to the supervisor. */
 export class FakeVrrp {
   readonly received: ToVrrp[] = [];
   readonly ready: Promise<unknown>;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
-  /** What it answers to a configuration. */
+  /** The error with which it rejects a configuration, or null to accept it. */
   refusal: string | null = null;
 
   constructor(path: string) {

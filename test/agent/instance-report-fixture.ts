@@ -1,4 +1,4 @@
-/** What a VRRP process reports of one instance, BACKUP unless said otherwise. */
+/** Builds the VRRP process's report for one instance. The default state is BACKUP. */
 import type { InstanceReport } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
 
 export function instanceReport(more: Partial<InstanceReport> = {}): InstanceReport {

@@ -1,8 +1,8 @@
-/** Configurations for tests of the agent, as the topology loader makes them. */
+/** Builds agent configurations for tests, using the real topology loader. */
 import type { StoredConfig } from '../../src/agent/config/config-schema.ts';
 import { loadTopology } from '../../src/model/config/load-topology.ts';
 
-/** @throws Error with the topology's problems */
+/** @throws Error if the topology is invalid */
 export function storedConfig(topology: string, options: Partial<StoredConfig> = {}): StoredConfig {
   const loaded = loadTopology(topology, '/topology.yaml');
   if ('problems' in loaded) throw new Error(JSON.stringify(loaded.problems, null, 1));
@@ -11,17 +11,17 @@ export function storedConfig(topology: string, options: Partial<StoredConfig> = 
 }
 
 export interface WebOptions {
-  /** Port of each realserver's check; the addresses are 127.0.0.21 and up. */
+  /** The check port of each realserver. The realservers' addresses start at 127.0.0.21. */
   readonly ports: readonly number[];
   readonly scheduler?: string;
   readonly listen?: string;
   readonly service?: string;
   readonly top?: string;
-  /** More keys of the instance. */
+  /** Extra YAML keys for the VRRP instance. */
   readonly instance?: string;
 }
 
-/** Two directors, a realserver a port, one DR service that is checked fast. */
+/** Returns a topology with two directors, one realserver per port, and one DR service with fast checks. */
 export function webTopology({
   ports,
   scheduler = 'wrr',

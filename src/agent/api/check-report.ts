@@ -1,6 +1,6 @@
 /**
- * Every check of every realserver as an agent tells it. Of thousands few have news in a second: the others stay the same objects,
- * which the state stream looks for.
+ * Builds the list of check states for the agent's state. Only a few of thousands of checks change in any second.
+ * Unchanged checks keep their object identity, which lets the state stream skip them.
  */
 
 import type { CheckState } from '../../model/status/agent-state.ts';
@@ -11,9 +11,9 @@ import { describeProbe, NO_PROBES, type ProbePlan } from '../checks/health/probe
 export interface CheckSnapshot {
   readonly plan: ProbePlan;
   readonly getState: (key: string) => Standing | undefined;
-  /** On the agent's monotonic clock. */
+  /** Monotonic ms. */
   readonly nowMs: number;
-  /** Epoch ms of a time on the agent's monotonic clock. */
+  /** Converts monotonic ms to epoch ms. */
   readonly toEpochMs: (monotonicMs: number) => number;
 }
 

@@ -1,15 +1,18 @@
-/** The kernel's connection table by clients (/proc/net/ip_vs_conn, ip_vs_conn.c), read as far as a bound allows. */
+/**
+ * Summarises the kernel's connection table by client (/proc/net/ip_vs_conn, ip_vs_conn.c). Reads a limited number of
+ * entries.
+ */
 import { open } from 'node:fs/promises';
 import { addressFromBytes, parseAddress } from '../../model/address.ts';
 import type { ConnectionGroup, ConnectionReport } from '../../model/status/connection-report.ts';
 
-/** Entries; reading more would keep the supervisor busy for longer than a probe may wait. */
+/** Reading more entries would keep the supervisor busy long enough to delay probes. */
 const MAX_ENTRIES = 100_000;
 const MAX_GROUPS = 200;
 
 export const CONNECTION_TABLE = '/proc/net/ip_vs_conn';
 
-/** Without IPVS there is no table, and nobody is connected. */
+/** Returns an empty report if the file does not exist, which means that IPVS is not loaded. */
 export async function reportConnections(
   path: string,
   atMs: number,
@@ -62,7 +65,7 @@ function toConnectionGroup(
   };
 }
 
-/** `0A4D0164` or `2001:0db8:…`. */
+/** Parses an address as the kernel prints it: `0A4D0164` or `2001:0db8:…`. */
 function parseKernelAddress(kernelAddress: string): string {
   if (/^[0-9A-F]{8}$/.test(kernelAddress)) return addressFromBytes(Buffer.from(kernelAddress, 'hex'));
   return parseAddress(kernelAddress) ?? kernelAddress;

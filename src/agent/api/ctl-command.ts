@@ -1,6 +1,6 @@
 /**
- * Break-glass on the director itself, when the control machine is gone: `lvs-agent ctl …` asks the control socket and prints its
- * answer: JSON, or metrics as Prometheus reads them.
+ * `lvs-agent ctl …`: an emergency CLI on the director, for when lvsctl is not available. It sends one request to the
+ * control socket and prints the response as JSON or, for metrics, in Prometheus format.
  */
 import { request } from 'node:http';
 import { userInfo } from 'node:os';
@@ -24,7 +24,7 @@ interface CtlRequest {
   readonly method: 'GET' | 'POST';
   readonly path: string;
   readonly body?: unknown;
-  /** What comes of it is waited for. */
+  /** If set, the command polls the agent's state until the operation has finished. */
   readonly watch?: StateWatch | undefined;
 }
 
@@ -33,19 +33,22 @@ interface CtlResponse {
   readonly text: string;
 }
 
-/** Looks at the agent's state until there is something to say: with the status of an answer, 409 when it did not succeed. */
+/** Polls the agent's state until `evaluate` returns a response. Status 409 means that the operation did not succeed. */
 export interface StateWatch {
   readonly pollMs: number;
   readonly evaluate: (state: AgentState, elapsedMs: number) => CtlResponse | null;
 }
 
-/** For the first word of it, and the last: meanwhile the VRRP process keeps a deadline of its own. */
+/** Applies only while no hand-over is in progress. During a hand-over, the VRRP process enforces its own deadline. */
 const HAND_OVER_TIMEOUT_MS = 10_000;
 const POLL_INTERVAL_MS = 200;
-/** An agent that restarts is back long before. */
+/** Much longer than a restart of the agent takes. */
 const AGENT_TIMEOUT_MS = 30_000;
 
-/** @returns the exit code: 0 done, 1 refused or no answer, 64 wrong usage (EX_USAGE of sysexits.h) */
+/**
+ * @returns the exit code: 0 for success, 1 if the agent rejects the request or does not respond, 64 for wrong usage
+ * (EX_USAGE in sysexits.h)
+ */
 export async function runCtl(socketPath: string, argv: readonly string[], write = writeOutput): Promise<number> {
   const ctlRequest = parseCtlArguments(argv);
   if (ctlRequest === undefined) {
@@ -64,7 +67,7 @@ export async function runCtl(socketPath: string, argv: readonly string[], write 
   }
 }
 
-/** An agent that starts anew goes on with what was asked of it. */
+/** Keeps polling through connection errors, because the operation continues after an agent restart. */
 async function waitForOutcome(socketPath: string, { pollMs, evaluate }: StateWatch): Promise<CtlResponse> {
   const startedMs = performance.now();
   let answeredMs = startedMs;
@@ -81,7 +84,7 @@ async function waitForOutcome(socketPath: string, { pollMs, evaluate }: StateWat
   }
 }
 
-/** What becomes of a hand-over. */
+/** Waits until the hand-over of an instance succeeds or fails. */
 function watchFailover(instance: string): StateWatch {
   let progress = NEW_HAND_OVER;
   return {
@@ -151,7 +154,7 @@ function getOwner(): string {
   return `${userInfo().username} (on the director)`;
 }
 
-/** Of what is asked for by that name; undefined: nothing is, or not so. */
+/** Returns the request body for a subcommand, or undefined if the subcommand or its arguments are invalid. */
 function buildBody(verb: string, names: readonly string[], options: Options): object | undefined {
   const { service: services = null, reason = null, minutes } = options;
   const [firstName = null, ...otherNames] = names;

@@ -1,4 +1,4 @@
-/** `lvs-agent ctl drain`: what is asked of the agent, and the wait until nothing is left at this director. */
+/** `lvs-agent ctl drain`: builds the request and waits until the realserver has no connections on this director. */
 import { parseDuration } from '../../model/config/duration.ts';
 import { countConnections, findActiveDrain } from '../../model/status/drain.ts';
 import type { StateWatch } from './ctl-command.ts';
@@ -20,7 +20,7 @@ export interface DrainRequest {
   readonly watch: StateWatch | undefined;
 }
 
-/** undefined: not understood. */
+/** Returns undefined if the arguments are invalid. */
 export function buildDrainRequest(
   names: readonly string[],
   { service, reason, for: period, force = false, wait = false, timeout }: DrainArguments,
@@ -35,7 +35,7 @@ export function buildDrainRequest(
   return { body, watch: wait || timeout !== undefined ? watchDrain(names, service, waitMs) : undefined };
 }
 
-/** Templates of persistent clients are shown and not waited for. */
+/** Persistence templates are reported, but the command does not wait for them to expire. */
 function watchDrain(
   names: readonly string[],
   requestedServices: readonly string[] | undefined,

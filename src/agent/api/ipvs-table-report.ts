@@ -1,6 +1,7 @@
 /**
- * The kernel's table as an agent tells it: named, in the order of the topology. It is read twice a second and rarely another one,
- * so what was found out about a service is kept, and what has not changed stays the same object: the state stream looks for that.
+ * Builds the IPVS section of the agent's state, with names and in topology order. The table is read twice a second and
+ * rarely changes, so results are cached per service. Unchanged parts keep their object identity, which lets the state
+ * stream skip them.
  */
 
 import type { Config } from '../../model/config/config.ts';
@@ -18,14 +19,14 @@ import {
   serviceKey,
 } from '../wire/ipvs.ts';
 
-/** A service as it was told last, and what that was made of. */
+/** The last reported state of a service and the inputs that it was built from. */
 interface CachedService {
   readonly desired: DesiredService | undefined;
-  /** As the kernel lists them. */
+  /** In the kernel's order. */
   readonly kernelDestinations: readonly DestinationEntry[];
-  /** Of the kernel's destinations, in the order in which they are told. */
+  /** Indexes into `kernelDestinations`, in the order in which they are reported. */
   readonly order: readonly number[];
-  /** By place in the kernel's list. */
+  /** Realserver names, in the order of `kernelDestinations`. */
   readonly names: readonly (string | null)[];
   readonly state: ServiceState;
 }
@@ -33,10 +34,10 @@ interface CachedService {
 export class TableReport {
   #config: Config | null = null;
   #cache = new Map<string, CachedService>();
-  /** By service and address. */
+  /** Realserver names, keyed by service and then by address. */
   #realservers = new Map<string, ReadonlyMap<string, string>>();
 
-  /** @param desired - what the table was compared with */
+  /** @param desired - the desired table of the last reconciliation */
   build(config: Config | null, desired: readonly DesiredService[], { entries }: TableView): ServiceState[] {
     if (config !== this.#config) this.#setConfig(config);
     const wanted = new Map(desired.map((service) => [serviceKey(service.service.id), service]));
@@ -80,7 +81,10 @@ export class TableReport {
     return { desired, kernelDestinations: entry.destinations, order, names, state };
   }
 
-  /** The kernel tells the newest first; people expect the order of the topology, what it does not know last. */
+  /**
+   * The kernel lists the newest destination first. Report them in topology order instead, with unknown destinations
+   * last.
+   */
   #computeLayout(
     { destinations }: ServiceEntry,
     desired: DesiredService | undefined,
@@ -99,12 +103,12 @@ export class TableReport {
   }
 }
 
-/** Our own means, by reserved marks; nothing that anybody serves. */
+/** True for the agent's internal services on reserved marks, which are not shown to operators. */
 export function isHidden(config: Config | null, { service: { id } }: Pick<ServiceEntry, 'service'>): boolean {
   return config !== null && id.kind === 'mark' && isReservedMark(config, id.mark);
 }
 
-/** What still drains of what anybody serves. */
+/** Lists the entries that are draining before removal, excluding those of internal services. */
 export function listDrainingEntries(config: Config | null, { entries, leaving }: TableView): readonly string[] {
   if (leaving.length === 0) return leaving;
   const hidden = new Set(
@@ -113,7 +117,7 @@ export function listDrainingEntries(config: Config | null, { entries, leaving }:
   return leaving.filter((candidate) => !hidden.has(candidate.slice(candidate.indexOf(' of ') + ' of '.length)));
 }
 
-/** By loops without a list or a closure of their own: each second this is asked of every realserver. */
+/** Uses plain loops to avoid allocations, because it runs for every realserver every second. */
 function hasSameLayout(
   before: CachedService,
   { destinations }: ServiceEntry,
@@ -135,7 +139,7 @@ function isSameEndpoint(destination: IpvsDestination | undefined, other: IpvsDes
   return destination === other || (destination?.address === other?.address && destination?.port === other?.port);
 }
 
-/** The same as before, or undefined. */
+/** Returns `before` if nothing has changed, otherwise undefined. */
 function reuseIfUnchanged(
   before: ServiceState | undefined,
   fields: Omit<ServiceState, 'destinations'>,
@@ -174,7 +178,7 @@ function buildDestinationState(
   const { address, port, forward, weight } = entry.destination;
   const { connections, inPackets, outPackets, inBytes, outBytes } = entry.stats;
   const { active, inactive, persistent, rates } = entry;
-  // "bypass" is made by the kernel for dh and sh without a destination; no table dump has shown one.
+  // The kernel uses "bypass" for dh and sh when there is no destination. It has never been seen in a table dump.
   const shown = forward === 'bypass' ? 'local' : forward;
   const isSame =
     before !== undefined &&

@@ -1,4 +1,7 @@
-/** Metrics for those who do not come through the control socket: a file for node_exporter, and a port, each only if configured. */
+/**
+ * Exports metrics outside the control socket: as a textfile for node_exporter and on an HTTP port, each only if
+ * configured.
+ */
 import { chmod, rename, rm, writeFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Config } from '../../model/config/config.ts';
@@ -6,7 +9,7 @@ import { getMetricsEndpoint, type MetricsEndpoint } from '../../model/config/met
 import { EXPOSITION_TYPE } from '../../model/status/prometheus-format.ts';
 import type { Journal } from '../runtime/journal.ts';
 
-/** As often as most scrape. */
+/** A common Prometheus scrape interval. */
 const REFRESH_INTERVAL_MS = 15_000;
 
 interface Stored {
@@ -34,7 +37,7 @@ export class MetricsExporter {
     this.#timer = setInterval(() => void this.refresh(), REFRESH_INTERVAL_MS).unref();
   }
 
-  /** Makes it as it is configured now. Never throws: what does not work is told once. */
+  /** Applies the current configuration and rewrites the textfile. Never rejects; each error is logged once. */
   refresh(): Promise<void> {
     return this.#enqueue(this.#options.stored());
   }
@@ -65,7 +68,7 @@ export class MetricsExporter {
     this.#loggedErrors = failed;
   }
 
-  /** node_exporter would go on telling what a file says that nobody writes any more. */
+  /** Removes the textfile, because node_exporter would otherwise keep exporting its stale values. */
   async #removeTextfile(): Promise<void> {
     if (this.#writtenPath !== null) await rm(this.#writtenPath, { force: true });
     this.#writtenPath = null;
@@ -93,7 +96,7 @@ export class MetricsExporter {
       .end(body);
   }
 
-  /** Whole or not at all, and for others to read. */
+  /** Writes the file atomically and makes it world-readable. */
   async #writeTextfile(path: string): Promise<void> {
     const temporaryPath = `${path}.new`;
     try {

@@ -1,12 +1,12 @@
-/** What `GET /v1/state` tells of services as a whole. Pure. */
+/** Builds the service policy section of `GET /v1/state`. Pure. */
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
 import type { HealthStatus } from '../checks/health/check-state.ts';
 import type { ServiceHealth } from '../checks/health/service-health.ts';
 
 /**
- * @param sorry - the verdict on its sorry server
- * @param wallOf - epoch ms of a time on the agent's monotonic clock
+ * @param sorry - health status of the sorry server
+ * @param toEpochMs - converts monotonic ms to epoch ms
  */
 export function buildPolicyState(
   service: ServiceConfig,

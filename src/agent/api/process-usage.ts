@@ -1,4 +1,4 @@
-/** What the agent's own process takes, as Prometheus' client libraries name it. */
+/** Reads the agent's resource usage for the standard `process_*` metrics of Prometheus. */
 import { readdirSync } from 'node:fs';
 import type { ProcessUsage } from '../../model/status/metrics.ts';
 

@@ -1,4 +1,4 @@
-/** What may be asked of the agent: one entry a path and method. */
+/** The routes of the agent's API, by path and method. */
 
 import { formatMetrics } from '../../model/status/metrics.ts';
 import { EXPOSITION_TYPE } from '../../model/status/prometheus-format.ts';
@@ -24,7 +24,7 @@ import { CONNECTION_TABLE, reportConnections } from './connection-report.ts';
 import { readProcessUsage } from './process-usage.ts';
 import { STREAM_INTERVAL_MS } from './state-stream.ts';
 
-/** Bytes. A configuration of 1,000 services with 10 checked realservers each has about 15 MB. */
+/** A configuration with 1,000 services of 10 checked realservers each is about 15 MB. */
 export const MAX_BODY_BYTES = { put: 67_108_864, post: 262_144 } as const;
 
 export interface ApiContext {
@@ -41,9 +41,11 @@ export interface ApiRequest {
 
 export type ApiResponse =
   | { readonly json: unknown }
-  /** As it is, of this media type. */
+  /** A body that is sent unchanged, with the given media type. */
   | { readonly text: string; readonly type: string }
-  /** Lines until `end` is called or the reader goes; what it returns stops it. */
+  /**
+   * A stream of JSON lines that lasts until `end` is called or the client disconnects. The returned function stops it.
+   */
   | { readonly stream: (write: (line: unknown) => void, end: () => void, isBehind: () => boolean) => () => void };
 
 type Handler = (agent: ApiContext, request: ApiRequest) => Promise<ApiResponse> | ApiResponse;
@@ -70,7 +72,7 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   '/v1/relay/end': { POST: endRelay },
 };
 
-/** @throws Refusal, ShapeError */
+/** @throws HttpError or ValidationError */
 export async function routeRequest(agent: ApiContext, request: ApiRequest): Promise<ApiResponse> {
   const methods = Object.hasOwn(ROUTES, request.url.pathname) ? ROUTES[request.url.pathname] : undefined;
   if (methods === undefined) throw new HttpError(404, `there is no ${request.url.pathname}`);
@@ -117,7 +119,10 @@ const drainSchema = object({
   owner: text,
   reason: optional(nullable(text)),
   until: optional(nullable(decimal(0, Number.MAX_SAFE_INTEGER))),
-  /** Whether to refuse what would leave clients without a realserver; lvsctl has asked all directors that already. */
+  /**
+   * If true, reject a drain that would leave a service without realservers. lvsctl does this check itself, across all
+   * directors.
+   */
   guard: optional(flag),
 });
 const weightSchema = object({
@@ -128,7 +133,7 @@ const weightSchema = object({
   owner: text,
   reason: optional(nullable(text)),
 });
-/** null among the services: what was said of all at once, and not what was said of single ones. */
+/** A null in `services` removes only the override for all services, and keeps the overrides for single services. */
 const undrainSchema = object({ realservers: namesSchema, services: optional(nullable(list(nullable(nameSchema), 1))) });
 
 async function drain({ supervisor, wall }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
@@ -150,7 +155,10 @@ async function drain({ supervisor, wall }: ApiContext, { body }: ApiRequest): Pr
   return { json: { overrides: supervisor.overrides.all } };
 }
 
-/** A path of its own: an agent that does not know it refuses, where it would take a field for a drain. Undrain takes it back. */
+/**
+ * This is a separate route because an older agent would ignore a `weight` field on /v1/drain and drain the realserver.
+ * /v1/undrain removes the override.
+ */
 async function setWeight({ supervisor, wall }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
   const { realservers, services, weight, owner, reason = null } = validate(weightSchema, body, 'weight');
   const since = wall();

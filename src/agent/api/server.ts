@@ -1,20 +1,23 @@
-/** The control socket: HTTP/1.1 and JSON over a Unix socket that only root can open. Whatever comes, an answer in JSON goes back. */
+/**
+ * The agent's API server: HTTP/1.1 and JSON over a Unix socket that only root can open. Every error has a JSON body,
+ * even for malformed requests.
+ */
 import { rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { HttpError } from '../runtime/http-error.ts';
 import { ValidationError } from '../runtime/validator.ts';
 import { type ApiContext, MAX_BODY_BYTES, routeRequest } from './routes.ts';
 
-/** An open request costs memory; a handful of operators and exporters need few. */
+/** Limits memory use. Operators and exporters need only a few connections. */
 const MAX_CONNECTIONS = 64;
-/** Bytes of events that a reader may be behind. */
+/** How far a stream client may fall behind before it is disconnected. */
 const MAX_UNREAD_BYTES = 4_194_304;
 
 export interface ControlSocket {
   close(): Promise<void>;
 }
 
-/** @throws when the socket cannot be made */
+/** @throws if the socket cannot be created */
 export async function startControlServer(path: string, agent: ApiContext): Promise<ControlSocket> {
   const server = createServer(
     { requestTimeout: 60_000, headersTimeout: 10_000, keepAlive: false },
@@ -23,7 +26,7 @@ export async function startControlServer(path: string, agent: ApiContext): Promi
     },
   );
   server.maxConnections = MAX_CONNECTIONS;
-  // `lvs-agent stdio` closes its side when it has no more to say, and still wants the answer.
+  // `lvs-agent stdio` half-closes the connection after sending its request, and still expects the response.
   Object.assign(server, { httpAllowHalfOpen: true });
   server.on('clientError', (error, socket) => {
     if (socket.writable)
@@ -43,7 +46,10 @@ export async function startControlServer(path: string, agent: ApiContext): Promi
 
 const ERROR_HEADERS = 'Content-Type: application/json\r\nConnection: close\r\n';
 
-/** The mode must be right from the first moment; bind(2) takes it from the umask, and happens within listen(). */
+/**
+ * Creates the socket with mode 0600 from the start. bind(2) takes the mode from the umask and runs synchronously inside
+ * listen().
+ */
 function listenPrivately(server: Server, path: string): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject);
@@ -76,13 +82,13 @@ async function handleRequest(agent: ApiContext, request: IncomingMessage, respon
   else sendJson(response, 200, result.json);
 }
 
-/** A reader that does not read is let go, rather than kept in memory without end. One line alone may be longer. */
+/** Disconnects a slow client instead of buffering without limit. A single line may exceed the limit. */
 function writeLine(response: ServerResponse, line: unknown): void {
   if (response.writableLength > MAX_UNREAD_BYTES) response.destroy();
   else response.write(`${JSON.stringify(line)}\n`);
 }
 
-/** @throws Refusal when it is longer than this kind of request may be, or no JSON */
+/** @throws HttpError if the body is too large for the method or is not valid JSON */
 async function readBody(request: IncomingMessage): Promise<unknown> {
   const chunks: Buffer[] = [];
   let length = 0;

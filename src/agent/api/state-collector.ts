@@ -1,4 +1,4 @@
-/** What `GET /v1/state` is put together from: a reading of every part at one moment. */
+/** Collects the current state of every component for `GET /v1/state`. */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
 import type { Components } from '../components.ts';

@@ -1,4 +1,4 @@
-/** Puts together what `GET /v1/state` tells. Pure. */
+/** Builds the response of `GET /v1/state`. Pure. */
 
 import type { Config } from '../../model/config/config.ts';
 import { getVrrpParameters } from '../../model/config/vrrp-compatibility.ts';
@@ -25,7 +25,7 @@ import type { InstanceReport, TrackerKind } from '../vrrp/protocol/supervisor-me
 export interface StateInputs {
   readonly config: Config | null;
   readonly self: string;
-  /** Its entries are told by `services`. */
+  /** The table's entries are in `services`. */
   readonly table: Pick<TableView, 'leaving' | 'errors'>;
   readonly services: readonly ServiceState[];
   readonly checks: readonly CheckState[];
@@ -38,7 +38,7 @@ export interface StateInputs {
   readonly relays: NonNullable<AgentState['relays']>;
   readonly lent: NonNullable<AgentState['lent']>;
   readonly vrrp: { readonly alive: boolean; readonly report: Report | undefined };
-  /** What there is to say of a tracker that is down, or null. */
+  /** Returns the error of a tracker that is down, or null. */
   readonly getTrackerProblem: (kind: TrackerKind, name: string) => string | null;
   readonly alarms: readonly string[];
   readonly metadata: Pick<AgentState, 'at' | 'release' | 'version' | 'startedAt'> & {

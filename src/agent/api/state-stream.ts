@@ -1,11 +1,11 @@
-/** `GET /v1/state/stream`: the state once, then what has changed in it, as often as asked for. */
+/** `GET /v1/state/stream`: sends the full state once, then patches at the requested interval. */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { createPatch } from '../../model/status/json-patch.ts';
 import type { StreamLine } from '../../model/status/state-stream.ts';
 import type { Clock } from '../kernel/clock.ts';
 
-/** How often may be asked for, ms. */
+/** Limits and default of the `every` parameter. */
 export const STREAM_INTERVAL_MS = { min: 250, usual: 1_000, max: 60_000 } as const;
 
 export interface StateStreamOptions {
@@ -13,11 +13,11 @@ export interface StateStreamOptions {
   readonly read: () => AgentState;
   readonly everyMs: number;
   readonly write: (line: StreamLine) => void;
-  /** What was written has not been taken yet: it gets fewer lines, each with more in it. */
+  /** True while the client has not read the previous line. A slow client gets fewer, larger patches. */
   readonly isBehind: () => boolean;
 }
 
-/** @returns ends it */
+/** @returns a function that stops the stream */
 export function streamState({ clock, read, everyMs, write, isBehind }: StateStreamOptions): () => void {
   let lastSent = read();
   write({ schema: 1, everyMs, state: lastSent });

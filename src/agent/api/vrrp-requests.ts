@@ -1,4 +1,4 @@
-/** What people ask of the VRRP process through its supervisor, and what is told of it. */
+/** Forwards operator requests to the VRRP process, and derives status information from its reports. */
 
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Recording, VrrpClient } from '../failover/vrrp-client.ts';
@@ -15,7 +15,10 @@ export class VrrpRequests {
     this.#journal = journal;
   }
 
-  /** Asks it to hand an instance over. @throws Refusal */
+  /**
+   * Requests a hand-over of the MASTER role.
+   * @throws HttpError
+   */
   stepDown(instance: string): void {
     const report = this.#requireInstance(instance);
     if (report.state !== 'MASTER') throw new HttpError(409, `${instance} is ${report.state} here, not MASTER`);
@@ -23,13 +26,20 @@ export class VrrpRequests {
     this.#journal.log('notice', 'vrrp', `${instance} is to be handed over, as was asked for`, { instance });
   }
 
-  /** No connection needs this director any more. @throws Refusal */
+  /**
+   * Ends the lame-duck period because no connection needs this director any more.
+   * @throws HttpError
+   */
   endLameDuck(instance: string): void {
     this.#requireInstance(instance);
     this.#link.send({ type: 'end-lame-duck', instance });
   }
 
-  /** Starts or ends a recording. @returns where it is and how long. @throws Refusal */
+  /**
+   * Starts or stops a recording.
+   * @returns the path and size of the recording
+   * @throws HttpError
+   */
   async record(on: boolean): Promise<Pick<Recording, 'path' | 'bytes'>> {
     const recording = await this.#link.record(on);
     if (recording === null) throw new HttpError(503, 'the VRRP process does not answer');
@@ -46,13 +56,13 @@ export class VrrpRequests {
   }
 }
 
-/** The first VIP of each instance that is MASTER here: what the other directors know it by. */
+/** Returns the first VIP of each instance that is MASTER here. Peers identify an instance by that address. */
 export function listMasterVips({ isAlive, instances }: VrrpClient): string[] {
   if (!isAlive) return [];
   return instances.flatMap(({ state, vips }) => (state === 'MASTER' ? vips.slice(0, 1) : []));
 }
 
-/** What is wrong with it, given what it is needed for. */
+/** Returns the alarms for the VRRP process. A missing process raises an alarm only if the configuration needs it. */
 export function getVrrpAlarms({ isAlive, configError }: VrrpClient, stored: StoredConfig | null): string[] {
   if (isAlive) return configError === null ? [] : [`the VRRP process refused the configuration: ${configError}`];
   const { self, config } = stored ?? {};

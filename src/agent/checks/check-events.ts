@@ -1,4 +1,6 @@
-/** What is told of checks, one by one: who is up or down for which service, by which check, and why. */
+/**
+ * Logs health check events: which realserver is up or down in which service, the check that decided it, and the reason.
+ */
 
 import type { Journal } from '../runtime/journal.ts';
 import type { CheckState, HealthStatus } from './health/check-state.ts';
@@ -14,7 +16,7 @@ export class CheckEvents {
     this.#plan = plan;
   }
 
-  /** @returns the same in few words */
+  /** @returns a short summary, used as the cause of the reconciliation */
   logHealthChange(spec: ProbeSpec, { verdict, lastError, falls }: CheckState, before: HealthStatus): string {
     const { realserver, service } = this.#formatUsers(spec);
     const isDown = verdict === 'down';
@@ -26,7 +28,7 @@ export class CheckEvents {
     return `${realserver} is ${verdict}`;
   }
 
-  /** @returns the same in few words; null: whoever is down gets no weight */
+  /** @returns a short summary, or null if the realserver is not up and the weight has no effect */
   logWeightChange(spec: ProbeSpec, { verdict, weight }: CheckState): string | null {
     if (verdict !== 'up') return null;
     const { realserver, service } = this.#formatUsers(spec);
@@ -36,7 +38,7 @@ export class CheckEvents {
     return `${realserver} gets ${weightText}`;
   }
 
-  /** Whom a probe judges, as words. */
+  /** Returns the comma-separated names of the realservers and services that use a probe. */
   #formatUsers({ key }: ProbeSpec): { readonly realserver: string; readonly service: string } {
     const users = this.#plan().users.get(key) ?? [];
     return {

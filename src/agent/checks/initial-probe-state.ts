@@ -1,7 +1,7 @@
 /**
- * What a probe without a history starts from: what was known of those whom it judges, and at the start of the agent what the
- * kernel's table says of them. A restart of the agent, or a changed option of a check, must neither take a realserver out that
- * serves, nor bring one back that has failed.
+ * Chooses the initial state of a new probe. The state comes from the realserver's previous health status or, when the
+ * agent starts, from its weight in the IPVS table. Restarting the agent or changing a check option must not remove a
+ * healthy realserver or restore a failed one.
  */
 
 import type { Config } from '../../model/config/config.ts';
@@ -10,13 +10,15 @@ import { destinationKey, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
 import type { ProbePlan, ProbeSpec } from './health/probe-plan.ts';
 import type { InitialProbeState, Prober } from './prober.ts';
 
-/** What the checks of a realserver, which may be others now, have said of it; undefined: it was not asked. */
+/**
+ * Returns a realserver's health status from before the checks were reconfigured, or undefined if it was not checked.
+ */
 export type PreviousHealthLookup = (
   service: string,
   realserver: string,
 ) => Omit<InitialProbeState, 'weight'> | undefined;
 
-/** Of the probes that a prober has now: to be asked before it gets others. */
+/** Looks up health statuses in the prober's current plan. Use it before the prober switches to the new plan. */
 export function snapshotHealth(
   prober: Pick<Prober, 'plan' | 'getCombinedHealth'>,
   nowMs: number,
@@ -32,7 +34,10 @@ export function snapshotHealth(
   };
 }
 
-/** @param former - null: the agent has just started, and what is missing in a known service had failed; later it is new */
+/**
+ * @param getPrevious - null when the agent has just started. At start-up, a realserver that is missing from an existing
+ * IPVS service is assumed to have failed. Later, a missing realserver is a new one.
+ */
 export function buildInitialStates(
   config: Config,
   { destinations }: ProbePlan,
@@ -67,19 +72,28 @@ function inferFromPrevious(
   return { ...previous, weight: typeof weight === 'number' ? weight : null };
 }
 
-/** @param missingMs - for how long what is missing has failed, at the least: `on_fail` has taken it out; null: it is new */
+/**
+ * @param missingMs - the minimum time for which a missing realserver must have been down, because `on_fail` removed it;
+ * null if a missing realserver is new
+ */
 function inferFromWeight(weight: KernelWeight, missingMs: number | null): InitialProbeState | undefined {
   if (weight === 'missing') return missingMs === null ? undefined : { verdict: 'down', weight: null, forMs: missingMs };
   return weight === undefined ? undefined : { verdict: weight > 0 ? 'up' : 'down', weight, forMs: 0 };
 }
 
-/** Of all whom a probe judges: one that serves anywhere is up, and the highest weight counts. */
+/**
+ * Combines the states of realservers that share a probe. The probe starts up if any of them is up, with the highest
+ * weight.
+ */
 function mergeInitialStates(left: InitialProbeState | undefined, right: InitialProbeState): InitialProbeState {
   if (left === undefined || left.verdict !== right.verdict) return left?.verdict === 'up' ? left : right;
   return { ...right, weight: Math.max(left.weight ?? 0, right.weight ?? 0), forMs: Math.max(left.forMs, right.forMs) };
 }
 
-/** By service and realserver, of services that the kernel knows; the highest of all listeners. */
+/**
+ * Returns the highest weight across all listeners, keyed by service and realserver. Covers only services that exist in
+ * the kernel.
+ */
 function getKernelWeights(config: Config, kernel: readonly ServiceEntry[]): ReadonlyMap<string, number | 'missing'> {
   const entries = new Map(kernel.map((entry) => [serviceKey(entry.service.id), entry]));
   const highestWeights = new Map<string, number | 'missing'>();

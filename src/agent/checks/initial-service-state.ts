@@ -1,6 +1,6 @@
 /**
- * What a service starts from when the agent does: its slow starts go on from the weights in the kernel, and a sorry server that
- * serves is a quorum that was lost. Pure.
+ * Derives a service's initial state from the IPVS table when the agent starts. Slow starts resume from the kernel's
+ * weights, and an active sorry server means that the quorum was lost. Pure.
  */
 
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
@@ -10,7 +10,7 @@ import { destinationKey, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
 import type { Quorum } from './health/quorum.ts';
 import type { ServiceHealth, ServiceMember } from './health/service-health.ts';
 
-/** @param told - of its quorum, last; between its bounds that is what it was */
+/** @param notifiedQuorum - the last notified quorum state, which still applies within the hysteresis band */
 export function inferServiceHealth(
   service: ServiceConfig,
   weights: KernelWeights,
@@ -20,7 +20,7 @@ export function inferServiceHealth(
   const servingSince = findServingRealservers(service, weights).map(
     ({ name, lowestWeight, weight, hasCheckWeight }): [string, number] => [
       name,
-      // A weight below the configured one that a check has set may be no slow start: it shows when the check has spoken.
+      // If a check sets the weight, a low weight may not be a slow start. That is decided when the check reports.
       nowMs - estimateServedMs(lowestWeight, hasCheckWeight ? lowestWeight : weight, service.slowStartMs),
     ],
   );
@@ -34,7 +34,10 @@ export function inferServiceHealth(
   };
 }
 
-/** By realserver, weights of which a check says what they shall be: one in a slow start had not come there yet. */
+/**
+ * Returns the kernel weights of realservers whose weight is set by a check. A realserver in slow start has not reached
+ * the check's weight yet.
+ */
 export function findCheckControlledWeights(service: ServiceConfig, weights: KernelWeights): Map<string, number> {
   const set =
     service.slowStartMs === 0
@@ -44,8 +47,8 @@ export function findCheckControlledWeights(service: ServiceConfig, weights: Kern
 }
 
 /**
- * Slow starts of a former process that go on now that checks have said which weight they want.
- * @param found - as the kernel had them when this process began; who goes on is taken out
+ * Resumes the slow starts of a previous agent process once the checks have reported their target weights.
+ * @param adoptedWeights - the kernel weights at start-up; resumed realservers are deleted from this map
  */
 export function resumeSlowStarts(
   health: ServiceHealth,
@@ -66,7 +69,7 @@ export function resumeSlowStarts(
 
 interface ServingRealserver {
   readonly name: string;
-  /** Of all listeners; more than 0. */
+  /** Lowest weight across all listeners; always above 0. */
   readonly lowestWeight: number;
   readonly weight: number;
   readonly hasCheckWeight: boolean;
@@ -97,7 +100,7 @@ function getKernelWeight(
   return destination && weights.get(`${serviceKey(id)} ${destinationKey(destination)}`);
 }
 
-/** All realservers in the order of the configuration; with `sorryServes` the sorry server before them. */
+/** Builds a table with all realservers in configuration order. With `sorryServes`, the sorry server comes first. */
 function buildFullTable(service: ServiceConfig, sorryServes: boolean): DesiredService[] {
   const policy: ServicePolicy = {
     isFailOpen: () => false,
@@ -111,7 +114,7 @@ function buildFullTable(service: ServiceConfig, sorryServes: boolean): DesiredSe
   );
 }
 
-/** By service and destination. */
+/** Keyed by service and destination. */
 type KernelWeights = ReadonlyMap<string, number>;
 
 export function indexKernelWeights(kernel: readonly ServiceEntry[]): KernelWeights {

@@ -1,11 +1,11 @@
-/** What was lent to in-path probes, as it is kept for the running kernel. */
+/** Schema of the marks and source ports leased to `via: vip` probes. The file is valid until the next reboot. */
 import type { Leases } from '../ipvs/table/leases.ts';
 import { decimal, integer, nullable, object, record, type Schema } from '../runtime/validator.ts';
 
 export interface StoredLeases {
-  /** By path. */
+  /** Keyed by probe path. */
   readonly marks: Leases;
-  /** By listener, then by path. */
+  /** Keyed by listener, then by probe path. */
   readonly ports: Readonly<Record<string, Leases>>;
 }
 

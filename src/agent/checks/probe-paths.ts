@@ -1,9 +1,12 @@
 /**
- * The ways of in-path probes (`via: vip`) through this director's IPVS: a mark a realserver, and at each listener source ports
- * that no other realserver's probes have. The kernel keeps what a probe leaves in its connection table by addresses and ports,
- * never by mark (net/netfilter/ipvs/ip_vs_conn.c, ip_vs_conn_in_get): a SYN that nobody answered for a minute, UDP for five. A
- * probe from the same port that found such an entry of another realserver would go there, and blame the wrong one. So ports and
- * marks are lent for as long as this kernel runs, and what was lent is on disk, for an agent that starts anew.
+ * Routes `via: vip` probes through this director's IPVS. Each realserver gets its own firewall mark and, for each
+ * listener, its own range of source ports.
+ *
+ * The ports must be separate because the kernel looks up connections by address and port, never by mark
+ * (ip_vs_conn_in_get in net/netfilter/ipvs/ip_vs_conn.c). An entry stays for one minute after an unanswered SYN and for
+ * five minutes for UDP. A probe that matched another realserver's entry would reach that realserver and report the
+ * wrong result. Ports and marks are therefore leased until reboot, and the leases are stored on disk to survive agent
+ * restarts.
  */
 
 import {
@@ -32,14 +35,14 @@ export interface ProbePathsOptions {
   readonly ipvs: Pick<Ipvs, 'destinations'>;
   readonly journal: Journal;
   readonly wall: () => number;
-  /** Of what holds for the running kernel only. */
+  /** Lease file; valid until reboot. */
   readonly leasesPath: string;
   /**
-   * Instances that this director has handed over and still serves: it has their VIPs on the loopback, and a strict reverse-path
-   * filter takes no answers in their name by another interface.
+   * Instances that this director has handed over but still serves. Their VIPs are on the loopback interface, so a
+   * strict reverse-path filter drops probe replies that come from those VIPs on another interface.
    */
   readonly lameDucks: () => readonly string[];
-  /** A number that changes whenever we have changed a service on a reserved mark. */
+  /** A counter that increases whenever the agent changes a service on a reserved mark. */
   readonly changes: () => number;
 }
 
@@ -48,14 +51,14 @@ interface MarkedPath {
   readonly mark: number;
 }
 
-/** From so many in a row on it is told. */
+/** Number of consecutive failures after which the problem is reported. */
 const FAILURE_REPORT_THRESHOLD = 3;
 
 export class ProbePaths implements PathReservations {
   readonly #options: ProbePathsOptions;
-  /** By {@link pathKey}. */
+  /** Keyed by probe path. */
   readonly #markedPaths = new Map<string, MarkedPath>();
-  /** Ports in use, by listener and port; and which of its ports a path had last, by {@link #portName}. */
+  /** Source ports in use, keyed by listener and port. */
   readonly #busyPorts = new Set<string>();
   readonly #lastPortIndex = new Map<string, number>();
   readonly #failures = new Map<string, { readonly count: number; readonly reason: string }>();
@@ -68,7 +71,7 @@ export class ProbePaths implements PathReservations {
     this.#leases = readLeases(options);
   }
 
-  /** Lends to the probes of a plan what they need; the probes of another are over. */
+  /** Leases marks and source ports to the probes of a new plan, which replaces the previous plan. */
   configure(plan: ProbePlan, stored: StoredConfig | null): void {
     this.#stored = stored;
     const specs = [...plan.probes.values()];
@@ -87,12 +90,12 @@ export class ProbePaths implements PathReservations {
     for (const key of this.#failures.keys()) if (!plan.probes.has(key)) this.#failures.delete(key);
   }
 
-  /** What the kernel's table needs for them. */
+  /** The IPVS services that the probes need. */
   get services(): readonly DesiredService[] {
     return this.#services;
   }
 
-  /** Realservers that have not been asked for a while for a reason of this director's own, a sentence each. */
+  /** Problems on this director that have repeatedly prevented probes from running, one message each. */
   get problems(): readonly string[] {
     const reportable = [...this.#failures.values()].filter(({ count }) => count >= FAILURE_REPORT_THRESHOLD);
     return [...new Set(reportable.map(({ reason }) => `a check via: vip cannot be made: ${reason}`))];
@@ -135,7 +138,11 @@ export class ProbePaths implements PathReservations {
     return instances.some(({ vips, extraVips }) => [...vips, ...extraVips].some((vip) => vip.address === address));
   }
 
-  /** @param isOver - there has been a probe, and the kernel has an entry of it for ten seconds at least */
+  /**
+   * Returns why the probe's result cannot be trusted, or null.
+   * @param isAfterProbe - true if the probe has run, in which case the kernel keeps its connection entry for at least
+   * ten seconds
+   */
   async #verifyPath(
     spec: ProbeSpec,
     { path, mark }: MarkedPath,
@@ -156,7 +163,10 @@ export class ProbePaths implements PathReservations {
     }
   }
 
-  /** In turn, so that one is not used again before its connection is forgotten everywhere. */
+  /**
+   * Uses the ports round-robin, so that the previous connection on a port has expired everywhere before the port is
+   * reused.
+   */
   #takePort(spec: ProbeSpec): number | undefined {
     const name = this.#getPortLeaseKey(spec);
     const lease = this.#leases.ports[toListenerKey(spec)]?.[name];
@@ -195,7 +205,10 @@ export class ProbePaths implements PathReservations {
     );
   }
 
-  /** By mark, too: entries that were made by another lead to a destination that is no more, and what comes to those is dropped. */
+  /**
+   * The key includes the mark. Connection entries created under another mark point to a deleted destination, and the
+   * kernel drops their packets.
+   */
   #getPortLeaseKey(spec: ProbeSpec): string {
     const key = spec.path === undefined ? '' : formatPathKey(spec.path);
     return `${this.#markedPaths.get(key)?.mark} ${key} by ${toListenerKey(spec)}`;

@@ -1,4 +1,4 @@
-/** Runs the probes of a configuration, each at its pace, and keeps their standings. One timer for all of them. */
+/** Runs each probe at its configured interval and keeps its check state. All probes share one timer. */
 
 import type { Clock } from '../kernel/clock.ts';
 import {
@@ -17,12 +17,12 @@ import { createCachedClock } from './probes/cached-clock.ts';
 import type { InPathProbe } from './probes/in-path.ts';
 
 /**
- * Probes under way at once: more would run into the limit of file descriptors. Those for which silence is the answer wait for seconds
- * whatever they find, so they have places of their own: others do not wait for them.
+ * Limits concurrent probes to stay below the file descriptor limit. UDP probes that expect no reply always wait for
+ * seconds, so they have their own pool and do not delay other probes.
  */
 const MAX_CONCURRENT = { prompt: 1_000, silent: 2_000 } as const;
 type ProbePool = keyof typeof MAX_CONCURRENT;
-/** What could not be asked is tried again so soon, or after its interval where that is shorter. */
+/** Retry delay for a probe that could not run. The probe's interval is used if it is shorter. */
 const SKIPPED_RETRY_MS = 1_000;
 
 export interface ProberOptions {
@@ -30,18 +30,24 @@ export interface ProberOptions {
   /** 0 ≤ n < 1. */
   readonly random: () => number;
   readonly createProbe: (spec: ProbeSpec) => InPathProbe;
-  /** Whether there is something better than a realserver that flaps: then it has to prove itself for longer. */
+  /**
+   * True if flap damping applies, so that a flapping realserver needs more successes to come back. False if the service
+   * needs it back quickly.
+   */
   readonly shouldDamp: (spec: ProbeSpec) => boolean;
-  /** Whether its realserver is drained: that it goes down then is somebody's work, and no flapping. @default never */
+  /**
+   * True if the probe's realserver is drained. Failures are then expected maintenance and do not count as flapping.
+   * @default never
+   */
   readonly isDrained?: (spec: ProbeSpec) => boolean;
   readonly onHealthChange: (spec: ProbeSpec, standing: CheckState, before: HealthStatus) => void;
-  /** A probe wants another weight than before, and its verdict is what it was. */
+  /** Called when a probe reports a new weight and its health status is unchanged. */
   readonly onWeightChange: (spec: ProbeSpec, standing: CheckState) => void;
 }
 
-/** What a probe without a history starts from. */
+/** Initial state of a probe that has not run yet. */
 export interface InitialProbeState extends Pick<CheckState, 'verdict' | 'weight'> {
-  /** For how long it has been so, as far as is known. */
+  /** How long the probe is known to have been in this state. */
   readonly forMs: number;
 }
 const UNKNOWN_STATE: InitialProbeState = { verdict: 'unknown', weight: null, forMs: 0 };
@@ -50,7 +56,7 @@ interface ActiveProbe {
   readonly spec: ProbeSpec;
   readonly probe: InPathProbe;
   standing: CheckState;
-  /** Ends the try that is under way. */
+  /** Aborts the running attempt. */
   aborter: AbortController | null;
 }
 
@@ -58,7 +64,10 @@ export class Prober {
   readonly #options: ProberOptions;
   readonly #schedule = new ProbeSchedule();
   readonly #probes = new Map<string, ActiveProbe>();
-  /** Dear to make, so used again: a probe that has ended listens to its signal no more. */
+  /**
+   * AbortControllers are expensive to create, so they are reused. This is safe because a finished probe no longer
+   * listens to its signal.
+   */
   readonly #spareAborters: AbortController[] = [];
   readonly #getLoopTime = createCachedClock(() => this.#options.clock.now());
   readonly #pools = {
@@ -67,14 +76,14 @@ export class Prober {
   };
   #plan: ProbePlan = NO_PROBES;
   #cancelTimer: () => void = () => {};
-  /** What the timer is set for; null: it is not. */
+  /** When the timer fires; null if it is not set. */
   #timerAtMs: number | null = null;
 
   constructor(options: ProberOptions) {
     this.#options = options;
   }
 
-  /** Takes another plan; probes that it shares with the old one go on as if nothing had happened. */
+  /** Switches to a new plan. Probes that are in both plans keep their state and schedule. */
   configure(plan: ProbePlan, initial: (spec: ProbeSpec) => InitialProbeState = () => UNKNOWN_STATE): void {
     const { clock, random, createProbe } = this.#options;
     this.#plan = plan;
@@ -98,12 +107,15 @@ export class Prober {
     return this.#probes.get(key)?.standing;
   }
 
-  /** Over all checks of a destination. `sinceMs` is when its verdict came to be what it is; of several weights the lowest counts. */
+  /**
+   * Combines all checks of a destination. `sinceMs` is when the combined status last changed. If several checks set a
+   * weight, the lowest wins.
+   */
   getCombinedHealth(probes: readonly string[]): Pick<CheckState, 'verdict' | 'sinceMs' | 'weight'> {
     const states = probes.flatMap((key) => this.standing(key) ?? []);
     const verdict = combineStatuses(states.map((standing) => standing.verdict));
     const times = states.filter((standing) => standing.verdict === verdict).map(({ sinceMs }) => sinceMs);
-    // Down since the first that failed, up since the last that recovered.
+    // A destination is down since its first check failed, and up since its last check recovered.
     const sinceMs = times.length === 0 ? 0 : verdict === 'down' ? Math.min(...times) : Math.max(...times);
     const weights = states.flatMap(({ weight }) => weight ?? []);
     return { verdict, sinceMs, weight: weights.length === 0 ? null : Math.min(...weights) };
@@ -145,9 +157,9 @@ export class Prober {
     this.#setTimer();
   }
 
-  /** Those that are due, and those that go along with them. */
+  /** Takes the probes that are due, plus those that are almost due and can be coalesced with them. */
   #takeDue(nowMs: number): ActiveProbe[] {
-    // A timer may come up to 1 ms early; what is due within that is due.
+    // A timer can fire up to 1 ms early, so probes due within 1 ms count as due.
     const due = this.#take(nowMs + 1, Number.POSITIVE_INFINITY);
     for (const candidate of this.#take(nowMs + COALESCING.aheadMs, COALESCING.size - due.length)) {
       if (canCoalesce(candidate.spec, candidate.standing, nowMs)) due.push(candidate);
@@ -167,7 +179,7 @@ export class Prober {
     return taken;
   }
 
-  /** Whoever has waited longest. */
+  /** Starts the probe that has waited longest. */
   #runWaiting(pool: ProbePool): void {
     const { waiting } = this.#pools[pool];
     const [key] = waiting;
@@ -186,7 +198,7 @@ export class Prober {
     active.aborter = null;
     if (!aborter.signal.aborted) this.#spareAborters.push(aborter);
     this.#pools[pool].running -= 1;
-    // A new probe of the same key may have begun if this one was forgotten meanwhile.
+    // This probe may have been removed while it ran, and replaced by a new one with the same key.
     if (this.#probes.get(key) === active) this.#finish(key, active, result, startedMs);
     this.#runWaiting(pool);
     this.#setTimer();

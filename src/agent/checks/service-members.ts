@@ -1,6 +1,7 @@
 /**
- * What the policies of a service see of its realservers. Asked at every look, and worked out anew only where a check, an override
- * or the configuration says something else than at the last: of ten thousand realservers nearly all are as they were.
+ * Provides the realserver states that the service policies evaluate. The result is cached per service and rebuilt only
+ * when a check, an override or the configuration changes, because with 10,000 realservers almost none change between
+ * evaluations.
  */
 
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
@@ -17,12 +18,12 @@ export interface ServiceMembersOptions {
   readonly overrides: () => readonly Override[];
 }
 
-/** Of one service at one moment; the same object as before where nothing has changed. */
+/** The members of one service at one moment. The object is reused while nothing changes. */
 export interface MemberSnapshot {
   readonly members: readonly ServiceMember[];
-  /** How many of them are to serve. */
+  /** Number of members with a weight above 0. */
   readonly enabledCount: number;
-  /** The verdict on its sorry server. */
+  /** Health status of the sorry server. */
   readonly sorry: HealthStatus;
 }
 
@@ -30,7 +31,7 @@ type ProbeSummary = Pick<CheckState, 'verdict' | 'sinceMs' | 'weight' | 'lastErr
 
 interface CachedSnapshot {
   readonly snapshot: MemberSnapshot;
-  /** Of its probes, and what they said. */
+  /** Keys of the service's probes. `summaries` holds their states in the same order. */
   readonly keys: readonly string[];
   readonly summaries: readonly ProbeSummary[];
 }
@@ -38,7 +39,7 @@ interface CachedSnapshot {
 interface OverrideIndex {
   readonly list: readonly Override[];
   readonly byRealserver: ReadonlyMap<string, readonly Override[]>;
-  /** Epoch ms between which they say the same. */
+  /** Validity period of the index in epoch ms. No override expires within it. */
   readonly fromMs: number;
   readonly untilMs: number;
 }
@@ -48,7 +49,7 @@ export class ServiceMembers {
   #plan: ProbePlan | undefined;
   #probes: ReadonlyMap<string, readonly string[]> = new Map();
   #overrideIndex: OverrideIndex = { list: [], byRealserver: new Map(), fromMs: 0, untilMs: 0 };
-  /** Epoch ms of the last {@link hear}. */
+  /** Epoch ms of the last {@link refreshOverrides}. */
   #wallMs = 0;
   #cache = new Map<ServiceConfig, CachedSnapshot>();
 
@@ -56,7 +57,7 @@ export class ServiceMembers {
     this.#options = options;
   }
 
-  /** The probes that judge a realserver, or the sorry server, in a service. */
+  /** Returns the keys of the probes that check a realserver, or the sorry server, in a service. */
   getProbeKeys(service: string, realserver: string): readonly string[] {
     const { plan } = this.#options.prober;
     if (plan !== this.#plan) {
@@ -69,14 +70,13 @@ export class ServiceMembers {
     return this.#probes.get(`${service}\n${realserver}`) ?? [];
   }
 
-  /** The verdict on a service's sorry server. */
   getSorryHealth({ name, sorry }: ServiceConfig): HealthStatus {
     return sorry === null
       ? 'unknown'
       : this.#options.prober.getCombinedHealth(this.getProbeKeys(name, SORRY_SERVER_NAME)).verdict;
   }
 
-  /** After {@link hear}. */
+  /** Call {@link refreshOverrides} first. */
   getSnapshot(service: ServiceConfig): MemberSnapshot {
     const { prober } = this.#options;
     const isSamePlan = prober.plan === this.#plan;
@@ -115,7 +115,7 @@ export class ServiceMembers {
     };
   }
 
-  /** What operators say now; what runs out says something else from then on. */
+  /** Reads the current overrides. Clears the cache if they have changed or one has expired. */
   refreshOverrides(): void {
     const { overrides, clock } = this.#options;
     const [list, wallMs] = [overrides(), clock.wall()];

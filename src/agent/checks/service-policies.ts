@@ -1,4 +1,7 @@
-/** What each service as a whole makes of its verdicts, from one look to the next. The rules are pure, in src/agent/checks/health. */
+/**
+ * Evaluates the service-level policies (quorum, fail-open, sorry server, slow start) and keeps their state. The pure
+ * rules are in checks/health.
+ */
 
 import type { Config } from '../../model/config/config.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
@@ -27,10 +30,10 @@ import {
 import { type MemberSnapshot, ServiceMembers, type ServiceMembersOptions } from './service-members.ts';
 
 export interface ServicePoliciesOptions extends ServiceMembersOptions {
-  /** What people and commands were told of a quorum last, also by a former process. */
+  /** Returns the last quorum state that was notified, even by a previous agent process. */
   readonly getNotifiedQuorum: (service: string) => Quorum;
   readonly onEvent: (event: ServiceChange) => void;
-  /** After a look at a service of which something has changed. */
+  /** Called after evaluating a service whose state may have changed. */
   readonly onEvaluated: (service: ServiceConfig, members: readonly ServiceMember[], standing: ServiceHealth) => void;
 }
 
@@ -38,11 +41,13 @@ interface ServiceRecord {
   readonly service: ServiceConfig;
   readonly rules: ServiceRules;
   health: ServiceHealth;
-  /** Weights that a slow start of a former process may have lowered; it would be over by then. */
+  /**
+   * Kernel weights at start-up, which an unfinished slow start may have lowered. Such a slow start ends by `untilMs`.
+   */
   readonly adopted: { readonly weights: Map<string, number>; readonly untilMs: number };
-  /** What the standing was made of; null: nothing yet. */
+  /** The snapshot that `health` was computed from; null before the first evaluation. */
   snapshot: MemberSnapshot | null;
-  /** What was told of it last, and on what that rests. */
+  /** The last reported state and the inputs that it was built from. */
   reported: { readonly inputs: readonly unknown[]; readonly state: PolicyState } | null;
 }
 
@@ -56,7 +61,7 @@ export class ServicePolicies {
     this.#members = new ServiceMembers(options);
   }
 
-  /** Services that stay go on as they were; one that is new here starts from what the kernel has of it. */
+  /** Existing services keep their state. A new service derives its initial state from the IPVS table. */
   configure(config: Config | null, kernel: readonly ServiceEntry[]): void {
     const before = this.#services;
     const nowMs = this.#options.clock.now();
@@ -83,7 +88,7 @@ export class ServicePolicies {
     for (const record of this.#services.values()) {
       const { service, rules, adopted } = record;
       const snapshot = this.#members.getSnapshot(service);
-      // Only fail-open ends by the mere passing of time.
+      // Skip unchanged services, unless they are in fail-open, which can end on a timer.
       if (snapshot === record.snapshot && record.health.failOpen.open === null) continue;
       record.snapshot = snapshot;
       const before =
@@ -96,12 +101,15 @@ export class ServicePolicies {
     }
   }
 
-  /** Another object whenever something is known of it that its realservers' weights follow from. */
+  /**
+   * Returns a new object whenever something that affects the realservers' weights has changed, so callers can compare
+   * by identity.
+   */
   getHealth(name: string): ServiceHealth | undefined {
     return this.#services.get(name)?.health;
   }
 
-  /** @param nowMs - on the agent's clock */
+  /** @param nowMs - monotonic ms */
   getPolicy(name: string, nowMs: number): ServicePolicy {
     const health = this.getHealth(name);
     return {
@@ -112,8 +120,8 @@ export class ServicePolicies {
   }
 
   /**
-   * What has not changed stays the same object: the state stream looks for that.
-   * @param wallOf - epoch ms of a time on the agent's monotonic clock
+   * Unchanged states keep their object identity, which lets the state stream skip them.
+   * @param toEpochMs - converts monotonic ms to epoch ms
    */
   states(toEpochMs: (monotonicMs: number) => number): PolicyState[] {
     const nowMs = this.#options.clock.now();
@@ -122,7 +130,7 @@ export class ServicePolicies {
       const { service, health, reported } = record;
       const sorry = this.#members.getSorryHealth(service);
       const inputs = [health, sorry, offset];
-      // Only a slow start ends by the mere passing of time.
+      // Reuse the last state, unless a slow start is running, which ends on a timer.
       if (reported?.state.rising.length === 0 && inputs.every((item, index) => item === reported.inputs[index]))
         return reported.state;
       const state = buildPolicyState(service, health, sorry, nowMs, toEpochMs);
@@ -131,12 +139,12 @@ export class ServicePolicies {
     });
   }
 
-  /** The probes that judge a realserver, or the sorry server, in a service. */
+  /** Returns the keys of the probes that check a realserver, or the sorry server, in a service. */
   getProbeKeys(service: string, realserver: string): readonly string[] {
     return this.#members.getProbeKeys(service, realserver);
   }
 
-  /** How well each service is seen from here. */
+  /** Returns how reachable each service's realservers are from this director. */
   getReachability(): ReadonlyMap<string, Reachability> {
     const nowMs = this.#options.clock.now();
     return new Map(
@@ -147,7 +155,9 @@ export class ServicePolicies {
     );
   }
 
-  /** Whether too little is left of a service to be hard on one that flaps. */
+  /**
+   * Flap damping is suspended for a service that has lost its quorum, because it needs every realserver back quickly.
+   */
   hasLostQuorum(service: string): boolean {
     return this.#services.get(service)?.health.quorum === 'down';
   }

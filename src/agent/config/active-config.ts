@@ -1,4 +1,7 @@
-/** The configuration in force: put there one at a time, and the former one again when disk, kernel or VRRP process refuses it. */
+/**
+ * The active configuration. New configurations are installed one at a time, and rolled back if the disk, the kernel or
+ * the VRRP process rejects them.
+ */
 
 import { HttpError } from '../runtime/http-error.ts';
 import type { Journal } from '../runtime/journal.ts';
@@ -7,12 +10,15 @@ import { ConfigStore } from './config-store.ts';
 import { upgradeConfig } from './upgrade-config.ts';
 
 export interface ActiveConfigOptions {
-  /** config.json; last-good.json stands beside it. */
+  /** Path of config.json; last-good.json is in the same folder. */
   readonly configPath: string;
   readonly journal: Journal;
-  /** Makes it so, null: none. @returns what was said against it */
+  /**
+   * Applies a configuration, or no configuration if null.
+   * @returns the errors; empty on success
+   */
   readonly apply: (stored: StoredConfig | null) => Promise<readonly string[]>;
-  /** It works, and stays. */
+  /** Called after a configuration was applied successfully. */
   readonly onConfirmed: (stored: StoredConfig) => void;
 }
 
@@ -32,12 +38,12 @@ export class ActiveConfig {
     return this.#stored;
   }
 
-  /** Why it is not the one that was wanted last, or null. */
+  /** Why the most recent configuration is not active, or null. */
   get error(): string | null {
     return this.#error;
   }
 
-  /** What the disk has, at the start: it is in force from then on. */
+  /** Loads the configuration from disk at start-up and makes it the active one. */
   load(): StoredConfig | null {
     const { stored: loaded, error } = this.#store.load();
     const stored = loaded && upgradeConfig(loaded);
@@ -47,7 +53,7 @@ export class ActiveConfig {
     return stored;
   }
 
-  /** @throws Refusal */
+  /** @throws HttpError */
   install(next: StoredConfig): Promise<void> {
     const result = this.#installing.then(() => this.#install(upgradeConfig(next)));
     this.#installing = result.catch(() => {});

@@ -1,4 +1,4 @@
-/** The shape of where alerts go. Secrets have been fetched by lvsctl: what stands here is sent as it is. */
+/** Schema of the alert settings. lvsctl has already resolved the secrets, so all values are literals. */
 
 import type { AlertsConfig } from '../../model/config/config.ts';
 import {
@@ -15,7 +15,7 @@ import {
 } from '../runtime/validator.ts';
 
 const secret = object({ source: oneOf('literal'), value: text });
-/** A field of a header may hold no line end and no control character (RFC 9110 section 5.5). */
+/** An HTTP header value must not contain line breaks or control characters (RFC 9110 section 5.5). */
 const headerValue = matching((value) => /^[\t\u0020-\u007e\u0080-\u00ff]*$/.test(value), 'the value of a header');
 const mailbox = matching((value) => /^[^\s@<>,]+@[^\s@<>,]+$/.test(value), 'a mail address');
 const url = matching((value) => /^https?:\/\//.test(value) && URL.canParse(value), 'an http or https URL');

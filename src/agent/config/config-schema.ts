@@ -1,6 +1,6 @@
 /**
- * The shape of what lvsctl sends and what stands in config.json. lvsctl has validated the topology; this holds what a damaged or
- * hostile document could otherwise do to the agent, no more.
+ * Schema of the configuration that lvsctl sends and the agent stores in config.json. lvsctl has already validated the
+ * topology. This schema only protects the agent from a corrupt or malicious document.
  */
 
 import { type Address, parseAddress } from '../../model/address.ts';
@@ -28,18 +28,18 @@ import { encodeQuery, RECORD_TYPES, type RecordType } from '../wire/dns.ts';
 import { alertsSchema } from './alerts-schema.ts';
 import { instanceSchema, syncGroupSchema, vipSchema } from './instance-schema.ts';
 
-/** A configuration as it is sent and stored. */
+/** The body of `PUT /v1/config` and the content of config.json. */
 export interface StoredConfig {
   readonly generation: number;
   readonly hash: string;
-  /** This director's name in it. */
+  /** This director's name in `config.directors`. */
   readonly self: string;
   readonly config: Config;
 }
 
 const name = matching((value) => value !== '' && value.length <= 255, 'a name');
 const address = matching<Address>((value) => parseAddress(value) === value, 'an IP address in canonical form');
-/** A year: longer waits are mistakes, and timers count in 53 bits. */
+/** At most one year. A longer duration is a mistake, and timers have only 53 bits. */
 const duration = decimal(0, 31_622_400_000);
 const port = integer(0, 65_535);
 const argv = list(text, 1);
@@ -176,7 +176,7 @@ const script = object({
   reverse: flag,
 });
 
-/** Only what the two processes read. */
+/** Validates only the fields that the supervisor and the VRRP process read. */
 const config = object({
   cluster: text,
   directors: list(object({ name, dips: list(object({ interface: name, address })), vips: list(vipSchema) })),

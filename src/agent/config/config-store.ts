@@ -1,4 +1,7 @@
-/** The configuration on disk: the one in force, which the VRRP process reads too, and the last that was seen to work. */
+/**
+ * Stores the active configuration (config.json, also read by the VRRP process) and the last one known to work
+ * (last-good.json).
+ */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Journal } from '../runtime/journal.ts';
@@ -12,14 +15,17 @@ export class ConfigStore {
   readonly #lastGoodPath: string;
   readonly #journal: Journal;
 
-  /** @param path - of config.json; last-good.json stands beside it */
+  /** @param path - path of config.json; last-good.json is in the same folder */
   constructor(path: string, journal: Journal) {
     this.path = path;
     this.#lastGoodPath = join(path, '..', 'last-good.json');
     this.#journal = journal;
   }
 
-  /** What to start with: the configuration in force, else the last good one, else none. */
+  /**
+   * Loads config.json. Falls back to last-good.json if config.json is unusable. `stored` is null if there is no
+   * configuration.
+   */
   load(): { readonly stored: StoredConfig | null; readonly error: string | null } {
     const [current, error] = this.#read(this.path);
     if (current !== null || error === null) return { stored: current, error };
@@ -29,13 +35,16 @@ export class ConfigStore {
     return { stored: lastGood, error };
   }
 
-  /** Puts `stored` in force. @throws when it cannot be written */
+  /**
+   * Writes config.json, or removes it if `stored` is null.
+   * @throws if the write fails
+   */
   save(stored: StoredConfig | null): void {
     if (stored === null) rmSync(this.path, { force: true });
     else writeJson(this.path, stored);
   }
 
-  /** Remembers `stored` as one that works. */
+  /** Saves a configuration that was applied successfully. */
   saveLastGood(stored: StoredConfig): void {
     try {
       writeJson(this.#lastGoodPath, stored);
@@ -44,7 +53,7 @@ export class ConfigStore {
     }
   }
 
-  /** The VRRP process reads the same file. */
+  /** Overwrites config.json with the fallback, because the VRRP process also reads that file. */
   #restore(lastGood: StoredConfig): void {
     try {
       this.save(lastGood);

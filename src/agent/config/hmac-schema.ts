@@ -1,4 +1,4 @@
-/** The shapes of how advertisements are protected: as it is stored, and as an earlier configuration has it. */
+/** Schemas of the HMAC settings for VRRP advertisements, in hmac.json and in a configuration. */
 import { HMAC_KEY_FORMAT, parseHmacKey } from '../../model/config/hmac-key.ts';
 import { list, matching, nullable, object, oneOf, record, type Schema, text } from '../runtime/validator.ts';
 import type { KeyRotations } from '../vrrp/protocol/key-rotation.ts';
@@ -12,10 +12,10 @@ export const rotationStatesSchema: Schema<KeyRotations> = record(
   object({ wanted: hmacSettings, sends: hmacSettings, former: list(hmacSettings) }),
 );
 
-/** Of an instance in a configuration. */
+/** The `hmac` field of an instance in a configuration. */
 export const hmacSchema = nullable(object({ key: object({ value: hmacKeySchema }), mode }));
 
-/** Only what is read of it. */
+/** The HMAC fields of a stored configuration. Other fields are not validated. */
 export const hmacConfigSchema = object({
   config: object({ instances: list(object({ name: text, hmac: hmacSchema })) }),
 });

@@ -1,4 +1,7 @@
-/** How the advertisements of each instance are protected, on disk: the supervisor writes it, the VRRP process reads it. */
+/**
+ * Reads hmac.json, the key rotation state of each VRRP instance. The supervisor writes the file and the VRRP process
+ * reads it.
+ */
 
 import { readJson } from '../runtime/json-file.ts';
 import { validate } from '../runtime/validator.ts';
@@ -7,11 +10,14 @@ import { hmacConfigSchema, rotationStatesSchema } from './hmac-schema.ts';
 
 export interface HmacStatePaths {
   readonly hmacState: string;
-  /** The last configuration that worked: how things were before there was such a file. */
+  /** Path of last-good.json, which provides the previous HMAC settings if hmac.json does not exist yet. */
   readonly lastGood: string;
 }
 
-/** undefined: nothing is known of before. @throws the error of a file that cannot be read or used */
+/**
+ * Returns undefined if neither file exists.
+ * @throws if a file is unreadable or invalid
+ */
 export function readHmacState({ hmacState, lastGood }: HmacStatePaths): KeyRotations | undefined {
   const stored = readJson(hmacState);
   if (stored !== undefined) return validate(rotationStatesSchema, stored, hmacState);

@@ -1,6 +1,6 @@
 /**
- * The shape of a VRRP instance: what the VRRP process reads of it. Taken as it comes, an instance without a version would fall
- * silent, and its peer would take over.
+ * Schema of the VRRP instance fields that the VRRP process reads. Without validation, an instance with no version would
+ * stop advertising and its peer would take over.
  */
 import { type Address, parseAddress } from '../../model/address.ts';
 import { decimal, flag, integer, list, matching, nullable, object, oneOf, text } from '../runtime/validator.ts';
@@ -8,7 +8,7 @@ import { hmacSchema } from './hmac-schema.ts';
 
 const name = matching((value) => value !== '' && value.length <= 255, 'a name');
 const address = matching<Address>((value) => parseAddress(value) === value, 'an IP address in canonical form');
-/** A year, as elsewhere. */
+/** At most one year, as in config-schema.ts. */
 const duration = decimal(0, 31_622_400_000);
 const count = integer(0, 1_000);
 
@@ -25,7 +25,7 @@ const trackerWeight = integer(-254, 254);
 const absolutePath = matching((value) => value.startsWith('/') && !value.includes('\0'), 'an absolute path');
 const tracked = object({ name, weight: trackerWeight });
 
-/** The commands are run as they stand; what they may do is up to their user. */
+/** Commands are not restricted here. The permissions of `user` limit what they can do. */
 const notify = object({
   master: nullable(list(text, 1)),
   backup: nullable(list(text, 1)),
@@ -46,7 +46,7 @@ export const instanceSchema = object({
   foreignPeers: list(address),
   transport: oneOf('unicast', 'multicast'),
   multicastGroup: address,
-  /** Version 2 counts seconds up to 255 in a byte, version 3 centiseconds in 12 bits. */
+  /** VRRPv2 encodes the interval as seconds in 8 bits, VRRPv3 as centiseconds in 12 bits. */
   advertIntervalMs: decimal(10, 255_000),
   checksum: oneOf('pseudo-header', 'plain'),
   authentication: nullable(object({ pass: object({ value: text }) })),

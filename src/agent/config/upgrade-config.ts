@@ -1,4 +1,7 @@
-/** What an earlier release has stored or sent may lack what services have learnt since: it means what it meant then. Pure. */
+/**
+ * Adds defaults for service fields that an older release did not store or send. The defaults preserve the old
+ * behaviour. Pure.
+ */
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { StoredConfig } from './config-schema.ts';
 

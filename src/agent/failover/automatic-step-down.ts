@@ -1,8 +1,10 @@
 /**
- * The director that sees less yields: where nearly all of a service fails for this director and another one sees it well, the
- * last set is kept here (fail-open), the role is handed over, and not taken again while that is so. Only a MASTER yields, and only
- * to one that says it sees more, so that never both do; where nobody takes the role it stays. And not often, so that two that see
- * badly in turn do not pass it to and fro.
+ * Hands over the MASTER role when most checks of a service fail on this director but pass on a peer. This director
+ * keeps its last working realservers (fail-open) and does not become MASTER again while the condition lasts.
+ *
+ * Only a MASTER steps down, and only if a peer reports that it is healthy, so two directors never step down together.
+ * If no peer takes over, the role stays here. Step-downs are rate-limited, so that two unhealthy directors do not pass
+ * the role back and forth.
  */
 import { findOtherGroupMembers } from '../../model/config/sync-group.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
@@ -18,13 +20,13 @@ import {
 import type { Journal } from '../runtime/journal.ts';
 import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 
-/** Between two attempts to give one role away. */
+/** Applies per instance. */
 const MIN_STEP_DOWN_INTERVAL_MS = 300_000;
 
-/** An instance that is left to another director. */
+/** An instance for which this director defers to a healthier peer. */
 export interface Deferral {
   readonly instance: string;
-  /** What is waited for, as in "waits for …". */
+  /** Completes the sentence "waits for …". */
   readonly reason: string;
   /** Epoch ms. */
   readonly since: number;
@@ -37,7 +39,7 @@ export interface AutomaticStepDownOptions {
   readonly getReachability: () => ReadonlyMap<string, Reachability>;
   readonly findHealthierPeer: (query: HealthierPeerQuery) => string | null;
   readonly reports: () => readonly InstanceReport[];
-  /** This director sees other things than before: the others shall know. */
+  /** Called when {@link AutomaticStepDown.degradedVips} changes, so that the peers can be updated. */
   readonly onReachabilityChange: () => void;
   readonly send: (message: ToVrrp) => boolean;
 }
@@ -47,14 +49,14 @@ export class AutomaticStepDown {
   readonly #steppedDownMs = new Map<string, number>();
   #servicesCache: { readonly config: StoredConfig['config']; readonly services: InstanceServices } | null = null;
   #deferrals: ReadonlyMap<string, Deferral> = new Map();
-  /** null: not looked yet, and then nothing is well. */
+  /** null before the first evaluation. All services count as degraded until then. */
   #degradedVips: readonly string[] | null = null;
 
   constructor(options: AutomaticStepDownOptions) {
     this.#options = options;
   }
 
-  /** First addresses of the instances of which this director does not see all well. */
+  /** The first VIP of each instance that has a service with poor reachability from this director. */
   get degradedVips(): readonly string[] {
     const { config } = this.#options.stored() ?? {};
     return (
@@ -67,7 +69,7 @@ export class AutomaticStepDown {
     return [...this.#deferrals.values()];
   }
 
-  /** After a look at the services. */
+  /** Call this after the service policies have been evaluated. */
   evaluate(): void {
     const { stored, getReachability, onReachabilityChange } = this.#options;
     const current = stored();
@@ -89,7 +91,7 @@ export class AutomaticStepDown {
     for (const left of deferrals) this.#stepDown(left);
   }
 
-  /** Worked out once for each configuration: there may be a thousand services, and a look every second. */
+  /** Cached per configuration, because it is needed every second and there can be a thousand services. */
   #getInstanceServices(config: StoredConfig['config']): InstanceServices {
     if (this.#servicesCache?.config !== config) this.#servicesCache = { config, services: mapInstanceServices(config) };
     return this.#servicesCache.services;
@@ -141,7 +143,7 @@ export class AutomaticStepDown {
   }
 }
 
-/** With all that move together with it. */
+/** The query covers the instance and the other members of its sync group. */
 function buildPeerQuery(
   instance: InstanceConfig,
   { config, generation, hash, self }: StoredConfig,

@@ -1,7 +1,9 @@
 /**
- * The supervisor's half of the planned hand-over (src/agent/vrrp/protocol/hand-over.ts). On the new MASTER: the relay to the old one, prepared
- * before the role is taken and ended in time. On the old one: the end of its time as a lame duck, when no connection is left.
- * Meanwhile the kernel lets the one take connections in the middle, and has the other tell of each that passes it.
+ * The supervisor's part of a planned hand-over; the VRRP process does the rest.
+ *
+ * The new MASTER sets up a relay to the old MASTER before it takes over, and removes the relay later. The old MASTER
+ * ends its lame-duck period when it has no connections left. During the hand-over, sysctls let the new MASTER accept
+ * mid-stream packets and make the old MASTER sync every relayed connection.
  */
 
 import { getFamily, parseAddress } from '../../model/address.ts';
@@ -41,36 +43,42 @@ export interface HandOverManagerOptions {
   readonly wall: () => number;
   readonly temporarySysctls: TemporarySysctls;
   readonly closed: ClosedConnections;
-  /** Of relays.json; gone after a reboot, as what it speaks of. */
+  /** Folder of relays.json. It is cleared at reboot, like the kernel state that the file describes. */
   readonly folder: string;
   readonly config: () => Config | null;
   /** This director's name. */
   readonly self: () => string;
-  /** As the kernel had it at the last comparison. */
+  /** The IPVS table at the last reconciliation. */
   readonly entries: () => readonly ServiceEntry[];
-  /** Brings the kernel's table and marks in line, and waits for it. */
+  /** Reconciles the IPVS table and the firewall marks, and waits for the result. */
   readonly apply: (cause: string) => Promise<void>;
-  /** Packets get their marks. */
+  /** True if the firewall marks are installed. */
   readonly hasMarks: () => boolean;
-  /** What the VRRP process says of its instances; null: it does not answer. */
+  /** The VRRP process's latest instance reports, or null if it is not responding. */
   readonly instances: () => readonly InstanceReport[] | null;
   readonly send: (message: ToVrrp) => void;
 }
 
-/** Neither opens connections in the middle nor tells of them: see relay.ts, and sync_threshold in ip_vs_sync.c. */
+/**
+ * Lets IPVS accept mid-stream packets for the relay, without syncing the resulting entries. See sync_threshold in
+ * ip_vs_sync.c.
+ */
 const RELAY_SYSCTLS = { 'net.ipv4.vs.sloppy_tcp': '1', 'net.ipv4.vs.sync_persist_mode': '1' };
-/** Every packet of a connection tells the others of it; only relayed ones come here. */
+/** Syncs a connection to the peers on every packet. A lame duck receives only relayed packets, so the load is low. */
 const LAME_DUCK_SYSCTLS = { 'net.ipv4.vs.sync_threshold': '0 1' };
 
 export class HandOverManager {
   readonly #options: HandOverManagerOptions;
   readonly #path: string;
   #relays: readonly RelayProgress[];
-  /** Instances that another director is MASTER of. */
+  /** Instances for which this director is not MASTER. */
   #standbyInstances: readonly string[] = [];
-  /** Packets that are to be relayed get their marks: without them the kernel would take such packets for new connections. */
+  /**
+   * True if the relay marks are installed. Without them, the kernel would schedule mid-stream packets as new
+   * connections.
+   */
   #isMarked: boolean;
-  /** Instances that were lame ducks at the last comparison. */
+  /** Instances that were lame ducks at the last reconciliation. */
   #lameDucks: ReadonlySet<string> = new Set();
 
   constructor(options: HandOverManagerOptions) {
@@ -80,13 +88,16 @@ export class HandOverManager {
     this.#isMarked = this.#relays.length > 0;
   }
 
-  /** What the kernel shall have for them. */
+  /** The IPVS services that the relays need. */
   get services(): readonly DesiredService[] {
     const config = this.#options.config();
     return config === null ? [] : buildRelayServices(config, this.#orders);
   }
 
-  /** Also of roles that this director may take: there would be little time for them then. */
+  /**
+   * Includes the marks for instances that this director may take over, because there is little time to install them
+   * during a hand-over.
+   */
   get markings(): readonly FwmarkRule[] {
     const config = this.#options.config();
     const names = new Set([...this.#standbyInstances, ...this.#orders.map(({ instance }) => instance)]);
@@ -107,7 +118,9 @@ export class HandOverManager {
     else journal.record('warning', 'vrrp', `${instance} is still MASTER here: ${cause}`, { instance });
   }
 
-  /** The VRRP process is about to take over from `to`, and waits to hear that it may. */
+  /**
+   * Sets up the relay to the old MASTER at address `to`. The VRRP process waits for `relay-ready` before it takes over.
+   */
   async prepareRelay(instance: string, to: string): Promise<void> {
     const { journal, config, apply, send } = this.#options;
     const order = this.#buildRelayOrder(instance, to);
@@ -129,7 +142,10 @@ export class HandOverManager {
     send({ type: 'relay-ready', instance });
   }
 
-  /** A connection that began with the old MASTER, from a port that was used before, must not be taken for the one before it. */
+  /**
+   * Expires closed connection entries. Otherwise a connection opened on the old MASTER from a reused client port would
+   * match a stale entry here.
+   */
   async #expireClosedConnections(config: Config, name: string): Promise<void> {
     const { self, closed, journal } = this.#options;
     const { id, group, port } = config.sync;
@@ -156,20 +172,20 @@ export class HandOverManager {
     return director === undefined ? undefined : { instance, director, to: address, since: wall() };
   }
 
-  /** @returns how many relays of that instance were ended. */
+  /** @returns the number of relays ended */
   async endRelays(instance: string, reason: string): Promise<number> {
     const ended = this.#relays.filter(({ order }) => order.instance === instance);
     if (ended.length > 0) await this.#removeRelays(ended, () => reason);
     return ended.length;
   }
 
-  /** Every report of the VRRP process. */
+  /** Called for every report from the VRRP process. */
   onReport(instances: readonly InstanceReport[]): void {
     this.#standbyInstances = instances.flatMap(({ name, state }) => (state === 'MASTER' ? [] : [name]));
     this.#updateSysctls(instances);
   }
 
-  /** After every comparison with the kernel. */
+  /** Called after every reconciliation. */
   onReconciled(): void {
     const instances = this.#options.instances();
     this.#endFinishedRelays(instances);
@@ -178,7 +194,10 @@ export class HandOverManager {
     this.#updateSysctls(instances);
   }
 
-  /** It ends at once: two directors that relay to each other would send a packet to and fro. */
+  /**
+   * Ends a relay as soon as this director loses the MASTER role. Two directors that relay to each other would create a
+   * packet loop.
+   */
   onTransition(instance: string, to: string): void {
     const isForInstance = ({ order }: RelayProgress): boolean => order.instance === instance;
     if (to === 'MASTER')
@@ -234,7 +253,7 @@ export class HandOverManager {
     await withConnectionExpiry(this.#options.temporarySysctls, () => this.#options.apply('a relay has ended'));
   }
 
-  /** Seen twice: the first comparison may have read the table before the role was given away. */
+  /** Requires two consecutive reconciliations, because the first may have read the table before the hand-over. */
   #endLameDucks(instances: readonly InstanceReport[]): void {
     const { send } = this.#options;
     const lameDucks = instances.flatMap(({ name, lameDuckUntil }) => (lameDuckUntil === undefined ? [] : [name]));
@@ -248,7 +267,10 @@ export class HandOverManager {
     return config !== null && countInstanceConnections(config, instance, this.#options.entries()) === 0;
   }
 
-  /** What is MASTER of something else here has connections of its own, too many to tell of with every packet. */
+  /**
+   * Per-packet sync is skipped if this director is still MASTER of another instance, because it has too many
+   * connections of its own.
+   */
   #updateSysctls(instances: readonly InstanceReport[]): void {
     const config = this.#options.config();
     const hasBusyLameDuck = instances.some(

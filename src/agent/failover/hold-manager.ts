@@ -1,6 +1,6 @@
 /**
- * What keeps this director from becoming MASTER, from wherever it comes: operators' holds and what the other directors say. The
- * VRRP process is told all of it at once, whenever it changes and on every connection.
+ * Collects all holds that keep this director from becoming MASTER: those placed by operators and the automatic ones
+ * that result from peer sync. The full list is sent to the VRRP process on every change and on every new connection.
  */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
@@ -16,11 +16,11 @@ import type { HoldRecord } from './hold-schema.ts';
 import { HoldStore, toVrrpHold } from './hold-store.ts';
 
 export interface HoldManagerOptions extends Omit<PeerSyncOptions, 'keyPath'> {
-  /** Of holds.json and exchange.key. */
+  /** Folder of holds.json and exchange.key. */
   readonly stateFolder: string;
-  /** Instances that are left to a director that sees more. */
+  /** Returns the instances that are deferred to a healthier peer. */
   readonly getDeferrals: () => readonly Deferral[];
-  /** @returns whether the VRRP process was there to be told */
+  /** @returns true if the VRRP process was connected */
   readonly send: (message: ToVrrp) => boolean;
 }
 
@@ -30,7 +30,7 @@ export class HoldManager {
   readonly #store: HoldStore;
   readonly #startedMs: number;
   #stored: StoredConfig | null = null;
-  /** What the VRRP process was told last. */
+  /** The holds last sent to the VRRP process, as JSON. */
   #lastSent = '';
 
   constructor(options: HoldManagerOptions) {
@@ -58,7 +58,7 @@ export class HoldManager {
     this.peerSync.configure(stored);
   }
 
-  /** All, with what the agent holds itself for. */
+  /** All holds, including the agent's automatic ones. */
   get holds(): NonNullable<AgentState['holds']> {
     const { outdatedConfig } = this.peerSync;
     const outdatedHolds = outdatedConfig === null ? [] : [{ instance: null, ...outdatedConfig }];
@@ -76,9 +76,9 @@ export class HoldManager {
   }
 
   /**
-   * Keeps an instance, or all, from becoming MASTER here.
-   * @param comes the instance may not be there yet
-   * @throws Refusal; Error when it cannot be written
+   * Keeps one instance, or all instances, from becoming MASTER on this director.
+   * @param comes - allows an instance that is not in the configuration yet
+   * @throws HttpError if the instance is unknown; Error if the hold cannot be saved
    */
   hold(hold: HoldRecord, comes = false): void {
     const { instance } = hold;
@@ -94,8 +94,10 @@ export class HoldManager {
   }
 
   /**
-   * Lets go; of everything, also of an old configuration, when neither instance nor owner are said.
-   * @returns how many held. @throws Error when it cannot be written
+   * Releases matching holds. With neither an instance nor an owner, it also releases the automatic hold for an outdated
+   * configuration.
+   * @returns the number of holds released
+   * @throws if the holds cannot be saved
    */
   release(instance: string | null, owner: string | null): number {
     const released = this.#store.release(instance, owner).length;
@@ -104,12 +106,12 @@ export class HoldManager {
     return released + (isWaived ? 1 : 0);
   }
 
-  /** Forgets what has run out. */
+  /** Removes expired holds. */
   expire(): void {
     if (this.#store.expire()) this.#sendIfChanged();
   }
 
-  /** What the VRRP process has to know on a new connection. */
+  /** Returns the message to send to the VRRP process on a new connection. */
   getInitialMessage(): ToVrrp {
     const message = this.#buildMessage();
     this.#lastSent = JSON.stringify(message.holds);
@@ -120,7 +122,7 @@ export class HoldManager {
     return this.#store.all.filter((hold) => this.#getPeerMasterStatus(hold) !== 'not served');
   }
 
-  /** After a start, until the others were heard, it may be true still. */
+  /** Just after start-up the peers have not reported yet, so assume that one of them is still MASTER. */
   #isExtended(hold: HoldRecord): boolean {
     const status = this.#getPeerMasterStatus(hold);
     const isStarting = this.#options.clock.now() - this.#startedMs < PEER_MASTER_HOLD_MS;
@@ -141,7 +143,7 @@ export class HoldManager {
       );
       return toVrrpHold({ ...hold, until }, (epochMs) => Math.round(epochMs - offsetMs));
     });
-    // Where nobody is heard any more, to see badly is better than not to serve.
+    // These holds end if no other MASTER advertises (`endsAlone`), because a degraded MASTER is better than none.
     const deferrals = this.#options
       .getDeferrals()
       .map(({ instance, reason }) => ({ instance, reason, untilMs: null, endsAlone: true }));

@@ -1,20 +1,20 @@
-/** Holds as they are kept on disk and asked for over the control socket. */
+/** Schemas of holds, as stored in holds.json and as requested through the API. */
 import { decimal, flag, list, matching, nullable, object, optional, type Schema, text } from '../runtime/validator.ts';
 
-/** Somebody's wish that instances of this director do not become MASTER. */
+/** A request to keep this director from becoming MASTER. */
 export interface HoldRecord {
-  /** null: every instance. */
+  /** null means all instances. */
   readonly instance: string | null;
-  /** Who holds; what one has held another does not release by chance. */
+  /** Who placed the hold. It prevents one owner from accidentally releasing another owner's hold. */
   readonly owner: string;
   readonly reason: string | null;
   /** Epoch ms. */
   readonly since: number;
-  /** Epoch ms from which it no longer holds. */
+  /** Expiry time in epoch ms. */
   readonly until: number;
   /**
-   * VIPs of its virtual router: it lasts, also beyond its time, as long as another director says in the exchange that it is
-   * MASTER of one of them, and rests when none does, for then nobody serves.
+   * VIPs of the virtual router. If set, the hold lasts, even past `until`, while a peer reports that it is MASTER of
+   * one of them. It is suspended while no peer does, because the VIPs would otherwise have no MASTER.
    */
   readonly whileServed?: readonly string[] | undefined;
 }
@@ -33,7 +33,10 @@ export const holdsSchema: Schema<readonly HoldRecord[]> = list(
   }),
 );
 
-/** 10 min: longer than an apply takes from one director to the next, short enough for a night in which nobody looks. */
+/**
+ * 10 minutes: longer than an apply takes from one director to the next, but short enough that a forgotten hold does
+ * little harm.
+ */
 export const DEFAULT_HOLD_MS = 600_000;
 const MAX_HOLD_MS = 86_400_000;
 
@@ -41,12 +44,12 @@ export const holdRequestSchema = object({
   instance: optional(nullable(name)),
   owner: name,
   reason: optional(nullable(text)),
-  /** @default HOLD_MS */
+  /** @default DEFAULT_HOLD_MS */
   forMs: optional(decimal(1, MAX_HOLD_MS)),
   whileServed: optional(list(text)),
-  /** The instance may come with the next configuration only. @default false */
+  /** Allows a hold on an instance that will only exist in the next configuration. @default false */
   comes: optional(flag),
 });
 
-/** Of no instance in particular: of all. Of no owner in particular: whoever holds. */
+/** A missing `instance` matches all instances, and a missing `owner` matches all owners. */
 export const releaseRequestSchema = object({ instance: optional(nullable(name)), owner: optional(nullable(name)) });

@@ -1,4 +1,4 @@
-/** Who keeps instances of this director from becoming MASTER: kept across restarts, told in the journal, ended at its time. */
+/** Stores the holds that keep this director from becoming MASTER. Holds survive restarts, are logged, and expire. */
 
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
@@ -11,7 +11,7 @@ export interface HoldStoreOptions {
   readonly journal: Journal;
   /** Epoch ms. */
   readonly wall: () => number;
-  /** Its reason is true, so that it lasts beyond its time. */
+  /** True if the hold must stay active past its expiry time (see `whileServed`). */
   readonly isExtended: (hold: HoldRecord) => boolean;
 }
 
@@ -24,12 +24,15 @@ export class HoldStore {
     this.#all = readHolds(options);
   }
 
-  /** Those that are not over. */
+  /** The holds that have not expired. */
   get all(): readonly HoldRecord[] {
     return this.#all.filter((holdRecord) => !this.#isExpired(holdRecord));
   }
 
-  /** Takes the place of what the same owner held of the same instance. @throws Error when it cannot be written; then nothing has changed */
+  /**
+   * Adds a hold, replacing any hold by the same owner on the same instance.
+   * @throws if the file cannot be written; nothing changes in that case
+   */
   add(hold: HoldRecord): void {
     const { instance, owner, reason, until } = hold;
     this.#save([
@@ -44,9 +47,10 @@ export class HoldStore {
   }
 
   /**
-   * @param instance null: all of them
-   * @param owner null: whoever holds
-   * @returns those that no longer hold. @throws Error when it cannot be written
+   * @param instance - null matches all instances
+   * @param owner - null matches all owners
+   * @returns the released holds
+   * @throws if the file cannot be written
    */
   release(instance: string | null, owner: string | null): readonly HoldRecord[] {
     const matches = (holdRecord: HoldRecord): boolean =>
@@ -54,12 +58,15 @@ export class HoldStore {
     return this.#remove(matches, 'was released');
   }
 
-  /** Forgets what has run out. @returns whether anything has */
+  /**
+   * Removes expired holds.
+   * @returns true if any were removed
+   */
   expire(): boolean {
     try {
       return this.#remove((holdRecord) => this.#isExpired(holdRecord), 'has run out').length > 0;
     } catch {
-      return false; // The disk is full: it no longer holds all the same, and is forgotten later.
+      return false; // The disk is probably full. Expired holds have no effect, and the next call tries again.
     }
   }
 
@@ -87,7 +94,7 @@ export class HoldStore {
   }
 }
 
-/** In the VRRP process's terms. @param monotonicOf turns epoch into monotonic ms */
+/** Converts a stored hold to the format of the VRRP process. */
 export function toVrrpHold(
   { instance, owner, reason, until }: Omit<HoldRecord, 'since'>,
   toMonotonicMs: (epochMs: number) => number,

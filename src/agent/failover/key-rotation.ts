@@ -1,6 +1,7 @@
 /**
- * Changes of how advertisements are protected, director by director (src/agent/vrrp/protocol/key-rotation.ts): this one keeps believing what the
- * others may still send, sends as they understand it, and by the exchange knows when they all have the same configuration.
+ * Rotates the HMAC settings of VRRP advertisements one director at a time. This director keeps accepting the old key
+ * and keeps signing in a way that its peers accept, until peer sync shows that all directors have the same
+ * configuration.
  */
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
@@ -20,18 +21,21 @@ import {
 } from '../vrrp/protocol/key-rotation.ts';
 import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 
-/** All have agreed for so long, and for so long nothing of the former kind was heard: the exchange tells things once a second. */
+/**
+ * An old key is retired once all directors have been in sync, and no advertisement has used that key, for this long.
+ * Peers report every second.
+ */
 const RETIRE_DELAY_MS = 60_000;
-/** A speaker that lvsctl does not manage is changed by hand. */
+/** Longer, because a VRRP router that lvsctl does not manage must be updated by hand. */
 const RETIRE_DELAY_FOREIGN_MS = 600_000;
-/** One apply takes no longer; then something is wrong, and is told. */
+/** An apply should finish within this time. After it, an unfinished rotation raises an alarm. */
 const SYNC_TIMEOUT_MS = 60_000;
 
 export interface KeyRotationOptions {
   readonly paths: HmacStatePaths;
   readonly clock: Clock;
   readonly journal: Journal;
-  /** Whether another director has told that it has this configuration. */
+  /** True if a peer has reported that it has this configuration. */
   readonly peerHasConfig: (director: string, stored: StoredConfig) => boolean;
   readonly reports: () => readonly InstanceReport[];
   readonly send: (message: ToVrrp) => unknown;
@@ -41,7 +45,7 @@ export class KeyRotation {
   readonly #options: KeyRotationOptions;
   #states: KeyRotations;
   #stored: StoredConfig | null = null;
-  /** Since when each is as it is, CLOCK_MONOTONIC ms. */
+  /** When each instance's rotation state last changed, in monotonic ms. */
   readonly #changedAtMs = new Map<string, number>();
 
   constructor(options: KeyRotationOptions) {
@@ -49,7 +53,7 @@ export class KeyRotation {
     this.#states = this.#read();
   }
 
-  /** Another configuration: before the VRRP process is told of it. */
+  /** Call this with a new configuration before sending it to the VRRP process. */
   configure(stored: StoredConfig | null): void {
     this.#stored = stored;
     for (const { name } of this.#getLocalInstances())
@@ -57,7 +61,7 @@ export class KeyRotation {
     this.#update((_name, state, instance) => startRotation(state, getHmacSettings(instance)));
   }
 
-  /** Something was heard of the others, or time has passed. */
+  /** Advances the rotation. Called when a peer message arrives and periodically. */
   advance(): void {
     this.#update((name, state, instance) => {
       if (state === undefined) return startRotation(undefined, getHmacSettings(instance));
@@ -67,7 +71,7 @@ export class KeyRotation {
     });
   }
 
-  /** What an operator should know, one sentence each. */
+  /** Returns one alarm for each rotation that is stuck. */
   alarms(): string[] {
     const nowMs = this.#options.clock.now();
     return this.#getLocalInstances().flatMap((instance) => {
@@ -114,13 +118,13 @@ export class KeyRotation {
     return clock.now() - sinceMs >= delayMs && (formerAt === null || clock.wall() - formerAt >= delayMs);
   }
 
-  /** Those of this director. */
+  /** Returns the instances that this director takes part in. */
   #getLocalInstances(): readonly InstanceConfig[] {
     const { config, self } = this.#stored ?? {};
     return config?.instances.filter(({ speakers }) => speakers.some(({ director }) => director === self)) ?? [];
   }
 
-  /** Other directors of an instance that have not told that they have this configuration. */
+  /** Returns the instance's other directors that have not reported this configuration yet. */
   #findOutdatedPeers({ speakers }: InstanceConfig): string[] {
     const stored = this.#stored;
     const others = speakers.map(({ director }) => director).filter((director) => director !== stored?.self);

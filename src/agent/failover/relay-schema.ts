@@ -1,4 +1,4 @@
-/** The shape of the relays that are kept on disk. */
+/** Schema of relays.json. */
 
 import { type Address, parseAddress } from '../../model/address.ts';
 import type { RelayRequest } from '../ipvs/table/relay.ts';

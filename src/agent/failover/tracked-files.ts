@@ -1,7 +1,7 @@
 /**
- * Watches the files that VRRP instances track: each counts as down while it exists. The kernel tells of changes in its folder
- * (inotify(7)); a look every few seconds catches what that cannot tell: a folder that is not there yet or is another one by now, a
- * link whose target comes and goes.
+ * Watches the files that VRRP instances track. A file tracker is down while its file exists. inotify(7) reports changes
+ * in the parent folder. Polling covers what inotify misses: a folder that is created later or replaced, and a symlink
+ * whose target appears or disappears.
  */
 import { type FSWatcher, watch } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -11,7 +11,7 @@ import type { Journal } from '../runtime/journal.ts';
 import type { TrackerState } from '../vrrp/protocol/supervisor-messages.ts';
 
 const POLL_INTERVAL_MS = 5_000;
-/** stat(2) of what is not there. */
+/** Errors of stat(2) that mean that the file does not exist. */
 const NOT_FOUND_CODES: readonly string[] = ['ENOENT', 'ENOTDIR'];
 
 export interface TrackedFilesOptions {
@@ -23,13 +23,13 @@ export interface TrackedFilesOptions {
 interface WatchedFile {
   readonly path: string;
   state: TrackerState;
-  /** Why it cannot be looked at, or null. */
+  /** Why stat failed, or null. */
   problem: string | null;
   watcher: FSWatcher | undefined;
-  /** Which folder is watched: device, inode, and when it was made. */
+  /** Identity of the watched folder: device, inode and creation time. */
   folder: string | undefined;
   isChecking: boolean;
-  /** Something happened during a look. */
+  /** True if another check was requested while one was running. */
   isStale: boolean;
 }
 
@@ -42,7 +42,7 @@ export class TrackedFiles {
     this.#options = options;
   }
 
-  /** Takes another set of paths; those that stay go on. */
+  /** Sets the tracked paths. Paths that were already tracked keep their state. */
   configure(paths: readonly string[]): void {
     for (const [path, watched] of this.#watched) if (!paths.includes(path)) this.#remove(watched);
     for (const path of paths) {
@@ -91,14 +91,14 @@ export class TrackedFiles {
     });
   }
 
-  /** One look at a time: a file system that does not answer gathers no queue. */
+  /** Runs one check at a time, so that checks do not pile up on a file system that hangs. */
   async #check(watched: WatchedFile): Promise<void> {
     watched.isStale = true;
     if (watched.isChecking) return;
     watched.isChecking = true;
     while (watched.isStale && this.#watched.get(watched.path) === watched) {
       watched.isStale = false;
-      // Watched first: what happens between the two is then told.
+      // Start watching before stat, so that a change between the two is not missed.
       await this.#watchFolder(watched);
       const found = await statFile(watched.path);
       if (this.#watched.get(watched.path) !== watched) break;
@@ -107,7 +107,7 @@ export class TrackedFiles {
     watched.isChecking = false;
   }
 
-  /** Watches the folder as it is now, if it is there. */
+  /** Watches the parent folder if it exists, and switches to the new folder if it was replaced. */
   async #watchFolder(watched: WatchedFile): Promise<void> {
     const path = dirname(watched.path);
     const found = await stat(path).catch(() => undefined);
@@ -120,7 +120,7 @@ export class TrackedFiles {
     try {
       const name = basename(watched.path);
       watched.watcher = watch(path, { persistent: false }, (_event, changed) => {
-        // The folder itself is gone: a new one may well get its number.
+        // The folder itself was removed. A new folder may reuse its inode number.
         if (changed === basename(path)) this.#unwatchFolder(watched);
         if (changed === name || changed === basename(path)) void this.#check(watched);
       });
@@ -132,7 +132,7 @@ export class TrackedFiles {
     }
   }
 
-  /** To be watched anew at the next look. */
+  /** Stops watching. The next check starts a new watcher. */
   #unwatchFolder(watched: WatchedFile): void {
     watched.watcher?.close();
     watched.watcher = undefined;
@@ -145,7 +145,7 @@ export class TrackedFiles {
     if (found.problem !== null && found.problem !== watched.problem)
       journal.log('warning', 'tracker', `file ${path} cannot be looked at: ${found.problem}`, { file: path });
     watched.problem = found.problem;
-    // What cannot be looked at stays what it was.
+    // Keep the previous state if stat failed.
     if (found.state === null || found.state === before) return;
     watched.state = found.state;
     if (found.state === 'down') journal.log('warning', 'tracker', `file ${path} exists`, { file: path });

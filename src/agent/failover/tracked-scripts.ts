@@ -1,11 +1,14 @@
-/** Runs the scripts that VRRP instances watch, each at its interval, and keeps their states. */
+/** Runs the scripts that VRRP instances track, each at its interval, and keeps their states. */
 import type { TrackScriptConfig } from '../../model/config/vrrp-instance.ts';
 import { type ScriptTrackerState, updateScriptTracker } from '../checks/health/script-tracker.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { TrackerState } from '../vrrp/protocol/supervisor-messages.ts';
 
-/** @returns why it failed, or undefined; never rejects. The signal ends it at once. */
+/**
+ * Never rejects. Aborting the signal terminates the script.
+ * @returns why the script failed, or undefined
+ */
 export type RunScript = (
   script: Pick<TrackScriptConfig, 'run' | 'user' | 'timeoutMs'>,
   signal: AbortSignal,
@@ -36,7 +39,10 @@ export class TrackedScripts {
     this.#options = options;
   }
 
-  /** Takes another set; scripts that stay as they were go on, and those that ask the same otherwise keep their state. */
+  /**
+   * Sets the tracked scripts. Unchanged scripts keep running. A script with new timing but the same command keeps its
+   * state.
+   */
   configure(scripts: readonly TrackScriptConfig[]): void {
     const before = new Map(this.#watched);
     const texts = new Map(scripts.map((script) => [script.name, JSON.stringify(script)]));
@@ -56,7 +62,10 @@ export class TrackedScripts {
     }
   }
 
-  /** Unknown until results have settled it: the VRRP process may know it from before, or else starts from the configuration. */
+  /**
+   * A state is `unknown` until enough results confirm it. Until then, the VRRP process uses the previous state or the
+   * configured initial state.
+   */
   states(): Record<string, TrackerState> {
     return Object.fromEntries(
       [...this.#watched].map(([name, { status }]) => [name, status.isSettled ? status.state : 'unknown']),
@@ -102,7 +111,7 @@ export class TrackedScripts {
   }
 }
 
-/** A script of this name that was watched before has left its state behind, of use if it is the same command. */
+/** Reuses the state of a previous script with the same name, if its command and user are unchanged. */
 function getInitialStatus(
   { run, user, start }: TrackScriptConfig,
   before: WatchedScript | undefined,

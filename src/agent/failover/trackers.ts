@@ -1,6 +1,7 @@
 /**
- * All that the instances of this director track and the VRRP process cannot see by itself: scripts, files, and whether enough of a
- * service lives. Told to it as a whole, and only news: a thousand verdicts may come in one turn of the loop.
+ * Runs the trackers that the VRRP process cannot evaluate itself: scripts, files and service health. Their states are
+ * sent in one message, only when something has changed, because a thousand health statuses can change in one event loop
+ * iteration.
  */
 
 import { listTrackedObjects, type TrackedObjects } from '../../model/config/tracked-objects.ts';
@@ -20,7 +21,7 @@ export interface TrackersOptions {
   readonly journal: Journal;
   readonly runScript: RunScript;
   readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth'>;
-  /** @returns whether it was sent; what is not is part of the next greeting */
+  /** @returns true if the message was sent. Otherwise the state is sent on the next connection. */
   readonly send: (message: ToVrrp) => boolean;
 }
 
@@ -32,7 +33,7 @@ export class Trackers {
   readonly #files: TrackedFiles;
   #tracked = NOTHING_TRACKED;
   #isScheduled = false;
-  /** What the VRRP process was told last. */
+  /** The message last sent to the VRRP process, as JSON. */
   #lastSent = '';
 
   constructor(options: TrackersOptions) {
@@ -49,14 +50,14 @@ export class Trackers {
     this.#files.configure(this.#tracked.files);
   }
 
-  /** For a VRRP process that knows nothing yet. */
+  /** Returns the message to send to the VRRP process on a new connection. */
   getInitialMessage(): ToVrrp {
     const message = this.#buildMessage();
     this.#lastSent = JSON.stringify(message);
     return message;
   }
 
-  /** Tells news at the end of this turn of the loop. */
+  /** Sends any changes at the end of this event loop iteration. */
   scheduleUpdate(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -68,7 +69,7 @@ export class Trackers {
     });
   }
 
-  /** Why a script failed last, or a file cannot be looked at; null: there is nothing to say. */
+  /** Returns why a script last failed or a file cannot be checked, or null. */
   getProblem(kind: TrackerKind, name: string): string | null {
     const problems = { script: this.#scripts.problems(), file: this.#files.problems(), interface: {}, service: {} };
     const ofKind: Record<string, string | null> = problems[kind];

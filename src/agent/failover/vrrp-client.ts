@@ -1,4 +1,4 @@
-/** The supervisor's end of the link to the VRRP process: connects, connects again, and tells it what it must know. */
+/** The supervisor's client for the VRRP process. It connects, reconnects after a failure, and exchanges JSON lines. */
 import { createConnection, type Socket } from 'node:net';
 import type { Config } from '../../model/config/config.ts';
 import type { Clock } from '../kernel/clock.ts';
@@ -13,26 +13,26 @@ const MESSAGE_TYPES: readonly FromVrrp['type'][] = [
   'hand-over',
 ];
 const RECONNECT_DELAY_MS = 500;
-/** It reports once a second; silent for so long, it counts as dead. */
+/** The VRRP process reports every second. It counts as dead after this long without a message. */
 const LIVENESS_TIMEOUT_MS = 3_000;
-/** It answers within a turn of its loop. */
+/** The VRRP process normally replies within one iteration of its event loop. */
 const CONFIGURE_TIMEOUT_MS = 3_000;
-/** A recording that ends is written out first. */
+/** Stopping a recording includes flushing it to disk. */
 const RECORD_TIMEOUT_MS = 3_000;
-/** A line without end is no message of ours. */
+/** No valid message is this long, so the connection is dropped. */
 const MAX_LINE_LENGTH = 1_048_576;
 
 export interface VrrpClientOptions {
   readonly path: string;
   readonly clock: Clock;
-  /** What is sent on every connection. */
+  /** Returns the messages to send on each new connection. */
   readonly getInitialMessages: () => readonly ToVrrp[];
   readonly onTransition: (transition: Extract<FromVrrp, { type: 'transition' }>) => void;
-  /** How things are on a new connection; every transition after it comes by {@link onTransition}. */
+  /** Called with the first report on a new connection. Later changes arrive through {@link onTransition}. */
   readonly onFirstReport: (instances: readonly InstanceReport[]) => void;
   readonly onRelay: (relay: Extract<FromVrrp, { type: 'relay' }>) => void;
   readonly onHandOver: (handOver: Extract<FromVrrp, { type: 'hand-over' }>) => void;
-  /** Every report, that on a new connection too. */
+  /** Called for every report, including the first. */
   readonly onReport: (instances: readonly InstanceReport[]) => void;
   readonly onAlive: (alive: boolean) => void;
 }
@@ -52,9 +52,9 @@ export class VrrpClient {
   #lastReceivedMs = Number.NEGATIVE_INFINITY;
   #cancelTimer: () => void = () => {};
   #isStopped = false;
-  /** Of whoever waits for `configured`. */
+  /** Resolves the call that is waiting for a `configured` reply. */
   #resolveConfigure: ((error: string | null) => void) | undefined;
-  /** Of whoever waits for `recording`. */
+  /** Resolves the call that is waiting for a `recording` reply. */
   #resolveRecord: ((recording: Recording | null) => void) | undefined;
 
   constructor(options: VrrpClientOptions) {
@@ -69,12 +69,12 @@ export class VrrpClient {
     return this.#isConnected && this.#options.clock.now() - this.#lastReceivedMs < LIVENESS_TIMEOUT_MS;
   }
 
-  /** The last report; of a process that has died, what it said last. */
+  /** The last report. It is kept after the VRRP process dies. */
   get report(): Report | undefined {
     return this.#report;
   }
 
-  /** Why it does not take the configuration in force, or null. */
+  /** Why the VRRP process rejected the active configuration, or null. */
   get configError(): string | null {
     return this.#configError;
   }
@@ -83,14 +83,18 @@ export class VrrpClient {
     return this.#report?.instances ?? [];
   }
 
-  /** @returns whether it was sent; what is not is part of the next greeting */
+  /** @returns false if not connected. The initial messages of the next connection then carry the current state. */
   send(message: ToVrrp): boolean {
     if (!this.#isConnected) return false;
     this.#socket?.write(`${JSON.stringify(message)}\n`);
     return true;
   }
 
-  /** Puts `config` in force there. @returns why it was refused; null also when nobody answers, since it reads the file at its start */
+  /**
+   * Sends a configuration to the VRRP process.
+   * @returns why it was rejected, or null. No reply also gives null, because the VRRP process reads config.json when it
+   * starts.
+   */
   configure(config: Config): Promise<string | null> {
     this.#resolveConfigure?.(null);
     if (!this.send({ type: 'config', config })) return Promise.resolve(null);
@@ -105,7 +109,10 @@ export class VrrpClient {
     });
   }
 
-  /** Starts or ends a recording there. @returns null when nobody answers, or one of an older release */
+  /**
+   * Starts or stops a recording in the VRRP process.
+   * @returns null if there is no reply, for example from an older release
+   */
   record(on: boolean): Promise<Recording | null> {
     this.#resolveRecord?.(null);
     if (!this.send({ type: 'record', on })) return Promise.resolve(null);
@@ -120,7 +127,7 @@ export class VrrpClient {
     });
   }
 
-  /** To be called now and then: notices silence. */
+  /** Call this periodically. It drops the connection if the VRRP process has stopped sending. */
   checkLiveness(): void {
     const silentMs = this.#options.clock.now() - Math.max(this.#lastReceivedMs, this.#connectedMs);
     if (this.#isConnected && silentMs >= LIVENESS_TIMEOUT_MS) this.#socket?.destroy();
@@ -151,7 +158,7 @@ export class VrrpClient {
       for (const line of lines) this.#receive(line);
       if (rest.length > MAX_LINE_LENGTH) socket.destroy();
     });
-    // Every error is followed by 'close', which knows what to do.
+    // Every error is followed by 'close', which reconnects.
     socket.on('error', () => {});
     socket.on('close', () => this.#onClose());
   }
@@ -198,7 +205,7 @@ export class VrrpClient {
   }
 }
 
-/** Both ends are of one release; a line of another one that is not understood is passed over. */
+/** Ignores invalid lines and unknown message types, which can come from a VRRP process of another release. */
 function parseLine(line: string): FromVrrp | undefined {
   try {
     const value: unknown = JSON.parse(line);

@@ -1,6 +1,6 @@
 /**
- * Verdicts and overrides give the table that the kernel shall have, and what the kernel has is compared with it. Probes run here,
- * the pure rules are in src/agent/checks/health and src/agent/ipvs/table.
+ * Runs the health checks, computes the desired IPVS table from their results and the operator's overrides, and
+ * reconciles the kernel with it. The pure rules are in ipvs/table and checks/health.
  */
 
 import { CheckEvents } from '../checks/check-events.ts';
@@ -37,10 +37,10 @@ export interface IpvsControllerOptions {
   readonly createProbe: (spec: ProbeSpec) => Probe;
   readonly overrides: OverrideStore;
   readonly ownershipPath: string;
-  /** Of what was lent to in-path probes. */
+  /** File that stores the marks and source ports leased to `via: vip` probes. */
   readonly leasesPath: string;
   readonly policy: Pick<ServicePoliciesOptions, 'getNotifiedQuorum' | 'onEvent' | 'onEvaluated'>;
-  /** What planned hand-overs need beside the configuration's services. */
+  /** Extra IPVS services and firewall marks that relay connections during a planned hand-over. */
   readonly relays: {
     readonly services: () => readonly DesiredService[];
     readonly markings: () => readonly FwmarkRule[];
@@ -48,7 +48,7 @@ export interface IpvsControllerOptions {
   readonly forgetting: TableReconcilerOptions['withConnectionExpiry'];
   readonly reschedule: TableReconcilerOptions['setRescheduling'];
   readonly onHealthChange: () => void;
-  /** After every comparison with the kernel. */
+  /** Called after every reconciliation. */
   readonly onReconciled: () => void;
 }
 
@@ -67,9 +67,9 @@ export class IpvsController {
   #stored: StoredConfig | null = null;
   #desiredServices: readonly DesiredService[] = [];
   #skipsJitter = false;
-  /** Another role is to be followed, at the next turn. */
+  /** True while a VRRP role change is queued and not yet applied. */
   #isRoleChangePending = false;
-  /** What the kernel had at the start is known. */
+  /** True once the IPVS table has been read for the first time. */
   #isAdopted = false;
 
   constructor(options: IpvsControllerOptions) {
@@ -103,7 +103,7 @@ export class IpvsController {
       onFailure: (error) => this.#logFailure(error),
     });
     const checkEvents = new CheckEvents(journal, () => this.prober.plan);
-    // Who has just become MASTER asks at once.
+    // Skip the start-up jitter after a role change, so that a new MASTER probes immediately.
     const jitter = (): number => (this.#skipsJitter ? 0 : random());
     this.prober = new Prober({
       clock,
@@ -129,7 +129,7 @@ export class IpvsController {
     this.policies = new ServicePolicies({ ...policy, clock, prober: this.prober, overrides: () => overrides.all });
   }
 
-  /** Takes over what the kernel has, then goes on comparing until {@link stop}. */
+  /** Adopts the existing IPVS table, then reconciles periodically until {@link stop}. */
   async start(stored: StoredConfig | null): Promise<void> {
     await this.#loop.runExclusive(async () => {
       if (stored?.config.ipvs.onStart === 'flush') await this.#table.flush();
@@ -138,13 +138,17 @@ export class IpvsController {
       this.#loop.notifyReconciled();
       const settingsDone = this.#reconcileSettings(true);
       if (stored?.config.services.some(({ mark }) => mark !== null)) await settingsDone;
-      // Nobody waits for what no service needs: on a busy host, a firewall's programs take longer than a start may.
+      // No service needs firewall marks, so do not wait. On a busy host the firewall commands can exceed the start-up
+      // timeout.
       else settingsDone.catch((error: Error) => this.#logFailure(error));
     });
     this.#loop.start();
   }
 
-  /** Puts a configuration in force. @returns what the kernel refused, one sentence each */
+  /**
+   * Applies a configuration.
+   * @returns one message for each change that the kernel rejected
+   */
   configure(stored: StoredConfig | null): Promise<readonly string[]> {
     return this.#loop.runExclusive(() => {
       this.#setConfig(stored);
@@ -152,10 +156,10 @@ export class IpvsController {
     });
   }
 
-  /** What the VRRP process says of its instances: some services are served by the MASTER alone. */
+  /** Updates the VRRP roles, which decide whether `only_when_master` services are active. */
   updateRoles(roles: readonly InstanceRole[]): void {
     const hasChanged = this.#masterOnly.updateRoles(roles, this.#stored);
-    // Reports go on coming while one comparison lasts; the last of them counts.
+    // More reports can arrive during a reconciliation. One queued update is enough, because it uses the latest roles.
     if (!hasChanged || this.#isRoleChangePending || this.#loop.isStopped) return;
     this.#isRoleChangePending = true;
     this.#loop.runExclusive(() => this.#applyRoleChange()).catch((error: Error) => this.#logFailure(error));
@@ -173,27 +177,27 @@ export class IpvsController {
     await this.#reconcileAll('this director has another role');
   }
 
-  /** Names of services that are left alone here while another director is MASTER. */
+  /** Names of the `only_when_master` services that are inactive because another director is MASTER. */
   get standbyServices(): readonly string[] {
     return this.#masterOnly.standbyServices;
   }
 
-  /** Compares soon, because of something that has happened. */
+  /** Schedules a reconciliation without waiting for it. The cause appears in the journal. */
   scheduleReconcile(cause: string): void {
     this.#loop.schedule(cause);
   }
 
-  /** Compares because of something that has happened, and waits for it. */
+  /** Reconciles the table and waits for the result. */
   reconcile(cause: string): Promise<void> {
     return this.#loop.reconcile(cause);
   }
 
-  /** The same, and marks of relays that are not there yet. */
+  /** Like {@link reconcile}, and also installs any missing relay marks. */
   async reconcileWithMarks(cause: string): Promise<void> {
     await Promise.all([this.reconcile(cause), this.hasMarks ? undefined : this.#reconcileSettings(true)]);
   }
 
-  /** Packets get the marks that services and relays want. */
+  /** True if the firewall marks for all services and relays are installed. */
   get hasMarks(): boolean {
     return this.#stored !== null && this.#settings.hasMarks(this.#stored, this.#options.relays.markings());
   }
@@ -203,17 +207,17 @@ export class IpvsController {
     return { ...view, errors: [...view.errors, ...this.#settings.errors] };
   }
 
-  /** Of the kernel's connection sync, or null: there is nobody to tell. */
+  /** State of the kernel's connection sync daemons, or null if none are needed. */
   get sync(): SettingsReconciler['sync'] {
     return this.#settings.sync;
   }
 
-  /** What the table was compared with last. */
+  /** The desired table of the last reconciliation. */
   get desiredServices(): readonly DesiredService[] {
     return this.#desiredServices;
   }
 
-  /** After a look at the policies. */
+  /** Builds the desired table. The service policies must be evaluated first. */
   #buildDesired(): readonly DesiredService[] {
     if (this.#stored === null) return NO_SERVICES;
     const { clock, overrides, relays } = this.#options;
@@ -237,17 +241,20 @@ export class IpvsController {
     );
   }
 
-  /** Why realservers cannot be asked by the way of clients, a sentence each. */
+  /** Reasons why `via: vip` checks cannot run, one message each. */
   get probePathProblems(): readonly string[] {
     return this.#probePaths.problems;
   }
 
-  /** IPVS is programmed, and every check was answered once. */
+  /** True once IPVS is programmed and every check has an initial result. */
   get isReady(): boolean {
     return this.#stored !== null && this.#isAdopted && this.view.errors.length === 0 && !this.prober.awaitsFirstResults;
   }
 
-  /** @param isForGood - no next process goes on with it: what was lent for drains is given back, and `on_stop` holds */
+  /**
+   * @param isPermanent - true if this is not a restart. Temporary sysctls for drains are then restored and `on_stop`
+   * applies.
+   */
   async stop(isPermanent: boolean): Promise<void> {
     this.#loop.stop();
     this.prober.stop();
@@ -258,7 +265,7 @@ export class IpvsController {
     });
   }
 
-  /** Nothing is asked before it is known what the kernel had at the start: that is what the checks begin with. */
+  /** Probes start only after the IPVS table has been read, because their initial state comes from it. */
   #setConfig(stored: StoredConfig | null, isStart = false): void {
     this.#stored = stored;
     if (!this.#isAdopted) return;
@@ -277,7 +284,7 @@ export class IpvsController {
     this.prober.configure(plan, buildInitialStates(config, plan, entries, getPrevious));
   }
 
-  /** @returns whether it is known what the kernel had before anything is done to it */
+  /** @returns true if the existing table has been read, so that it is safe to change it */
   async #adoptKernelTable(): Promise<boolean> {
     if (this.#isAdopted) return true;
     this.#isAdopted = await this.#table.adopt((this.#stored?.config.services.length ?? 0) > 0);
@@ -292,7 +299,7 @@ export class IpvsController {
     return this.view.errors;
   }
 
-  /** Not in the turns of the table, which must not wait for programs. */
+  /** Runs outside the table's lock, so that table updates never wait for firewall commands. */
   async #reconcileSettings(isUrgent: boolean): Promise<void> {
     if (this.#stored === null || this.#loop.isStopped) return;
     await this.#settings.reconcile(this.#stored, this.#options.relays.markings(), isUrgent);

@@ -1,6 +1,7 @@
 /**
- * What IPVS needs around its table: marking rules for fwmark services, the kernel's timeouts, the two connection sync daemons.
- * Each is read and only changed when it differs: stopping a sync daemon loses what it had not sent yet.
+ * Reconciles the IPVS settings outside the table: firewall marks for fwmark services, kernel timeouts and the two
+ * connection sync daemons. Each setting is changed only if it differs, because stopping a sync daemon loses its unsent
+ * updates.
  */
 
 import type { Config } from '../../model/config/config.ts';
@@ -13,19 +14,24 @@ import { type FwmarkRule, listFwmarkRules } from './table/fwmark-rules.ts';
 type SyncState = NonNullable<AgentState['sync']>;
 type Timeouts = { readonly [Key in keyof IpvsTimeouts]: number | null };
 
-/** net/netfilter/ipvs/ip_vs_proto_tcp.c and ip_vs_proto_udp.c. */
+/** From net/netfilter/ipvs/ip_vs_proto_tcp.c and ip_vs_proto_udp.c. */
 const KERNEL_DEFAULT_TIMEOUTS: IpvsTimeouts = { tcpMs: 900_000, tcpFinMs: 120_000, udpMs: 300_000 };
 
 export class IpvsSettings {
   readonly #ipvs: Ipvs;
   readonly #firewall: Firewall;
-  /** By role, as they were last started: the kernel rounds what it tells, so that is not what is compared. */
+  /**
+   * The parameters that each daemon was last started with. The kernel reports rounded values, so those cannot be
+   * compared.
+   */
   readonly #started = new Map<SyncDaemon['role'], string>();
-  /** As the configuration named them when they were last settled. */
+  /** The configured timeouts at the last reconciliation. */
   #timeouts: Timeouts = { tcpMs: null, tcpFinMs: null, udpMs: null };
   #sync: SyncState | null = null;
   #hasNoMarks = false;
-  /** What was last made so: what is wanted now and is not the same need not be compared first. */
+  /**
+   * The marks last applied, as JSON. If the wanted marks differ, they are applied without reading the firewall first.
+   */
   #appliedMarks = '';
   #relayMarkError: string | null = null;
 
@@ -34,24 +40,27 @@ export class IpvsSettings {
     this.#firewall = firewall;
   }
 
-  /** Why the marks of relays, and no others, could not be made, or null: what is missed at a hand-over, and not before. */
+  /**
+   * Why the relay marks could not be installed, or null. Set only if no service needs marks, so the failure affects
+   * only hand-overs.
+   */
   get relayMarkError(): string | null {
     return this.#relayMarkError;
   }
 
-  /** What runs of the sync daemons since they were settled last, or null: none are wanted. */
+  /** State of the sync daemons at the last reconciliation, or null if none are needed. */
   get sync(): SyncState | null {
     return this.#sync;
   }
 
-  /** Whether the marks are known to be there. @param relayed - as for {@link settle} */
+  /** True if the marks are known to be installed. */
   hasMarks(config: Config, relayMarks: readonly FwmarkRule[]): boolean {
     return this.#appliedMarks === JSON.stringify([...listFwmarkRules(config), ...relayMarks]);
   }
 
   /**
-   * @param relayed - rules of relays, which go after those of services
-   * @returns what could not be done, one sentence each
+   * @param relayMarks - marking rules for relays, installed after those for services
+   * @returns the errors, one message each
    */
   async reconcile(config: Config, self: string, relayMarks: readonly FwmarkRule[] = []): Promise<readonly string[]> {
     const hasServices = config.services.length > 0;
@@ -74,7 +83,7 @@ export class IpvsSettings {
   }
 
   async #reconcileMarks(wanted: readonly FwmarkRule[]): Promise<void> {
-    // Where there is nothing to mark the firewall's program is asked once, not again and again: a host may well lack it.
+    // If nothing needs marks, query the firewall only once. Its program may not even be installed.
     if (wanted.length === 0 && this.#hasNoMarks) return;
     const text = JSON.stringify(wanted);
     const isKnown = this.#appliedMarks === '' || this.#appliedMarks === text;
@@ -85,7 +94,10 @@ export class IpvsSettings {
     this.#hasNoMarks = wanted.length === 0;
   }
 
-  /** What the topology no longer names goes back to the kernel's own; what it has never named is for others to say. */
+  /**
+   * A timeout removed from the topology is reset to the kernel's default. A timeout that the topology never set is left
+   * alone.
+   */
   async #reconcileTimeouts({ ipvs: { timeoutsMs } }: Config): Promise<void> {
     const configured = { tcpMs: timeoutsMs.tcp, tcpFinMs: timeoutsMs.tcpFin, udpMs: timeoutsMs.udp };
     const getWanted = (key: keyof IpvsTimeouts): number | null =>
@@ -112,7 +124,7 @@ export class IpvsSettings {
     }
   }
 
-  /** @param runs - filled with those that run, also when it throws */
+  /** @param runningRoles - receives the roles of the running daemons, even if this method throws */
   async #startDaemons(wanted: readonly SyncDaemon[], runningRoles: Set<SyncDaemon['role']>): Promise<void> {
     const present = await this.#ipvs.daemons();
     for (const { role } of present) runningRoles.add(role);
@@ -140,7 +152,7 @@ export class IpvsSettings {
   }
 }
 
-/** Both, on every director, whatever its VRRP state: a director alone has nobody to tell. */
+/** Every director runs both daemons, whatever its VRRP state. A cluster with one director needs none. */
 function buildSyncDaemons({ sync, directors, services }: Config, self: string): SyncDaemon[] {
   const device = getSyncInterface({ sync, directors }, self);
   if (!sync.enabled || directors.length < 2 || services.length === 0 || device === undefined) return [];
@@ -148,7 +160,7 @@ function buildSyncDaemons({ sync, directors, services }: Config, self: string): 
   return (['master', 'backup'] as const).map((role) => ({ role, interface: device, id, maxlen, group, port, ttl }));
 }
 
-/** Where this director's daemons speak. */
+/** Returns the interface that this director's sync daemons use. */
 export function getSyncInterface(
   { sync, directors }: Pick<Config, 'sync' | 'directors'>,
   self: string,

@@ -1,4 +1,4 @@
-/** Services that the MASTER alone serves (`only_when_master`): which of them this director leaves alone at present. */
+/** Tracks which `only_when_master` services are on standby (inactive) because this director is not their MASTER. */
 
 import type { Config } from '../../model/config/config.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
@@ -6,9 +6,9 @@ import type { ServiceEntry } from '../wire/ipvs.ts';
 import { type InstanceRole, listServiceKeys, listStandbyServices } from './table/standby-services.ts';
 
 export class MasterOnlyServices {
-  /** The table as last read. */
+  /** Returns the IPVS table as last read. */
   readonly #getEntries: () => readonly ServiceEntry[];
-  /** Of this director's instances; null: not known yet. */
+  /** VRRP roles of this director's instances; null until the first report. */
   #roles: readonly InstanceRole[] | null = null;
   #standby: ReadonlySet<string> = new Set();
 
@@ -17,8 +17,8 @@ export class MasterOnlyServices {
   }
 
   /**
-   * What the VRRP process says of its instances.
-   * @returns whether other services have to wait than do so far; they do from {@link settle} on
+   * Stores the roles reported by the VRRP process.
+   * @returns true if the set of standby services will change at the next {@link refresh}
    */
   updateRoles(roles: readonly InstanceRole[], stored: StoredConfig | null): boolean {
     this.#roles = roles;
@@ -31,22 +31,22 @@ export class MasterOnlyServices {
     this.#standby = stored === null ? new Set() : this.#findStandbyServices(stored);
   }
 
-  /** Names of services. */
+  /** Service names. */
   get standbyServices(): readonly string[] {
     return [...this.#standby];
   }
 
-  /** Names of instances that have handed over and still serve what is relayed to them. */
+  /** Names of the instances that have handed over and still serve relayed connections. */
   get lameDucks(): readonly string[] {
     return this.#roles?.flatMap((role) => (role.lameDuckUntil === undefined ? [] : [role.name])) ?? [];
   }
 
-  /** The configuration without the services that wait. */
+  /** Returns the configuration without the standby services. */
   getActiveConfig({ config }: StoredConfig): Config {
     return { ...config, services: config.services.filter(({ name }) => !this.#standby.has(name)) };
   }
 
-  /** What the kernel calls those that wait. */
+  /** Returns the IPVS service keys of the standby services. */
   getWithdrawnKeys(stored: StoredConfig | null): ReadonlySet<string> {
     return new Set(listServiceKeys(stored?.config.services.filter(({ name }) => this.#standby.has(name)) ?? []));
   }

@@ -1,20 +1,24 @@
-/** When the kernel's table is compared: at once because of something that has happened, and now and then. One at a time. */
+/** Schedules reconciliations of the IPVS table, both on demand and periodically. Only one runs at a time. */
 import type { Clock } from '../kernel/clock.ts';
 import { Mutex } from '../runtime/mutex.ts';
 
 /**
- * How often, at the least: the kernel does not tell of changes, and what somebody else has changed is mended within a second.
+ * The kernel does not report changes to the IPVS table. Polling at this interval repairs an external change within one
+ * second.
  */
 export const RECONCILE_INTERVAL_MS = 500;
-/** A comparison that took long, as the first of a big table on a busy host does, is no measure for the next. */
+/**
+ * Caps the back-off after a slow reconciliation. The first one on a busy host with a large table can be much slower
+ * than the rest.
+ */
 const MAX_PAUSE_MS = 5_000;
 
 export interface ReconcileLoopOptions {
   readonly clock: Clock;
-  /** @param why - what made this necessary; null when nothing is known to have changed */
+  /** @param reason - what triggered the reconciliation; null for a periodic run */
   readonly reconcile: (reason: string | null) => Promise<void>;
   readonly onReconciled: () => void;
-  /** After each that comes by the clock. */
+  /** Called after each periodic reconciliation. */
   readonly onTick: () => void;
   readonly onFailure: (error: Error) => void;
 }
@@ -34,46 +38,50 @@ export class ReconcileLoop {
     return this.#isStopped;
   }
 
-  /** Work that no comparison may come between. */
+  /** Runs `work` under the loop's lock, so that no other reconciliation runs at the same time. */
   runExclusive<T>(work: () => Promise<T>): Promise<T> {
     return this.#mutex.runExclusive(work);
   }
 
-  /** Compares now; only {@link within} a turn. It is left to that turn to tell that it was done. */
+  /**
+   * Reconciles immediately. The caller must be inside {@link runExclusive} and must call {@link notifyReconciled}
+   * afterwards.
+   */
   async reconcileLocked(cause: string): Promise<void> {
     this.#causes.push(cause);
     await this.#reconcile();
   }
 
-  /** Compares soon. */
+  /** Schedules a reconciliation without waiting for it. */
   schedule(cause: string): void {
     if (this.#isStopped) return;
     this.#causes.push(cause);
-    // Many causes in one turn of the loop make one comparison: the others would find nothing left to do.
+    // One reconciliation handles all pending causes, so only the first cause schedules it.
     if (this.#causes.length === 1) void this.#runOnce();
   }
 
-  /** Compares, and waits for it. */
+  /** Reconciles and waits for the result. */
   async reconcile(cause: string): Promise<void> {
     this.#causes.push(cause);
     await this.#runOnce();
   }
 
-  /** From now on also by the clock, until {@link stop}. */
+  /** Starts periodic reconciliation, which runs until {@link stop}. */
   start(): void {
     const { clock, onTick } = this.#options;
     const started = clock.now();
     void this.#runOnce().then(() => {
       if (this.#isStopped) return;
       onTick();
-      // A big table on a small machine is read less often, so that reading never takes more than a quarter of it.
+      // Back off when reconciliation is slow (large table, small machine), so that it uses at most a quarter of the
+      // time.
       const nowMs = clock.now();
       const pauseMs = Math.min(3 * (nowMs - started), MAX_PAUSE_MS);
       this.#cancelTick = clock.setTimer(Math.max(started + RECONCILE_INTERVAL_MS, nowMs + pauseMs), () => this.start());
     });
   }
 
-  /** Nothing is compared any more, whatever was asked for. */
+  /** Stops the loop and cancels pending reconciliations. */
   stop(): void {
     this.#isStopped = true;
     this.#cancelTick();

@@ -1,4 +1,7 @@
-/** Keeps what IPVS needs around its table: at once when something has changed, and now and then. */
+/**
+ * Schedules reconciliation of the IPVS settings (firewall marks, timeouts, sync daemons): immediately after a change,
+ * and periodically.
+ */
 
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Clock } from '../kernel/clock.ts';
@@ -9,9 +12,9 @@ import { Mutex } from '../runtime/mutex.ts';
 import { IpvsSettings } from './ipvs-settings.ts';
 import type { FwmarkRule } from './table/fwmark-rules.ts';
 
-/** What changes rarely, and costs the start of a program to read. */
+/** The settings rarely change, and reading the firewall rules requires starting a program. */
 const SETTINGS_INTERVAL_MS = 10_000;
-/** Marks of relays follow the role, but not at the moment in which it moves: then there is other work. */
+/** Delays the update of relay marks after a role change, so that it does not compete with the failover itself. */
 const RELAY_MARKS_DELAY_MS = 2_000;
 
 export interface SettingsReconcilerOptions {
@@ -19,7 +22,7 @@ export interface SettingsReconcilerOptions {
   readonly journal: Journal;
   readonly ipvs: Ipvs;
   readonly firewall: Firewall;
-  /** What failed is tried again so soon: a module or an interface may be on its way. */
+  /** Retry delay after a failure. A kernel module or an interface may be about to appear. */
   readonly retryMs: number;
 }
 
@@ -36,22 +39,24 @@ export class SettingsReconciler {
     this.#settings = new IpvsSettings(options.ipvs, options.firewall);
   }
 
-  /** What could not be done, one sentence each. */
+  /** Errors of the last reconciliation, one message each. */
   get errors(): readonly string[] {
     return this.#errors;
   }
 
-  /** See {@link Surroundings.sync}. */
+  /** See {@link IpvsSettings.sync}. */
   get sync(): IpvsSettings['sync'] {
     return this.#settings.sync;
   }
 
-  /** @param relayed - marks of relays */
   hasMarks({ config }: StoredConfig, relayMarks: readonly FwmarkRule[]): boolean {
     return this.#settings.hasMarks(config, relayMarks);
   }
 
-  /** One at a time: a program of the firewall may take seconds on a busy host. @param isUrgent - at once, else when it is time */
+  /**
+   * Calls are serialised, because a firewall command can take seconds on a busy host.
+   * @param isUrgent - true to reconcile now, false to reconcile only if it is due
+   */
   reconcile(stored: StoredConfig, relayMarks: readonly FwmarkRule[], isUrgent: boolean): Promise<void> {
     return this.#mutex.runExclusive(() => this.#reconcile(stored, relayMarks, isUrgent));
   }

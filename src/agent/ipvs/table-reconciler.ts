@@ -1,4 +1,4 @@
-/** Keeps the kernel's IPVS table as it shall be: read, compared, only the difference sent. */
+/** Reconciles the kernel's IPVS table: reads it, compares it with the desired table and applies only the difference. */
 
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { IpvsNotLoadedError } from '../kernel/kernel-error.ts';
@@ -14,10 +14,10 @@ import { leavesStaleUdpFlows } from './table/stale-udp-flows.ts';
 import { planTableChanges } from './table/table-diff.ts';
 
 export interface TableView {
-  /** As last read. */
+  /** The table as last read. */
   readonly entries: readonly ServiceEntry[];
   readonly leaving: readonly string[];
-  /** What the kernel refused, one sentence each; empty: it has what is desired. */
+  /** Changes that the kernel rejected, one message each. Empty if the table is in the desired state. */
   readonly errors: readonly string[];
 }
 
@@ -25,33 +25,42 @@ export interface TableReconcilerOptions {
   readonly ipvs: Ipvs;
   readonly journal: Journal;
   readonly wall: () => number;
-  /** Where it is remembered what is ours. */
+  /** File that records which IPVS services the agent owns. */
   readonly ownershipPath: string;
-  /** Keys of services that this director stands by for. */
+  /** Returns the keys of the `only_when_master` services that are on standby. */
   readonly withdrawn: () => ReadonlySet<string>;
-  /** Ours by what it is: of these nothing is remembered, so that nothing has to wait for the disk. */
+  /**
+   * True for the agent's internal services on reserved marks. Their ownership is not saved, so changing them never
+   * waits for the disk.
+   */
   readonly isInternal: (id: ServiceId) => boolean;
-  /** While it lasts, the kernel forgets the connections of what is deleted. */
+  /** Runs `work` so that the kernel expires the connections of deleted destinations. */
   readonly withConnectionExpiry: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Told whether reused source ports would stay with a destination at weight 0, whenever that may have changed. */
+  /**
+   * Called with true while reused source ports would otherwise stick to a destination with weight 0, and with false
+   * otherwise.
+   */
   readonly setRescheduling: (isOn: boolean) => void;
 }
 
-/** One that is ours by what it is, and no longer wanted, goes with all that is left of it: see DRAIN_MS in relay.ts. */
+/** An internal service that is no longer needed is deleted at once, even if it still has connections. */
 const REMOVE_IMMEDIATELY = { timeoutMs: 0, waitForPersistent: false } as const;
 
-/** Changes named one by one in the journal; of more only the number. */
+/** Further changes are only counted in the log line. */
 const MAX_LOGGED_CHANGES = 5;
 
 export class TableReconciler {
   readonly #options: TableReconcilerOptions;
-  /** Keys of those that are ours by what they are. */
+  /** Keys of the internal services, whose ownership is not saved. */
   readonly #internalKeys = new Set<string>();
   #owned: TableOwnership;
-  /** As it was written last. */
+  /** The ownership last written to disk, as JSON. */
   #savedOwnership: string;
   #view: TableView = { entries: [], leaving: [], errors: [] };
-  /** Between which there was nothing to do, and nothing is once time has passed: both are the same objects while they say the same. */
+  /**
+   * The inputs of the last run that found nothing to do and nothing draining. Both keep their identity while unchanged,
+   * so the comparison can be skipped.
+   */
   #converged: { readonly desired: readonly DesiredService[]; readonly entries: readonly ServiceEntry[] } | null = null;
   #internalChangeCount = 0;
 
@@ -65,15 +74,15 @@ export class TableReconciler {
     return this.#view;
   }
 
-  /** Grows whenever something that is ours by what it is had to be changed. */
+  /** Increases whenever an internal service is changed. */
   get internalChangeCount(): number {
     return this.#internalChangeCount;
   }
 
   /**
-   * Looks at what the kernel has before anything is done to it: nothing when IPVS is not there (yet).
-   * @param isNeeded - there are services to be kept there
-   * @returns whether it is known; what cannot be read is not empty
+   * Reads the existing table before any change is made. The table counts as empty if IPVS is not loaded yet.
+   * @param isNeeded - whether the configuration has services
+   * @returns false if the table cannot be read; it must then not be treated as empty
    */
   async adopt(isNeeded: boolean): Promise<boolean> {
     try {
@@ -88,7 +97,7 @@ export class TableReconciler {
     }
   }
 
-  /** Empties the whole table, which is what `on_start: flush` asks for; without IPVS there is nothing to empty. */
+  /** Clears the whole table, for `on_start: flush`. A failure is only logged. */
   async flush(): Promise<void> {
     try {
       await this.#options.ipvs.flush();
@@ -98,9 +107,9 @@ export class TableReconciler {
     }
   }
 
-  /** @param why - what made this necessary, for the journal; null when nothing is known to have changed */
+  /** @param reason - what triggered the reconciliation, for the journal; null for a periodic run */
   async reconcile(desired: readonly DesiredService[], reason: string | null): Promise<TableView> {
-    // A director without services may well have no ip_vs.
+    // A director without services may not have the ip_vs module loaded.
     const { isInternal } = this.#options;
     const hasInternalEntries = this.#view.entries.some(({ service }) => isInternal(service.id));
     if (desired.length === 0 && Object.keys(this.#owned).length === 0 && !hasInternalEntries) {
@@ -118,7 +127,7 @@ export class TableReconciler {
     return this.#view;
   }
 
-  /** Takes away all that is ours, connections or not (`on_stop: flush`). */
+  /** Deletes all services that the agent owns, even if they have connections (`on_stop: flush`). */
   async clear(): Promise<void> {
     const entries = await this.#options.ipvs.read();
     const ours = entries.filter(({ service }) => serviceKey(service.id) in this.#owned);
@@ -149,10 +158,11 @@ export class TableReconciler {
       if (leaving.length === 0) this.#converged = { desired, entries };
       return [];
     }
-    // Ours from before it is made: a crash in between must not leave an entry that nobody owns.
+    // Record ownership before creating entries, so that a crash cannot leave an entry without an owner.
     this.#setOwnership({ ...this.#owned, ...owned });
     if (changes.map(getServiceId).some(isInternal)) this.#internalChangeCount += 1;
-    // Also beforehand: a destination that is deleted while this is on loses its connections.
+    // Update the switch before the changes too, because a destination that is deleted while it is on loses its
+    // connections.
     this.#updateRescheduling(entries, desired);
     const apply = () => ipvs.apply(changes);
     const results = await (leavesStaleUdpFlows(changes, desired, entries) ? withConnectionExpiry(apply) : apply());
@@ -217,7 +227,7 @@ function describeChange(change: IpvsChange): string {
   }
 }
 
-/** A file that cannot be read owns nothing: what the configuration names is ours all the same. */
+/** An unreadable file is treated as empty. The agent still owns the services in its configuration. */
 function readOwnership({ ownershipPath, journal }: TableReconcilerOptions): TableOwnership {
   try {
     return validate(ownershipSchema, readJson(ownershipPath) ?? {}, 'ownership');

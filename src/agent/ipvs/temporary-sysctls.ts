@@ -1,6 +1,6 @@
 /**
- * Kernel settings that are changed for a while and put back afterwards. What they were before is kept on disk, so that an agent
- * that dies in between puts them back, too.
+ * Changes sysctls temporarily and restores them afterwards. The original values are stored on disk, so that they are
+ * also restored if the agent crashes in between.
  */
 import type { Sysctls } from '../kernel/sysctls.ts';
 import type { Journal } from '../runtime/journal.ts';
@@ -16,7 +16,10 @@ type Settings = Readonly<Record<string, string>>;
 
 const changesSchema = record(object({ before: text, now: text }));
 
-/** lvsctl reads a host's sysctls first and its agent's state afterwards: what is given back in between must not look like drift. */
+/**
+ * lvsctl reads a host's sysctls first and the agent's state afterwards. A value restored between the two reads must not
+ * look like drift.
+ */
 const REPORT_AFTER_RESTORE_MS = 10_000;
 
 export class TemporarySysctls {
@@ -25,16 +28,19 @@ export class TemporarySysctls {
   readonly #path: string;
   readonly #getConfiguredValue: (name: string) => string | undefined;
   #changes: Readonly<Record<string, SysctlChange>>;
-  /** What a former process wanted, until this one says something of it. */
+  /** Values set by a previous agent process. They stay in place until this process sets or releases them. */
   readonly #inherited: Map<string, string>;
   #wanted: Settings = {};
-  /** Of each piece of work that is under way. */
+  /** Settings of each {@link acquire} call that has not been released. */
   readonly #scoped: Settings[] = [];
   readonly #restored = new Map<string, { readonly change: SysctlChange; readonly atMs: number }>();
-  /** The last failure: it may come again every second. */
+  /** Avoids logging the same error every second. */
   #lastError = '';
 
-  /** @param lasting - what the topology says of a setting: it may come to want for good what was lent */
+  /**
+   * @param getConfiguredValue - returns the topology's value for a sysctl. If the topology now sets the temporary value
+   * permanently, it is not restored.
+   */
   constructor(
     sysctls: Sysctls,
     journal: Journal,
@@ -49,20 +55,23 @@ export class TemporarySysctls {
     this.#inherited = new Map(Object.entries(this.#changes).map(([name, { now }]) => [name, now]));
   }
 
-  /** What is set for a while, or was until a moment ago, by name. */
+  /** The sysctls that are temporarily changed or were just restored, by name. */
   get all(): Readonly<Record<string, SysctlChange>> {
     const recent = [...this.#restored].filter(([, { atMs }]) => performance.now() - atMs < REPORT_AFTER_RESTORE_MS);
     return { ...Object.fromEntries(recent.map(([name, { change }]) => [name, change])), ...this.#changes };
   }
 
-  /** Makes exactly these differ from what they were; a setting that somebody else has given a third value is left to him. */
+  /**
+   * Sets these sysctls and restores those of the previous call. A sysctl that another program has changed to a third
+   * value is left alone.
+   */
   setWanted(wanted: Settings): void {
     this.#inherited.clear();
     this.#wanted = wanted;
     this.#reconcile();
   }
 
-  /** These too, until what it returns is called, once. */
+  /** Also sets these sysctls until the returned function is called. Call that function only once. */
   acquire(settings: Settings): () => void {
     for (const name of Object.keys(settings)) this.#inherited.delete(name);
     this.#scoped.push(settings);
@@ -73,7 +82,7 @@ export class TemporarySysctls {
     };
   }
 
-  /** These too, while the work lasts. */
+  /** Also sets these sysctls while `work` runs. */
   async runWith<T>(settings: Settings, work: () => Promise<T>): Promise<T> {
     const restore = this.acquire(settings);
     try {
@@ -93,12 +102,15 @@ export class TemporarySysctls {
       if (this.#changes[name] !== undefined) continue;
       const before = this.#sysctls.read(name);
       if (before === undefined || before === now) continue;
-      this.#save({ ...this.#changes, [name]: { before, now } }); // before it is changed: a crash in between must not lose it
+      this.#save({ ...this.#changes, [name]: { before, now } }); // save first, so that a crash cannot lose the original value
       this.#write(name, now);
     }
   }
 
-  /** `sysctl --system` may have put it back too early; but what a former process wanted may be long over. */
+  /**
+   * Sets the value again if something, such as `sysctl --system`, has reset it. Inherited values are skipped because
+   * they may be obsolete.
+   */
   #reapply(name: string, { before, now }: SysctlChange): void {
     if (!this.#inherited.has(name) && this.#sysctls.read(name) === before) this.#write(name, now);
   }

@@ -1,4 +1,4 @@
-/** Who is told of what happens: the event stream, the commands of `notify`, and the alerts. */
+/** Dispatches state changes to the event stream, the `notify` commands and the alerts. */
 import { join } from 'node:path';
 import type { Prober } from '../checks/prober.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
@@ -27,9 +27,9 @@ export interface NotificationDispatcherOptions {
   readonly journal: Journal;
   readonly runProgram: RunProgram;
   readonly prober: Pick<Prober, 'plan' | 'standing'>;
-  /** Of notified.json, alerted.json and the folder `alerts`. */
+  /** Folder of notified.json, alerted.json and the `alerts` spool. */
   readonly stateFolder: string;
-  /** Of services-notified.json. */
+  /** Folder of services-notified.json. */
   readonly runtimeFolder: string;
 }
 
@@ -40,7 +40,7 @@ export class NotificationDispatcher {
   readonly #notifier: Notifier;
   readonly #alerter: Alerter;
   readonly #unknownRouters: UnknownRouterEvents;
-  /** null: the next look is where changes are counted from. */
+  /** Health statuses at the last comparison. If null, the next call only records a baseline. */
   #health: HealthSnapshot | null = null;
   #isScheduled = false;
 
@@ -75,7 +75,7 @@ export class NotificationDispatcher {
     this.#transitions.onTransition(transition);
   }
 
-  /** What the VRRP process says on a new connection. */
+  /** Handles the first report after connecting to the VRRP process. */
   onConnected(instances: readonly InstanceReport[]): void {
     const { clock, journal } = this.#options;
     for (const { name, state, cause, since } of instances) {
@@ -85,12 +85,12 @@ export class NotificationDispatcher {
     this.#transitions.onConnected(instances, clock.wall());
   }
 
-  /** What the VRRP process says once a second. */
+  /** Handles the report that the VRRP process sends every second. */
   onReport(instances: readonly InstanceReport[]): void {
     this.#unknownRouters.onReport(instances);
   }
 
-  /** Compares the verdicts with those of the last look. */
+  /** Raises an alert for each health status that has changed since the last call. */
   checkHealthChanges(): void {
     if (!this.#alerter.isEnabled) {
       this.#health = null;
@@ -104,7 +104,10 @@ export class NotificationDispatcher {
     for (const change of findHealthChanges(before, this.#health)) this.#alerter.onHealthChange(change, clock.wall());
   }
 
-  /** At the end of this turn of the loop: a thousand verdicts may come in one. */
+  /**
+   * Runs {@link checkHealthChanges} once at the end of this event loop iteration, in which a thousand statuses may
+   * change.
+   */
   scheduleHealthChanges(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -114,12 +117,12 @@ export class NotificationDispatcher {
     });
   }
 
-  /** No instance is known to be anything but stopped. */
+  /** True if all known instances have stopped. */
   get areStopped(): boolean {
     return this.#transitions.areStopped;
   }
 
-  /** Why somebody is not told. */
+  /** Reasons why alerts are not being delivered. */
   get problems(): readonly string[] {
     return this.#alerter.problems;
   }

@@ -1,4 +1,4 @@
-/** Which state of what was told last, kept across restarts: a small file, written whole. */
+/** Stores the last notified state of each subject in a small JSON file, so that it survives restarts. */
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
 import { list, object, oneOf, record, text, validate } from '../runtime/validator.ts';
@@ -6,7 +6,7 @@ import type { NotifiedState } from './vrrp-subject.ts';
 
 export interface LastNotified {
   readonly state: NotifiedState;
-  /** What is still to be done to tell it, by name; empty when all is done. */
+  /** Names of the commands that have not finished yet for this state. */
   readonly left: readonly string[];
 }
 
@@ -21,7 +21,10 @@ export class LastNotifiedStore {
   readonly #scheduleWrite: (write: () => void) => void;
   #isDirty = false;
 
-  /** @param soon - when it is written; at once, unless so much is told that many changes shall be one write */
+  /**
+   * @param scheduleWrite - decides when the file is written. The default writes immediately; pass a timer to batch many
+   * changes.
+   */
   constructor(path: string, journal: Journal, scheduleWrite: (write: () => void) => void = (write) => write()) {
     this.#path = path;
     this.#journal = journal;
@@ -33,7 +36,7 @@ export class LastNotifiedStore {
     return this.#entries.get(key);
   }
 
-  /** @param told - undefined forgets it */
+  /** @param entry - undefined deletes the entry */
   set(key: string, entry: LastNotified | undefined): void {
     const before = this.#entries.get(key);
     if (JSON.stringify(before) === JSON.stringify(entry)) return;
@@ -42,14 +45,14 @@ export class LastNotifiedStore {
     this.#markDirty();
   }
 
-  /** Forgets what nobody speaks of any more. */
+  /** Deletes the entries for which `isKept` returns false. */
   retain(isKept: (key: string) => boolean): void {
     const removed = [...this.#entries.keys()].filter((key) => !isKept(key));
     for (const key of removed) this.#entries.delete(key);
     if (removed.length > 0) this.#markDirty();
   }
 
-  /** Writes what is due. */
+  /** Writes any pending changes now. */
   flush(): void {
     if (!this.#isDirty) return;
     this.#isDirty = false;
@@ -72,7 +75,7 @@ export class LastNotifiedStore {
     }
   }
 
-  /** A disk that is full keeps nobody from being told. */
+  /** A write error is only logged, so that a full disk does not block notifications. */
   #write(): void {
     try {
       writeJson(this.#path, Object.fromEntries(this.#entries));

@@ -1,6 +1,7 @@
 /**
- * What the VRRP process says, as moves of instances and sync groups from state to state, in order. Transitions come one by one
- * while the link stands; with each new connection comes a report of how things are, whatever was missed before it.
+ * Converts messages from the VRRP process into an ordered sequence of state changes of instances and sync groups.
+ * Transitions arrive one by one while connected. The first report of each connection gives the current states and
+ * covers any missed transitions.
  */
 import type { FromVrrp, InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { getGroupState, type NotifiedState, toNotifiedState, toSubjectKey, type VrrpSubject } from './vrrp-subject.ts';
@@ -8,13 +9,12 @@ import { getGroupState, type NotifiedState, toNotifiedState, toSubjectKey, type 
 export interface StateChange<S = VrrpSubject> {
   readonly subject: S;
   readonly to: NotifiedState;
-  /** One sentence. */
   readonly cause: string;
-  /** Of an instance as it advertises; 0 for a group, as keepalived has it. */
+  /** The instance's advertised priority. It is 0 for a sync group, as in keepalived. */
   readonly priority: number;
   /** Epoch ms. */
   readonly at: number;
-  /** `found`: it was in this state when the link came up; how it came there was not seen. */
+  /** `found` means that the state comes from the first report of a connection, and the transition itself was missed. */
   readonly seen: 'transition' | 'found';
 }
 
@@ -24,7 +24,7 @@ type ChangeDetails = Omit<StateChange, 'subject' | 'to'>;
 export class StateChangeTracker {
   readonly #onChange: (change: StateChange) => void;
   #subjects: readonly VrrpSubject[] = [];
-  /** No longer in the configuration; the VRRP process has yet to end them. */
+  /** Instances that were removed from the configuration but that the VRRP process has not stopped yet. */
   #removed: readonly VrrpSubject[] = [];
   readonly #states = new Map<string, NotifiedState | undefined>();
 
@@ -32,7 +32,7 @@ export class StateChangeTracker {
     this.#onChange = onChange;
   }
 
-  /** No instance is known to be anything else. */
+  /** True if all known instances have stopped. */
   get areStopped(): boolean {
     return [...this.#states.values()].every((state) => state === 'STOP');
   }
@@ -53,7 +53,7 @@ export class StateChangeTracker {
     if (state === 'STOP') this.#forget(instance);
   }
 
-  /** The first report of a connection. */
+  /** Handles the first report of a connection. */
   onConnected(instances: readonly InstanceReport[], now: number): void {
     const reports = new Map(instances.map((instance) => [instance.name, instance]));
     const expected = [...this.#subjects, ...this.#removed].flatMap(({ members }) => members);

@@ -1,18 +1,18 @@
-/** The event stream's word of strangers that speak for a VRID of ours: when one is heard first, and when it has fallen silent. */
+/** Logs an event when an unknown VRRP router starts or stops advertising one of this director's VRIDs. */
 import { formatVridConflictAlarm } from '../../model/status/vrrp-conflicts.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 
 export class UnknownRouterEvents {
   readonly #journal: Journal;
-  /** By instance and source: what is said when it has gone. */
+  /** The message to log when each router disappears, keyed by instance and source address. */
   #goneMessages = new Map<string, string>();
 
   constructor(journal: Journal) {
     this.#journal = journal;
   }
 
-  /** @param instances as the VRRP process reports them */
+  /** @param instances - the latest report of the VRRP process */
   onReport(instances: readonly InstanceReport[]): void {
     const current = new Map<string, string>();
     for (const instance of instances)

@@ -1,14 +1,19 @@
-/** What notify commands and alerts speak of: an instance, or a sync group as a whole, and the states that are told. Pure. */
+/**
+ * The VRRP subjects of notify commands and alerts (instances and sync groups), and the states that are notified. Pure.
+ */
 import type { Config } from '../../model/config/config.ts';
 import type { NotifyConfig } from '../../model/config/vrrp-instance.ts';
 
-/** keepalived's words; STOP is a virtual router that has ended on this director. UP and DOWN are what services tell. */
+/**
+ * State names as in keepalived. STOP means that the virtual router has stopped on this director. UP and DOWN apply to
+ * services.
+ */
 export type NotifiedState = 'MASTER' | 'BACKUP' | 'FAULT' | 'STOP' | 'UP' | 'DOWN';
 
 export interface VrrpSubject {
   readonly type: 'INSTANCE' | 'GROUP';
   readonly name: string;
-  /** The instances whose states make its own. */
+  /** The instances whose states determine this subject's state. */
   readonly members: readonly string[];
   readonly vips: readonly string[];
   readonly notify: NotifyConfig;
@@ -19,7 +24,7 @@ export function toSubjectKey({ type, name }: { readonly type: string; readonly n
   return `${type} ${name}`;
 }
 
-/** Instances in which this director takes part, and the groups that have one of them. */
+/** Returns the instances that this director takes part in, and the sync groups that contain any of them. */
 export function listVrrpSubjects({ instances, syncGroups }: Config, self: string): VrrpSubject[] {
   const localInstances = instances.filter(({ speakers }) => speakers.some(({ director }) => director === self));
   const listVips = (names: readonly string[]): string[] =>
@@ -37,15 +42,15 @@ export function listVrrpSubjects({ instances, syncGroups }: Config, self: string
   return [...instanceSubjects, ...groups];
 }
 
-/** undefined: a state that is passed through, or one of another release. */
+/** Returns undefined for a transient state, or for an unknown state from another release. */
 export function toNotifiedState(state: string): NotifiedState | undefined {
   if (state === 'INIT') return 'STOP';
   return state === 'MASTER' || state === 'BACKUP' || state === 'FAULT' ? state : undefined;
 }
 
 /**
- * Members move one after the other within one turn of the VRRP process: in between, the group must not seem to be what it is
- * not. It stops with the first member that stops, faults with the first that faults, and is MASTER with the last.
+ * The members of a group change state one by one, and the group must not report a false state in between. It is STOP or
+ * FAULT as soon as one member is, and MASTER only when all members are.
  */
 export function getGroupState(members: readonly (NotifiedState | undefined)[]): NotifiedState | undefined {
   if (members.some((state) => state === undefined)) return undefined;

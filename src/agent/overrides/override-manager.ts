@@ -1,4 +1,7 @@
-/** What operators say of realservers: checked against the configuration, kept, told, applied at once, and ended at its time. */
+/**
+ * Manages drains and weight overrides: validates them against the configuration, stores, logs and applies them, and
+ * removes them when they expire.
+ */
 
 import type { Config } from '../../model/config/config.ts';
 import { findDrainObjections } from '../../model/config/drain-policy.ts';
@@ -15,11 +18,11 @@ export interface OverrideManagerOptions {
   readonly journal: Journal;
   readonly wall: () => number;
   readonly config: () => Config | null;
-  /** Brings the kernel's table in line, and waits for it. */
+  /** Reconciles the IPVS table and waits for the result. */
   readonly apply: (cause: string) => Promise<void>;
-  /** Another director may know of a drain that this one does not. */
+  /** True if a peer may have an override that this director has not received. */
   readonly isAnyPeerOutOfSync: () => boolean;
-  /** Operators have said something new: the other directors shall know. */
+  /** Called when the overrides change, so that they can be sent to the peers. */
   readonly onChange: () => void;
 }
 
@@ -34,7 +37,7 @@ export class OverrideManager {
     return this.#options.store.all;
   }
 
-  /** What speaks against a drain at this director, one sentence each. */
+  /** Returns the reasons why the drain would be unsafe on this director, one message each. */
   findDrainObjections(realservers: readonly string[], services: readonly string[] | null, state: AgentState): string[] {
     const affected = (this.#options.config()?.services ?? []).filter(({ name }) => services?.includes(name) ?? true);
     const getNewlyDrained = ({ name }: { readonly name: string }): Set<string> =>
@@ -44,7 +47,9 @@ export class OverrideManager {
     );
   }
 
-  /** @throws Refusal when a realserver or service is not in the configuration; Error when it cannot be written */
+  /**
+   * @throws HttpError if a realserver or service is not in the configuration; Error if the overrides cannot be saved
+   */
   async add(overrides: readonly Override[]): Promise<void> {
     for (const { realserver, service } of overrides) this.#assertConfigured(realserver, service);
     this.#options.store.add(overrides);
@@ -53,7 +58,10 @@ export class OverrideManager {
     await this.#options.apply('an operator has changed a weight');
   }
 
-  /** @returns how many were taken back. @throws Error when it cannot be written */
+  /**
+   * @returns the number of overrides removed
+   * @throws if the overrides cannot be saved
+   */
   async remove(realservers: readonly string[], services: readonly (string | null)[] | null): Promise<number> {
     const { store, isAnyPeerOutOfSync } = this.#options;
     const removed = store.remove(
@@ -67,7 +75,7 @@ export class OverrideManager {
     return removed.length;
   }
 
-  /** Takes in what another director was told. */
+  /** Merges the overrides received from a peer. */
   mergeFromPeer(remote: OverrideSet, from: string): void {
     const { store, journal, onChange, apply } = this.#options;
     try {
@@ -82,12 +90,12 @@ export class OverrideManager {
     }
   }
 
-  /** Forgets what has run out, which the table no longer heeds by itself. */
+  /** Removes expired overrides from the store. The desired table already ignores them. */
   expire(): void {
     try {
       this.#logEnded(this.#options.store.expire(this.#options.wall()), 'has run out');
     } catch {
-      // The disk is full: what has run out holds no longer all the same, and is forgotten later.
+      // The disk is probably full. Expired overrides have no effect, and the next call tries again.
     }
   }
 
@@ -102,7 +110,7 @@ export class OverrideManager {
     this.#options.journal.log('notice', 'override', message, { realserver });
   }
 
-  /** All that may have been said of them. */
+  /** Lists every realserver and service pair for which these realservers could have an override. */
   #listTargets(realservers: readonly string[], services: readonly (string | null)[] | null): OverrideTarget[] {
     const getServiceNames = (realserver: string): string[] =>
       (this.#options.config()?.services ?? [])

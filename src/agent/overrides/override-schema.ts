@@ -1,4 +1,4 @@
-/** What the agent keeps on disk beside its configuration. */
+/** Schemas of overrides.json, removals.json and table.json. */
 import type { Override } from '../ipvs/table/override.ts';
 import type { Tombstone } from '../ipvs/table/override-set.ts';
 import type { TableOwnership } from '../ipvs/table/ownership.ts';
@@ -10,7 +10,7 @@ export const ownershipSchema: Schema<TableOwnership> = record(
   object({ drain: object({ timeoutMs: time, waitForPersistent: flag }), leaving: record(time) }),
 );
 
-/** The kernel's weights: 0 … 2³¹ − 1. */
+/** IPVS weights range from 0 to 2³¹ − 1. */
 export const weight = integer(0, 2_147_483_647);
 
 export const overridesSchema: Schema<readonly Override[]> = list(

@@ -1,4 +1,4 @@
-/** What operators have said of realservers, kept across restarts of agent and machine. */
+/** Stores drains and weight overrides on disk, so that they survive a restart of the agent or the machine. */
 
 import { toCanonicalJson } from '../../model/config/canonical-json.ts';
 import {
@@ -16,7 +16,10 @@ import { type Schema, validate } from '../runtime/validator.ts';
 import { overridesSchema, removalsSchema } from './override-schema.ts';
 
 export interface OverrideStoreOptions {
-  /** Of overrides.json, and of removals.json: two files, so that an earlier release still reads the first. */
+  /**
+   * Folder of overrides.json and removals.json. Tombstones have their own file, so that older releases can still read
+   * overrides.json.
+   */
   readonly folder: string;
   readonly journal: Journal;
   /** Epoch ms. */
@@ -26,7 +29,7 @@ export interface OverrideStoreOptions {
 export interface MergeResult {
   readonly added: readonly Override[];
   readonly removed: readonly Override[];
-  /** Also when something was only taken back that was not known here. */
+  /** Also true if only a tombstone was added, for an override that this director never had. */
   readonly hasChanged: boolean;
 }
 
@@ -38,7 +41,7 @@ export class OverrideStore {
     this.#options = options;
     const overrides = readList(options, OVERRIDES_FILE, overridesSchema, 'drains are lost');
     const removals = readList(options, REMOVALS_FILE, removalsSchema, 'what was taken back is forgotten');
-    // A crash between the two writes has left both what was said and that it was taken back.
+    // Merge on load: a crash between the two writes can leave both an override and its tombstone.
     this.#overrideSet = mergeOverrides({ overrides, removals }, EMPTY_SET, options.wall());
   }
 
@@ -46,20 +49,22 @@ export class OverrideStore {
     return this.#overrideSet.overrides;
   }
 
-  /** Also what was taken back. */
+  /** The overrides together with their tombstones. */
   get overrideSet(): OverrideSet {
     return this.#overrideSet;
   }
 
-  /** @throws when it cannot be written; then nothing has changed */
+  /** @throws if the files cannot be written; nothing changes in that case */
   add(added: readonly Override[]): void {
     const overrides = withOverrides(this.all, stampOverrides(added, this.#overrideSet));
     this.#save(mergeOverrides(this.#overrideSet, { overrides, removals: [] }, this.#options.wall()));
   }
 
   /**
-   * @param unheard - of whom is taken back, too, what another director may know and this one does not
-   * @returns those taken back. @throws when it cannot be written
+   * @param remoteTargets - also write tombstones for these, because a peer may have overrides that this director has
+   * not received
+   * @returns the removed overrides
+   * @throws if the files cannot be written
    */
   remove(
     realservers: readonly string[],
@@ -75,14 +80,21 @@ export class OverrideStore {
     return removed;
   }
 
-  /** @returns those whose time is over, which are forgotten. @throws when it cannot be written */
+  /**
+   * Removes expired overrides.
+   * @returns the removed overrides
+   * @throws if the files cannot be written
+   */
   expire(wallMs: number): readonly Override[] {
     const removed = this.all.filter((override) => hasExpired(override, wallMs));
     if (removed.length > 0) this.#save(mergeOverrides(this.#overrideSet, EMPTY_SET, wallMs));
     return removed;
   }
 
-  /** Takes in what another director knows. @throws when it cannot be written */
+  /**
+   * Merges the override set of a peer.
+   * @throws if the files cannot be written
+   */
   merge(remote: OverrideSet): MergeResult {
     const before = this.all;
     const overrideSet = mergeOverrides(this.#overrideSet, remote, this.#options.wall());
@@ -109,7 +121,7 @@ const OVERRIDES_FILE = 'overrides.json';
 const REMOVALS_FILE = 'removals.json';
 const EMPTY_SET: OverrideSet = { overrides: [], removals: [] };
 
-/** Those of `list` that `known` does not have just so. */
+/** Returns the items of `list` that have no identical item in `known`. */
 function findMissing<T>(known: readonly T[], list: readonly T[]): T[] {
   const texts = new Set(known.map(toCanonicalJson));
   return list.filter((nonNullable) => !texts.has(toCanonicalJson(nonNullable)));

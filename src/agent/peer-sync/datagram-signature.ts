@@ -1,4 +1,4 @@
-/** HMAC-SHA256 (RFC 2104) behind a datagram: 32 bytes over all before them. */
+/** Signs and verifies datagrams with a 32-byte HMAC-SHA256 trailer (RFC 2104). */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 
 const SIGNATURE_BYTES = 32;
@@ -7,7 +7,7 @@ export function signDatagram(bytes: Uint8Array, key: Uint8Array): Uint8Array {
   return Buffer.concat([bytes, computeSignature(bytes, key)]);
 }
 
-/** What is in it, or undefined when none of the keys has sealed it. Takes the same time wherever a seal differs. */
+/** Returns the payload, or undefined if no key matches the signature. The comparison runs in constant time. */
 export function verifyDatagram(datagram: Uint8Array, keys: readonly Uint8Array[]): Uint8Array | undefined {
   if (datagram.length < SIGNATURE_BYTES) return undefined;
   const bytes = datagram.subarray(0, -SIGNATURE_BYTES);

@@ -1,15 +1,15 @@
 /**
- * Which virtual routers a director sees badly, and who sees them better. Told by the first address of each: names and numbers may
- * be what two configurations differ in. Pure.
+ * Finds the instances whose realservers this director reaches poorly, and a peer that reaches them well. Instances are
+ * identified by their first VIP, because names and VRIDs can differ between two configurations. Pure.
  */
 import type { Config } from '../../model/config/config.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { Peer } from './peer-state.ts';
 
-/** What was said longer ago is no ground to give a role away on. */
+/** An older peer message is too stale to justify stepping down. */
 const MAX_MESSAGE_AGE_MS = 3_000;
 
-/** By the name of an instance: the services that have an address of it. */
+/** The names of the services that listen on each instance's VIPs, keyed by instance name. */
 export type InstanceServices = ReadonlyMap<string, readonly string[]>;
 
 export function mapInstanceServices({ instances, services }: Pick<Config, 'instances' | 'services'>): InstanceServices {
@@ -22,7 +22,7 @@ export function mapInstanceServices({ instances, services }: Pick<Config, 'insta
   return new Map([...instanceServices].map(([instance, names]) => [instance, [...names]]));
 }
 
-/** The first addresses of the instances of which some service is not seen well. */
+/** Returns the first VIP of each instance that has at least one unhealthy service. */
 export function listDegradedVips(
   instances: readonly Pick<InstanceConfig, 'name' | 'vips'>[],
   instanceServices: InstanceServices,
@@ -34,16 +34,19 @@ export function listDegradedVips(
 }
 
 export interface HealthierPeerQuery {
-  /** First addresses of virtual routers that move together. */
+  /** The first VIP of each instance that must fail over together. */
   readonly addresses: readonly string[];
-  /** Who takes part in all of them. */
+  /** The directors that take part in all of these instances. */
   readonly directors: ReadonlySet<string>;
-  /** The configuration that one must have: with another, it may look at other things. */
+  /** The peer must have this configuration. With another one, it may be checking different realservers. */
   readonly generation: number;
   readonly hash: string;
 }
 
-/** Who says, and has just said, that it sees all of them well. One of an earlier release says nothing of that. */
+/**
+ * Returns a peer that has recently reported all these instances as healthy, or null. Older releases do not report
+ * reachability and never match.
+ */
 export function findHealthierPeer(peers: readonly Peer[], query: HealthierPeerQuery, nowMs: number): string | null {
   const healthier = peers.find(({ director, lastMessage }) => {
     if (lastMessage === null || lastMessage.blind === null || !query.directors.has(director)) return false;

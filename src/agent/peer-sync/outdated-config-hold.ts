@@ -1,19 +1,22 @@
 /**
- * How a director with an old configuration is held. Not for ever: an old configuration that serves is better than a new one
- * that does not, so the hold ends where no MASTER is heard any more. Nor too early: where the new configuration speaks another
- * VRRP, the MASTER is not heard although it serves, and says so here only. Pure.
+ * Builds the holds for a director with an outdated configuration. The general hold ends when no MASTER advertises,
+ * because an outdated MASTER is better than none. An instance also stays held while a peer reports being its MASTER
+ * through peer sync, because the new configuration may use VRRP parameters that this director cannot receive. Pure.
  */
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import type { Peer } from './peer-state.ts';
 import { findMasterPeer } from './peer-state.ts';
 
-/** What holds as long as another serves: a supervisor that has died says nothing more; it is told anew every second. */
+/**
+ * Lifetime of a hold that depends on a peer being MASTER. It is renewed every second, so it expires if the supervisor
+ * dies.
+ */
 export const PEER_MASTER_HOLD_MS = 15_000;
 
 export interface OutdatedHoldInputs {
   readonly reason: string;
-  /** Those that this director takes part in. */
+  /** The instances that this director takes part in. */
   readonly instances: readonly Pick<InstanceConfig, 'name' | 'vips'>[];
   readonly peers: readonly Peer[];
   readonly sinceMs: number;

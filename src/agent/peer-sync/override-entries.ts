@@ -1,12 +1,12 @@
-/** What operators said of realservers, as datagrams carry it. Pure. */
+/** Converts overrides and tombstones to and from the entries of peer sync datagrams. Pure. */
 import type { Override } from '../ipvs/table/override.ts';
 import type { OverrideSet } from '../ipvs/table/override-set.ts';
 import { encodeEntry, type PeerOverrideEntry } from '../wire/peer-message.ts';
 
-/** With headers and the rest of the message still one packet on any network. An entry that is longer travels alone, in pieces. */
+/** Keeps the whole datagram within one packet on any network. A larger entry is sent alone and gets fragmented. */
 const MAX_ENTRIES_BYTES = 1_000;
 
-/** Longer ones were never taken from an operator by this release. */
+/** Longer owners and reasons are truncated to fit the datagram. */
 const [MAX_NAME_LENGTH, MAX_REASON_LENGTH] = [255, 1_000] as const;
 
 export function toEntries({ overrides, removals }: OverrideSet): PeerOverrideEntry[] {
@@ -31,7 +31,7 @@ export function toOverrideSet(entries: readonly PeerOverrideEntry[]): OverrideSe
   };
 }
 
-/** As many entries a datagram as fit, in their order. */
+/** Splits the entries into batches that each fit in one datagram, preserving their order. */
 export function batchEntries(entries: readonly PeerOverrideEntry[]): PeerOverrideEntry[][] {
   const batches: PeerOverrideEntry[][] = [];
   let freeBytes = 0;

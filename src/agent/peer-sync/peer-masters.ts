@@ -1,19 +1,19 @@
-/** Whether another director is MASTER, by its own word: what a hold goes by that lasts as long as somebody else serves. */
+/** Tracks which VIPs the peers report being MASTER of. Holds with `whileServed` depend on this. */
 import type { Peer } from './peer-state.ts';
 
 /**
- * What was said counts for so long: a supervisor that starts anew says nothing for a moment, and that it is MASTER of nothing
- * until its VRRP process has answered; ten messages lost in a row are no accident.
+ * How long a peer's MASTER claim stays valid. A restarting supervisor sends nothing at first, then reports no MASTER
+ * role until its VRRP process responds. Ten lost messages in a row indicate a real failure.
  */
 const CLAIM_LIFETIME_MS = 10_000;
 
-/** `unknown`: there is one that was never heard and could be it. */
+/** `unknown` means that some peer has not been reporting for long enough and could be MASTER. */
 export type PeerMasterStatus = 'served' | 'not served' | 'unknown';
 
 export class PeerMasters {
-  /** By address: when a director last said that it is MASTER of it, CLOCK_MONOTONIC ms. */
+  /** When a peer last claimed each VIP, in monotonic ms. */
   readonly #claimedMs = new Map<string, number>();
-  /** By director: when it was heard first. */
+  /** When the first message from each peer arrived. */
   readonly #firstSeenMs = new Map<string, number>();
 
   update({ director, lastMessage }: Peer): void {
@@ -22,7 +22,9 @@ export class PeerMasters {
     for (const address of lastMessage.masters) this.#claimedMs.set(address, lastMessage.atMs);
   }
 
-  /** @param vips of a virtual router: a director says the first of those that it has there itself */
+  /**
+   * @param vips - all VIPs of the virtual router, because a peer reports only the first VIP in its own configuration
+   */
   getStatus(vips: readonly string[], peers: readonly Peer[], nowMs: number): PeerMasterStatus {
     const claims = vips.flatMap((address) => this.#claimedMs.get(address) ?? []);
     if (claims.some((ms) => nowMs - ms < CLAIM_LIFETIME_MS)) return 'served';

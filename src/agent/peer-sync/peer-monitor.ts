@@ -1,18 +1,18 @@
-/** What follows for this director from what it hears, and what of it was told in the journal already. */
+/** Detects an outdated local configuration and silent peers, and logs each change once. */
 import type { Journal } from '../runtime/journal.ts';
 import { findNewerPeer, isSilent, type Peer } from './peer-state.ts';
 
 export interface SyncTimes {
-  /** CLOCK_MONOTONIC ms. */
+  /** Monotonic ms. */
   readonly nowMs: number;
   readonly wallMs: number;
-  /** From when on the peers are listened for. */
+  /** When this director started listening for peers. */
   readonly sinceMs: number;
 }
 
 export class PeerMonitor {
   readonly #journal: Journal;
-  /** Generations up to this one are no reason to hold: somebody has said so. */
+  /** An operator has released the hold for generations up to this one. */
   #ignoredGeneration = 0;
   #outdatedConfig: { readonly reason: string; readonly since: number } | null = null;
   #silent: ReadonlySet<string> = new Set();
@@ -21,12 +21,15 @@ export class PeerMonitor {
     this.#journal = journal;
   }
 
-  /** Since when this director is held for its old configuration, and why; null: it is not. */
+  /** Why and since when this director is held for an outdated configuration, or null if it is not. */
   get outdatedConfig(): { readonly reason: string; readonly since: number } | null {
     return this.#outdatedConfig;
   }
 
-  /** What is known to be newer now holds no more. @returns whether it did */
+  /**
+   * Ignores the newer generations that are currently known.
+   * @returns true if the hold was active
+   */
   releaseOutdatedHold(generation: number, peers: readonly Peer[], times: SyncTimes): boolean {
     if (this.#outdatedConfig === null) return false;
     this.#ignoredGeneration = findNewerPeer(generation, peers)?.generation ?? 0;

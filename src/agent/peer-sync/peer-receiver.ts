@@ -1,4 +1,4 @@
-/** The other directors, and what of all that comes in under their addresses is believed. */
+/** Keeps the list of peers and decides whether to accept each message from their addresses. */
 
 import type { Address } from '../../model/address.ts';
 import type { PeerSyncEndpoint } from '../../model/config/peer-sync.ts';
@@ -10,11 +10,11 @@ import { decodePeerMessage, type PeerSyncMessage } from '../wire/peer-message.ts
 import { toOverrideSet } from './override-entries.ts';
 import { findMessageProblem, isNewMessage, isSilent, type LocalState, type Peer } from './peer-state.ts';
 
-/** Somebody has said something that is believed. */
+/** A peer message that passed all checks. */
 export interface AcceptedMessage {
   readonly peer: Peer;
   readonly entries: PeerSyncMessage['entries'];
-  /** It has started since it was heard last. */
+  /** True if the peer's agent has restarted since its previous message. */
   readonly hasRestarted: boolean;
 }
 
@@ -33,12 +33,12 @@ export class PeerReceiver {
     return [...this.#peers.values()];
   }
 
-  /** CLOCK_MONOTONIC ms from when on somebody is listened for. */
+  /** When this director started listening for peers, in monotonic ms. */
   get sinceMs(): number {
     return this.#sinceMs;
   }
 
-  /** Who is heard from now on; those who stay are not forgotten. */
+  /** Sets the expected peers. Peers with an unchanged address keep their state. */
   setPeers(points: readonly PeerSyncEndpoint[]): void {
     if (this.#peers.size === 0) this.#sinceMs = this.#clock.now();
     this.#peers = new Map(
@@ -52,7 +52,10 @@ export class PeerReceiver {
     );
   }
 
-  /** @param bytes undefined: what came was sealed with none of our keys. @returns undefined: it is not believed, or is a repetition */
+  /**
+   * @param bytes - the payload, or undefined if no key matches its signature
+   * @returns undefined if the message is rejected or replayed
+   */
   receive(bytes: Uint8Array | undefined, source: Address, local: LocalState): AcceptedMessage | undefined {
     const peer = this.peers.find(({ address }) => address === source);
     if (peer === undefined) return undefined;
@@ -69,7 +72,10 @@ export class PeerReceiver {
     return { peer: updated, entries, hasRestarted: peer.lastMessage?.startedAt !== rest.startedAt };
   }
 
-  /** What was sealed with a former key, or forged, does not outweigh what was believed just before. */
+  /**
+   * A rejection is ignored while valid messages still arrive, because the datagram may be forged or signed with an old
+   * key.
+   */
   #reject(peer: Peer, reason: string): undefined {
     const { director, lastMessage, lastRejection } = peer;
     if (lastMessage !== null && !isSilent(peer, this.#sinceMs, this.#clock.now())) return;
@@ -82,7 +88,7 @@ export class PeerReceiver {
 
 const WRONG_KEY = 'it seals with another key; apply gives all directors the same';
 
-/** Or why there is none. */
+/** Returns the message, or the reason why it is invalid. */
 function parseMessage(bytes: Uint8Array): PeerSyncMessage | string {
   try {
     const message = decodePeerMessage(bytes);

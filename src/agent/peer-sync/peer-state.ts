@@ -1,39 +1,42 @@
-/** What is known of the other directors: who was heard when, whom to believe, and what that means for this one. Pure. */
+/** The state of each peer, and the rules for accepting its messages and raising alarms. Pure. */
 import type { PeerSyncEndpoint } from '../../model/config/peer-sync.ts';
 import type { PeerSyncMessage } from '../wire/peer-message.ts';
 
 export interface Peer extends PeerSyncEndpoint {
-  /** The last message that was believed; null: none yet. */
+  /** The last accepted message, or null if there has been none. */
   readonly lastMessage: PeerMessage | null;
-  /** The last that was not, if none was believed since; and why, as a sentence's end. */
+  /** The last rejection, or null if a message has been accepted since. */
   readonly lastRejection: { readonly atMs: number; readonly reason: string } | null;
 }
 
 export interface PeerMessage extends Omit<PeerSyncMessage, 'cluster' | 'director' | 'entries'> {
-  /** CLOCK_MONOTONIC ms. */
+  /** Time of receipt in monotonic ms. */
   readonly atMs: number;
 }
 
-/** What this director is, in the same terms. */
+/** This director's own values of the fields in a peer message. */
 export interface LocalState {
   readonly cluster: string;
   readonly generation: number;
   readonly hash: string;
   readonly digest: string;
-  /** First addresses of the virtual routers that it is MASTER of. */
+  /** The first VIP of each instance for which this director is MASTER. */
   readonly masters: readonly string[];
-  /** First addresses of those that it does not see well. */
+  /** The first VIP of each instance whose realservers have poor reachability from this director. */
   readonly blind: readonly string[];
 }
 
-/** How far two directors' clocks may be apart: what is older is a repetition of something overheard. */
+/** A message with a timestamp further from the local clock is rejected as a possible replay. */
 const MAX_CLOCK_SKEW_MS = 60_000;
-/** By then whatever was overheard is too old to be repeated, and a sender whose clock went back may count from there. */
+/**
+ * After this time any captured message is too old to replay, so a peer whose clock went backwards can be accepted
+ * again.
+ */
 const REPLAY_WINDOW_MS = 2 * MAX_CLOCK_SKEW_MS;
-/** Ten messages lost in a row are no accident. */
+/** Ten lost messages in a row indicate a real failure. */
 const PEER_TIMEOUT_MS = 10_000;
 
-/** Why a message is not believed; null: it is. Its seal has been checked. */
+/** Returns why a message with a valid signature must be rejected, or null. */
 export function findMessageProblem(
   message: PeerSyncMessage,
   { cluster }: LocalState,
@@ -47,7 +50,10 @@ export function findMessageProblem(
   return `its clock is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead' : 'behind'}: set the clocks (NTP)`;
 }
 
-/** Not a repetition. A sender that starts anew counts anew; what an older process of it said never comes again. */
+/**
+ * Replay protection. The counter restarts with each agent process, and messages from an older process are never
+ * accepted again.
+ */
 export function isNewMessage(message: PeerSyncMessage, lastMessage: PeerMessage | null, nowMs: number): boolean {
   if (lastMessage === null || nowMs - lastMessage.atMs > REPLAY_WINDOW_MS) return true;
   if (message.startedAt !== lastMessage.startedAt) return message.startedAt > lastMessage.startedAt;
@@ -71,7 +77,7 @@ export function findNewerPeer(
   return newest.generation > generation ? newest : null;
 }
 
-/** Who says, and is heard, that it is MASTER of a virtual router with one of these addresses. */
+/** Returns a live peer that reports being MASTER of a virtual router with one of these VIPs. */
 export function findMasterPeer(
   vips: readonly string[],
   peers: readonly Peer[],
@@ -83,7 +89,7 @@ export function findMasterPeer(
   );
 }
 
-/** Whether one knows the same of configuration and realservers. */
+/** True if the peer has the same configuration and the same overrides. */
 export function isInSync({ lastMessage }: Peer, local: LocalState): boolean {
   return (
     lastMessage !== null &&
@@ -93,7 +99,10 @@ export function isInSync({ lastMessage }: Peer, local: LocalState): boolean {
   );
 }
 
-/** What an operator should know, one sentence each. @param sinceMs from when on they are listened for */
+/**
+ * Returns the alarms for rejected, silent and mismatched peers.
+ * @param sinceMs - when this director started listening for peers
+ */
 export function getPeerAlarms(peers: readonly Peer[], local: LocalState, sinceMs: number, nowMs: number): string[] {
   return peers.flatMap((peer) => {
     const { director, lastMessage, lastRejection } = peer;

@@ -1,7 +1,8 @@
 /**
- * The exchange between the agents of a cluster: once a second, and at every change, each tells every other one which
- * configuration it has and what it knows of drains. A director that hears of a newer configuration is held as BACKUP until it
- * has that; one that starts waits a moment for somebody's word. What the words mean is in peers.ts and src/agent/ipvs/table/override-set.ts.
+ * Synchronises state between the agents of a cluster. Every second, and on every change, each agent sends its
+ * configuration generation and its overrides to all peers. A director that learns of a newer configuration is held in
+ * BACKUP until it has that configuration. A starting director waits briefly for a peer's message. peer-state.ts has the
+ * rules for accepting messages.
  */
 
 import type { Address } from '../../model/address.ts';
@@ -24,13 +25,13 @@ import { getPeerAlarms, isInSync, isSilent, type LocalState, type Peer } from '.
 import { SignedTransport } from './signed-transport.ts';
 
 const BROADCAST_INTERVAL_MS = 1_000;
-/** An answer to one that knows other things is not given more often. */
+/** Rate limit for replies to a peer whose overrides differ. */
 const MIN_REPLY_INTERVAL_MS = 200;
-/** A long list comes in many datagrams, and is written to the disk once. */
+/** A long override list arrives in many datagrams. Collect them, so that the list is written to disk once. */
 const MERGE_DELAY_MS = 20;
-/** Datagrams to one peer in one go: a longer list goes on where it stopped, the next time. */
+/** Datagrams per peer in one broadcast. A longer list continues in the next broadcast. */
 const MAX_BATCHES = 64;
-/** Of a hash: enough that two lists never have the same by chance. */
+/** Hex digits of the hash; enough to rule out an accidental collision. */
 const DIGEST_LENGTH = 32;
 
 export interface PeerSyncOptions {
@@ -39,13 +40,13 @@ export interface PeerSyncOptions {
   readonly journal: Journal;
   readonly keyPath: string;
   readonly overrideSet: () => OverrideSet;
-  /** First addresses of the virtual routers that this director is MASTER of. */
+  /** Returns the first VIP of each instance for which this director is MASTER. */
   readonly masters: () => readonly string[];
-  /** First addresses of those whose services this director does not see well. */
+  /** Returns the first VIP of each instance whose realservers have poor reachability from this director. */
   readonly degradedVips: () => readonly string[];
-  /** What other directors know of drains; afterwards {@link Exchange.tell} is called if that was news. */
+  /** Merges the overrides received from a peer. It must call {@link PeerSync.broadcast} if anything changed. */
   readonly mergeOverrides: (remote: OverrideSet, from: string) => void;
-  /** The holds may be others now. */
+  /** Called when the holds may have changed. */
   readonly onChange: () => void;
 }
 
@@ -56,9 +57,9 @@ export class PeerSync {
   readonly #monitor: PeerMonitor;
   readonly #peerMasters = new PeerMasters();
   readonly #startedAt: number;
-  /** By director: when it was told last, and which part of a long list comes next. */
+  /** For each peer: when it was last sent a message, and the index of the next batch of overrides. */
   readonly #sendState = new Map<string, { atMs: number; next: number }>();
-  /** By director, until they are learnt. */
+  /** Received entries that have not been merged yet, keyed by peer. */
   readonly #pendingEntries = new Map<string, PeerOverrideEntry[]>();
   #startMs: number | null = null;
   #stored: StoredConfig | null = null;
@@ -92,7 +93,7 @@ export class PeerSync {
     this.#transport.close();
   }
 
-  /** Another configuration is in force; the others are told at once. */
+  /** Switches to a new configuration and announces it to the peers immediately. */
   configure(stored: StoredConfig | null): void {
     const points = stored === null ? [] : listPeerSyncEndpoints(stored.config);
     this.#stored = stored;
@@ -101,7 +102,7 @@ export class PeerSync {
     this.broadcast();
   }
 
-  /** Says what is the case now to all others, at once. */
+  /** Sends the current state to all peers immediately. */
   broadcast(): void {
     if (this.#startMs === null) return;
     this.#transport.bind(this.#receiver.peers.length > 0 ? this.#self?.address : undefined);
@@ -109,7 +110,7 @@ export class PeerSync {
     this.#evaluate();
   }
 
-  /** What keeps this director from becoming MASTER. */
+  /** Returns the holds that keep this director from becoming MASTER. */
   holds(): Hold[] {
     const startupReason = this.#getStartupHoldReason();
     if (startupReason === null || this.#startMs === null) return this.#getOutdatedHolds();
@@ -130,23 +131,23 @@ export class PeerSync {
     return buildOutdatedHolds({ ...outdatedConfig, ...this.#getTimes(), instances, peers: this.#receiver.peers });
   }
 
-  /** Whether another director is MASTER of a virtual router with one of these addresses. */
+  /** Returns whether a peer is MASTER of a virtual router with one of these VIPs. */
   getPeerMasterStatus(vips: readonly string[]): PeerMasterStatus {
     return this.#peerMasters.getStatus(vips, this.#receiver.peers, this.#getTimes().nowMs);
   }
 
-  /** Whether another director has told that it has this very configuration. */
+  /** True if the peer has reported exactly this configuration. */
   peerHasConfig(director: string, { generation, hash }: Pick<StoredConfig, 'generation' | 'hash'>): boolean {
     const lastMessage = this.#receiver.peers.find((peer) => peer.director === director)?.lastMessage;
     return lastMessage?.generation === generation && lastMessage.hash === hash;
   }
 
-  /** Another director that has said just now that it sees all of these well. */
+  /** Returns a peer that has recently reported good reachability for all the queried instances, or null. */
   findHealthierPeer(query: HealthierPeerQuery): string | null {
     return findHealthierPeer(this.#receiver.peers, query, this.#getTimes().nowMs);
   }
 
-  /** Somebody was not heard, or does not know the same. */
+  /** True if any peer is silent or has a different configuration or different overrides. */
   get isAnyPeerOutOfSync(): boolean {
     return this.peers((ms) => ms).some((peer) => !peer.agrees);
   }
@@ -155,7 +156,10 @@ export class PeerSync {
     return this.#monitor.outdatedConfig;
   }
 
-  /** Lets go of a director that is held for its old configuration, until there is a still newer one. @returns whether it was held */
+  /**
+   * Releases the hold for an outdated configuration until an even newer generation appears.
+   * @returns true if the hold was active
+   */
   releaseOutdatedHold(): boolean {
     const wasHeld = this.#monitor.releaseOutdatedHold(
       this.#getLocalState().generation,
@@ -166,7 +170,10 @@ export class PeerSync {
     return wasHeld;
   }
 
-  /** As the agent's state shows them. @param wallOf epoch ms of a monotonic time */
+  /**
+   * Returns the peers as shown in the agent's state.
+   * @param toEpochMs - converts monotonic ms to epoch ms
+   */
   peers(toEpochMs: (ms: number) => number) {
     const [local, { nowMs, sinceMs }] = [this.#getLocalState(), this.#getTimes()];
     return this.#receiver.peers.map((peer) => ({
@@ -178,7 +185,7 @@ export class PeerSync {
     }));
   }
 
-  /** Fingerprint of the key in its file, read now; null: there is none. */
+  /** Re-reads the key file and returns the key's fingerprint, or null if there is no usable key. */
   key(): string | null {
     return this.#transport.key();
   }
@@ -212,7 +219,7 @@ export class PeerSync {
     };
   }
 
-  /** Made again when something was said, and once a second for what runs out. */
+  /** Recomputed when the overrides change, and once a second because they can expire. */
   #getDigest(): string {
     const overrideSet = this.#options.overrideSet();
     const wallMs = this.#options.clock.wall();
@@ -227,7 +234,10 @@ export class PeerSync {
     return this.#digest.text;
   }
 
-  /** At the start: for whom; null: not any more. Without a key nobody can be understood. */
+  /**
+   * Returns what the start-up hold is waiting for, or null once it is over. There is no wait without a key, because no
+   * message could be verified.
+   */
   #getStartupHoldReason(): string | null {
     const peers = this.#receiver.peers;
     const isOver = this.#startMs === null || this.#options.clock.now() >= this.#startMs + WAIT_FOR_PEERS_MS;
@@ -283,7 +293,7 @@ export class PeerSync {
     });
   }
 
-  /** One that has just started, or knows other things of realservers, is told at once. */
+  /** Replies immediately to a peer that has just started or has different overrides. */
   #reply(peer: Peer, isNew: boolean): void {
     const agoMs = this.#options.clock.now() - (this.#sendState.get(peer.director)?.atMs ?? 0);
     const hasDifferentOverrides = peer.lastMessage?.digest !== this.#getDigest();

@@ -1,13 +1,13 @@
 /**
- * The key that the directors of a cluster share: two lines, its fingerprint and its 32 bytes in hex, in a file that only root
- * reads. lvsctl makes it and gives it to every director. Whoever gets another one keeps the former beside it for a while, seals
- * with both and believes both, so that a key is replaced one director at a time and nobody falls silent.
+ * Loads the cluster's shared peer sync key. lvsctl generates the key and installs it on every director, in a root-only
+ * file with two lines: the fingerprint and the 32-byte key in hex. After a key change, a director signs with both keys
+ * and accepts both for a while, so that directors can be updated one at a time without losing contact.
  */
 import { readFileSync, statSync } from 'node:fs';
 import { parseKeyFile } from '../../model/config/peer-sync.ts';
 import { sha256 } from './datagram-signature.ts';
 
-/** How long a former key counts: longer than the apply that replaces it. */
+/** Longer than the apply that replaces the key. */
 const PREVIOUS_KEY_LIFETIME_MS = 3_600_000;
 
 interface Key {
@@ -19,19 +19,19 @@ export class PeerSyncKeys {
   readonly #path: string;
   readonly #wall: () => number;
   #current: Key | null = null;
-  /** What was current before the file was replaced, while this process ran. */
+  /** The key that was current before the file was replaced, if that happened while this process was running. */
   #replaced: { readonly key: Key; readonly until: number } | null = null;
   #previousOnDisk: Key | null = null;
   #error: string | null = null;
 
-  /** @param path the former key is at `<path>.former`. */
+  /** @param path - the key file; the previous key is in `<path>.former` */
   constructor(path: string, wall: () => number) {
     this.#path = path;
     this.#wall = wall;
     this.refresh();
   }
 
-  /** The file as it is now. Taken away, it goes on counting until there is another. */
+  /** Re-reads the key files. If the key file was deleted, its key stays in use until a new one appears. */
   refresh(): void {
     const [key, error] = readKey(this.#path);
     this.#error = error;
@@ -41,19 +41,19 @@ export class PeerSyncKeys {
     this.#current = key;
   }
 
-  /** What everything is sealed with and opened by, the newest first; none without a key. */
+  /** All keys for signing and verifying, newest first. Empty if there is no key. */
   get all(): readonly Uint8Array[] {
     const before = this.#replaced !== null && this.#replaced.until > this.#wall() ? this.#replaced.key : null;
     const known = [this.#current, before, this.#previousOnDisk].filter((key) => key !== null);
     return [...new Set(known.map(({ hex }) => hex))].map((hex) => Buffer.from(hex, 'hex'));
   }
 
-  /** Fingerprint of the one in the file; null when there is none that can be used. */
+  /** Fingerprint of the key in the file, or null if the file has no usable key. */
   get id(): string | null {
     return this.#error === null ? (this.#current?.id ?? null) : null;
   }
 
-  /** Why there is none in the file, one clause; or null. */
+  /** Why the file has no usable key, or null. */
   get error(): string | null {
     return this.#error;
   }

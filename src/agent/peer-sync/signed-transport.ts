@@ -1,4 +1,7 @@
-/** Sealed datagrams from and to this director's own address: opened as soon as address and key are there, and again when not. */
+/**
+ * Sends and receives signed UDP datagrams on this director's address. The socket opens once the address and the key
+ * exist, and reopens after a failure.
+ */
 
 import type { Address } from '../../model/address.ts';
 import { PEER_SYNC_PORT } from '../../model/config/peer-sync.ts';
@@ -6,14 +9,14 @@ import type { DatagramSocket, Datagrams } from '../kernel/datagrams.ts';
 import { signDatagram, verifyDatagram } from './datagram-signature.ts';
 import { PeerSyncKeys } from './shared-keys.ts';
 
-/** No message of ours is longer. */
+/** No valid message is longer. */
 const MAX_DATAGRAM_BYTES = 16_384;
 
 export interface SignedTransportOptions {
   readonly datagrams: Datagrams;
   readonly keyPath: string;
   readonly wall: () => number;
-  /** @param bytes what was sealed; undefined: with none of our keys */
+  /** @param bytes - the payload, or undefined if no key matches its signature */
   readonly onMessage: (bytes: Uint8Array | undefined, source: Address) => void;
 }
 
@@ -28,7 +31,7 @@ export class SignedTransport {
     this.#keys = new PeerSyncKeys(options.keyPath, options.wall);
   }
 
-  /** Reads the key again, and has a socket at `address` if there is a key; undefined: none. */
+  /** Re-reads the key and, if there is one, binds the socket to `address`. An undefined address closes the socket. */
   bind(address: Address | undefined): void {
     this.#keys.refresh();
     const wanted = this.hasKey ? address : undefined;
@@ -43,7 +46,7 @@ export class SignedTransport {
         },
         onDatagram: (bytes, source) => this.#receive(bytes, source),
         onError: (problem, isClosed) => {
-          if (!isClosed || this.#open?.socket !== socket) return; // one that was not sent is missed by the other side
+          if (!isClosed || this.#open?.socket !== socket) return; // ignore send errors: the peer notices missing messages
           this.#open = null;
           this.#problem = problem;
         },
@@ -52,7 +55,10 @@ export class SignedTransport {
     this.#open = { at: wanted, socket };
   }
 
-  /** Once a key, the former first: who has both needs no third, who has one only is not puzzled by the other. */
+  /**
+   * Sends one copy per key, oldest key first. A peer with only the old key accepts the first copy and then ignores the
+   * second.
+   */
   send(bytes: Uint8Array, to: Address): void {
     for (const key of this.#keys.all.toReversed()) this.#open?.socket.send(signDatagram(bytes, key), to);
   }
@@ -61,13 +67,13 @@ export class SignedTransport {
     return this.#keys.all.length > 0;
   }
 
-  /** Fingerprint of the key in the file, read now. */
+  /** Re-reads the key file and returns the key's fingerprint. */
   key(): string | null {
     this.#keys.refresh();
     return this.#keys.id;
   }
 
-  /** Why nothing is sent, one clause; null: it is. */
+  /** Why nothing can be sent, or null. */
   get problem(): string | null {
     return this.hasKey ? this.#problem : this.#keys.error;
   }

@@ -1,13 +1,12 @@
 /**
- * The last events on disk, so that whoever asks after a restart is told of what was before it. Two files of lines, the older one
- * replaced when the newer one is full: nothing is ever rewritten. Lines wait for a moment and are written together, aside.
+ * Stores recent events on disk, so that they are still available after a restart. Uses two append-only JSON Lines
+ * files: when the current file is full, it replaces the older one. Writes are batched and asynchronous.
  */
 import { appendFileSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { appendFile, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { AgentEvent } from '../../model/status/event.ts';
 
-/** Lines of a file. */
 const MAX_LINES_PER_FILE = 1_000;
 const FLUSH_DELAY_MS = 500;
 
@@ -20,13 +19,13 @@ export class EventFile {
   #lines = 0;
   #hasFailed = false;
 
-  /** @param complain - once, when it cannot be written; events go on without it */
+  /** @param onError - called once when writes start to fail; the journal keeps working in memory */
   constructor(path: string, onError: (message: string) => void) {
     this.#path = path;
     this.#onError = onError;
   }
 
-  /** What was written, the oldest first. Lines that are none, as a crash may leave them, are passed over. */
+  /** Returns the stored events, oldest first. Skips invalid lines, which a crash can leave behind. */
   read(): AgentEvent[] {
     const [older, newer] = [`${this.#path}.1`, this.#path].map(readEvents);
     this.#lines = newer?.length ?? 0;
@@ -40,7 +39,7 @@ export class EventFile {
     }, FLUSH_DELAY_MS).unref();
   }
 
-  /** What waits is written now: nobody comes back to do it. */
+  /** Writes the buffered events immediately. Call it before the process exits. */
   async close(): Promise<void> {
     clearTimeout(this.#timer);
     await this.#writing;

@@ -1,4 +1,4 @@
-/** A request that cannot be granted; `status` as HTTP has it (RFC 9110 section 15). */
+/** An error that the API returns to the client, with an HTTP status code (RFC 9110 section 15). */
 export class HttpError extends Error {
   override name = 'Refusal';
   readonly status: number;

@@ -1,16 +1,16 @@
 /**
- * What happened, once for the journal and once for whoever follows the event stream. stdout carries a line an event in the form
- * of sd-daemon(3): `<4>message key=value …`.
+ * The agent's event log. Each event goes to the subscribers of the event stream and to stdout, as one line in the
+ * format of sd-daemon(3): `<4>message key=value …`.
  */
 import type { AgentEvent } from '../../model/status/event.ts';
 
 /** sd-daemon(3), SD_ERR … SD_INFO. */
 const PRIORITY = { error: 3, warning: 4, notice: 5, info: 6 } as const;
 
-/** Events that are kept for those who come later. */
+/** Number of events kept in memory for later readers. */
 const MAX_EVENTS = 1_000;
 
-/** Where events outlive the process; see event-file.ts. */
+/** Persistent storage for events; see event-file.ts. */
 export interface EventStore {
   read(): readonly AgentEvent[];
   add(event: AgentEvent): void;
@@ -35,14 +35,14 @@ export class Journal {
     this.#seq = Math.max(0, ...this.#events.map(({ seq }) => seq));
   }
 
-  /** Writes a line and tells the followers. */
+  /** Records an event and writes it to stdout. */
   log(level: AgentEvent['level'], kind: AgentEvent['kind'], message: string, fields: EventFields = {}): void {
     this.#write(formatJournalLine(this.record(level, kind, message, fields)));
   }
 
   /**
-   * For the followers only: whoever did it has written its own line.
-   * @param at - epoch ms, when it was not just now
+   * Records an event without writing it to stdout. Use it for events that the VRRP process has already logged.
+   * @param at - time of the event in epoch ms; defaults to now
    */
   record(
     level: AgentEvent['level'],
@@ -59,12 +59,15 @@ export class Journal {
     return event;
   }
 
-  /** Those kept with a number above `seq`; all, if it is of a process that counted further than this one has. */
+  /**
+   * Returns the events after `seq`. Returns all events if `seq` is ahead of this journal, because it then comes from an
+   * earlier process.
+   */
   since(seq: number): readonly AgentEvent[] {
     return seq > this.#seq ? [...this.#events] : this.#events.filter((event) => event.seq > seq);
   }
 
-  /** @returns stops following */
+  /** @returns a function that unsubscribes */
   subscribe(subscriber: (event: AgentEvent) => void): () => void {
     this.#subscribers.add(subscriber);
     return () => this.#subscribers.delete(subscriber);
@@ -80,7 +83,7 @@ function quoteValue(value: string): string {
   return /^[\w.:/[\]+-]+$/.test(value) ? value : JSON.stringify(value);
 }
 
-/** A second line would lose the priority, and let a realserver's answer write into the journal. */
+/** A second line would lose the priority prefix, and would let a realserver's response inject journal entries. */
 function toSingleLine(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is to be kept out
   return text.replace(/[\u0000-\u001f\u007f]+/g, ' ');

@@ -1,9 +1,12 @@
-/** Small JSON files that survive a crash at any moment: written beside, synced, renamed. */
+/** Reads and writes small JSON files. Writes are crash-safe: write a temporary file, fsync it, then rename it. */
 import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { mkdir, open, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-/** What the file holds, or undefined when there is none. @throws SyntaxError, or the error of a failed read */
+/**
+ * Returns the parsed content, or undefined if the file does not exist.
+ * @throws SyntaxError, or the I/O error
+ */
 export function readJson(path: string): unknown {
   let text: string;
   try {
@@ -15,7 +18,10 @@ export function readJson(path: string): unknown {
   return JSON.parse(text);
 }
 
-/** Readable by its owner only: a configuration holds keys. @throws the error of a failed write (a full disk) */
+/**
+ * Writes with mode 0600, because a configuration contains keys.
+ * @throws the I/O error, for example when the disk is full
+ */
 export function writeJson(path: string, value: unknown): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   const temporaryPath = `${path}.new`;
@@ -29,7 +35,7 @@ export function writeJson(path: string, value: unknown): void {
   renameSync(temporaryPath, path);
 }
 
-/** The same without holding up the loop; two writes of one file must not overlap. */
+/** Like {@link writeJson}, but does not block the event loop. Writes to the same file must not overlap. */
 export async function writeJsonAsync(path: string, value: unknown): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
   const temporaryPath = `${path}.new`;

@@ -1,4 +1,4 @@
-/** One at a time, in order of asking: two comparisons of one kernel table at once would do everything twice. */
+/** Runs asynchronous tasks one at a time, in the order in which they were submitted. */
 export class Mutex {
   #last: Promise<unknown> = Promise.resolve();
 

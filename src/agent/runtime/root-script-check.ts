@@ -1,17 +1,17 @@
 /**
- * What root runs, nobody else may be able to change: neither the program, nor a folder on the way to it, nor where a link on the
- * way leads. Of an interpreter this goes for its script, too.
+ * Checks that only root can modify a program before it is run as root. The check covers the file, every parent folder
+ * and every symlink target. For an interpreter, it also covers the script.
  */
 import { lstatSync, readlinkSync, type Stats } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { listExecutedFiles } from '../../model/config/executed-files.ts';
 
-/** Of links on one way; the kernel follows as many (path_resolution(7)). */
+/** The kernel's limit for one path lookup (path_resolution(7)). */
 const MAX_SYMLINKS = 40;
 const GROUP_OR_OTHER_WRITE = 0o022;
 const STICKY = 0o1000;
 
-/** @returns why the command is not run as root, one sentence, or undefined */
+/** @returns why the command must not run as root, or undefined if it is safe */
 export function findRootScriptProblem(command: readonly string[]): string | undefined {
   return listExecutedFiles(command)
     .map(findFileProblem)
@@ -29,7 +29,11 @@ function findFileProblem(program: string): string | undefined {
   }
 }
 
-/** The way as the kernel goes it, link by link. @throws what lstat(2) says of what is not there */
+/**
+ * Resolves the path one component at a time, as the kernel does, and returns the first component that a non-root user
+ * can modify.
+ * @throws the lstat(2) error if a component does not exist
+ */
 function findWritableComponent(program: string): string | undefined {
   if (!isSafe('/', false)) return '/';
   const remaining = program.split('/').filter((part) => part !== '' && part !== '.');
@@ -53,7 +57,10 @@ function findWritableComponent(program: string): string | undefined {
   return undefined;
 }
 
-/** In a sticky folder others may not replace what is root's; of a link only the owner counts, its mode says nothing. */
+/**
+ * In a sticky folder, other users cannot replace root's files. For a symlink only the owner matters, because its mode
+ * is ignored.
+ */
 function isSafe(path: string, isProgram: boolean): boolean {
   const stats: Stats = lstatSync(path);
   if (stats.uid !== 0) return false;

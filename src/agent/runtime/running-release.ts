@@ -1,4 +1,7 @@
-/** Which release a process of the agent runs from: a release folder is named after the hash of its content, and says its version. */
+/**
+ * Identifies the release that this process runs from. A release folder is named after its content hash and has a
+ * `version` file.
+ */
 import { readFileSync, realpathSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 
@@ -7,7 +10,7 @@ export interface RunningRelease {
   readonly version: string;
 }
 
-/** @param here the folder of the running bundle; `development` in a clone. */
+/** Both fields are `development` when running from a source checkout. */
 export function readRunningRelease(bundleFolder: string): RunningRelease {
   try {
     const folder = realpathSync(bundleFolder);

@@ -1,6 +1,6 @@
 /**
- * Runs a program of the topology as its user, without any of the agent's capabilities (src/agent/native/lvs-run.c), in a process group
- * of its own that ends with its time.
+ * Runs a program from the topology as its configured user, without the agent's capabilities (see lvs-run.c). The
+ * program gets its own process group, which is killed on timeout.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { RunScript } from '../failover/tracked-scripts.ts';
@@ -11,31 +11,30 @@ export interface Program {
   readonly run: readonly string[];
   readonly user: string;
   readonly timeoutMs: number;
-  /** Beside PATH and LANG. */
+  /** Added to the default PATH and LANG. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** What it writes to stdout is kept, too. */
+  /** If true, stdout is captured as well as stderr. */
   readonly keepsOutput?: boolean;
 }
 
 export interface ProgramResult {
   /** Why it failed, or undefined. */
   readonly problem: string | undefined;
-  /** null: it was not started, or did not end by itself or in time. */
+  /** null if the program did not start, was killed or timed out. */
   readonly exitCode: number | null;
-  /** The end of what it wrote. */
+  /** The last part of its output. */
   readonly output: string;
 }
 
-/** Never rejects. The signal ends the program at once. */
+/** Never rejects. Aborting the signal terminates the program. */
 export type RunProgram = (program: Program, signal: AbortSignal) => Promise<ProgramResult>;
 
-/** From the polite signal to the one that cannot be caught. */
+/** Delay between SIGTERM and SIGKILL. */
 const KILL_GRACE_MS = 1_000;
-/** What a program has written may still be on its way when it is gone. */
+/** Output can still be in the pipes after the program has exited. */
 const OUTPUT_TIMEOUT_MS = 250;
-/** Characters of what it writes. */
 const MAX_OUTPUT_CHARS = 4_000;
-/** What a journal line can take of that. */
+/** How much of the output fits in a journal line. */
 const MAX_LOGGED_CHARS = 400;
 
 const ENVIRONMENT = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', LANG: 'C.UTF-8' };
@@ -63,7 +62,8 @@ function execute(helper: string, program: Program, signal: AbortSignal): Promise
   try {
     child = spawnProgram(helper, program);
   } catch (error) {
-    // what spawn does not tell by an event: a program that is being written (ETXTBSY), no memory, a NUL in an argument
+    // spawn throws some errors instead of emitting them: ETXTBSY (the program is being written), out of memory, a NUL
+    // in an argument.
     const problem = `${path} could not be started: ${(error as Error).message}`;
     return Promise.resolve({ problem, exitCode: null, output: '' });
   }
@@ -74,7 +74,7 @@ function execute(helper: string, program: Program, signal: AbortSignal): Promise
     try {
       if (child.pid !== undefined) process.kill(-child.pid, name);
     } catch {
-      // It has ended by itself meanwhile.
+      // The process group has already exited.
     }
   };
   let killTimer: NodeJS.Timeout | undefined;
@@ -86,7 +86,7 @@ function execute(helper: string, program: Program, signal: AbortSignal): Promise
   const expire = (): void => {
     if (!hasEnded) terminate(`${path} did not end within ${program.timeoutMs} ms`);
   };
-  // After a stall of this process the end of a script may be known only now, and timers come first.
+  // If the event loop stalled, timers run before a pending exit event. setImmediate lets that event be handled first.
   const timer = setTimeout(() => setImmediate(expire), program.timeoutMs);
   const abort = (): void => terminate(`${path} was stopped`);
   signal.addEventListener('abort', abort, { once: true });
@@ -95,7 +95,7 @@ function execute(helper: string, program: Program, signal: AbortSignal): Promise
     clearTimeout(timer);
     clearTimeout(killTimer);
     signal.removeEventListener('abort', abort);
-    // Children that outlive the program keep nothing: the group goes with it.
+    // Kill any children that outlive the program.
     signalGroup('SIGKILL');
     void waitForOutput(child).then(() => {
       const exitCode = killReason === undefined && !isHelperFailure(code, output) ? code : null;
@@ -112,7 +112,7 @@ function execute(helper: string, program: Program, signal: AbortSignal): Promise
 }
 
 function spawnProgram(helper: string, { run: argv, user, environment, keepsOutput }: Program): ChildProcess {
-  // root keeps what the unit has left the agent; lvs-run is for everybody else.
+  // A root script inherits the capabilities of the agent's unit. Scripts of other users run through lvs-run.
   const [file = '', ...args] = user === 'root' ? argv : [helper, user, '--', ...argv];
   return spawn(file, args, {
     cwd: '/',
@@ -122,12 +122,12 @@ function spawnProgram(helper: string, { run: argv, user, environment, keepsOutpu
   });
 }
 
-/** The words of lvs-run, which could not become the user or start the program. */
+/** True if lvs-run itself failed to switch user or to start the program. */
 function isHelperFailure(code: number | null, output: string): boolean {
   return code !== null && code >= 125 && code <= 127 && output.startsWith('lvs-run: ');
 }
 
-/** Waits until both pipes are read; one that somebody has taken along is not waited for. */
+/** Waits until both pipes are closed, with a timeout in case a child process keeps one open. */
 function waitForOutput(child: ChildProcess): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const timer = setTimeout(resolve, OUTPUT_TIMEOUT_MS);

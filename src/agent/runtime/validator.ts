@@ -1,22 +1,22 @@
 /**
- * What JSON from outside must look like before it is believed. A shape says what is wrong with a value, as a sentence with its
- * path, or undefined; unknown keys are let through, so that a newer lvsctl can speak to an older agent.
+ * A small validator for untrusted JSON. A schema returns a message with the path of the first problem, or undefined if
+ * the value is valid. Unknown keys are allowed, so that a newer lvsctl works with an older agent.
  */
 
 export type Schema<T> = {
   (value: unknown, path: string): string | undefined;
-  /** Carries the type only. */
+  /** Only carries the type; never set at run time. */
   readonly of?: T;
 };
 
 export type Infer<S> = S extends Schema<infer T> ? T : never;
 
-/** What came from outside is not what it must be. */
+/** Thrown when a value does not match its schema. */
 export class ValidationError extends Error {
   override name = 'ShapeError';
 }
 
-/** @throws ShapeError */
+/** @throws ValidationError */
 export function validate<T>(schema: Schema<T>, value: unknown, path: string): T {
   const problem = schema(value, path);
   if (problem !== undefined) throw new ValidationError(problem);
@@ -83,7 +83,7 @@ export function object<F extends Fields>(fields: F): Schema<{ readonly [K in key
   };
 }
 
-/** An object whose field `kind` says which of these shapes it has. */
+/** A discriminated union: the object's `kind` field selects the schema. */
 export function variant<M extends Readonly<Record<string, Schema<unknown>>>>(kinds: M): Schema<Infer<M[keyof M]>> {
   return (value, path) => {
     const kind = isObject(value) ? value['kind'] : undefined;

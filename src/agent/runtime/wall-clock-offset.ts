@@ -1,7 +1,10 @@
-/** Of the wall clock from the monotonic one: the same from one reading to the next, unless the wall clock was set. */
+/**
+ * Tracks the offset between the wall clock and the monotonic clock. The offset stays constant unless the wall clock is
+ * stepped, so converted timestamps are stable.
+ */
 import type { Clock } from '../kernel/clock.ts';
 
-/** What two readings of two clocks may lie apart; more, and one of them was set. */
+/** A smaller change in the offset is measurement jitter. A larger one means that the wall clock was stepped. */
 const CLOCK_STEP_MS = 100;
 
 export class WallClockOffset {
@@ -12,7 +15,7 @@ export class WallClockOffset {
     this.#clock = clock;
   }
 
-  /** @returns monotonic ms ⇒ ms since the epoch, as of now */
+  /** @returns a function that converts monotonic ms to epoch ms using the current offset */
   getConverter(): (ms: number) => number {
     const now = this.#clock.wall() - this.#clock.now();
     if (Math.abs(now - this.#offsetMs) > CLOCK_STEP_MS) this.#offsetMs = now;

@@ -7,7 +7,7 @@ import { reportConnections } from '../../../src/agent/api/connection-report.ts';
 const folder = mkdtempSync(join(tmpdir(), 'conn-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** As a kernel 6.1 prints it. */
+/** In the format of Linux 6.1. */
 const TABLE = `Pro FromIP   FPrt ToIP     TPrt DestIP   DPrt State       Expires PEName PEData
 TCP 0A4D01FE D2F0 0A4D0164 0050 0A4D0115 0050 ESTABLISHED     899
 TCP 0A4D01FE D2F2 0A4D0164 0050 0A4D0115 0050 FIN_WAIT        101
@@ -15,7 +15,7 @@ UDP 0A4D01FD D2F2 0A4D0164 0035 0A4D0116 0035 UDP             299
 TCP 2001:0db8:0000:0000:0000:0000:0000:0005 D2F2 2001:0db8:0000:0000:0000:0000:0000:0100 0050 2001:0db8:0000:0000:0000:0000:0000:0021 0050 ESTABLISHED     899
 `;
 
-it('groups the table by client, the busiest first, and says when it is not all of it', async () => {
+it('groups connections by client, busiest first, and flags a truncated report', async () => {
   const path = join(folder, 'ip_vs_conn');
   writeFileSync(path, TABLE);
   const whole = await reportConnections(path, 5);

@@ -25,14 +25,14 @@ const configWith = (metrics: MetricsConfig) =>
   }) as unknown as Config;
 const NONE: MetricsConfig = { port: null, interface: null, textfile: null };
 
-it('listens on the address of its interface, that of the last dip by itself, and nowhere unless it is told to', () => {
+it('listens only if a port is set, on the configured interface or else on the last DIP', () => {
   expect(getMetricsEndpoint(configWith(NONE), 'lb1')).toBeNull();
   expect(getMetricsEndpoint(configWith({ ...NONE, port: 9184 }), 'lb1')).toEqual({ address: '127.0.0.1', port: 9184 });
   expect(getMetricsEndpoint(configWith({ ...NONE, port: 9184, interface: 'eth0' }), 'lb1')?.address).toBe('127.0.0.7');
   expect(getMetricsEndpoint(configWith({ ...NONE, port: 9184 }), 'lb9')).toBeNull();
 });
 
-it('serves and writes what is configured now, for others to read, and tells once what does not work', async () => {
+it('serves metrics, writes a world-readable textfile, follows configuration changes and logs each error once', async () => {
   const journal = new Journal(
     () => {},
     () => 1,
@@ -57,7 +57,7 @@ it('serves and writes what is configured now, for others to read, and tells once
   }
 });
 
-it('leaves no file that would go on saying MASTER: not at a former path, and not when it stops', async () => {
+it('removes the stale textfile when the path changes and when it stops', async () => {
   const [former, later] = [join(folder, 'former.prom'), join(folder, 'later.prom')];
   let textfile = former;
   const stored = () => ({ self: 'lb1', config: configWith({ ...NONE, textfile }) });

@@ -1,4 +1,4 @@
-/** What comes over the control socket may be anything. */
+/** Tests the control socket with valid, invalid and random input. */
 import { connect } from 'node:net';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -12,7 +12,7 @@ const good = storedConfig(webTopology({ ports: [1, 2] }));
 beforeAll(() => agent.start());
 afterAll(() => agent.end());
 
-/** Sends bytes, closes our side, and gives back what comes until the other side closes. */
+/** Sends raw bytes, half-closes the connection, and returns everything received until the agent closes it. */
 function sendRaw(bytes: string | Uint8Array): Promise<string> {
   return new Promise((resolve, reject) => {
     let text = '';
@@ -61,7 +61,7 @@ describe('the control socket', () => {
     expect(response.json.error).toMatch(error);
   });
 
-  it('has metrics in the form that Prometheus reads', async () => {
+  it('serves metrics in Prometheus format', async () => {
     const response = await sendRaw('GET /v1/metrics HTTP/1.1\r\nHost: x\r\n\r\n');
     const [head = '', body = ''] = response.split('\r\n\r\n');
     expect(head).toMatch(/^HTTP\/1\.1 200 OK\r\n[\s\S]*Content-Type: text\/plain; version=0\.0\.4; charset=utf-8/);
@@ -72,7 +72,7 @@ describe('the control socket', () => {
     expect([...parseExposition(printed.join('')).keys()]).toEqual([...families.keys()]);
   });
 
-  it('answers a client that has closed its side already, and one of HTTP/1.0', async () => {
+  it('responds to a half-closed connection and to an HTTP/1.0 client', async () => {
     expect(await sendRaw('GET /v1/state HTTP/1.1\r\nHost: x\r\n\r\n')).toMatch(
       /^HTTP\/1\.1 200 OK\r\n[\s\S]*"schema":1/,
     );
@@ -81,12 +81,12 @@ describe('the control socket', () => {
     expect(JSON.parse(old.slice(old.indexOf('\r\n\r\n')))).toMatchObject({ schema: 1 });
   });
 
-  it('refuses with an HTTP answer what is no HTTP', async () => {
+  it('responds with status 400 to input that is not HTTP', async () => {
     expect(await sendRaw('\u0000\u0001\u0002\r\n\r\n')).toMatch(/^HTTP\/1\.1 400 Bad Request\r\n[\s\S]*"error":/);
     expect(await sendRaw(`GET /${'x'.repeat(100_000)} HTTP/1.1\r\n\r\n`)).toMatch(/^HTTP\/1\.1 400 /);
   });
 
-  it('survives any bytes', async () => {
+  it('survives arbitrary bytes', async () => {
     await fc.assert(
       fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), async (bytes) => {
         await sendRaw(bytes);
@@ -99,7 +99,7 @@ describe('the control socket', () => {
     expect((await agent.request('GET', '/v1/state')).status).toBe(200);
   });
 
-  it('survives any change to a configuration, and believes none that is misshapen', async () => {
+  it('survives arbitrary changes to a configuration and rejects invalid ones', async () => {
     await fc.assert(
       fc.asyncProperty(fc.nat(), fc.jsonValue(), async (at, value) => {
         const body = mutate(good, at, value);
@@ -112,7 +112,7 @@ describe('the control socket', () => {
     );
   });
 
-  it('streams events as lines, those kept first, then as they happen', async () => {
+  it('streams past events and then new events as JSON lines', async () => {
     await agent.request('PUT', '/v1/config', { ...good, generation: 100_000 });
     const seen: { seq: number; message: string }[] = [];
     const socket = connect(agent.socket);
@@ -138,7 +138,7 @@ function parseEventLines(text: string): { seq: number; message: string }[] {
     .map((line) => JSON.parse(line));
 }
 
-/** A copy in which the value at the n-th place, counted through the tree, is another. */
+/** Returns a copy in which the n-th value, in depth-first order, is replaced. */
 function mutate(whole: object, place: number, value: unknown): unknown {
   const places: [object, string][] = [];
   const copy = structuredClone(whole);

@@ -1,4 +1,4 @@
-/** The state stream of a whole agent, put together again as lvsctl does it. */
+/** Tests the state stream of a running agent, applying the patches as lvsctl does. */
 import { request } from 'node:http';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { AgentState } from '../../../src/model/status/agent-state.ts';
@@ -39,7 +39,7 @@ class Watcher {
   }
 }
 
-it('tells the state once and then what changes: the watcher knows what a new one is told', async () => {
+it('sends the full state and then patches that reproduce the current state', async () => {
   const watcher = new Watcher();
   await expect.poll(() => watcher.state?.ipvs.services[0]?.destinations.length).toBe(2);
   await agent.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ann' });
@@ -54,7 +54,7 @@ it('tells the state once and then what changes: the watcher knows what a new one
   watcher.end();
 });
 
-it.each(['x', '1', '', '1e9'])('is not given every %j ms', async (every) => {
+it.each(['x', '1', '', '1e9'])('rejects an interval of %j ms', async (every) => {
   const answer = await agent.request('GET', `/v1/state/stream?every=${every}`);
   expect(answer.status).toBe(400);
   expect(answer.json.error).toMatch(/every: expected a number from 250 to 60000/);

@@ -7,7 +7,10 @@ import { buildDesiredTable } from '../../../src/agent/ipvs/table/desired-table.t
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
-/** Three realservers of weights 1, 2 and 3, and what becomes of each whose weight the kernel has: null: it is not in the table. */
+/**
+ * Returns the initial states of three realservers (configured weights 1, 2 and 3), given their kernel weights. null
+ * means not in the table.
+ */
 async function getInitialStates(
   weights: readonly (number | null)[],
   { former: getPrevious = null, service = '' }: { former?: PreviousHealthLookup | null; service?: string } = {},
@@ -27,19 +30,19 @@ async function getInitialStates(
 
 const verdicts = (all: readonly InitialProbeState[]): HealthStatus[] => all.map(({ verdict }) => verdict);
 
-describe('what checks begin with', () => {
-  it('is what the kernel has when the agent starts; whoever is missing there had failed', async () => {
+describe('initial probe state', () => {
+  it('comes from the kernel at start-up, where a missing realserver counts as down', async () => {
     expect(verdicts(await getInitialStates([1, 0, null]))).toEqual(['up', 'down', 'down']);
   });
 
-  it('does not bring back whom on_fail has removed after a time', async () => {
+  it('does not restore a realserver that on_fail has removed after a delay', async () => {
     const [, , missing] = await getInitialStates([1, 2, null], {
       service: '    on_fail: { action: remove, after: 5m }\n',
     });
     expect(missing).toMatchObject({ verdict: 'down', forMs: 300_000 });
   });
 
-  it('is what was known before, after a change: a dead one stays dead, for as long as it has been', async () => {
+  it('keeps the previous status and its duration after a configuration change', async () => {
     const previous: Readonly<Record<string, ReturnType<PreviousHealthLookup>>> = {
       web1: { verdict: 'up', forMs: 7 },
       web2: { verdict: 'down', forMs: 9_000 },
@@ -48,7 +51,7 @@ describe('what checks begin with', () => {
     expect(all.map(({ verdict, forMs }) => [verdict, forMs])).toEqual([['up', 7], ['down', 9_000], ['unknown', 0]]); // biome-ignore format: a table
   });
 
-  it('is what the kernel has where no verdict was in yet', async () => {
+  it('comes from the kernel if there was no previous result', async () => {
     const all = await getInitialStates([1, 0, null], { former: () => ({ verdict: 'unknown', forMs: 0 }) });
     expect(verdicts(all)).toEqual(['up', 'down', 'unknown']);
   });

@@ -1,4 +1,4 @@
-/** Slow starts over a restart of the agent, where a check says which weight a realserver shall have. */
+/** Tests slow starts across an agent restart when a check sets the realserver's weight. */
 import { expect, it } from 'vitest';
 import { createServiceHealth } from '../../../src/agent/checks/health/service-health.ts';
 import { findCheckControlledWeights, resumeSlowStarts } from '../../../src/agent/checks/initial-service-state.ts';
@@ -22,7 +22,7 @@ const KERNEL = new Map([
   ['tcp 10.0.0.9:80 10.0.0.3:80', 0],
 ]);
 
-it('a slow start goes on from the weight in the kernel once the check has said where it leads', () => {
+it("resumes a slow start from the kernel's weight once the check reports the target weight", () => {
   const service = serviceWith('{ script: [/bin/weigh], sets_weight: true }');
   const adoptedWeights = findCheckControlledWeights(service, KERNEL);
   expect([...adoptedWeights]).toEqual([['web1', 20]]);
@@ -30,13 +30,13 @@ it('a slow start goes on from the weight in the kernel once the check has said w
   const beforeCheck = [{ name: 'web1', weight: 20 }];
   expect(resumeSlowStarts(health, service, adoptedWeights, beforeCheck, 101_000)).toBe(health);
   const afterCheck = [{ name: 'web1', weight: 60 }, { name: 'web2', weight: 60 }]; // biome-ignore format: one line
-  // a third of the weight: a third of the time
+  // A third of the target weight means that a third of the slow start has elapsed.
   expect([...resumeSlowStarts(health, service, adoptedWeights, afterCheck, 102_000).servingSince]).toEqual([
     ['web1', 92_000],
   ]);
   expect(resumeSlowStarts(health, service, adoptedWeights, afterCheck, 103_000)).toBe(health);
 });
 
-it('checks that say nothing of weights leave nothing to be found out', () => {
+it('finds no weights if no check sets one', () => {
   expect(findCheckControlledWeights(serviceWith('{ tcp: 80 }'), KERNEL).size).toBe(0);
 });

@@ -14,7 +14,7 @@ class CountingClock extends FakeClock {
   }
 }
 
-/** Probes that end when they are told to; their checks' interval is a second. */
+/** Starts probes with an interval of one second. They finish only when the test calls `pass`. */
 function startProber(count: number, check = '{ tcp: 80 }', random = () => 0.5) {
   const clock = new CountingClock();
   const open: ((result: ProbeResult) => void)[] = [];
@@ -38,7 +38,7 @@ function startProber(count: number, check = '{ tcp: 80 }', random = () => 0.5) {
     prober,
     plan,
     started: () => started,
-    /** Lets the probes that run pass, and what waits for them happen. */
+    /** Completes the running probes successfully and waits for their callbacks. */
     async pass(): Promise<void> {
       for (const settle of open.splice(0)) settle({ ok: true, latencyMs: 1 });
       await new Promise((resolve) => setImmediate(resolve));
@@ -46,14 +46,14 @@ function startProber(count: number, check = '{ tcp: 80 }', random = () => 0.5) {
   };
 }
 
-/** Spreads so many probes evenly over their first second. */
+/** Returns a random source that spreads `count` probes evenly over the first second. */
 function spreadEvenly(count: number): () => number {
   let drawn = 0;
   return () => drawn++ / count;
 }
 
 describe('the prober', () => {
-  it('wakes once for probes that are due nearly together, and keeps their pace', async () => {
+  it('coalesces probes that are due at nearly the same time and keeps their rate', async () => {
     const { clock, started, pass } = startProber(500, '{ tcp: 80 }', spreadEvenly(500));
     let wakes = 0;
     for (; clock.nextAtMs()! < 5_000; wakes++) {
@@ -69,7 +69,7 @@ describe('the prober', () => {
     ['no more than a few', 2_000, '{ tcp: 80 }', 32],
     ['by no more than a twentieth of their interval', 100, '{ tcp: 80, interval: 200ms, warmup: 1s }', 2],
     ['none that start a program', 100, '{ script: [/bin/true] }', 1],
-  ])('brings probes forward: %s', (_title, count, check, together) => {
+  ])('starts probes early: %s', (_title, count, check, together) => {
     const { clock, started } = startProber(count, check, spreadEvenly(count));
     clock.advance(0);
     expect(started()).toBe(together);
@@ -77,7 +77,7 @@ describe('the prober', () => {
     expect(started()).toBe(Math.min(count, 1_000));
   });
 
-  it('runs each probe at its pace, by one timer for those that are due together', async () => {
+  it('runs each probe at its interval, with one timer for probes that are due together', async () => {
     const { clock, started, pass } = startProber(100);
     clock.advance(500);
     expect(started()).toBe(100);
@@ -90,7 +90,7 @@ describe('the prober', () => {
     expect(started()).toBe(200);
   });
 
-  it('has a thousand under way at the most, and goes on when they end', async () => {
+  it('runs at most 1,000 probes at once and starts the rest when they finish', async () => {
     const { clock, started, pass } = startProber(1_500);
     clock.advance(600);
     expect(started()).toBe(1_000);
@@ -101,7 +101,7 @@ describe('the prober', () => {
     expect(clock.nextAtMs()).toBe(1_500);
   });
 
-  it('keeps no other check waiting for those that wait for silence', () => {
+  it('does not delay other probes behind UDP probes that expect no reply', () => {
     const { clock, prober, plan, started } = startProber(2_500, '{ udp: hello }');
     const others = buildProbePlan(
       storedConfig({ services: 1, realservers: 300, check: '{ tcp: 80 }', distinct: true }).config,
@@ -114,7 +114,7 @@ describe('the prober', () => {
     expect(started()).toBe(2_300);
   });
 
-  it('runs nothing more once it is stopped, and goes on with another plan', async () => {
+  it('runs no probes after stop, and resumes with a new plan', async () => {
     const { clock, prober, started, pass } = startProber(10);
     clock.advance(500);
     prober.stop();

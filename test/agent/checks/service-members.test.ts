@@ -42,7 +42,7 @@ function takeSnapshot() {
   return members.getSnapshot(service!);
 }
 
-/** Something has happened to the check of that kind of the first realserver. */
+/** Updates the state of web1's check of the given kind. */
 function change(kind: 'http' | 'file', to: Partial<CheckState>): void {
   const keys = members.getProbeKeys(service!.name, 'web1');
   const key = keys.find((candidate) => plan.probes.get(candidate)?.check.kind === kind)!;
@@ -53,8 +53,8 @@ const drain = (until: number | null): Override => {
   return { realserver: 'web1', service: null, weight: 0, owner: 'x', reason: null, since: 0, until };
 };
 
-describe('what policies see of realservers', () => {
-  it('is the same object while nothing that matters changes', () => {
+describe('member snapshot', () => {
+  it('keeps its identity while nothing relevant changes', () => {
     const before = takeSnapshot();
     change('http', { nextMs: 99, latencyMs: 3, contraryResults: 1 });
     clock.advance(5_000);
@@ -65,25 +65,25 @@ describe('what policies see of realservers', () => {
     ['a verdict', { verdict: 'down', sinceMs: 4, lastError: 'x' }, { verdict: 'down', sinceMs: 4, error: 'x' }],
     ['its time', { sinceMs: 4 }, { sinceMs: 4 }],
     ['a weight', { weight: 9 }, { weight: 9 }],
-  ])('follows %s', (_title, to, expected) => {
+  ])('reflects a change of %s', (_title, to, expected) => {
     takeSnapshot();
     change('http', to);
     expect(takeSnapshot().members[0]).toMatchObject(expected);
   });
 
-  it('tells a failure that is presumed from one that a check has found', () => {
+  it('distinguishes a presumed failure from one that a check reported', () => {
     change('http', { verdict: 'down' });
     expect(takeSnapshot().members[0]).toMatchObject({ isPresumed: true });
     change('http', { verdict: 'down', lastError: 'is refused' });
     expect(takeSnapshot().members[0]).toMatchObject({ isPresumed: false, error: 'is refused', isDeliberate: false });
   });
 
-  it('tells what somebody wants by a file from what has failed', () => {
+  it('marks a failing file check as deliberate', () => {
     change('file', { verdict: 'down', lastError: 'is not there' });
     expect(takeSnapshot().members[0]).toMatchObject({ verdict: 'down', isDeliberate: true });
   });
 
-  it('follows what operators say, and its end', () => {
+  it('applies overrides until they expire', () => {
     const before = takeSnapshot();
     overrides = [drain(clock.wall() + 1_000)];
     expect(takeSnapshot().members.map(({ weight }) => weight)).toEqual([0, 2]);

@@ -1,6 +1,6 @@
 /**
- * Drains, verdicts and policies together, against a kernel in memory: whatever happens in whatever order, with the agent started
- * anew at any moment, what must never happen does not.
+ * Property test of drains, health statuses and service policies against a fake kernel. The invariants must hold for any
+ * order of events, with agent restarts at any point.
  */
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
@@ -31,7 +31,7 @@ const SERVICES = [
   `    slow_start: 20s\n    quorum: { weight: 4, hysteresis: 1 }\n    sorry: { address: ${SORRY_ADDRESS}, mode: nat, quiesce: true }\n`,
 ];
 
-/** Everything of an agent but its probes, whose results the test decides. */
+/** Models the agent without its probes. The test sets the probe results. */
 class Model {
   readonly ipvs = new FakeIpvs();
   readonly clock = new FakeClock(1_000_000);
@@ -87,7 +87,7 @@ class Model {
     });
   }
 
-  /** @returns what the kernel was told */
+  /** @returns the changes applied to the kernel */
   async reconcile(): Promise<readonly IpvsChange[]> {
     this.#policies.evaluate();
     const inputs: TableInputs = {
@@ -112,7 +112,7 @@ class Model {
     return this.#policies.states((ms) => ms)[0]!;
   }
 
-  /** By address; what is not in the table does not stand here. */
+  /** Returns the kernel weights by address. Realservers that are not in the table are absent. */
   async weights(): Promise<ReadonlyMap<string, number>> {
     const [entry] = await this.ipvs.read();
     return new Map(entry?.destinations.map(({ destination }) => [destination.address, destination.weight]));
@@ -147,7 +147,7 @@ async function applyEvent(model: Model, happening: ModelEvent): Promise<void> {
   else model.clock.advance(happening.byMs);
 }
 
-/** All of them healthy for long, each with a connection. */
+/** Returns a model in which all realservers have finished slow start and have one connection each. */
 async function createStableModel(service: string): Promise<Model> {
   const model = new Model(service);
   await model.start();
@@ -166,7 +166,7 @@ function expectDrainsApplied({ overrides }: Model, now: Weights): void {
   for (const { realserver, weight } of overrides) if (weight === 0) expect(weightIn(now, realserver)).toBe(0);
 }
 
-/** But for what an operator says, and what nearly all failed for at once. */
+/** Overrides and fail-open are exempt from slow start. */
 function expectSlowStart({ overrides, state }: Model, before: Weights, now: Weights): void {
   if (state.failOpen !== null) return;
   const begun = NAMES.filter((name) => weightIn(before, name) === 0);
@@ -174,7 +174,7 @@ function expectSlowStart({ overrides, state }: Model, before: Weights, now: Weig
     expect(weightIn(now, name)).toBeLessThanOrEqual(1);
 }
 
-/** A realserver with connections is never taken away, and so never made anew. */
+/** A realserver with connections is never deleted or re-created. */
 function expectConnectionsKept(changes: readonly IpvsChange[]): void {
   const isOfRealserver = (change: IpvsChange): boolean =>
     'destination' in change && !destinationKey(change.destination).startsWith(SORRY_ADDRESS);
@@ -187,7 +187,7 @@ function expectSorryExclusive({ state: { sorry } }: Model, now: Weights): void {
 }
 
 describe.each(SERVICES)('with %j', (service) => {
-  it('drains win, weights rise slowly, connections are kept, one kind of server serves, and then nothing is left to do', async () => {
+  it('honours drains and slow start, keeps connections, never mixes the sorry server with realservers, and converges', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(modelEvent, { maxLength: 60, size: 'max' }), async (events) => {
         const model = await createStableModel(service);
@@ -201,7 +201,8 @@ describe.each(SERVICES)('with %j', (service) => {
           expectDrainsApplied(model, now);
           expectSlowStart(model, before, now);
           expectSorryExclusive(model, now);
-          // what leaves without connections goes with the second look, which only a sorry server does here
+          // A destination without connections is removed in the second pass. Here that applies only to the sorry
+          // server.
           expectConnectionsKept(await model.reconcile());
           expect(await model.reconcile()).toEqual([]);
         }

@@ -7,12 +7,12 @@ import { storedConfig } from '../stored-config-fixture.ts';
 const files = globSync('inventory/topologies/*.yaml', { cwd: resolve(import.meta.dirname, '../../..') });
 const read = (file: string) => storedConfig(readFileSync(resolve(import.meta.dirname, '../../..', file), 'utf8'));
 
-describe('a configuration', () => {
-  it.each(files.filter((file) => basename(file) !== 'full.yaml'))('of %s is accepted', (file) => {
+describe('configuration schema', () => {
+  it.each(files.filter((file) => basename(file) !== 'full.yaml'))('accepts %s', (file) => {
     expect(storedConfigSchema(read(file), 'config')).toBeUndefined();
   });
 
-  it('with a check that cannot take the way of clients is refused by its name', () => {
+  it('rejects via: vip for a check kind that does not support it, and names the check', () => {
     const damaged = JSON.parse(
       JSON.stringify(read('inventory/topologies/dr.yaml')).replaceAll('"via":"rip"', '"via":"vip"'),
     );
@@ -23,7 +23,7 @@ describe('a configuration', () => {
     );
   });
 
-  /** Every place in a value, as a list of keys. */
+  /** Returns the path of every nested value, as a list of keys. */
   function listPaths(value: unknown, at: readonly string[] = []): (readonly string[])[] {
     if (typeof value !== 'object' || value === null) return [at];
     return [at, ...Object.entries(value).flatMap(([key, inner]) => listPaths(inner, [...at, key]))];
@@ -33,7 +33,7 @@ describe('a configuration', () => {
     .map((path) => path.join('.'))
     .filter((path) => /\.0\./.test(path));
 
-  it.each(paths)('with something else as %s is refused by its place', (path) => {
+  it.each(paths)('rejects an invalid value at %s and names its path', (path) => {
     const keys = path.split('.');
     for (const junk of [undefined, {}, -1, 1e308, [[]], '']) {
       const damaged = structuredClone(read('inventory/topologies/nat.yaml'));
@@ -51,7 +51,7 @@ describe('a configuration', () => {
     ['files[0].weight: expected a whole number', { files: [{ path: '/hold' }] }],
     ['services[0].weight: expected a whole number', { services: [{ name: 'http', weight: 0.5 }] }],
     ['interfaces[0].name: expected a name', { interfaces: [{ name: '', weight: 0 }] }],
-  ])('with a tracker that is none is refused: %s', (message, track) => {
+  ])('rejects an invalid tracker: %s', (message, track) => {
     const damaged = structuredClone(read('inventory/topologies/nat.yaml'));
     const [instance] = damaged.config.instances;
     Object.assign(instance!, { track: { ...instance!.track, ...track } });
@@ -64,14 +64,14 @@ describe('a configuration', () => {
     ['sendHex: expected bytes', { kind: 'udp', sendHex: '303', expectHex: null }],
     ['expectHex: expected bytes', { kind: 'udp', sendHex: '30', expectHex: 'x' }],
     ['run: expected', { kind: 'script', run: [], setsWeight: false, user: 'nobody' }],
-  ])('with a check that cannot be made is refused: %s', (message, check) => {
+  ])('rejects an invalid check: %s', (message, check) => {
     const damaged = structuredClone(read('inventory/topologies/nat.yaml'));
     const [destination] = damaged.config.services[0]!.realservers;
     Object.assign(destination!, { checks: [{ ...destination!.checks[0], ...check }] });
     expect(storedConfigSchema(damaged, 'config')).toContain(`checks[0].${message}`);
   });
 
-  it('with a key that is none is refused, and nothing of it is told', () => {
+  it('rejects an invalid HMAC key without revealing it', () => {
     const damaged = structuredClone(read('inventory/topologies/nat.yaml'));
     Object.assign(damaged.config.instances[0]!, {
       hmac: { key: { source: 'literal', value: 's3cret' }, mode: 'enforce' },
@@ -81,7 +81,7 @@ describe('a configuration', () => {
     expect(problem).not.toContain('s3cret');
   });
 
-  it('with an IPv6 instance whose source is found out on the director is accepted', () => {
+  it('accepts an IPv6 instance whose source address is determined on the director', () => {
     const six = storedConfig(`cluster: six
 directors: { lb1: { dip: { eth1: [10.0.0.1, "2001:db8::1"] } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 vrrp: { one: { vrid: 1, vips: ["2001:db8::9"], prefer: [lb1, lb2], transport: multicast } }
@@ -90,18 +90,18 @@ vrrp: { one: { vrid: 1, vips: ["2001:db8::9"], prefer: [lb1, lb2], transport: mu
     expect(storedConfigSchema(six, 'config')).toBeUndefined();
   });
 
-  it('of a newer lvsctl, with keys that are not known here, is accepted', () => {
+  it('accepts unknown keys from a newer lvsctl', () => {
     const dr = read('inventory/topologies/dr.yaml');
     expect(storedConfigSchema({ ...dr, more: 1, config: { ...dr.config, novelty: [] } }, 'config')).toBeUndefined();
   });
 
-  it('with a pattern that is none is refused', () => {
+  it('rejects an invalid regular expression', () => {
     const dr = structuredClone(read('inventory/topologies/dr.yaml'));
     Object.assign(dr.config.services[0]!.realservers[0]!.checks[0]!, { body: '(' });
     expect(storedConfigSchema(dr, 'config')).toMatch(/checks\[0\]\.body: expected a regular expression$/);
   });
 
-  it('does not take what every object has for a key of its own', () => {
+  it('rejects an inherited object property as a check kind', () => {
     const dr = structuredClone(read('inventory/topologies/dr.yaml'));
     Object.assign(dr.config.services[0]!.realservers[0]!.checks[0]!, { kind: 'constructor' });
     expect(storedConfigSchema(dr, 'config')).toMatch(/\.kind: expected tcp or ping/);

@@ -1,4 +1,4 @@
-/** Two directors that see services differently: who is left to whom, whatever they see and in whatever order they hear of it. */
+/** Tests automatic step-down with two directors, for any combination of reachability and any message timing. */
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import type { Reachability } from '../../../src/agent/checks/health/reachability.ts';
@@ -12,7 +12,7 @@ import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
 const VIP = '10.77.1.100';
-/** Looks, one a second: what others say counts for three. */
+/** Number of evaluations, one per second. It exceeds the 3 s for which a peer message counts. */
 const FOUND_AFTER = 4;
 
 class Pair {
@@ -27,7 +27,7 @@ class Pair {
     this.second();
   }
 
-  /** Each tells what it sees, and judges. */
+  /** Advances one second, in which both directors broadcast their reachability and evaluate. */
   second(isLost = false): void {
     this.clock.advance(1_000);
     for (const director of this.both) if (!isLost) director.broadcast();
@@ -38,7 +38,7 @@ class Pair {
     for (let second = 0; second < count; second++) this.second();
   }
 
-  /** Whoever was told to yield does so, to the other one, if that is not held. */
+  /** Moves the MASTER role if the MASTER is stepping down and the other director is not held. */
   handOver(): void {
     const [master, backup] = this.lb1.state === 'MASTER' ? [this.lb1, this.lb2] : [this.lb2, this.lb1];
     const isHeld = backup.stepDown.deferrals.length > 0;
@@ -50,10 +50,9 @@ class Pair {
 class Director {
   reachability: Reachability = 'well';
   state: 'MASTER' | 'BACKUP' = 'BACKUP';
-  /** To yield. */
   isSteppingDown = false;
   stepDowns = 0;
-  /** Of an earlier release, it says nothing of what it sees. */
+  /** Simulates an older release, which does not report reachability. */
   isOld = false;
   readonly lines: string[] = [];
   readonly stepDown: AutomaticStepDown;
@@ -85,7 +84,7 @@ class Director {
     });
   }
 
-  /** What fails was seen to fail for a while before it counts (src/agent/checks/health/reachability.ts). */
+  /** As in the real agent, reachability becomes `failing` only after the failure has lasted for a while. */
   observe(reachability: Reachability): void {
     this.#failed = reachability === 'failing' ? this.#failed + 1 : 0;
     this.reachability = reachability === 'failing' && this.#failed <= FOUND_AFTER ? 'poor' : reachability;
@@ -102,8 +101,8 @@ class Director {
   }
 }
 
-describe('the director that sees less', () => {
-  it('yields to the one that sees more, and does not take the role again while that is so', () => {
+describe('a director whose checks fail', () => {
+  it('steps down for a healthier peer and stays BACKUP while its checks fail', () => {
     const pair = new Pair();
     const { lb1, lb2 } = pair;
     lb1.reachability = 'failing';
@@ -123,7 +122,7 @@ describe('the director that sees less', () => {
     expect(lb1.stepDown.deferrals).toEqual([]);
   });
 
-  it('stays where the other one sees no more, says nothing of it, has another configuration or is silent', () => {
+  it('stays MASTER if the peer is also unhealthy, runs an older release, has another configuration or is silent', () => {
     const countStepDowns = (change: (pair: Pair) => void, messageOverrides: Partial<PeerMessage> = {}): number => {
       const pair = new Pair();
       change(pair);
@@ -147,7 +146,7 @@ describe('the director that sees less', () => {
     expect(countStepDowns(({ lb1 }) => void Object.assign(lb1, { state: 'BACKUP' }))).toBe(0);
   });
 
-  it('never yields together with the other one, nor often, whatever they see', () => {
+  it('never steps down together with its peer, and at most once per five minutes', () => {
     const step = fc.record({
       lb1: fc.constantFrom<Reachability>('well', 'poor', 'failing', 'failing'),
       lb2: fc.constantFrom<Reachability>('well', 'poor', 'failing', 'failing'),

@@ -1,4 +1,4 @@
-/** The supervisor's half of a hand-over: a real control socket, a kernel in memory, the VRRP process in the test's hand. */
+/** Tests the supervisor's part of a hand-over, with a real control socket, a fake kernel and a fake VRRP process. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -12,7 +12,7 @@ import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 let agent: AgentFixture;
 let vrrp: FakeVrrp;
 const RELAY = { type: 'relay', instance: 'public', to: '10.77.1.12' } as const;
-/** The instance's: the last of the reserved range. */
+/** The relay service of the instance, which uses the last mark of the reserved range. */
 const KEY = `fwm ${0x4c56_ffff}`;
 const KERNEL = { sloppy_tcp: '0', sync_persist_mode: '0', expire_nodest_conn: '0', sync_threshold: '2 50' };
 const MARKS = [{ address: '10.77.1.100', protocol: 'tcp', port: 80, mark: 0x4c56_ffff, midstream: true }];
@@ -48,7 +48,7 @@ async function prepareRelay(): Promise<void> {
 }
 
 describe('the new MASTER', () => {
-  it('has marks, service and settings of the relay before it takes over, and shows none of them as a service', async () => {
+  it("sets up the relay's marks, IPVS service and sysctls before taking over, and hides that service from the state", async () => {
     await prepareRelay();
     expect(await keys()).toContain(KEY);
     expect(agent.firewall.rules).toEqual(MARKS);
@@ -60,7 +60,7 @@ describe('the new MASTER', () => {
     expect((await agent.state()).ipvs.services.map(({ name }) => name)).toEqual(['http']);
   });
 
-  it('has the kernel forget connections that have ended first: their ports may be used again', async () => {
+  it('expires closed connections first, because their ports may be reused', async () => {
     await prepareRelay();
     expect(agent.closed.requests).toEqual([
       {
@@ -74,7 +74,7 @@ describe('the new MASTER', () => {
     ]);
   });
 
-  it('ends it when the role goes elsewhere, with all that is left of it', async () => {
+  it('removes the relay, despite its connections, when it loses the MASTER role', async () => {
     await prepareRelay();
     sendTransition('MASTER');
     agent.ipvs.setCounters(KEY, '10.77.1.12:0', { active: 4 });
@@ -83,11 +83,11 @@ describe('the new MASTER', () => {
     await eventually(settings).toEqual(KERNEL);
     expect((await agent.state()).relays).toBeUndefined();
     expect((await agent.state()).ipvs.leaving).toEqual([]);
-    // it may take the role again
+    // The marks stay, because this director may become MASTER again.
     expect(agent.firewall.rules).toEqual(MARKS);
   });
 
-  it('ends it when told to', async () => {
+  it('ends the relay on request', async () => {
     await prepareRelay();
     const answer = await agent.request('POST', '/v1/relay/end', { instance: 'public' });
     expect(answer).toMatchObject({ status: 200, json: { ended: 1 } });
@@ -95,7 +95,7 @@ describe('the new MASTER', () => {
     expect((await agent.request('POST', '/v1/relay/end', { instance: 'public' })).json.ended).toBe(0);
   });
 
-  it('goes on with it after a restart', async () => {
+  it('keeps the relay after a restart', async () => {
     await prepareRelay();
     sendTransition('MASTER');
     await agent.restart();
@@ -104,7 +104,7 @@ describe('the new MASTER', () => {
     expect(await keys()).toContain(KEY);
   });
 
-  it('lets go of what a process before it left, though nothing of it is kept on the disk', async () => {
+  it('removes a relay left by a previous process, even though no file records it', async () => {
     await prepareRelay();
     expect(readFileSync(join(agent.folder, 'table.json'), 'utf8')).not.toContain('fwm');
     await agent.stop();
@@ -113,7 +113,7 @@ describe('the new MASTER', () => {
     await eventually(keys).not.toContain(KEY);
   });
 
-  it('does not go on with one whose time is over, and puts the settings back', async () => {
+  it('removes an expired relay after a restart and restores the sysctls', async () => {
     await prepareRelay();
     await agent.stop();
     const path = join(agent.folder, 'relays.json');
@@ -124,7 +124,7 @@ describe('the new MASTER', () => {
     await eventually(settings).toEqual(KERNEL);
   });
 
-  it('says at once that it may take over when there is nothing to relay', async () => {
+  it('reports relay-ready immediately if there is nothing to relay', async () => {
     report({});
     vrrp.send({ ...RELAY, to: '10.77.1.99' });
     vrrp.send({ ...RELAY, to: 'nonsense' });
@@ -132,7 +132,7 @@ describe('the new MASTER', () => {
     expect([settings(), await keys()]).toEqual([KERNEL, ['tcp 10.77.1.100:80']]);
   });
 
-  it('does not let the kernel take connections in the middle without the marks that tell which are relayed', async () => {
+  it('does not enable sloppy_tcp if the relay marks cannot be installed', async () => {
     agent.firewall.failure = new KernelError({
       operation: 'mark packets',
       target: '',
@@ -146,7 +146,7 @@ describe('the new MASTER', () => {
     expect((await agent.state()).ipvs.inSync).toBe(true);
   });
 
-  it('says so, too, when the kernel refuses: to wait longer would not help', async () => {
+  it('reports relay-ready even if the kernel rejects the relay, because waiting would not help', async () => {
     agent.ipvs.loaded = false;
     report({});
     vrrp.send(RELAY);
@@ -157,8 +157,8 @@ describe('the new MASTER', () => {
 describe('the old MASTER', () => {
   const ends = (): number => vrrp.received.filter(({ type }) => type === 'end-lame-duck').length;
 
-  it('tells the others of every connection that passes it, until no connection of its addresses is left', async () => {
-    // one that lives: connections of a dead one have a setting of their own
+  it('syncs every relayed connection until its VIPs have no connections left', async () => {
+    // Use a healthy realserver, because connections to a failed one change another sysctl.
     const { port } = await agent.realserver(1);
     await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [port] }), { generation: 2 }));
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 1 });
@@ -177,7 +177,7 @@ describe('the old MASTER', () => {
     await eventually(settings).toEqual(KERNEL);
   });
 
-  it('is MASTER of its addresses until somebody takes them, and says what came of it', async () => {
+  it('stays MASTER until a peer takes over, and logs the outcome', async () => {
     report({ state: 'MASTER', handingOver: { since: 1, deadline: 2, cause: 'x' } });
     await eventually(async () => (await agent.state()).vrrp.instances[0]?.handingOver?.cause).toBe('x');
     vrrp.send({ type: 'hand-over', instance: 'public', outcome: 'kept', cause: 'nobody took it' });
@@ -185,7 +185,7 @@ describe('the old MASTER', () => {
     await eventually(events).toContain('public is still MASTER here: nobody took it');
   });
 
-  it('passes on what an operator says to the VRRP process', async () => {
+  it('forwards operator requests to the VRRP process', async () => {
     report({ state: 'MASTER' });
     await eventually(async () => (await agent.state()).vrrp.instances.length).toBe(1);
     for (const [path, type] of [
@@ -199,7 +199,7 @@ describe('the old MASTER', () => {
   });
 });
 
-it('a table that is to be flushed at the end is there until the VRRP process has given its roles away', async () => {
+it('on_stop: flush keeps the table until the VRRP process has handed over its roles', async () => {
   const flushing = webTopology({ ports: [1], top: 'ipvs: { on_stop: flush }' });
   await agent.request('PUT', '/v1/config', storedConfig(flushing, { generation: 2 }));
   writeFileSync(join(agent.folder, 'handover'), '');

@@ -20,7 +20,7 @@ let folder: string;
 let clock: FakeClock;
 let lines: string[];
 let sent: ToVrrp[];
-/** Directors that have told the generation. */
+/** Entries of the form `<director> <generation>` that the peers have reported. */
 let upToDatePeers: Set<string>;
 let formerAt: number | null;
 
@@ -56,8 +56,8 @@ const keyId = (): number | null | undefined => {
   return state === undefined ? undefined : (getSigningKey(state)?.id ?? null);
 };
 
-describe('another key', () => {
-  it('is signed with when all others have told that they have it, and the former is forgotten a minute later', () => {
+describe('key change', () => {
+  it('signs with the new key once all peers have it, and retires the old key a minute later', () => {
     const rotation = createRotation();
     rotation.configure(config(1, signed(1)));
     rotation.configure(config(2, signed(2)));
@@ -79,7 +79,7 @@ describe('another key', () => {
     expect(lines.at(-1)).toContain('public believes no former kind of advertisement any more');
   });
 
-  it('leaves the former believed for as long as it is heard', () => {
+  it('accepts the old key while advertisements still use it', () => {
     const rotation = createRotation();
     rotation.configure(config(1, signed(1)));
     upToDatePeers.add('b 2');
@@ -94,7 +94,7 @@ describe('another key', () => {
     expect(onDisk()?.former).toEqual([]);
   });
 
-  it('leaves it for ten minutes where a speaker is changed by hand', () => {
+  it('accepts the old key for ten minutes if there is an unmanaged VRRP peer', () => {
     const rotation = createRotation();
     const more = { foreignPeers: [address('10.9.0.14')] };
     rotation.configure(config(1, signed(1, more)));
@@ -109,7 +109,7 @@ describe('another key', () => {
     expect(onDisk()?.former).toEqual([]);
   });
 
-  it('is told as an alarm when it does not come about', () => {
+  it('raises an alarm if the rotation does not finish', () => {
     const rotation = createRotation();
     rotation.configure(config(1, signed(1)));
     rotation.configure(config(2, signed(2)));
@@ -121,7 +121,7 @@ describe('another key', () => {
     ]);
   });
 
-  it('survives a restart at any moment, also one between the configuration and the file', () => {
+  it('survives a restart at any point, even between saving the configuration and hmac.json', () => {
     createRotation().configure(config(1, signed(1)));
     const again = createRotation();
     again.configure(config(2, signed(2)));
@@ -136,7 +136,7 @@ describe('another key', () => {
     expect(keyId()).toBe(2);
   });
 
-  it('that is refused and rolled back goes nowhere', () => {
+  it('keeps the old key if the new configuration is rolled back', () => {
     const rotation = createRotation();
     rotation.configure(config(1, signed(1)));
     rotation.configure(config(2, signed(2)));
@@ -146,7 +146,7 @@ describe('another key', () => {
 });
 
 describe('signing', () => {
-  it('begins when all others have told that they have it, also after an upgrade that brought it', () => {
+  it('starts once all peers have the configuration, even if hmac.json does not exist yet', () => {
     writeFileSync(paths().lastGood, JSON.stringify(config(1, instance())));
     const rotation = createRotation();
     rotation.configure(config(2, signed(2)));
@@ -156,12 +156,12 @@ describe('signing', () => {
     expect(keyId()).toBe(2);
   });
 
-  it('of a new instance begins at once', () => {
+  it('starts immediately for a new instance', () => {
     createRotation().configure(config(1, signed(1)));
     expect([keyId(), onDisk()?.former]).toEqual([1, []]);
   });
 
-  it('ends when all others have told that they have it', () => {
+  it('stops once all peers have the configuration without a key', () => {
     const rotation = createRotation();
     rotation.configure(config(1, signed(1)));
     rotation.configure(config(2, instance()));
@@ -172,8 +172,8 @@ describe('signing', () => {
   });
 });
 
-describe('the file', () => {
-  it("is its owner's only, and no line tells a key", () => {
+describe('hmac.json', () => {
+  it('is readable only by its owner, and keys are never logged', () => {
     const rotation = createRotation();
     rotation.configure(config(1, signed(1)));
     rotation.configure(config(2, signed(2)));
@@ -182,7 +182,7 @@ describe('the file', () => {
     expect(lines.join()).not.toContain('0a0a');
   });
 
-  it('that is damaged is told, and what the configuration says holds', () => {
+  it('is ignored with an error if corrupt, and the configured key is used', () => {
     writeFileSync(paths().hmacState, '{"public":{"wanted":{"mode":"enforce","key":"s3cret"}}}');
     createRotation().configure(config(1, signed(1)));
     expect(lines[0]).toContain('how advertisements were signed is not known: ');
@@ -190,7 +190,7 @@ describe('the file', () => {
     expect(keyId()).toBe(1);
   });
 
-  it('forgets instances that have gone', () => {
+  it('drops instances that were removed from the configuration', () => {
     const rotation = createRotation();
     rotation.configure(config(1, signed(1)));
     rotation.configure({ ...config(2, signed(1)), config: configuration([]) });

@@ -1,4 +1,6 @@
-/** Real files in a folder of the test; the clock is a fake one, so that only inotify can have told what is seen without it. */
+/**
+ * Uses real files and a fake clock. A change that is detected without advancing the clock must have come from inotify.
+ */
 import { chmodSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,14 +33,14 @@ afterEach(() => {
 
 const waitForState = (path: string, state: string): Promise<void> =>
   vi.waitFor(() => expect(files.states()[path]).toBe(state), { timeout: 5_000 });
-/** What it sees only when it looks by itself. */
+/** Waits for a change that only polling can detect. */
 async function waitForStateAfterPoll(path: string, state: string): Promise<void> {
   clock.advance(5_000);
   await waitForState(path, state);
 }
 
 describe('a tracked file', () => {
-  it('is down while it exists, and the kernel tells', async () => {
+  it('is down while it exists, detected through inotify', async () => {
     const hold = join(folder, 'hold');
     files.configure([hold]);
     expect(files.states()).toEqual({ [hold]: 'unknown' });
@@ -59,7 +61,7 @@ describe('a tracked file', () => {
     );
   });
 
-  it('that exists already is told at once', async () => {
+  it('is reported immediately if it already exists', async () => {
     const hold = join(folder, 'hold');
     writeFileSync(hold, '');
     files.configure([hold]);
@@ -67,7 +69,7 @@ describe('a tracked file', () => {
     expect(lines).toEqual([`<4>file ${hold} exists kind=tracker file=${hold}\n`]);
   });
 
-  it('is found in a folder that comes later, goes, and comes again as another', async () => {
+  it('is detected in a folder that is created later, removed and re-created', async () => {
     const inside = join(folder, 'later');
     const hold = join(inside, 'hold');
     files.configure([hold]);
@@ -83,7 +85,7 @@ describe('a tracked file', () => {
     }
   });
 
-  it('may be a link whose target comes and goes', async () => {
+  it('can be a symlink whose target appears later', async () => {
     const [hold, target] = [join(folder, 'hold'), join(folder, 'target', 'x')];
     symlinkSync(target, hold);
     files.configure([hold]);
@@ -93,7 +95,7 @@ describe('a tracked file', () => {
     await waitForStateAfterPoll(hold, 'down');
   });
 
-  it('that cannot be looked at stays what it was, told once', async () => {
+  it('keeps its state if stat fails, and the error is logged once', async () => {
     const hold = join(folder, 'x'.repeat(300));
     files.configure([hold]);
     await vi.waitFor(() => expect(files.problems()[hold]).toMatch(/ENAMETOOLONG/));
@@ -102,7 +104,7 @@ describe('a tracked file', () => {
     expect(onChange).not.toHaveBeenCalled();
   });
 
-  it('is forgotten when it is no longer tracked; what stays goes on', async () => {
+  it('is dropped when no longer tracked, while other files keep their state', async () => {
     const [one, two] = [join(folder, 'one'), join(folder, 'two')];
     files.configure([one, two]);
     await waitForState(two, 'up');
@@ -117,7 +119,7 @@ describe('a tracked file', () => {
     expect(clock.nextAtMs()).toBeUndefined();
   });
 
-  it('does not mind what else happens in its folder', async () => {
+  it('is not affected by other changes in its folder', async () => {
     const hold = join(folder, 'hold');
     files.configure([hold]);
     await waitForState(hold, 'up');

@@ -38,7 +38,7 @@ function createTracker() {
   return { clock, runs, lines, onChange, scripts: new TrackedScripts({ clock, journal, run, onChange }) };
 }
 
-it('runs at once, then at its interval, never two at a time', async () => {
+it('runs a script immediately and then at its interval, without overlapping runs', async () => {
   const { clock, runs, scripts } = createTracker();
   scripts.configure([script()]);
   expect(runs).toHaveLength(1);
@@ -54,7 +54,7 @@ it('runs at once, then at its interval, never two at a time', async () => {
   expect(runs).toHaveLength(3);
 });
 
-it('tells each change once, with its cause', async () => {
+it('logs each state change once, with its cause', async () => {
   const { clock, runs, scripts, onChange, lines } = createTracker();
   scripts.configure([script()]);
   for (const problem of [undefined, undefined, 'ended with 1', 'ended with 1', 'ended with 1']) {
@@ -69,7 +69,7 @@ it('tells each change once, with its cause', async () => {
   ]);
 });
 
-it('goes on with what stays, ends what goes, and starts anew what has changed', async () => {
+it('keeps unchanged scripts running, stops removed ones and restarts changed ones', async () => {
   const { clock, runs, scripts } = createTracker();
   scripts.configure([script(), script({ name: 'other' })]);
   await runs[0]!.end();
@@ -97,21 +97,24 @@ it.each<[TrackScriptConfig['start'], string, string]>([
   ['up', '-+-', '?uu'],
   ['down', '-+', 'dd'],
   ['down', '+-+', '?dd'],
-])('that starts %s says nothing until the runs %s have settled it: %s', async (start, results, expected) => {
-  const { clock, runs, scripts } = createTracker();
-  scripts.configure([script({ start, rise: 3 })]);
-  expect(scripts.states()).toEqual({ nginx: 'unknown' });
-  let seen = '';
-  for (const result of results) {
-    await runs.at(-1)!.end(result === '+' ? undefined : 'ended with 1');
-    clock.advance(1_000);
-    const { nginx } = scripts.states();
-    seen += nginx === 'unknown' ? '?' : nginx?.[0];
-  }
-  expect(seen).toBe(expected);
-});
+])(
+  'with start %s and results %s, reports unknown until the state is confirmed: %s',
+  async (start, results, expected) => {
+    const { clock, runs, scripts } = createTracker();
+    scripts.configure([script({ start, rise: 3 })]);
+    expect(scripts.states()).toEqual({ nginx: 'unknown' });
+    let seen = '';
+    for (const result of results) {
+      await runs.at(-1)!.end(result === '+' ? undefined : 'ended with 1');
+      clock.advance(1_000);
+      const { nginx } = scripts.states();
+      seen += nginx === 'unknown' ? '?' : nginx?.[0];
+    }
+    expect(seen).toBe(expected);
+  },
+);
 
-it('tells at the first result why one fails that starts down, and knows it as long as it does', async () => {
+it('logs the first failure of a script that starts down, and reports the error until it recovers', async () => {
   const { clock, runs, scripts, lines } = createTracker();
   scripts.configure([script({ start: 'down', rise: 1 })]);
   await runs[0]!.end('x is not run as root: others than root can change /tmp');

@@ -40,7 +40,7 @@ function createController(firewall: Firewall, more: Partial<IpvsControllerOption
   });
 }
 
-it('mends within a second what somebody else has done to the table, and says so', async () => {
+it('repairs and logs an external change to the table within one second', async () => {
   const clock = new FakeClock();
   const ipvs = new FakeIpvs();
   const lines: string[] = [];
@@ -54,7 +54,7 @@ it('mends within a second what somebody else has done to the table, and says so'
   };
   const controller = createController(new FakeFirewall(), { clock, ipvs, journal, onReconciled: onCompared });
   await controller.start(storedConfig(webTopology({ ports: [80, 80] })));
-  // at the start, and in the first turn
+  // One reconciliation at start-up, and the first periodic one.
   await expect.poll(() => reconcileCount).toBe(2);
   const wanted = await ipvs.read();
   expect(wanted).toHaveLength(1);
@@ -65,7 +65,7 @@ it('mends within a second what somebody else has done to the table, and says so'
   await controller.stop(false);
 });
 
-it('has started although the firewall has not answered, where no service needs its marks', async () => {
+it('starts without waiting for the firewall if no service needs marks', async () => {
   const never = () => new Promise<never>(() => {});
   const controller = createController({ apply: never, read: never, hasExactly: never });
   await controller.start(storedConfig(webTopology({ ports: [80] })));

@@ -6,7 +6,7 @@ import { FakeFirewall } from '../kernel/fakes/fake-firewall.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
-/** The kernel takes at least 1024 bytes for the backup daemon, whatever it was told (net/netfilter/ipvs/ip_vs_sync.c). */
+/** The kernel raises the backup daemon's maxlen to at least 1024 bytes (net/netfilter/ipvs/ip_vs_sync.c). */
 class RoundingIpvs extends FakeIpvs {
   readonly log: string[] = [];
 
@@ -31,7 +31,7 @@ const configWith = (top = '') => storedConfig(webTopology({ ports: [80], top }))
 const STARTED = ['start master eth1 64', 'start backup eth1 64'];
 
 describe('the sync daemons', () => {
-  it('are started once, whatever the kernel makes of their figures, and adopted by the next agent', async () => {
+  it('start once, even if the kernel rounds their parameters, and are adopted by the next agent', async () => {
     const ipvs = new RoundingIpvs();
     const first = new IpvsSettings(ipvs, new FakeFirewall());
     for (let round = 0; round < 3; round++) expect(await first.reconcile(configWith(), 'lb1')).toEqual([]);
@@ -39,7 +39,7 @@ describe('the sync daemons', () => {
     expect(ipvs.log).toEqual(STARTED);
   });
 
-  it('are started anew when the configuration wants another figure, and stopped when it wants none', async () => {
+  it('restart when their parameters change, and stop when sync is disabled', async () => {
     const ipvs = new RoundingIpvs();
     const one = new IpvsSettings(ipvs, new FakeFirewall());
     await one.reconcile(configWith(), 'lb1');
@@ -49,7 +49,7 @@ describe('the sync daemons', () => {
     expect(await ipvs.daemons()).toEqual([]);
   });
 
-  it('are told as they run: both, the one that could be started, none, or that none are wanted', async () => {
+  it('are reported as both running, one running, none running, or not needed', async () => {
     const ipvs = new RoundingIpvs();
     const one = new IpvsSettings(ipvs, new FakeFirewall());
     await one.reconcile(configWith(), 'lb1');
@@ -65,7 +65,7 @@ describe('the sync daemons', () => {
     expect(one.sync).toBeNull();
   });
 
-  it('are started again when somebody has stopped them', async () => {
+  it('restart after another program has stopped them', async () => {
     const ipvs = new RoundingIpvs();
     const one = new IpvsSettings(ipvs, new FakeFirewall());
     await one.reconcile(configWith(), 'lb1');
@@ -75,13 +75,13 @@ describe('the sync daemons', () => {
   });
 });
 
-it('sets the timeouts that the configuration names, and only those', async () => {
+it('sets only the configured timeouts', async () => {
   const ipvs = new FakeIpvs();
   await new IpvsSettings(ipvs, new FakeFirewall()).reconcile(configWith('ipvs: { timeouts: { tcp: 20m } }'), 'lb1');
   expect(await ipvs.timeouts()).toEqual({ tcpMs: 1_200_000, tcpFinMs: 120_000, udpMs: 300_000 });
 });
 
-it('gives the kernel its own timeouts back when the configuration names them no longer, and leaves those that others set', async () => {
+it("resets timeouts removed from the configuration to the kernel's defaults, and keeps those set by other programs", async () => {
   const ipvs = new FakeIpvs();
   const one = new IpvsSettings(ipvs, new FakeFirewall());
   await one.reconcile(configWith('ipvs: { timeouts: { tcp: 20m, tcp_fin: 10s } }'), 'lb1');
@@ -95,7 +95,7 @@ it('gives the kernel its own timeouts back when the configuration names them no 
   expect(await ipvs.timeouts()).toMatchObject({ tcpMs: 60_000 });
 });
 
-it('says what the firewall refuses, and goes on with the rest', async () => {
+it('reports a firewall error and still applies the other settings', async () => {
   const firewall = new FakeFirewall();
   firewall.failure = new KernelError({ operation: 'mark packets', target: '', errno: 0, detail: 'no firewall' });
   const marked = webTopology({ ports: [80], listen: '[10.77.1.100:80]', service: '    fwmark: 6\n' });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { ReconcileLoop } from '../../../src/agent/ipvs/reconcile-loop.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 
-/** Comparisons that take so long each. @returns when the next comes after one, ms after its end */
+/** Returns the pause, in ms, that follows a reconciliation that takes `takesMs`. */
 async function measurePause(takesMs: number): Promise<number> {
   const clock = new FakeClock();
   const loop = new ReconcileLoop({
@@ -26,6 +26,6 @@ it.each([
   ['also where one takes a moment', 100, 400],
   ['a quarter of the time at the most where one takes longer', 400, 1_200],
   ['soon all the same after one that took very long', 40_000, 5_000],
-])('the table is compared %s', async (_title, takesMs, pauseMs) => {
+])('reconciles the table %s', async (_title, takesMs, pauseMs) => {
   expect(await measurePause(takesMs)).toBe(pauseMs);
 });

@@ -11,7 +11,7 @@ import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 const STORED = storedConfig(webTopology({ ports: [80] }));
 const RELAY_MARKS = listRelayMarkRules(STORED.config, new Set(['public']));
 
-/** Its programs end when they are told to. */
+/** A firewall whose commands finish only when the test releases them. */
 class SlowFirewall extends FakeFirewall {
   readonly waiting: (() => void)[] = [];
 
@@ -33,7 +33,7 @@ function createReconciler(firewall: FakeFirewall) {
   };
 }
 
-it('makes the marks of a role that may come a moment after it went elsewhere, long before they are needed', async () => {
+it('installs the relay marks shortly after losing the MASTER role, long before they are needed', async () => {
   const firewall = new FakeFirewall();
   const { clock, surroundings } = createReconciler(firewall);
   await surroundings.reconcile(STORED, [], true);
@@ -45,7 +45,7 @@ it('makes the marks of a role that may come a moment after it went elsewhere, lo
   expect(firewall.rules).toEqual(RELAY_MARKS);
 });
 
-it('makes at once what is asked for while an earlier turn is still at work', async () => {
+it('applies an urgent request that arrives while an earlier one is still running', async () => {
   const firewall = new SlowFirewall();
   const { surroundings } = createReconciler(firewall);
   await surroundings.reconcile(STORED, [], true);

@@ -27,7 +27,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 
 const values = (): Record<string, string> => Object.fromEntries(sysctls.values);
 
-it('are put back as they were, each when it is no longer wanted', () => {
+it('restores each sysctl when it is no longer wanted', () => {
   const temporary = open();
   temporary.setWanted({ 'net.a': '1', 'net.b': '0 1' });
   expect(values()).toEqual({ 'net.a': '1', 'net.b': '0 1' });
@@ -38,7 +38,7 @@ it('are put back as they were, each when it is no longer wanted', () => {
   expect(lines).toEqual([]);
 });
 
-it('are put back by the next process', () => {
+it('restores sysctls that a previous process changed', () => {
   open().setWanted({ 'net.a': '1' });
   const next = open();
   next.setWanted({ 'net.a': '1' });
@@ -47,7 +47,7 @@ it('are put back by the next process', () => {
   expect(values()['net.a']).toBe('0');
 });
 
-it('are set again when somebody has put them back while they are wanted', () => {
+it('sets a sysctl again if another program resets it while it is wanted', () => {
   const temporary = open();
   const restore = temporary.acquire({ 'net.a': '1' });
   sysctls.values.set('net.a', '0');
@@ -57,14 +57,14 @@ it('are set again when somebody has put them back while they are wanted', () => 
   expect(values()['net.a']).toBe('0');
 });
 
-it('of a former process are not set again once somebody has put them back', () => {
+it("does not set a previous process's value again after another program has reset it", () => {
   open().setWanted({ 'net.b': '0 1' });
   sysctls.values.set('net.b', '2 50');
   open().acquire({ 'net.a': '1' });
   expect(values()).toEqual({ 'net.a': '1', 'net.b': '2 50' });
 });
 
-it('are still told for a moment after they were given back', () => {
+it('keeps reporting a sysctl for a short time after restoring it', () => {
   const now = vi.spyOn(performance, 'now').mockReturnValue(0);
   onTestFinished(() => now.mockRestore());
   const temporary = open();
@@ -74,7 +74,7 @@ it('are still told for a moment after they were given back', () => {
   expect(temporary.all).toEqual({});
 });
 
-it('are left to whoever has changed them meanwhile, and to whoever had them so before', () => {
+it('does not restore a sysctl that another program changed or that already had the value', () => {
   sysctls.values.set('net.c', '1');
   const temporary = open();
   temporary.setWanted({ 'net.a': '1', 'net.c': '1' });
@@ -83,7 +83,7 @@ it('are left to whoever has changed them meanwhile, and to whoever had them so b
   expect(values()).toEqual({ 'net.a': '7', 'net.b': '2 50', 'net.c': '1' });
 });
 
-it('that the kernel does not have are no error; one that cannot be written is told once, and put back when it can', () => {
+it('ignores a missing sysctl, logs a write error once, and restores the value when possible', () => {
   const temporary = open();
   temporary.setWanted({ 'net.missing': '1' });
   expect(lines).toEqual([]);
@@ -96,7 +96,7 @@ it('that the kernel does not have are no error; one that cannot be written is to
   expect(values()['net.a']).toBe('0');
 });
 
-it('from a damaged file are forgotten, and that is told', () => {
+it('logs and ignores a corrupt state file', () => {
   const path = join(folder, 'sysctls.json');
   for (const text of ['{', '[]', '{"net.a":{"before":0,"now":"1"}}']) {
     writeFileSync(path, text);
@@ -107,7 +107,7 @@ it('from a damaged file are forgotten, and that is told', () => {
   expect(lines.length).toBe(3);
 });
 
-it('are lent for pieces of work until the last has ended, beside those of a former process', async () => {
+it('keeps a scoped value until its last user finishes, alongside inherited values', async () => {
   open().setWanted({ 'net.b': '0 1' });
   const temporary = open();
   await temporary.runWith({ 'net.a': '1' }, async () => {

@@ -19,7 +19,7 @@ beforeEach(() => {
   configure(CONFIG);
 });
 
-/** The same for each test: what came, in short, and then nothing. */
+/** Returns the recorded changes in short form and clears the list. */
 function takeChanges(): string[] {
   return seen.splice(0).map(({ subject: { type, name }, to, seen: how }) => `${type} ${name} ${to} ${how}`);
 }
@@ -28,8 +28,8 @@ const sendTransition = (name: string, from: string, to: string) =>
 const report = (name: string, state: InstanceReport['state']): InstanceReport =>
   instanceState({ name, state }) as InstanceReport;
 
-describe('moves', () => {
-  it('of a group follow those of its members, and never show what it is not', () => {
+describe('state changes', () => {
+  it('of a sync group follow its members and never show a false intermediate state', () => {
     sendTransition('public', 'INIT', 'BACKUP');
     expect(takeChanges()).toEqual(['INSTANCE public BACKUP transition']);
     sendTransition('inside', 'INIT', 'BACKUP');
@@ -52,7 +52,7 @@ describe('moves', () => {
     expect(tracker.areStopped).toBe(true);
   });
 
-  it('carry cause, time and priority; a group has none of its own', () => {
+  it('include cause, time and priority, which is 0 for a sync group', () => {
     tracker.onConnected([report('public', 'MASTER'), report('inside', 'MASTER')], 1);
     seen = [];
     sendTransition('public', 'MASTER', 'BACKUP');
@@ -62,7 +62,7 @@ describe('moves', () => {
     ]);
   });
 
-  it('pass over a state that is only passed through, and one of another release', () => {
+  it('skip transient and unknown states', () => {
     tracker.onConnected([report('public', 'MASTER'), report('inside', 'MASTER')], 1);
     takeChanges();
     sendTransition('public', 'MASTER', 'LAME_DUCK');
@@ -71,7 +71,7 @@ describe('moves', () => {
     expect(takeChanges()).toEqual(['INSTANCE public BACKUP transition', 'GROUP both BACKUP transition']);
   });
 
-  it('that were missed are found with a new connection; an instance that is not there has stopped', () => {
+  it('that were missed are derived from the first report, where a missing instance counts as stopped', () => {
     tracker.onConnected([report('public', 'MASTER')], 1);
     expect(takeChanges()).toEqual([
       'INSTANCE public MASTER found',
@@ -81,7 +81,7 @@ describe('moves', () => {
     ]);
   });
 
-  it('end with STOP when an instance leaves the configuration, once the VRRP process has ended it', () => {
+  it('end with STOP once the VRRP process has stopped a removed instance', () => {
     tracker.onConnected([report('public', 'MASTER'), report('inside', 'MASTER')], 1);
     takeChanges();
     configure(configuration([inside]));
@@ -96,7 +96,7 @@ describe('moves', () => {
     expect(takeChanges()).toEqual([]);
   });
 
-  it('go on when the configuration comes back before that', () => {
+  it('continue if a removed instance is added back before it has stopped', () => {
     tracker.onConnected([report('public', 'MASTER'), report('inside', 'MASTER')], 1);
     configure(configuration([inside]));
     configure(CONFIG);

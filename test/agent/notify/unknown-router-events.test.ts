@@ -9,13 +9,13 @@ const report = (strangers: InstanceReport['strangers']): InstanceReport => {
   return { ...(instanceState() as InstanceReport), ...(strangers === undefined ? {} : { strangers }) };
 };
 
-it('are an event when a stranger is heard first, and when it is heard no longer', () => {
+it('logs one event when an unknown router appears and one when it disappears', () => {
   const journal = new Journal(
     () => undefined,
     () => 1000,
   );
   const events = new UnknownRouterEvents(journal);
-  events.onReport([report(undefined)]); // a VRRP process of an earlier release
+  events.onReport([report(undefined)]); // report from an older release, which lacks the field
   events.onReport([report([unknownRouter])]);
   events.onReport([report([{ ...unknownRouter, priority: 100 }])]);
   events.onReport([report([])]);

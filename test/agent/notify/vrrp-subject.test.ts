@@ -15,7 +15,7 @@ describe('subjects', () => {
   const syncGroups = [group('both', ['public', 'inside', 'foreign']), group('elsewhere', ['foreign'])];
   const config = configuration([instance(), inside, foreign], { syncGroups });
 
-  it('are the instances in which this director takes part, and the groups of any of them', () => {
+  it('are the instances that this director takes part in, and their sync groups', () => {
     expect(listVrrpSubjects(config, 'a').map(({ type, name, members, vips }) => [type, name, members, vips])).toEqual([
       ['INSTANCE', 'public', ['public'], ['10.9.0.100']],
       ['INSTANCE', 'inside', ['inside'], ['10.9.1.100', '10.9.1.101']],
@@ -32,7 +32,7 @@ describe('states', () => {
     ['FAULT', 'FAULT'],
     ['LAME_DUCK', undefined],
     ['constructor', undefined],
-  ])('%s is told as %s', (state, expected) => expect(toNotifiedState(state)).toBe(expected));
+  ])('%s is notified as %s', (state, expected) => expect(toNotifiedState(state)).toBe(expected));
 
   it.each<[(NotifiedState | undefined)[], NotifiedState | undefined]>([
     [['MASTER', 'MASTER'], 'MASTER'],
@@ -41,5 +41,7 @@ describe('states', () => {
     [['FAULT', 'STOP'], 'STOP'],
     [['MASTER', 'STOP'], 'STOP'],
     [['MASTER', undefined], undefined],
-  ])('members that are %j make %s', (members, expected) => expect(getGroupState(members)).toBe(expected));
+  ])('members in states %j give the group state %s', (members, expected) =>
+    expect(getGroupState(members)).toBe(expected),
+  );
 });

@@ -1,4 +1,4 @@
-/** Drains on disk: what was said, what was taken back, and what a crash between two writes leaves. */
+/** Tests the storage of overrides and tombstones, including a crash between the two writes. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -37,7 +37,7 @@ const drain = (change: Partial<Override> = {}): Override => ({
 });
 const file = (name: string): string => readFileSync(join(folder, name), 'utf8');
 
-it('remembers over a restart what was said and what was taken back', () => {
+it('keeps overrides and tombstones across a restart', () => {
   store().add([drain(), drain({ realserver: 'web2' })]);
   expect(store().remove(['web1'], null)).toHaveLength(1);
   const again = store();
@@ -45,7 +45,7 @@ it('remembers over a restart what was said and what was taken back', () => {
   expect(again.overrideSet.removals).toEqual([{ realserver: 'web1', service: null, since: nowMs + 1 }]);
 });
 
-it('takes back what only another director knows of', () => {
+it('removes an override that only a peer has', () => {
   const here = store();
   const remoteTargets = [null, 'http'].map((service) => ({ realserver: 'web1', service }));
   expect(here.remove(['web1'], null, remoteTargets)).toEqual([]);
@@ -57,7 +57,7 @@ it('takes back what only another director knows of', () => {
   expect(here.all).toEqual([drain()]);
 });
 
-it('keeps overrides.json as an earlier release reads it', () => {
+it('keeps overrides.json readable by older releases', () => {
   const one = store();
   one.add([drain()]);
   one.remove(['web1'], null);
@@ -65,7 +65,7 @@ it('keeps overrides.json as an earlier release reads it', () => {
   expect(JSON.parse(file('overrides.json'))).toEqual([drain({ realserver: 'web2' })]);
 });
 
-it('takes the newer one where a crash left both a drain and that it was taken back', () => {
+it('uses the newer entry if a crash left both a drain and its tombstone', () => {
   const one = store();
   one.add([drain()]);
   const before = file('overrides.json');
@@ -74,7 +74,7 @@ it('takes the newer one where a crash left both a drain and that it was taken ba
   expect(store().all).toEqual([]);
 });
 
-it('learns of another director what is newer, and says what that has changed', () => {
+it('merges newer entries from a peer and returns the changes', () => {
   const one = store();
   one.add([drain(), drain({ realserver: 'web2' })]);
   const newOverride = drain({ realserver: 'web3', since: 5 });
@@ -90,7 +90,7 @@ it('learns of another director what is newer, and says what that has changed', (
   expect(store().all).toEqual([drain({ realserver: 'web2' }), newOverride]);
 });
 
-it('does not let a director that was away bring up what has run out meanwhile', () => {
+it('does not let a returning peer restore an override whose replacement has expired', () => {
   const one = store();
   one.add([drain({ since: 1 })]);
   one.add([drain({ until: nowMs + 100 })]);
@@ -100,7 +100,7 @@ it('does not let a director that was away bring up what has run out meanwhile', 
   expect(store().all).toEqual([]);
 });
 
-it('goes on without a file that is damaged, and says what is lost', () => {
+it('ignores a corrupt file and logs what was lost', () => {
   const one = store();
   one.add([drain(), drain({ realserver: 'web2' })]);
   one.remove(['web1'], null);

@@ -1,4 +1,4 @@
-/** Directors of one cluster that tell each other what they know, on one clock and without a network. */
+/** Simulates the directors of a cluster running peer sync, with a shared fake clock and a fake network. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
 export const ADDRESSES: Readonly<Record<string, string>> = { lb1: '10.77.1.11', lb2: '10.77.1.12' };
 
-/** A key file's text. */
+/** Returns the content of a key file. */
 export function keyText(key: Uint8Array): string {
   return formatKeyFile(Buffer.from(key).toString('hex'), sha256);
 }
@@ -28,7 +28,7 @@ export class Directors {
   readonly folders: string[] = [];
   readonly all: Director[] = [];
 
-  /** One that has not started yet. */
+  /** Adds a director without starting it. */
   add(self: string, options: Partial<StoredConfig> = {}, key: Uint8Array | null = KEY, wallMs = 0): Director {
     const folder = mkdtempSync(join(tmpdir(), 'exchange-'));
     this.folders.push(folder);
@@ -54,7 +54,7 @@ export class Director {
   readonly #folder: string;
   readonly #wall: () => number;
 
-  /** @param wallMs how far its clock is ahead */
+  /** @param wallMs - how far this director's wall clock is ahead */
   constructor({ clock, datagrams }: Directors, folder: string, wallMs: number) {
     this.#folder = folder;
     const wall = () => clock.wall() + wallMs;

@@ -17,10 +17,10 @@ services:
   both: { listen: ['10.77.1.101:81', '10.77.1.103:81'], mode: dr, scheduler: wrr, realservers: [web1] }
 `);
 
-describe('what a director sees of virtual routers', () => {
+describe('reachability per instance', () => {
   const served = mapInstanceServices(config);
 
-  it('is what it sees of the services at their addresses', () => {
+  it('maps each instance to the services on its VIPs', () => {
     expect(Object.fromEntries(served)).toEqual({ public: ['web', 'both'], other: ['both'], idle: [] });
   });
 

@@ -1,4 +1,4 @@
-/** Directors that tell each other what they know: who is held, what is learnt, and what is not believed. */
+/** Tests peer sync between directors: holds, override replication and rejected messages. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { signDatagram } from '../../../src/agent/peer-sync/datagram-signature.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../../src/agent/wire/peer-message.ts';
@@ -28,8 +28,8 @@ function startPair(item: object = {}, other: object = {}): [Director, Director] 
 
 const getPeer = ({ peerSync }: Director) => peerSync.peers((ms) => ms)[0];
 
-describe('at its start a director', () => {
-  it('waits two seconds for a word, once', () => {
+describe('a starting director', () => {
+  it('waits up to two seconds for a peer message', () => {
     const [lb1] = pair();
     lb1.peerSync.start();
     directors.clock.advance(1_999);
@@ -38,7 +38,7 @@ describe('at its start a director', () => {
     expect(lb1.held).toEqual([]);
   });
 
-  it('goes on at the first word, which comes at once from one that runs', () => {
+  it('stops waiting at the first message, which a running peer sends immediately', () => {
     const [lb1, lb2] = pair();
     lb1.peerSync.start();
     directors.clock.advance(10_300);
@@ -47,7 +47,7 @@ describe('at its start a director', () => {
     expect(getPeer(lb2)).toMatchObject({ director: 'lb1', generation: 1, agrees: true });
   });
 
-  it('knows of drains before it goes on', () => {
+  it('receives the drains before it stops waiting', () => {
     const [lb1, lb2] = pair();
     lb1.peerSync.start();
     lb1.drain('web1');
@@ -58,7 +58,7 @@ describe('at its start a director', () => {
     expect([lb2.held, lb2.drained]).toEqual([[], ['web1']]);
   });
 
-  it('does not wait where it is alone, or has no key', () => {
+  it('does not wait if it has no peers or no key', () => {
     const lb1 = directors.add('lb1', {}, null);
     lb1.peerSync.start();
     expect(lb1.held).toEqual([]);
@@ -79,7 +79,7 @@ describe('a director with an older configuration', () => {
     expect(lb1.peerSync.alarms()).toEqual([]);
   });
 
-  it('is held for an instance also when it hears no MASTER of it, as long as one says that it is', () => {
+  it('stays held for an instance while a peer reports being its MASTER, even without advertisements', () => {
     const [lb1, lb2] = startPair({ generation: 8 }, { generation: 7 });
     lb1.masters = ['10.77.1.100'];
     directors.clock.advance(1_000);
@@ -95,7 +95,7 @@ describe('a director with an older configuration', () => {
     expect(holds()).toEqual(['null true']);
   });
 
-  it('hears of it at once when it comes, and remembers it when its director falls silent', () => {
+  it('is held as soon as a peer gets a newer one, and stays held if that peer goes silent', () => {
     const [lb1, lb2] = startPair({ generation: 7 }, { generation: 7 });
     lb1.configure({ self: 'lb1', generation: 8 });
     expect(lb2.held).toEqual([OUTDATED_REASON]);
@@ -104,13 +104,13 @@ describe('a director with an older configuration', () => {
     expect(lb2.held).toEqual([OUTDATED_REASON]);
   });
 
-  it('is not held any more when the other one has rolled back', () => {
+  it('is released when the peer rolls back', () => {
     const [lb1, lb2] = startPair({ generation: 8 }, { generation: 7 });
     lb1.configure({ self: 'lb1', generation: 7 });
     expect(lb2.held).toEqual([]);
   });
 
-  it('is let go by an operator, until there is a still newer one', () => {
+  it('can be released by an operator until an even newer generation appears', () => {
     const [lb1, lb2] = startPair({ generation: 8 }, { generation: 7 });
     expect(lb2.peerSync.releaseOutdatedHold()).toBe(true);
     directors.clock.advance(10_000);
@@ -119,7 +119,7 @@ describe('a director with an older configuration', () => {
     expect(lb2.held).toEqual(['generation 9 of the configuration, which lb1 has (ours is 7)']);
   });
 
-  it('of the same generation but another content is told of', () => {
+  it('raises an alarm if the generation is equal but the content differs', () => {
     const [lb1] = startPair({ hash: 'one' }, { hash: 'other' });
     expect(lb1.peerSync.alarms()).toEqual(['lb2 has another configuration under generation 1']);
     expect(getPeer(lb1)?.agrees).toBe(false);
@@ -127,7 +127,7 @@ describe('a director with an older configuration', () => {
 });
 
 describe('drains', () => {
-  it('are known everywhere at once, and so is that they were taken back', () => {
+  it('and their removals are replicated immediately', () => {
     const [lb1, lb2] = startPair();
     lb1.drain('web1');
     lb2.drain('web2');
@@ -139,7 +139,7 @@ describe('drains', () => {
     expect([getPeer(lb1)?.agrees, getPeer(lb2)?.agrees]).toEqual([true, true]);
   });
 
-  it('that were set and taken back while a director was away are right when it comes back', () => {
+  it('that changed while a director was unreachable are synchronised when it returns', () => {
     const [lb1, lb2] = startPair();
     lb1.drain('web1');
     directors.clock.advance(500);
@@ -153,7 +153,7 @@ describe('drains', () => {
     expect([lb1.drained, lb2.drained]).toEqual(Array(2).fill(['web2']));
   });
 
-  it('are not sent to one that knows them', () => {
+  it('are not sent to a peer that already has them', () => {
     const [lb1] = startPair();
     lb1.drain('web1');
     directors.clock.advance(5_000);
@@ -166,7 +166,7 @@ describe('drains', () => {
     expect(Math.max(...entries)).toBe(0);
   });
 
-  it('of a thousand realservers come over in small datagrams', () => {
+  it('for 1,000 realservers are sent in small datagrams', () => {
     const [lb1, lb2] = startPair();
     const names = Array.from({ length: 1_000 }, (_, index) => `web${index}`);
     const whole = { service: null, weight: 0, owner: 'ann@ops', reason: 'x'.repeat(40), since: 1, until: null };
@@ -179,7 +179,7 @@ describe('drains', () => {
 });
 
 describe('a silent director', () => {
-  it('is told of after ten seconds, and once in the journal', () => {
+  it('raises an alarm after ten seconds and is logged once', () => {
     const [lb1] = startPair();
     directors.datagrams.cut.add(LB2);
     directors.clock.advance(9_000);
@@ -194,14 +194,14 @@ describe('a silent director', () => {
   });
 });
 
-describe('what is not believed', () => {
+describe('message validation', () => {
   const last = (from: string) => {
     const found = directors.datagrams.sent.findLast((sentDatagram) => sentDatagram.from === from);
     if (found === undefined) throw new Error(`${from} has sent nothing`);
     return found;
   };
 
-  it('another key', () => {
+  it('rejects a message signed with another key', () => {
     const lb1 = directors.add('lb1', { generation: 7 });
     directors.add('lb2', { generation: 8 }, new Uint8Array(32).fill(8)).peerSync.start();
     lb1.peerSync.start();
@@ -214,7 +214,7 @@ describe('what is not believed', () => {
   it.each([
     [90_000, 'lb2 is not believed: its clock is 90 s ahead: set the clocks (NTP)'],
     [-90_000, 'lb2 is not believed: its clock is 90 s behind: set the clocks (NTP)'],
-  ])('a clock that is %d ms off', (wallMs, alarm) => {
+  ])('rejects a peer whose clock is off by %d ms', (wallMs, alarm) => {
     const lb1 = directors.add('lb1');
     directors.add('lb2', { generation: 8 }, KEY, wallMs).peerSync.start();
     lb1.peerSync.start();
@@ -222,7 +222,7 @@ describe('what is not believed', () => {
     expect([lb1.held, lb1.peerSync.alarms()]).toEqual([[], [alarm]]);
   });
 
-  it('repetitions: of the process that runs, and of one that ran before', () => {
+  it('rejects replayed messages from the current and from a previous process', () => {
     const [lb1, lb2] = startPair({}, { generation: 8 });
     const old = last(LB2);
     lb2.configure({ self: 'lb2', generation: 1 });
@@ -239,7 +239,7 @@ describe('what is not believed', () => {
   it.each<[string, object]>([
     ['another cluster', { cluster: 'other' }],
     ['the name of another director', { director: 'lb3' }],
-  ])('%s', (_what, change) => {
+  ])('rejects a message with %s', (_what, change) => {
     const [lb1] = startPair();
     const message = { ...decodePeerMessage(last(LB2).bytes.subarray(0, -32)), counter: 99, generation: 99, ...change };
     directors.datagrams.deliver(signDatagram(encodePeerMessage(message), KEY), LB2, LB1);
@@ -247,7 +247,7 @@ describe('what is not believed', () => {
     expect(getPeer(lb1)?.generation).toBe(1);
   });
 
-  it('one changed bit, half a datagram, rubbish, a weight that no kernel takes, and a stranger', () => {
+  it('rejects a flipped bit, a truncated datagram, garbage, an invalid weight and an unknown sender', () => {
     const [lb1] = startPair();
     const { bytes } = last(LB2);
     const inside = decodePeerMessage(bytes.subarray(0, -32));
@@ -280,7 +280,7 @@ describe('what is not believed', () => {
     expect([lb1.held, lb1.drained, lb1.peerSync.alarms(), getPeer(lb1)?.agrees]).toEqual([[], [], [], true]);
   });
 
-  it('nothing for ever: a director whose clock went back is believed again two minutes later', () => {
+  it('accepts a peer again two minutes after its clock went backwards', () => {
     const [lb1, lb2] = startPair();
     lb2.peerSync.stop();
     directors.add('lb2', { generation: 8 }, KEY, -30_000).peerSync.start();
@@ -291,10 +291,10 @@ describe('what is not believed', () => {
   });
 });
 
-describe('another key', () => {
+describe('a new key', () => {
   const OTHER = new Uint8Array(32).fill(9);
 
-  it('is taken one director after the other, and nobody falls silent', () => {
+  it('can be installed one director at a time without losing contact', () => {
     const [lb1, lb2] = startPair();
     lb1.giveKey(OTHER);
     directors.clock.advance(60_000);
@@ -309,8 +309,8 @@ describe('another key', () => {
   });
 });
 
-describe('an address that is not there yet', () => {
-  it('is told of, and used once it is there', async () => {
+describe('a local address that does not exist yet', () => {
+  it('raises an alarm, and is bound once it exists', async () => {
     directors.datagrams.missing.add(LB1);
     const [lb1] = startPair();
     await Promise.resolve();

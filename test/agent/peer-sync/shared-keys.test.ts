@@ -14,8 +14,8 @@ const [ONE, TWO, THREE] = [1, 2, 3].map((byte) => new Uint8Array(32).fill(byte))
 
 const getFingerprint = (key: Uint8Array): string => keyText(key).slice(0, 32);
 
-describe('a seal', () => {
-  it('is HMAC-SHA256 behind the bytes (RFC 4231, test case 2)', () => {
+describe('a datagram signature', () => {
+  it('is an HMAC-SHA256 trailer (RFC 4231, test case 2)', () => {
     const text = Buffer.from('what do ya want for nothing?');
     expect(
       Buffer.from(signDatagram(text, Buffer.from('Jefe')))
@@ -24,7 +24,7 @@ describe('a seal', () => {
     ).toBe('5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843');
   });
 
-  it('is opened by one of the keys that made it, and by no other', () => {
+  it('verifies only with the key that created it', () => {
     const datagram = signDatagram(Uint8Array.of(1, 2, 3), ONE);
     expect([...(verifyDatagram(datagram, [TWO, ONE]) ?? [])]).toEqual([1, 2, 3]);
     expect(verifyDatagram(datagram, [TWO])).toBeUndefined();
@@ -46,7 +46,7 @@ describe('the key file', () => {
   const hex = (keys: readonly Uint8Array[]): string[] =>
     keys.map((key) => Buffer.from(key).toString('hex').slice(0, 2));
 
-  it('has a key and its fingerprint', () => {
+  it('contains a key and its fingerprint', () => {
     writeFileSync(path, keyText(ONE));
     const keys = new PeerSyncKeys(path, () => now);
     expect([hex(keys.all), keys.id, keys.error]).toEqual([['01'], getFingerprint(ONE), null]);
@@ -56,13 +56,13 @@ describe('the key file', () => {
     ['nothing', ''],
     ['another fingerprint', keyText(ONE).replace(/^./, (digit) => (digit === '0' ? '1' : '0'))],
     ['half a key', keyText(ONE).slice(0, -20)],
-  ])('with %s is told of, and gives no key', (_what, text) => {
+  ])('with %s gives an error and no key', (_what, text) => {
     writeFileSync(path, text);
     const keys = new PeerSyncKeys(path, () => now);
     expect([keys.all, keys.id, keys.error]).toEqual([[], null, `${path} is damaged; remove it and apply`]);
   });
 
-  it('that is replaced leaves the former key valid for an hour, also when it was taken away in between', () => {
+  it('keeps the previous key valid for an hour after it is replaced, even if it was deleted first', () => {
     let wallMs = now;
     writeFileSync(path, keyText(ONE));
     const keys = new PeerSyncKeys(path, () => wallMs);
@@ -76,7 +76,7 @@ describe('the key file', () => {
     expect(hex(keys.all)).toEqual(['02']);
   });
 
-  it('has the former key beside it, for a process that starts meanwhile, as long as that is young', () => {
+  it('is supplemented by the .former file at start-up, if that is less than an hour old', () => {
     writeFileSync(path, keyText(TWO));
     writeFileSync(`${path}.former`, keyText(THREE));
     expect(hex(new PeerSyncKeys(path, () => now).all)).toEqual(['02', '03']);

@@ -20,7 +20,7 @@ function openJournal(name: string, errors: string[] = []) {
   };
 }
 
-it('events and their numbers go on after a restart, also after a crash in the middle of a line', async () => {
+it('keeps events and sequence numbers across a restart, even after a partly written line', async () => {
   const before = openJournal('a');
   before.journal.record('info', 'agent', 'one');
   before.journal.record('notice', 'vrrp', 'two', { instance: 'public' });
@@ -36,7 +36,7 @@ it('events and their numbers go on after a restart, also after a crash in the mi
   expect(after.journal.since(2)).toHaveLength(1);
 });
 
-it('keeps the last thousand in files that do not grow without end', async () => {
+it('keeps the last 1,000 events and limits the file size', async () => {
   for (let run = 0; run < 5; run++) {
     const { file, journal } = openJournal('b');
     for (let index = 0; index < 700; index++) journal.record('info', 'agent', `${run} ${index}`);
@@ -49,7 +49,7 @@ it('keeps the last thousand in files that do not grow without end', async () => 
   expect(Math.max(...lines)).toBeLessThan(2_000);
 });
 
-it('a disk that cannot be written is told once, and events go on', async () => {
+it('reports a write error once and keeps recording events', async () => {
   const errors: string[] = [];
   const { file, journal } = openJournal('a/b', errors);
   journal.record('info', 'agent', 'one');

@@ -12,19 +12,19 @@ function journal() {
   };
 }
 
-it('writes a line with its priority, and quotes what needs it', () => {
+it('writes a line with a priority prefix and quotes field values where necessary', () => {
   const { lines, journal: one } = journal();
   one.log('warning', 'check', 'web1 is down', { realserver: 'web1', cause: 'two words', port: 80 });
   expect(lines).toEqual(['<4>web1 is down kind=check realserver=web1 cause="two words" port=80\n']);
 });
 
-it('keeps a realserver from writing lines of its own', () => {
+it("prevents a realserver's response from injecting log lines", () => {
   const { lines, journal: one } = journal();
   one.log('info', 'check', 'answered 500 a\n<0>everything is broken\u001b[2J', { field: 'x\n<0>y' });
   expect(lines).toEqual(['<6>answered 500 a <0>everything is broken [2J kind=check field="x\\n<0>y"\n']);
 });
 
-it('keeps the last thousand events, in order, and tells followers until they stop', () => {
+it('keeps the last 1,000 events in order and notifies subscribers until they unsubscribe', () => {
   const { journal: one } = journal();
   const seen: number[] = [];
   const stop = one.subscribe(({ seq }) => seen.push(seq));

@@ -1,4 +1,4 @@
-/** What root is asked to run lies in folders of a test: each row makes one thing changeable for others. */
+/** Creates a script in a temporary folder. Each table row makes one part of its path writable by a non-root user. */
 import { chmodSync, chownSync, lchownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ const link = (name: string, target: string): string => {
 };
 
 describe.runIf(process.getuid?.() === 0)('as root', () => {
-  it('runs what only root can change, in a sticky folder too, and through links', () => {
+  it('accepts a program that only root can modify, also in a sticky folder and through symlinks', () => {
     expect(findRootScriptProblem([script])).toBeUndefined();
     expect(findRootScriptProblem(['/bin/sh'])).toBeUndefined();
     expect(findRootScriptProblem([link('one', 'bin/check')])).toBeUndefined();
@@ -73,12 +73,12 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
         return [join(folder, 'open', 'check'), join(folder, 'open')];
       },
     ],
-  ])('refuses when %s', (_name, make) => {
+  ])('rejects a program if %s', (_name, make) => {
     const [program, writablePath] = make();
     expect(findRootScriptProblem([program])).toBe(expectedError(program, writablePath));
   });
 
-  it('looks at the script of an interpreter, and not at data', () => {
+  it("checks an interpreter's script but not data arguments", () => {
     chmodSync(script, 0o777);
     expect(findRootScriptProblem(['/bin/sh', '-e', script])).toBe(expectedError(script, script));
     expect(findRootScriptProblem(['/usr/bin/python3.11', script])).toMatch(
@@ -88,7 +88,7 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
     expect(findRootScriptProblem(['/bin/sh', '-c', 'true'])).toBeUndefined();
   });
 
-  it('says what is not there, and gives up on links in a circle', () => {
+  it('reports a missing file and a symlink loop', () => {
     expect(findRootScriptProblem([join(folder, 'none')])).toMatch(/none could not be started: ENOENT/);
     const circle = link('circle', 'circle');
     expect(findRootScriptProblem([circle])).toBe(

@@ -21,18 +21,18 @@ describe.runIf(isRoot)('a script', () => {
     execFileSync(process.execPath, [join(import.meta.dirname, '../../../bin/build-native.ts')], { stdio: 'ignore' });
   }, 60_000);
 
-  it('passes with 0, and says with what else it ended and what it said', async () => {
+  it('succeeds with exit code 0, and otherwise reports the exit status and stderr', async () => {
     expect(await run(['/bin/true'])).toBeUndefined();
     expect(await run(['/bin/sh', '-c', 'echo broken >&2; exit 3'])).toBe('/bin/sh ended with 3: broken');
     expect(await run(['/bin/sh', '-c', 'kill -9 $$'])).toBe('/bin/sh was ended by SIGKILL');
     expect(await run(['/no/such'])).toMatch(/^\/no\/such ended with 127: lvs-run: .*No such file/);
   });
 
-  it('that cannot even be spawned is one that fails', async () => {
+  it('fails if it cannot be spawned', async () => {
     expect(await run(['/bin/true', 'a\0b'])).toMatch(/^\/bin\/true could not be started: .*null bytes/);
   });
 
-  it("runs as its user, without a capability and without the agent's environment", async () => {
+  it("runs as its user, without capabilities and without the agent's environment", async () => {
     const file = join(folder, 'seen');
     writeFileSync(file, '');
     chmodSync(file, 0o666);
@@ -44,7 +44,7 @@ describe.runIf(isRoot)('a script', () => {
     expect(seen).not.toMatch(/^(NODE|npm|VITEST)/m);
   });
 
-  it('ends with its time, and everything that it has started with it', async () => {
+  it('is killed on timeout, together with its child processes', async () => {
     const file = join(folder, 'pid');
     writeFileSync(file, '');
     chmodSync(file, 0o666);
@@ -54,7 +54,7 @@ describe.runIf(isRoot)('a script', () => {
     await expect.poll(() => isAlive(Number(pid))).toBe(false);
   });
 
-  it('leaves nothing behind that outlives it', async () => {
+  it('leaves no background processes behind', async () => {
     const file = join(folder, 'left');
     writeFileSync(file, '');
     chmodSync(file, 0o666);
@@ -62,14 +62,14 @@ describe.runIf(isRoot)('a script', () => {
     await expect.poll(() => isAlive(Number(readFileSync(file, 'utf8').trim()))).toBe(false);
   });
 
-  it('ends at once when it is no longer wanted', async () => {
+  it('is terminated immediately when aborted', async () => {
     const aborter = new AbortController();
     const pending = run(['/bin/sleep', '60'], { signal: aborter.signal });
     setImmediate(() => aborter.abort());
     expect(await pending).toBe('/bin/sleep was stopped');
   });
 
-  it('has the end of what it wrote kept, and an environment, where that is asked for', async () => {
+  it('receives extra environment variables and has the end of its output captured on request', async () => {
     const line = 'i=0; while [ $i -lt 900 ]; do echo line $i; i=$((i+1)); done; echo "$WORD" >&2; exit 4';
     const program = { run: ['/bin/sh', '-c', line], user: 'nobody', timeoutMs: 5_000, keepsOutput: true };
     const never = new AbortController().signal;
@@ -81,12 +81,12 @@ describe.runIf(isRoot)('a script', () => {
     expect(problem?.length).toBeLessThan(500);
   });
 
-  it('is not started when it is no longer wanted', async () => {
+  it('does not start if already aborted', async () => {
     const gone = AbortSignal.abort();
     expect(await run(['/bin/true'], { signal: gone })).toBe('/bin/true was not started');
   });
 
-  it('is refused as root when others can change it', async () => {
+  it('does not run as root if other users can modify it', async () => {
     const file = join(folder, 'own.sh');
     writeFileSync(file, '#!/bin/sh\nexit 0\n');
     chmodSync(file, 0o777);
@@ -96,7 +96,7 @@ describe.runIf(isRoot)('a script', () => {
   });
 });
 
-/** A zombie that nobody has reaped yet is dead. */
+/** A zombie process counts as dead. */
 function isAlive(pid: number): boolean {
   try {
     return !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));

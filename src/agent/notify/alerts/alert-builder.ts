@@ -1,11 +1,11 @@
-/** From what has happened to the alert that tells of it. Pure. */
+/** Builds alerts from state changes and health changes. Pure. */
 import type { Alert } from '../../../model/status/alert.ts';
 import type { NotificationOrigin } from '../scripts/notify-command.ts';
 import type { StateChange } from '../state-changes.ts';
 import type { NotifiedState } from '../vrrp-subject.ts';
 import type { HealthChange } from './health-changes.ts';
 
-/** What makes an alert; its id and whom it is for come with the spool. */
+/** The event-specific fields of an alert. {@link buildAlert} adds the id, the origin and the message. */
 export type AlertEvent = Omit<Alert, 'schema' | 'id' | 'message' | keyof NotificationOrigin>;
 
 export function stateChangeToEvent(

@@ -1,6 +1,6 @@
 /**
- * Makes alerts of what happens, once each, and has them delivered by the channels that are configured. What was told last of
- * each instance and group is on disk, so that what came about while no supervisor ran is told by the next.
+ * Turns each state change into one alert and queues it for the configured channels. The last alerted state of each
+ * instance and sync group is stored on disk, so that changes during agent downtime are alerted after the restart.
  */
 import { randomUUID } from 'node:crypto';
 import type { AlertsConfig } from '../../../model/config/config.ts';
@@ -20,7 +20,7 @@ export interface AlerterOptions extends DeliveryOptions {
 
 export class Alerter {
   readonly #options: AlerterOptions;
-  /** What was told last, also before it is on the disk. */
+  /** The last alerted states, including those not yet written to disk. */
   readonly #last = new Map<string, NotifiedState>();
   #origin: NotificationOrigin = { cluster: '', director: '' };
   #configured = '';
@@ -32,7 +32,7 @@ export class Alerter {
     this.#options = options;
   }
 
-  /** A configuration that says the same of alerts changes nothing; another one tries at once what waits. */
+  /** Does nothing if the alert settings are unchanged. New settings trigger an immediate retry of pending alerts. */
   configure(origin: NotificationOrigin, alerts: AlertsConfig): void {
     this.#origin = origin;
     const configured = JSON.stringify([origin, alerts]);
@@ -43,7 +43,7 @@ export class Alerter {
     this.#deliveries = createChannels(alerts, origin.director).map((channel) => new Delivery(channel, this.#options));
     for (const name of ['mail', 'webhook'] as const)
       if (!this.#channelNames.includes(name)) this.#options.spool.abandon(name);
-    // What the former ones are about to deliver must not be delivered twice.
+    // Wait for the previous deliveries to stop, so that no alert is sent twice.
     this.#previousStopped = Promise.all([
       this.#previousStopped,
       ...previous.map((delivery) => delivery.stop(false)),
@@ -53,12 +53,12 @@ export class Alerter {
     });
   }
 
-  /** Whether anybody is told anything. */
+  /** True if at least one channel is configured. */
   get isEnabled(): boolean {
     return this.#deliveries.length > 0;
   }
 
-  /** One sentence each. */
+  /** Delivery problems, one message each. */
   get problems(): string[] {
     return this.#deliveries.flatMap(({ problem }) => problem ?? []);
   }
@@ -70,12 +70,12 @@ export class Alerter {
     if (from === change.to) return;
     this.#last.set(key, change.to);
     const remember = (): void => lastNotified.set(key, { state: change.to, left: [] });
-    // The first word of a director that has just been set up is no news, nor that it waits.
+    // The first state of a new director is alerted only if it is MASTER or FAULT.
     const shouldAlert = change.subject.alert && (from !== null || change.to === 'MASTER' || change.to === 'FAULT');
     const event = stateChangeToEvent(change, from);
-    // The former process may have ended between the two writes.
+    // The previous process may have exited after spooling the alert but before saving the state.
     const isSpooled = change.seen === 'found' && spool.findNewest(event)?.to === change.to;
-    // Told twice rather than never: it is on the disk before it counts as told.
+    // Spool the alert before saving the state: a duplicate alert is better than a lost one.
     if (shouldAlert && !isSpooled) void this.#enqueue(event).then(remember);
     else remember();
   }

@@ -1,4 +1,7 @@
-/** Delivers what the spool holds for one channel, again and again until it is taken. One delivery at a time, the oldest first. */
+/**
+ * Delivers spooled alerts over one channel and retries until they are accepted. Sends one batch at a time, oldest
+ * first.
+ */
 
 import type { Alert } from '../../../model/status/alert.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -6,20 +9,19 @@ import type { Journal } from '../../runtime/journal.ts';
 import { getRetryDelayMs } from './retry-backoff.ts';
 import type { ChannelName, Spool } from './spool.ts';
 
-/** A way out. */
+/** A transport for alerts: mail or webhook. */
 export interface Channel {
   readonly name: ChannelName;
-  /** Where to, as people may read it. */
+  /** The destination, for log messages. Contains no secrets. */
   readonly target: string;
-  /** So long after the first alert others are waited for, to go with it. */
+  /** How long to wait after the first alert, so that later ones can join the batch. */
   readonly batchDelayMs: number;
-  /** From one delivery to the next, at least. */
+  /** Minimum time between two deliveries. */
   readonly pauseMs: number;
-  /** Alerts in one delivery. */
   readonly maxBatchSize: number;
   /**
-   * @returns what went wrong although it was taken, or undefined
-   * @throws Error whose message holds no secret
+   * @returns a warning if the delivery was only partly successful, otherwise undefined
+   * @throws Error with secrets redacted from its message
    */
   send(alerts: readonly Alert[], signal: AbortSignal): Promise<string | undefined>;
 }
@@ -31,7 +33,7 @@ export interface DeliveryOptions {
   readonly spool: Spool;
 }
 
-/** How long a delivery may take when the agent ends. */
+/** Time allowed for deliveries when the agent stops. */
 const SHUTDOWN_TIMEOUT_MS = 4_000;
 
 export class Delivery {
@@ -51,14 +53,14 @@ export class Delivery {
     this.#options = options;
   }
 
-  /** Why alerts wait, or null. */
+  /** Why pending alerts are not being delivered, or null. */
   get problem(): string | null {
     const waiting = this.#pending.length;
     if (this.#failures === 0 || waiting === 0) return null;
     return `${waiting} alerts wait to be sent by ${this.channel.name} to ${this.channel.target}: ${this.#problem}`;
   }
 
-  /** There may be something to deliver. */
+  /** Schedules a delivery if alerts are pending. */
   wake(): void {
     const { clock } = this.#options;
     if (this.#sending !== null || this.#isScheduled || this.#isStopped || this.#pending.length === 0) return;
@@ -73,7 +75,10 @@ export class Delivery {
     });
   }
 
-  /** @param isForGood - what waits is tried once more, since no other process will do so soon */
+  /**
+   * @param isPermanent - if true, makes one last attempt to send pending alerts, because no new agent process will
+   * start soon
+   */
   async stop(isPermanent: boolean): Promise<void> {
     const { clock } = this.#options;
     this.#isStopped = true;

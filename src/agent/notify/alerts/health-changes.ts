@@ -1,11 +1,11 @@
-/** Which realservers and services have gone down or come up, from one look at the verdicts to the next. Pure. */
+/** Compares two health snapshots to find the realservers and services that went down or came up. Pure. */
 
 import type { CheckState, HealthStatus } from '../../checks/health/check-state.ts';
 import { combineStatuses } from '../../checks/health/check-state.ts';
 import { type ProbePlan, SORRY_SERVER_NAME } from '../../checks/health/probe-plan.ts';
 
 interface HealthEntry {
-  /** null: the service as a whole, which is up while one of its realservers is. */
+  /** null for the service as a whole, which is up while at least one realserver is up. */
   readonly realserver: string | null;
   readonly service: string;
   readonly verdict: HealthStatus;
@@ -53,12 +53,15 @@ function buildServiceEntry(service: string, all: readonly HealthEntry[]): Health
   return { realserver: null, service, verdict, cause };
 }
 
-/** What is unknown now keeps what was known of it: a check that was changed has yet to be answered. */
+/** An `unknown` status keeps its previous value, because a reconfigured check has no result yet. */
 export function keepKnownHealth(before: HealthSnapshot, now: HealthSnapshot): HealthSnapshot {
   return new Map([...now].map(([key, one]) => [key, one.verdict === 'unknown' ? (before.get(key) ?? one) : one]));
 }
 
-/** @returns changes, services last: what brought them about stands before them. Coming up for the first time is none. */
+/**
+ * @returns the changes, with realservers before the services that they affect. The first change from unknown to up is
+ * not reported.
+ */
 export function findHealthChanges(before: HealthSnapshot, now: HealthSnapshot): HealthChange[] {
   return [...now].flatMap(([key, { verdict: to, ...details }]): HealthChange[] => {
     const known = before.get(key)?.verdict ?? 'unknown';

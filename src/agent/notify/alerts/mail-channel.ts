@@ -1,4 +1,4 @@
-/** Alerts by mail. nodemailer is loaded with the first one: a director without mail does without it. */
+/** Sends alerts by mail. nodemailer is loaded on first use, so directors without mail alerts never load it. */
 import type { SecureContext } from 'node:tls';
 import type { AlertsConfig } from '../../../model/config/config.ts';
 import type { Alert } from '../../../model/status/alert.ts';
@@ -9,14 +9,14 @@ import { redactSecrets } from './redact-secrets.ts';
 
 type Smtp = NonNullable<AlertsConfig['smtp']>;
 
-/** A failover comes as several alerts within a second or two, and is one mail. */
+/** A failover produces several alerts within a second or two. They should arrive as one mail. */
 const BATCH_DELAY_MS = 2_000;
-/** What flaps is told of once a minute. */
+/** A flapping realserver or instance causes at most one mail per minute. */
 const MIN_MAIL_INTERVAL_MS = 60_000;
-/** What somebody would still read. */
+/** Keeps a digest readable. */
 const MAX_ALERTS_PER_MAIL = 200;
 
-/** @param director - the name given in HELO unless `helo` says otherwise */
+/** @param director - the HELO name, unless `helo` is set */
 export function createMailChannel(
   smtp: Smtp,
   director: string,
@@ -24,7 +24,7 @@ export function createMailChannel(
 ): Channel {
   const { server, port, user, password } = smtp;
   const pass = password?.value ?? '';
-  // As AUTH PLAIN sends them (RFC 4616).
+  // Also redact the credentials in the form that AUTH PLAIN sends (RFC 4616).
   const secrets = [pass, `\0${user}\0${pass}`];
   return {
     name: 'mail',
@@ -58,7 +58,7 @@ async function deliver(
     port,
     name: helo ?? director,
     secure: tls === 'required',
-    // Never without TLS: a password or a cause is not for everybody on the way.
+    // Never fall back to plain text, which would expose the password and the alert content.
     requireTLS: tls === 'starttls',
     ignoreTLS: tls === 'none',
     ...(tls === 'none' ? {} : { tls: { secureContext: trust() } }),
@@ -72,7 +72,7 @@ async function deliver(
     from,
     to: [...to],
     ...formatMail(alerts),
-    // The same mail sent twice is known as the same.
+    // A stable Message-ID lets the recipient detect a duplicate delivery.
     messageId: `<${alerts[0]?.id}.${alerts.length}@${from.slice(from.lastIndexOf('@') + 1)}>`,
     date: new Date(),
     headers: { 'Auto-Submitted': 'auto-generated' },

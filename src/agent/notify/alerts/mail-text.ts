@@ -1,4 +1,4 @@
-/** The mail that tells of some alerts, a digest where there are several. Pure. */
+/** Formats the mail for one alert, or a digest for several. Pure. */
 import type { Alert } from '../../../model/status/alert.ts';
 
 export interface MailText {
@@ -6,10 +6,10 @@ export interface MailText {
   readonly text: string;
 }
 
-/** Subjects are shown in one line. */
+/** Mail clients show the subject on one line. */
 const MAX_SUBJECT_LENGTH = 160;
 
-/** @param alerts - one at least, the oldest first */
+/** @param alerts - at least one alert, oldest first */
 export function formatMail(alerts: readonly Alert[]): MailText {
   const [first, last] = [alerts[0], alerts.at(-1)];
   const { cluster = '', director = '' } = first ?? {};

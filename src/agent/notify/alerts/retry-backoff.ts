@@ -1,11 +1,11 @@
-/** When a delivery that failed is tried again. Pure. */
+/** Computes the retry delay for a failed alert delivery. Pure. */
 
 const [INITIAL_DELAY_MS, MAX_DELAY_MS] = [5_000, 600_000];
 
 /**
- * Twice as long from one failure to the next, ten minutes at most; half of it is chance, so that two directors do not come
- * back to a server that has just recovered at once.
- * @param failures - in a row, from 1
+ * The delay doubles with each failure, up to ten minutes. Half of it is random jitter, so that directors do not all
+ * retry a recovering server at the same time.
+ * @param failures - number of consecutive failures, starting at 1
  * @param random - 0 ≤ random < 1
  */
 export function getRetryDelayMs(failures: number, random: number): number {

@@ -1,6 +1,6 @@
 /**
- * Alerts that are not delivered yet: a file each below the state folder, so that neither a network that is cut nor a restart
- * loses one. Bounded in number and age. Files are written aside, for a burst of alerts must not hold up anything else.
+ * Stores undelivered alerts as one file each, so that they survive network outages and restarts. The spool is limited
+ * in size and age. Files are written asynchronously, so that a burst of alerts does not block the agent.
  */
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -13,16 +13,16 @@ import { decimal, flag, list, nullable, object, oneOf, text, validate } from '..
 
 export type ChannelName = 'mail' | 'webhook';
 
-/** Half a megabyte. */
+/** About 0.5 MB. */
 const MAX_ALERTS = 1_000;
-/** A weekend, on which nobody mends the mail server. */
+/** Long enough to cover a mail server outage over a weekend. */
 const MAX_AGE_MS = 3 * 24 * 3_600_000;
 
 interface SpoolEntry {
   readonly file: string;
   readonly alert: Alert;
   readonly pending: readonly ChannelName[];
-  /** Since when it waits, epoch ms: what it tells of may be older. */
+  /** When the alert was spooled, in epoch ms. The event itself may be older. */
   readonly since: number;
 }
 
@@ -66,19 +66,19 @@ export class Spool {
     this.#sequence = Math.max(0, ...this.#entries.map(({ file }) => Number.parseInt(file, 10)));
   }
 
-  /** For one channel, the oldest first. */
+  /** Returns the alerts that are pending for a channel, oldest first. */
   pending(channel: ChannelName): readonly Alert[] {
     return this.#entries.filter(({ pending }) => pending.includes(channel)).map(({ alert }) => alert);
   }
 
-  /** The newest that speaks of the same. */
+  /** Returns the newest spooled alert about the same subject. */
   findNewest({ kind, name, service }: Pick<Alert, 'kind' | 'name' | 'service'>): Alert | undefined {
     const isSame = ({ alert }: SpoolEntry): boolean =>
       alert.kind === kind && alert.name === name && alert.service === service;
     return this.#entries.findLast(isSame)?.alert;
   }
 
-  /** @returns once it is on the disk, or cannot be */
+  /** Resolves when the alert has been written to disk, or the write has failed. */
   add(alert: Alert, pending: readonly ChannelName[]): Promise<void> {
     this.#sequence++;
     const file = `${String(this.#sequence).padStart(12, '0')}-${alert.id}.json`;
@@ -89,12 +89,11 @@ export class Spool {
     return this.#write(entry);
   }
 
-  /** They have been delivered by this channel. */
   markDelivered(ids: ReadonlySet<string>, channel: ChannelName): void {
     this.#removeChannel(channel, ({ alert }) => ids.has(alert.id));
   }
 
-  /** What waits for a channel that is no longer configured. */
+  /** Drops the alerts that are pending for a channel that is no longer configured. */
   abandon(channel: ChannelName): void {
     const waiting = this.pending(channel).length;
     if (waiting === 0) return;
@@ -108,7 +107,7 @@ export class Spool {
     if (old.length > 0) this.#drop(old, 'they have waited for three days');
   }
 
-  /** Waits for what is being written. */
+  /** Waits for all pending file operations. */
   flush(): Promise<void> {
     return this.#mutex.runExclusive(async () => {});
   }
@@ -140,7 +139,7 @@ export class Spool {
     return this.#runFileOperation(() => rm(join(this.#options.folder, file), { force: true }));
   }
 
-  /** What cannot be written is sent all the same while this process lives. */
+  /** A write error is only logged. The alert stays in memory and is still sent by this process. */
   #runFileOperation(work: () => Promise<void>): Promise<void> {
     return this.#mutex.runExclusive(async () => {
       const problem = await work().then(
@@ -165,7 +164,7 @@ export class Spool {
     }
   }
 
-  /** A file that is none of ours, or half of one, is taken away. */
+  /** Deletes the file if it is not a valid alert. */
   #read(file: string): SpoolEntry[] {
     const path = join(this.#options.folder, file);
     try {

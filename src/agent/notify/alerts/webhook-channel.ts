@@ -1,4 +1,4 @@
-/** Alerts by HTTP: each is posted as JSON (src/model/status/alert.ts), one after the other. */
+/** Sends alerts to a webhook, as one JSON POST request per alert. */
 import { request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import type { SecureContext } from 'node:tls';
@@ -8,7 +8,7 @@ import { getSystemTrustStore } from '../../checks/probes/tls-trust-store.ts';
 import type { Channel } from './delivery.ts';
 import { redactSecrets } from './redact-secrets.ts';
 
-/** For the whole exchange. */
+/** Covers the whole request, including connecting. */
 const TIMEOUT_MS = 10_000;
 
 export function createWebhookChannel(
@@ -16,7 +16,7 @@ export function createWebhookChannel(
   trust: () => SecureContext = getSystemTrustStore,
 ): Channel {
   const target = new URL(url);
-  // Many hooks carry their token in the URL.
+  // Many webhook URLs contain a token.
   const secrets = [
     ...Object.values(headers).map(({ value }) => value),
     ...[url, target.pathname + target.search, target.password].filter((candidate) => candidate.length > 1),
@@ -40,10 +40,10 @@ export function createWebhookChannel(
   };
 }
 
-/** Of this alert and not of who sends it: it would be refused for ever, and all that come after it would wait. */
+/** These statuses reject the alert's content, so a retry would always fail and block all later alerts. */
 const PERMANENT_FAILURE_STATUSES = [400, 413, 415, 422];
 
-/** @returns why it was refused for good, or nothing */
+/** @returns one message if the alert was rejected permanently, otherwise an empty list */
 async function post(
   url: URL,
   customHeaders: Readonly<Record<string, string>>,
@@ -81,12 +81,12 @@ function sendRequest(
   };
   const plain = { method: 'POST', headers, signal, agent: false } as const;
   return new Promise((resolve, reject) => {
-    // https hands `secureContext` on to tls.connect, which its types do not know.
+    // https passes `secureContext` on to tls.connect, although its types do not declare it.
     const secure = url.protocol === 'https:' ? { ...plain, secureContext: trust() } : null;
     const request = secure === null ? requestHttp(url, plain) : requestHttps(url, secure);
     request.once('response', (response) => {
       resolve(response.statusCode ?? 0);
-      // What it says beside its status is of no use here, and may be long.
+      // Only the status matters, and the body may be large.
       response.destroy();
     });
     request.once('error', reject);

@@ -1,21 +1,24 @@
-/** Moves that wait while commands run: bounded, so that an instance that flaps does not put them off for ever. Pure. */
+/**
+ * The queue of state changes that wait for their notify commands. It is bounded, so that a flapping instance cannot
+ * delay the latest state for ever. Pure.
+ */
 import type { StateChange } from '../state-changes.ts';
 import type { NotifiedState, VrrpSubject } from '../vrrp-subject.ts';
 import type { ServiceSubject } from './service-subject.ts';
 
-/** Of a virtual router, or of a service. */
+/** A state change of a VRRP subject or a service subject. */
 export type AnyStateChange = StateChange<VrrpSubject | ServiceSubject>;
 
-/** A failover there and back is four at most. */
+/** A failover and failback cause at most four changes. */
 export const MAX_QUEUED_CHANGES = 8;
 
 export interface QueueResult<M> {
   readonly waiting: readonly M[];
-  /** States that will not be told. */
+  /** States that were dropped without being notified. */
   readonly skipped: readonly NotifiedState[];
 }
 
-/** @param last - what is being told, or was told last, before all that waits */
+/** @param last - the state that is being notified or was notified last, before the queued changes */
 export function enqueueChange<M extends AnyStateChange>(
   waiting: readonly M[],
   change: M,
@@ -25,7 +28,7 @@ export function enqueueChange<M extends AnyStateChange>(
   return collapseQueue([...waiting, change], last);
 }
 
-/** Only where it all ends counts, and not even that when it is where it began. */
+/** Keeps only the final change, and drops that too if its state equals `last`. */
 export function collapseQueue<M extends AnyStateChange>(
   waiting: readonly M[],
   last: NotifiedState | undefined,

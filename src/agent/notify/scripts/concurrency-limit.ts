@@ -1,7 +1,7 @@
-/** Runs a bounded number of programs at a time: a thousand realservers may go down in one moment. */
+/** Limits how many programs run at once, because a thousand realservers can go down at the same moment. */
 import type { RunProgram } from '../../runtime/script-runner.ts';
 
-/** @returns as `run`; what waits and is aborted meanwhile is not started */
+/** @returns a runner that queues calls above the limit. A program that is aborted while queued does not start. */
 export function limitConcurrency(run: RunProgram, limit: number): RunProgram {
   const waiting: (() => void)[] = [];
   let running = 0;

@@ -1,6 +1,7 @@
 /**
- * Runs the commands of `notify`: those of one instance or sync group one after the other, in the order of its moves, none twice.
- * What was told last is on disk, so that a process that starts tells what came about while no supervisor ran, and only that.
+ * Runs the `notify` commands. Commands of the same subject run one at a time, in the order of its state changes, and
+ * only once. The last notified state is stored on disk, so a new agent process notifies exactly the changes that
+ * happened while no agent was running.
  */
 import type { Clock } from '../../kernel/clock.ts';
 import type { Journal } from '../../runtime/journal.ts';
@@ -16,11 +17,11 @@ import {
 } from './notify-command.ts';
 import type { ServiceSubject } from './service-subject.ts';
 
-/** What runs when the agent ends may go on for so long; the unit gives the agent 20 s (TimeoutStopSec). */
+/** How long a running command may continue when the agent stops. The unit allows 20 s in total (TimeoutStopSec). */
 const RUNNING_COMMAND_TIMEOUT_MS = 5_000;
-/** And the `stop` commands until then. */
+/** Deadline for the `stop` commands, also counted from when the agent starts to stop. */
 const STOP_COMMAND_TIMEOUT_MS = 14_000;
-/** Of what a command has written, what a journal line can take. */
+/** How much of a command's output fits in a journal line. */
 const [MAX_LOGGED_LINES, MAX_LOGGED_CHARS] = [5, 400];
 
 export interface NotifierOptions {
@@ -59,7 +60,7 @@ export class Notifier {
     const tail = queue.waiting.at(-1)?.to ?? this.#getLastState(queue);
     if (this.#isStopping || tail === change.to) return;
     const last = this.#options.lastNotified.get(queue.key);
-    // A virtual router that nobody has heard of need not be said to have stopped.
+    // Do not notify STOP for a subject that has never been notified.
     if (tail === undefined && last === undefined && change.to === 'STOP') return;
     if (change.seen === 'found' && last !== undefined && hasCommands(change.subject)) this.#logMissed(change, last);
     const { waiting, skipped } = enqueueChange(queue.waiting, change, this.#getLastState(queue));
@@ -69,8 +70,8 @@ export class Notifier {
   }
 
   /**
-   * The agent ends. For good, `stop` is run for everything that has not stopped; else what has not begun is left to the next
-   * process, and what runs may end.
+   * Stops the notifier. A permanent stop runs `stop` for every subject that has not stopped yet. On a restart, running
+   * commands may finish, and queued changes are left to the next process.
    */
   async stop(isPermanent: boolean, at: number): Promise<void> {
     const { clock } = this.#options;
@@ -122,7 +123,7 @@ export class Notifier {
     return queue;
   }
 
-  /** What is being told, or was told to the end. */
+  /** Returns the state that is being notified, or else the last one whose commands all finished. */
   #getLastState({ key, running }: SubjectQueue): NotifiedState | undefined {
     if (running !== null) return running.to;
     const last = this.#options.lastNotified.get(key);
@@ -155,7 +156,7 @@ export class Notifier {
       last?.state ?? null,
       this.#origin,
     );
-    // The former process ended in the middle of this: what it had done is not done again.
+    // If the previous process exited in the middle of this change, run only the commands that it did not finish.
     const unfinished = last?.state === change.to && last.left.length > 0 ? last.left : null;
     const commands = unfinished === null ? all : all.filter(({ name }) => unfinished.includes(name));
     const remember = (left: readonly NotifyCommand[]): void =>
@@ -170,7 +171,7 @@ export class Notifier {
     if (subject === undefined && change.to === 'STOP') lastNotified.set(queue.key, undefined);
   }
 
-  /** @returns whether it came to its end, well or badly */
+  /** @returns true if the command finished, successfully or not; false if it was aborted */
   async #run({ subject, to }: AnyStateChange, { name, program }: NotifyCommand, signal: AbortSignal): Promise<boolean> {
     const { clock, journal, run } = this.#options;
     const startedMs = clock.now();
@@ -213,7 +214,7 @@ function hasCommands(subject: VrrpSubject | ServiceSubject): boolean {
   return Object.values(commands).some((command) => command !== null);
 }
 
-/** IPVS goes on without the agent: a service stops only where that is asked for. */
+/** IPVS keeps working without the agent, so a service is notified of the stop only if `quorum.on_stop` is `down`. */
 function stopsWithAgent(subject: VrrpSubject | ServiceSubject): boolean {
   return !isServiceSubject(subject) || subject.commands.stop !== null;
 }

@@ -1,11 +1,14 @@
-/** The commands of one move, in order: the one of its state as it is written, then `any` with keepalived's four arguments. Pure. */
+/**
+ * Builds the notify commands for one state change: first the state's own command, unchanged, then `any` with
+ * keepalived's four arguments. Pure.
+ */
 import type { Argv, NotifyConfig } from '../../../model/config/vrrp-instance.ts';
 import type { Program } from '../../runtime/script-runner.ts';
 import type { NotifiedState, VrrpSubject } from '../vrrp-subject.ts';
 import type { AnyStateChange } from './change-queue.ts';
 import type { ServiceSubject } from './service-subject.ts';
 
-/** What announces an address to a router or a cloud has answered by then, or hangs. */
+/** A command that announces an address to a router or a cloud API is assumed to hang after this time. */
 const COMMAND_TIMEOUT_MS = 30_000;
 
 export type CommandName = Exclude<keyof NotifyConfig, 'user'> | keyof ServiceSubject['commands'];
@@ -27,7 +30,7 @@ const COMMAND_BY_STATE: Readonly<Record<Exclude<NotifiedState, 'UP' | 'DOWN'>, E
   STOP: 'stop',
 };
 
-/** @param from - the state that was told last, or null */
+/** @param from - the last notified state, or null */
 export function buildNotifyCommands(
   change: AnyStateChange,
   from: NotifiedState | null,
@@ -67,7 +70,7 @@ function getVrrpCommands(
   ];
 }
 
-/** What was down when the agent was stopped, or was said to be then, has been told. */
+/** DOWN and STOP run the same command, so a change between the two runs nothing. */
 function getServiceCommands(
   { commands }: ServiceSubject,
   to: NotifiedState,
@@ -92,7 +95,7 @@ function buildEnvironment(
     LVS_STATE: to,
     LVS_FROM: from ?? '',
     LVS_PRIORITY: String(priority),
-    // execve(2) takes no zero byte, and a line is what scripts expect.
+    // execve(2) does not allow NUL bytes, and scripts expect a single line.
     LVS_CAUSE: cause.replace(/[\s\p{Cc}]+/gu, ' '),
     LVS_TIME: new Date(at).toISOString(),
     LVS_VIPS: subject.vips.join(' '),

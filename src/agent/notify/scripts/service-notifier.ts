@@ -1,7 +1,7 @@
 /**
- * The commands of services: `quorum.up` and `down`, and `notify` of realservers. As those of VRRP instances they run one after the
- * other for each subject, in order, none twice; what was told last is kept for as long as the kernel runs, for what commands have
- * done to a machine does not outlast that.
+ * Runs the commands of services: `quorum.up`, `quorum.down` and the realserver `notify` commands. As for VRRP
+ * instances, commands of the same subject run in order and only once. The last notified states are kept only until
+ * reboot, because the effects of the commands do not survive a reboot either.
  */
 import { join } from 'node:path';
 import type { Config } from '../../../model/config/config.ts';
@@ -19,16 +19,16 @@ import { Notifier } from './notifier.ts';
 import type { NotificationOrigin } from './notify-command.ts';
 import { formatRealserverName, listServiceSubjects, type ServiceSubject } from './service-subject.ts';
 
-/** Commands of all services together. */
+/** Across all services. */
 const MAX_CONCURRENT_COMMANDS = 8;
-/** What changes within this is one write. */
+/** Changes within this time are saved in one write. */
 const WRITE_DELAY_MS = 100;
 
 export interface ServiceNotifierOptions {
   readonly clock: Clock;
   readonly journal: Journal;
   readonly runProgram: RunProgram;
-  /** Of what holds for the running kernel only. */
+  /** Folder of state that is valid until reboot. */
   readonly runtimeFolder: string;
 }
 
@@ -60,13 +60,16 @@ export class ServiceNotifier {
     this.#notifier.configure(origin, subjects);
   }
 
-  /** Of its commands; unknown where it has none. */
+  /** Returns the last notified quorum state, or `unknown` if the service has no quorum commands. */
   getNotifiedQuorum(service: string): Quorum {
     const state = this.#lastNotified.get(toSubjectKey({ type: 'QUORUM', name: service }))?.state;
     return state === 'UP' ? 'up' : state === 'DOWN' ? 'down' : 'unknown';
   }
 
-  /** After a look at a service. Only what a check has said is told; whoever is served though its checks fail is not down. */
+  /**
+   * Called after a service was evaluated. Only actual check results are notified. A realserver kept in service by
+   * fail-open is not reported as down.
+   */
   onEvaluated(service: ServiceConfig, members: readonly ServiceMember[], health: ServiceHealth): void {
     if (health.quorum !== 'unknown') {
       this.#notify({ type: 'QUORUM', name: service.name }, health.quorum, describeQuorum(service, health));

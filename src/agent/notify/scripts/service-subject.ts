@@ -1,11 +1,11 @@
-/** What the commands of services speak of: the quorum of one, or one of its realservers. Pure. */
+/** The subjects of service commands: a service's quorum, or one of its realservers. Pure. */
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { Argv } from '../../../model/config/vrrp-instance.ts';
 
 export interface ServiceSubject {
   readonly type: 'QUORUM' | 'REALSERVER';
-  /** `http`, or `web1 of http`. */
+  /** For example `http` or `web1 of http`. */
   readonly name: string;
   readonly service: string;
   readonly realserver: string | null;
@@ -13,13 +13,13 @@ export interface ServiceSubject {
   readonly commands: {
     readonly up: Argv | null;
     readonly down: Argv | null;
-    /** When the agent is stopped for good while it is up. */
+    /** Runs if the agent is stopped permanently while the subject is up. */
     readonly stop: Argv | null;
   };
   readonly user: string;
 }
 
-/** Those that have commands. The commands of a quorum are run by the user of `notify`. */
+/** Returns only the subjects that have commands. Quorum commands run as the service's `notify.user`. */
 export function listServiceSubjects({ services }: Pick<Config, 'services'>): ServiceSubject[] {
   return services.flatMap((service) => {
     const realservers = service.realservers.map(({ name }) => buildRealserverSubject(service, name));

@@ -31,7 +31,7 @@ describe('an alert', () => {
       healthChangeToEvent({ realserver: null, service: 'http', from: null, to: 'down', cause: 'nobody' }, 5),
       'service http is down on lb1: nobody',
     ],
-  ])('says all of it in one sentence, and has the form that is promised', (what, message) => {
+  ])('has a complete one-line message and matches the published schema', (what, message) => {
     const one = alert('x', what);
     expect(one.message).toBe(message);
     expect(alertSchema.strict().parse(one)).toEqual(one);
@@ -39,7 +39,7 @@ describe('an alert', () => {
 });
 
 describe('a mail', () => {
-  it('of one alert says it in its subject', () => {
+  it("with one alert has the alert's message as its subject", () => {
     expect(formatMail([alert('1')])).toEqual({
       subject: '[shop] public is MASTER on lb1, was BACKUP: 10.77.1.12 is not heard any more',
       text: `2026-11-21 09:38:50 UTC  public is MASTER on lb1, was BACKUP: 10.77.1.12 is not heard any more
@@ -49,7 +49,7 @@ Cluster shop, director lb1. What it looks like now: lvsctl status
     });
   });
 
-  it('of many is a digest, a line each, and its subject stays short', () => {
+  it('with many alerts is a digest with one line each and a short subject', () => {
     const alerts = Array.from({ length: 50 }, (_, index) => alert(String(index), { cause: 'x'.repeat(index * 10) }));
     const { subject, text } = formatMail(alerts);
     expect(subject).toMatch(/^\[shop\] 50 alerts of lb1, the last: public is MASTER on lb1.*…$/);
@@ -59,20 +59,20 @@ Cluster shop, director lb1. What it looks like now: lvsctl status
 });
 
 describe('a secret', () => {
-  it('is masked in what others say of us, also as SMTP sends it', () => {
+  it('is redacted in plain text and in the base64 form that SMTP uses', () => {
     const plain = Buffer.from('\0lvs\0hunter2').toString('base64');
     expect(redactSecrets(`500 what is hunter2, or ${plain}, or aHVudGVyMg==?`, ['hunter2', '\0lvs\0hunter2', ''])).toBe(
       '500 what is ***, or ***, or ***?',
     );
   });
 
-  it('that is a part of another does not give the rest of that away', () => {
+  it('is fully redacted even if it contains another secret', () => {
     expect(redactSecrets('Bearer abcdef', ['abc', 'abcdef'])).toBe('Bearer ***');
   });
 });
 
-describe('the pause before the next try', () => {
-  it('doubles from some seconds to some minutes, and never runs away', () => {
+describe('the retry delay', () => {
+  it('doubles from a few seconds up to a limit of ten minutes', () => {
     expect([1, 2, 3, 8, 50, 5_000].map((failures) => getRetryDelayMs(failures, 0))).toEqual([
       2_500, 5_000, 10_000, 300_000, 300_000, 300_000,
     ]);
@@ -86,7 +86,7 @@ describe('the pause before the next try', () => {
   });
 });
 
-it('what is sent is made of nothing but what has happened', () => {
+it('an alert contains only the event, its origin, an id, the schema version and the message', () => {
   expect(Object.keys(alert('1')).sort()).toEqual(
     [...Object.keys(alertEvent()), 'schema', 'id', 'cluster', 'director', 'message'].sort(),
   );

@@ -1,4 +1,4 @@
-/** Which moves make an alert, and that each makes one. Its mail server is not there; the spool shows what would be sent. */
+/** Tests which state changes raise an alert. Nothing is delivered; the spool shows what would be sent. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** As after a start of the agent, with a clock that stands: nothing is sent. */
+/** Creates an alerter as at agent start-up. Its clock never advances, so nothing is sent. */
 function createAlerter(alerts = WEBHOOK): Alerter {
   const clock = new FakeClock();
   const journal = new Journal(
@@ -56,21 +56,21 @@ const stateChange = (
 const waiting = () => spool.pending('webhook').map(({ from, to, late }) => `${from} → ${to}${late ? ' late' : ''}`);
 
 describe('alerts', () => {
-  it('tell each move once, from what to what', () => {
+  it('are raised once per state change, with the old and new state', () => {
     const alerter = createAlerter();
     for (const to of ['BACKUP', 'MASTER', 'MASTER', 'FAULT', 'BACKUP', 'STOP'] as const)
       alerter.onStateChange(stateChange(to));
     expect(waiting()).toEqual(['BACKUP → MASTER', 'MASTER → FAULT', 'FAULT → BACKUP', 'BACKUP → STOP']);
   });
 
-  it('tell the first word of a director only where it is news', () => {
+  it("are raised for a director's first state only if it is MASTER or FAULT", () => {
     const alerter = createAlerter();
     for (const to of ['MASTER', 'FAULT', 'BACKUP', 'STOP'] as const)
       alerter.onStateChange(stateChange(to, 'found', { ...createSubject(true), name: to }));
     expect(waiting()).toEqual(['null → MASTER late', 'null → FAULT late']);
   });
 
-  it('do not tell what is not to be told, but remember it', () => {
+  it('are not raised for a subject with alerts disabled, but its state is recorded', () => {
     const alerter = createAlerter();
     alerter.onStateChange(stateChange('MASTER', 'transition', createSubject(false)));
     alerter.onStateChange(stateChange('MASTER', 'found'));
@@ -79,7 +79,7 @@ describe('alerts', () => {
     expect(waiting()).toEqual(['MASTER → BACKUP']);
   });
 
-  it('are none where nobody is to be told', async () => {
+  it('are not raised if no channel is configured', async () => {
     const alerter = createAlerter(OFF);
     alerter.onStateChange(stateChange('MASTER'));
     alerter.onHealthChange({ realserver: 'web1', service: 'http', from: 'up', to: 'down', cause: 'x' }, 0);
@@ -88,7 +88,7 @@ describe('alerts', () => {
     expect(waiting()).toEqual([]);
   });
 
-  it('are abandoned when the channel leaves the configuration', () => {
+  it('are dropped when their channel is removed from the configuration', () => {
     const alerter = createAlerter();
     alerter.onStateChange(stateChange('MASTER'));
     alerter.configure(ORIGIN, OFF);
@@ -97,7 +97,7 @@ describe('alerts', () => {
 });
 
 describe('a restart', () => {
-  it('tells what came about meanwhile, and nothing twice', async () => {
+  it('alerts changes that happened during the downtime, without duplicates', async () => {
     const first = createAlerter();
     first.onStateChange(stateChange('MASTER'));
     await first.stop(false);
@@ -108,7 +108,7 @@ describe('a restart', () => {
     expect(waiting()).toEqual(['null → MASTER', 'MASTER → BACKUP late']);
   });
 
-  it('between the two writes does not tell it again', async () => {
+  it('between spooling an alert and saving the state does not duplicate the alert', async () => {
     const first = createAlerter();
     first.onStateChange(stateChange('BACKUP'));
     await first.stop(false);

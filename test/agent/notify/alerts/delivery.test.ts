@@ -1,4 +1,4 @@
-/** When alerts go out: with a channel that takes them, refuses them or says nothing, and a clock that the test moves. */
+/** Tests the timing of alert delivery with a fake clock and a channel that accepts, rejects or hangs. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -57,7 +57,7 @@ function add(delivery: Delivery, ids: string): void {
 }
 
 describe('a delivery', () => {
-  it('gathers a burst, and pauses before the next', async () => {
+  it('batches a burst of alerts and pauses before the next batch', async () => {
     const delivery = createDelivery();
     add(delivery, 'a');
     await advance(1_999);
@@ -75,7 +75,7 @@ describe('a delivery', () => {
     expect(lines[0]).toMatch(/^<6>2 alerts sent by mail to mail:25 kind=alert/);
   });
 
-  it('that fails is tried again, later and later, with what has come meanwhile', async () => {
+  it('is retried with increasing delays and includes new alerts', async () => {
     const delivery = createDelivery();
     sendError = 'refused';
     add(delivery, 'a');
@@ -95,7 +95,7 @@ describe('a delivery', () => {
     expect(lines.at(-1)).toContain('2 alerts sent by mail to mail:25 at try 4');
   });
 
-  it('is never begun while another is under way', async () => {
+  it('never starts while another one is running', async () => {
     const { promise, resolve } = Promise.withResolvers<undefined>();
     const delivery = createDelivery({ send: () => promise, batchDelayMs: 0, pauseMs: 0 });
     add(delivery, 'a');
@@ -108,14 +108,14 @@ describe('a delivery', () => {
     expect(clock.nextAtMs()).toBe(0);
   });
 
-  it('tells what went wrong although it was taken', async () => {
+  it('logs a warning if it is only partly successful', async () => {
     const delivery = createDelivery({ send: () => Promise.resolve('refused for x@y') });
     add(delivery, 'a');
     await advance(2_000);
     expect(lines.at(-1)).toMatch(/^<4>mail to mail:25: refused for x@y/);
   });
 
-  it('gives up what has waited for days', async () => {
+  it('drops alerts that have been pending for days', async () => {
     const delivery = createDelivery();
     sendError = 'refused';
     add(delivery, 'a');
@@ -126,8 +126,8 @@ describe('a delivery', () => {
   });
 });
 
-describe('the end of the agent', () => {
-  it('for good is the moment for all that waits, without gathering', async () => {
+describe('stopping the agent', () => {
+  it('permanently sends all pending alerts without the batch delay', async () => {
     const delivery = createDelivery();
     add(delivery, 'abcde');
     await delivery.stop(true);
@@ -137,7 +137,7 @@ describe('the end of the agent', () => {
     expect(sent).toHaveLength(2);
   });
 
-  it('for good tries once where nobody takes it', async () => {
+  it('permanently makes only one attempt if delivery fails', async () => {
     const delivery = createDelivery();
     sendError = 'refused';
     add(delivery, 'abcde');
@@ -146,7 +146,7 @@ describe('the end of the agent', () => {
     expect(spool.pending('mail')).toHaveLength(5);
   });
 
-  it('at a restart leaves what waits to the next process', async () => {
+  it('for a restart leaves pending alerts to the next process', async () => {
     const delivery = createDelivery();
     add(delivery, 'a');
     await delivery.stop(false);
@@ -154,7 +154,7 @@ describe('the end of the agent', () => {
     expect(sent).toEqual([]);
   });
 
-  it('ends a delivery that takes too long', async () => {
+  it('aborts a delivery that takes too long', async () => {
     const send: Channel['send'] = (_alerts, signal) =>
       new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(new Error('aborted'))));
     const delivery = createDelivery({ send });

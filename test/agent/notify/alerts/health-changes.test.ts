@@ -7,7 +7,7 @@ import {
   keepKnownHealth,
 } from '../../../../src/agent/notify/alerts/health-changes.ts';
 
-/** Two realservers of http, the first with two checks. */
+/** Two realservers of the service http. The first has two checks. */
 const plan = {
   destinations: [
     { service: 'http', realserver: 'web1', probes: ['a', 'b'] },
@@ -33,7 +33,7 @@ const describeChanges = (before: ReturnType<typeof snapshot>, after: ReturnType<
     ({ realserver, from, to, cause }) => `${realserver ?? 'all'}: ${from} → ${to}, ${cause}`,
   );
 
-describe('from one look at the verdicts to the next', () => {
+describe('health changes between two snapshots', () => {
   it.each<[string, ReturnType<typeof snapshot>, ReturnType<typeof snapshot>, string[]]>([
     ['nothing', snapshot('up', 'up', 'down'), snapshot('up', 'up', 'down'), []],
     ['the first answers', snapshot('unknown', 'up', 'unknown'), snapshot('up', 'up', 'up'), []],
@@ -60,7 +60,7 @@ describe('from one look at the verdicts to the next', () => {
     ],
   ])('%s', (_name, before, after, changes) => expect(describeChanges(before, after)).toEqual(changes));
 
-  it('a verdict outlives a check that was changed', () => {
+  it('keeps the previous status while a reconfigured check has no result', () => {
     const [up, unknown] = [snapshot('up', 'up', 'up'), snapshot('up', 'up', 'unknown')];
     const kept = keepKnownHealth(up, unknown);
     expect(findHealthChanges(kept, snapshot('up', 'up', 'up'))).toEqual([]);

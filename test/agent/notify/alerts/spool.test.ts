@@ -24,7 +24,7 @@ const journal = () =>
 const openSpool = () => new Spool({ folder, journal: journal(), wall: () => nowMs });
 const ids = (spool: Spool, channel: 'mail' | 'webhook' = 'mail') => spool.pending(channel).map(({ id }) => id);
 
-it('keeps alerts in their order, each in a file that only its owner reads, until every channel has it', async () => {
+it('keeps alerts in order, in private files, until every channel has delivered them', async () => {
   const spool = openSpool();
   for (const id of ['c', 'a', 'b']) await spool.add(alert(id), ['mail', 'webhook']);
   expect(statSync(folder).mode & 0o777).toBe(0o700);
@@ -40,7 +40,7 @@ it('keeps alerts in their order, each in a file that only its owner reads, until
   expect(readdirSync(folder)).toEqual(['000000000004-d.json']);
 });
 
-it('drops the oldest beyond a thousand, and what has waited for three days, and says so', async () => {
+it('drops and logs the oldest alerts above 1,000 and those older than three days', async () => {
   const spool = openSpool();
   for (let index = 0; index < 1_003; index++) void spool.add(alert(`n${index}`), ['mail']);
   await spool.flush();
@@ -54,7 +54,7 @@ it('drops the oldest beyond a thousand, and what has waited for three days, and 
   expect(lines.at(-1)).toMatch(/^<3>1000 alerts are lost: they have waited for three days/);
 });
 
-it('passes over what is damaged or none of ours, takes it away, and goes on', async () => {
+it('skips and deletes corrupt or foreign files', async () => {
   await openSpool().add(alert('good'), ['mail']);
   writeFileSync(join(folder, '000000000009-half.json'), '{"alert": {"schema": 1');
   writeFileSync(join(folder, '000000000010-odd.json'), '{"alert": {}, "pending": ["mail"]}');
@@ -66,7 +66,7 @@ it('passes over what is damaged or none of ours, takes it away, and goes on', as
   expect(lines).toHaveLength(4);
 });
 
-it('abandons what waits for a channel that is no longer configured', async () => {
+it('drops pending alerts for a channel that is no longer configured', async () => {
   const spool = openSpool();
   await spool.add(alert('1'), ['mail', 'webhook']);
   spool.abandon('mail');
@@ -77,7 +77,7 @@ it('abandons what waits for a channel that is no longer configured', async () =>
   expect(readFileSync(join(folder, readdirSync(folder)[0]!), 'utf8')).toContain('"pending":["webhook"]');
 });
 
-it('goes on in memory where nothing can be written, and says so once', async () => {
+it('keeps alerts in memory if writes fail, and logs the error once', async () => {
   writeFileSync(folder, '');
   const spool = openSpool();
   await spool.add(alert('1'), ['mail']);
@@ -86,7 +86,7 @@ it('goes on in memory where nothing can be written, and says so once', async () 
   expect(lines.filter((line) => line.includes('alerts cannot be kept'))).toHaveLength(1);
 });
 
-it('knows the newest alert of each thing', async () => {
+it('finds the newest alert for a subject', async () => {
   const spool = openSpool();
   await spool.add(alert('1'), ['mail']);
   await spool.add(alert('2', { to: 'FAULT' }), ['mail']);

@@ -6,7 +6,7 @@ import type { NotifiedState } from '../../../../src/agent/notify/vrrp-subject.ts
 
 const stateChange = (to: NotifiedState) => ({ to }) as StateChange;
 
-it('keeps the order up to its bound, then only where it all ends', () => {
+it('keeps all changes in order up to the limit, then only the final one', () => {
   const states: NotifiedState[] = [
     'BACKUP',
     'MASTER',
@@ -29,11 +29,11 @@ it('keeps the order up to its bound, then only where it all ends', () => {
   expect(enqueueChange(waiting, stateChange('FAULT'), 'FAULT')).toEqual({ waiting: [], skipped: states });
 });
 
-it('collapses to nothing where nothing waits', () => {
+it('collapses an empty queue to an empty queue', () => {
   expect(collapseQueue([], 'MASTER')).toEqual({ waiting: [], skipped: [] });
 });
 
-it('never grows, loses the last state only where it is told already, and counts what it passes over', () => {
+it('stays bounded, drops the final state only if it is already notified, and reports skipped states', () => {
   const stateArbitrary = fc.constantFrom<NotifiedState>('MASTER', 'BACKUP', 'FAULT', 'STOP');
   fc.assert(
     fc.property(fc.array(stateArbitrary, { maxLength: 60 }), stateArbitrary, (states, last) => {

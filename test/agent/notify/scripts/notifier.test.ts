@@ -1,4 +1,4 @@
-/** The order, the bounds and the memory of notify commands, with commands that end when the test says so. */
+/** Tests the ordering, limits and persistence of notify commands, using fake commands that the test finishes. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -45,7 +45,7 @@ function createSubject(notify: NotifyConfig): VrrpSubject {
   return listVrrpSubjects(configuration([instance({ notify })]), 'a')[0]!;
 }
 
-/** As after a start of the agent; commands of a former one are gone. */
+/** Creates a notifier as at agent start-up. The commands of the previous process no longer run. */
 function createNotifier(): Notifier {
   running = [];
   const journal = new Journal(
@@ -79,14 +79,14 @@ const stateChange = (to: NotifiedState, seen: StateChange['seen'] = 'transition'
   seen,
 });
 const nextTick = () => new Promise((resolve) => setImmediate(resolve));
-/** Ends what runs, and what comes after it, until nothing does. */
+/** Finishes the running commands, and those that start after them, until none are left. */
 async function finish(): Promise<void> {
   for (await nextTick(); running.length > 0; await nextTick()) running[0]?.end();
 }
 const readStoredState = () => JSON.parse(readFileSync(join(folder, 'notified.json'), 'utf8'))['INSTANCE public'];
 
 describe('commands', () => {
-  it('run one after the other, in the order of the moves', async () => {
+  it('run one at a time, in the order of the state changes', async () => {
     const notifier = createNotifier();
     for (const to of ['BACKUP', 'MASTER', 'FAULT'] as const) notifier.onStateChange(stateChange(to));
     await nextTick();
@@ -108,7 +108,7 @@ describe('commands', () => {
     expect(running.map(({ commandLine }) => commandLine)).toEqual(['/m', '/b']);
   });
 
-  it('run once for a state that is told twice', async () => {
+  it('run once if the same state is reported twice', async () => {
     const notifier = createNotifier();
     notifier.onStateChange(stateChange('MASTER'));
     notifier.onStateChange(stateChange('MASTER', 'found'));
@@ -118,7 +118,7 @@ describe('commands', () => {
     expect(startedCommands).toEqual(['/m']);
   });
 
-  it('that fail are told with the end of what they wrote, and do not keep the next from running', async () => {
+  it('are logged with the end of their output, and a failure does not block the next one', async () => {
     const notifier = createNotifier();
     notifier.onStateChange(stateChange('BACKUP'));
     notifier.onStateChange(stateChange('MASTER'));
@@ -133,7 +133,7 @@ describe('commands', () => {
     );
   });
 
-  it('of the configuration in force are run, also for a move that came before it', async () => {
+  it('come from the active configuration, even for a change that was queued earlier', async () => {
     const notifier = createNotifier();
     notifier.onStateChange(stateChange('BACKUP'));
     notifier.onStateChange(stateChange('MASTER'));
@@ -142,7 +142,7 @@ describe('commands', () => {
     expect(startedCommands).toEqual(['/b', '/other']);
   });
 
-  it('are passed over when an instance flaps faster than they run, and the journal says so', async () => {
+  it('are skipped, with a warning, when an instance flaps faster than they run', async () => {
     const notifier = createNotifier();
     for (let index = 0; index < 51; index++) notifier.onStateChange(stateChange(index % 2 === 0 ? 'MASTER' : 'BACKUP'));
     await finish();
@@ -156,7 +156,7 @@ describe('commands', () => {
 });
 
 describe('a restart', () => {
-  it('runs nothing for what was told to its end', async () => {
+  it('runs nothing for a state whose commands have finished', async () => {
     const first = createNotifier();
     first.onStateChange(stateChange('MASTER'));
     await finish();
@@ -168,7 +168,7 @@ describe('a restart', () => {
     expect(startedCommands).toEqual(['/m']);
   });
 
-  it('tells what came about meanwhile, and says that it does', async () => {
+  it('notifies and logs a change that happened during the downtime', async () => {
     const first = createNotifier();
     first.onStateChange(stateChange('MASTER'));
     await finish();
@@ -181,7 +181,7 @@ describe('a restart', () => {
     );
   });
 
-  it('lets what runs come to its end, and leaves what waits to the next process', async () => {
+  it('lets the running command finish and leaves queued changes to the next process', async () => {
     const first = createNotifier();
     first.onStateChange(stateChange('BACKUP'));
     first.onStateChange(stateChange('MASTER'));
@@ -202,7 +202,7 @@ describe('a restart', () => {
       (notifier) => Promise.all([notifier.stop(false, 0), nextTick().then(() => clock.advance(5_000))]),
     ],
     ['after a crash', () => nextTick()],
-  ])('%s runs again what was under way, and not what was done', async (_how, end) => {
+  ])('%s repeats the interrupted command but not the finished ones', async (_how, end) => {
     subject = createSubject({ ...NOTIFY, any: ['/any'] });
     const first = createNotifier();
     first.onStateChange(stateChange('MASTER'));
@@ -220,7 +220,7 @@ describe('a restart', () => {
     expect(readStoredState()).toEqual({ state: 'MASTER', left: [] });
   });
 
-  it('after a crash runs what the state is now when that is another one', async () => {
+  it('after a crash runs the command of the current state if the state has changed', async () => {
     createNotifier().onStateChange(stateChange('FAULT'));
     await nextTick();
     createNotifier().onStateChange(stateChange('MASTER', 'found'));
@@ -228,7 +228,7 @@ describe('a restart', () => {
     expect(startedCommands).toEqual(['/f', '/m']);
   });
 
-  it('with a damaged memory tells how things are, and that it has none', async () => {
+  it('with a corrupt state file logs an error and notifies the current state', async () => {
     writeFileSync(join(folder, 'notified.json'), '{"INSTANCE public": {"state": "KING"}}');
     createNotifier().onStateChange(stateChange('MASTER', 'found'));
     await finish();
@@ -237,8 +237,8 @@ describe('a restart', () => {
   });
 });
 
-describe('a stop for good', () => {
-  it('runs stop after what runs, and passes over what waits', async () => {
+describe('a permanent stop', () => {
+  it('runs `stop` after the running command and skips queued changes', async () => {
     const notifier = createNotifier();
     for (const to of ['BACKUP', 'MASTER', 'FAULT'] as const) notifier.onStateChange(stateChange(to));
     await nextTick();
@@ -249,7 +249,7 @@ describe('a stop for good', () => {
     expect(readStoredState()).toEqual({ state: 'STOP', left: [] });
   });
 
-  it('does not wait for ever: what runs has 5 s, stop the rest of 14', async () => {
+  it('aborts the running command after 5 s and `stop` after 14 s', async () => {
     const notifier = createNotifier();
     notifier.onStateChange(stateChange('MASTER'));
     await nextTick();
@@ -265,7 +265,7 @@ describe('a stop for good', () => {
     expect(readStoredState()).toEqual({ state: 'STOP', left: ['stop'] });
   });
 
-  it('runs stop once, also when the VRRP process has told of its end, and nothing afterwards', async () => {
+  it('runs `stop` once, even if the VRRP process also reports STOP, and nothing afterwards', async () => {
     const notifier = createNotifier();
     notifier.onStateChange(stateChange('MASTER'));
     notifier.onStateChange(stateChange('STOP'));
@@ -276,12 +276,12 @@ describe('a stop for good', () => {
     expect(startedCommands).toEqual(['/m', '/s']);
   });
 
-  it('runs nothing for an instance that nobody has heard of', async () => {
+  it('runs nothing for an instance that was never notified', async () => {
     await createNotifier().stop(true, 0);
     expect(startedCommands).toEqual([]);
   });
 
-  it('forgets an instance that has left the configuration once it was told', async () => {
+  it('forgets a removed instance after notifying STOP', async () => {
     const notifier = createNotifier();
     notifier.onStateChange(stateChange('MASTER'));
     await finish();

@@ -17,7 +17,7 @@ const move: StateChange = {
 };
 const where = { cluster: 'shop', director: 'lb1' };
 
-it('runs the command of the state as it is written, then any with the four arguments of keepalived', () => {
+it("runs the state's command unchanged, then `any` with keepalived's four arguments", () => {
   const commands = buildNotifyCommands(move, 'BACKUP', where);
   expect(commands.map(({ name, program }) => [name, program.run, program.user])).toEqual([
     ['master', ['/m', 'up'], 'joe'],
@@ -37,7 +37,7 @@ it('runs the command of the state as it is written, then any with the four argum
   });
 });
 
-it('runs nothing where nothing is said', () => {
+it('runs only the commands that are configured', () => {
   expect(buildNotifyCommands({ ...move, to: 'BACKUP' }, null, where).map(({ name }) => name)).toEqual(['any']);
   const ofGroup = { ...move, subject: subjects[1]! };
   expect(buildNotifyCommands({ ...ofGroup, to: 'FAULT' }, null, where)).toEqual([]);

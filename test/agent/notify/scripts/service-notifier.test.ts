@@ -1,4 +1,4 @@
-/** The commands of services: what is told, in which order, and what a restart of the agent tells again. */
+/** Tests which service commands run, in which order, and what runs again after an agent restart. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ const nextTick = () => new Promise((resolve) => setImmediate(resolve));
 const { config } = storedConfig(webTopology({ ports: [80, 80], service: COMMANDS }));
 const service = config.services[0]!;
 
-/** As after a start of the agent. */
+/** Creates a notifier as at agent start-up. */
 function createNotifier(): ServiceNotifier {
   const journal = new Journal(
     () => {},
@@ -70,7 +70,7 @@ async function evaluate(notifier: ServiceNotifier, letters: string, health: Part
 }
 
 describe('commands of a service', () => {
-  it('run when the quorum and realservers come and go, and never twice', async () => {
+  it('run once for each change of the quorum or a realserver', async () => {
     const notifier = createNotifier();
     expect(await evaluate(notifier, '??', { quorum: 'unknown' })).toEqual([]);
     expect(await evaluate(notifier, 'uu', { quorum: 'up' })).toEqual(['/q up', '/rs up web1', '/rs up web2']);
@@ -78,7 +78,7 @@ describe('commands of a service', () => {
     expect(await evaluate(notifier, 'du', { quorum: 'down' })).toEqual(['/q down', '/rs down web1']);
   });
 
-  it('say in their environment what they speak of', async () => {
+  it('receive their subject in environment variables', async () => {
     createNotifier().onEvaluated(service, members('d'), createServiceHealth(0, { quorum: 'up' }));
     await nextTick();
     expect(startedPrograms.find(({ run }) => run[0] === '/rs')).toMatchObject({
@@ -95,7 +95,7 @@ describe('commands of a service', () => {
     });
   });
 
-  it('are not run for what is only presumed, nor for whoever is served though it fails', async () => {
+  it('do not run for a presumed failure or for a realserver kept by fail-open', async () => {
     const notifier = createNotifier();
     expect(await evaluate(notifier, 'pu', { quorum: 'up' })).toEqual(['/q up', '/rs up web2']);
     const failOpen = {
@@ -107,7 +107,7 @@ describe('commands of a service', () => {
     expect(await evaluate(notifier, 'pd', { quorum: 'up' })).toEqual(['/rs down web2']);
   });
 
-  it('are remembered over a restart, which runs nothing again', async () => {
+  it('do not run again after a restart', async () => {
     const previous = createNotifier();
     await evaluate(previous, 'ud', { quorum: 'down' });
     await previous.stop(false);
@@ -118,7 +118,7 @@ describe('commands of a service', () => {
     expect(await evaluate(notifier, 'uu', { quorum: 'up' })).toEqual(['/q up', '/rs up web2']);
   });
 
-  it('say down when the agent is stopped for good, once', async () => {
+  it('run quorum.down once when the agent is stopped permanently', async () => {
     const previous = createNotifier();
     await evaluate(previous, 'uu', { quorum: 'up' });
     await previous.stop(true);
@@ -132,8 +132,8 @@ describe('commands of a service', () => {
   });
 });
 
-describe('few at once', () => {
-  it('starts the next when one has ended, in order', async () => {
+describe('limitConcurrency', () => {
+  it('starts queued programs in order as running ones finish', async () => {
     const ends: (() => void)[] = [];
     const names: string[] = [];
     const run = limitConcurrency((program) => {
