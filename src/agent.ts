@@ -33,7 +33,9 @@ async function serve(): Promise<void> {
   });
   // An uncaught exception is a bug. Exit, so that systemd starts a new process, which adopts the kernel's state.
   process.on('uncaughtException', (error) => {
-    process.stdout.write(`<3>the agent ends on an unforeseen error: ${JSON.stringify(error.stack ?? error.message)}\n`);
+    process.stdout.write(
+      `<3>the agent is exiting after an unexpected error: ${JSON.stringify(error.stack ?? error.message)}\n`,
+    );
     process.exit(1);
   });
   const rawio = loadRawio();

@@ -172,7 +172,10 @@ export class Components {
   #buildPolicyHooks({ journal }: ComponentsOptions): IpvsControllerOptions['policy'] {
     return {
       getNotifiedQuorum: (service) => this.notifications.services.getNotifiedQuorum(service),
-      onEvent: ({ level, message, service }) => journal.log(level, 'check', message, { service: service.name }),
+      onEvent: ({ level, message, service }) =>
+        journal.log(level, level === 'warning' ? 'check.service_degraded' : 'check.service_recovered', message, {
+          service: service.name,
+        }),
       onEvaluated: (...args) => this.notifications.services.onEvaluated(...args),
     };
   }
@@ -199,8 +202,8 @@ export class Components {
         this.notifications.onReport(instances);
       },
       onAlive: (alive) => {
-        if (alive) journal.log('info', 'vrrp', 'the VRRP process answers');
-        else journal.log('error', 'vrrp', 'the VRRP process does not answer');
+        if (alive) journal.log('info', 'vrrp.process_up', 'the VRRP process is responding');
+        else journal.log('error', 'vrrp.process_down', 'the VRRP process is not responding');
       },
     });
   }

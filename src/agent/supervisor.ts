@@ -89,7 +89,7 @@ export class Supervisor {
     if (errors.length > 0 || next === null) return errors;
     const rejection = await link.configure(next.config);
     trackers.scheduleUpdate();
-    return rejection === null ? [] : [`the VRRP process refused it: ${rejection}`];
+    return rejection === null ? [] : [`the VRRP process rejected it: ${rejection}`];
   }
 
   #configureComponents(stored: StoredConfig | null): void {

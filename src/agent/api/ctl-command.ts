@@ -62,7 +62,10 @@ export async function runCtl(socketPath: string, argv: readonly string[], write 
     write(status < 400 ? 'stdout' : 'stderr', text);
     return status < 400 ? 0 : 1;
   } catch (error) {
-    write('stderr', `the agent does not answer on ${socketPath}: ${(error as Error).message}\n`);
+    write(
+      'stderr',
+      `no response from the agent on ${socketPath}: ${(error as Error).message}; check \`systemctl status lvs-agent\`\n`,
+    );
     return 1;
   }
 }
@@ -94,7 +97,7 @@ function watchFailover(instance: string): StateWatch {
       if (found !== undefined) progress = updateHandOverProgress(progress, found, elapsedMs);
       const { state, cause, master } = found ?? {
         state: 'unknown',
-        cause: 'the VRRP process does not answer',
+        cause: 'the VRRP process is not responding',
         master: null,
       };
       const text = `${JSON.stringify({ instance, state, cause, master })}\n`;
@@ -178,7 +181,7 @@ function sendRequest(socketPath: string, { method, path, body }: CtlRequest): Pr
       response.on('end', () => resolve({ status: response.statusCode ?? 500, text }));
       response.on('error', reject);
     });
-    httpRequest.on('timeout', () => httpRequest.destroy(new Error('nothing came for 15 s')));
+    httpRequest.on('timeout', () => httpRequest.destroy(new Error('timed out after 15 s')));
     httpRequest.on('error', reject);
     httpRequest.end(body === undefined ? undefined : JSON.stringify(body));
   });

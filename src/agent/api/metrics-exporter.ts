@@ -58,13 +58,14 @@ export class MetricsExporter {
     const collectError = (prefix: string) => (error: unknown) =>
       void failed.add(`${prefix}: ${(error as Error).message}`);
     await this.#listen(stored === null ? null : getMetricsEndpoint(stored.config, stored.self)).catch(
-      collectError('metrics have no port'),
+      collectError('cannot listen on the metrics port'),
     );
-    if (wanted?.textfile !== this.#writtenPath) await this.#removeTextfile().catch(collectError('old metrics stay'));
+    if (wanted?.textfile !== this.#writtenPath)
+      await this.#removeTextfile().catch(collectError('cannot remove the old metrics textfile'));
     if (wanted?.textfile != null)
-      await this.#writeTextfile(wanted.textfile).catch(collectError('metrics have no file'));
+      await this.#writeTextfile(wanted.textfile).catch(collectError('cannot write the metrics textfile'));
     for (const message of failed)
-      if (!this.#loggedErrors.has(message)) this.#options.journal.log('error', 'agent', message);
+      if (!this.#loggedErrors.has(message)) this.#options.journal.log('error', 'agent.metrics_export_failed', message);
     this.#loggedErrors = failed;
   }
 

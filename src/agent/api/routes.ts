@@ -75,12 +75,12 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
 /** @throws HttpError or ValidationError */
 export async function routeRequest(agent: ApiContext, request: ApiRequest): Promise<ApiResponse> {
   const methods = Object.hasOwn(ROUTES, request.url.pathname) ? ROUTES[request.url.pathname] : undefined;
-  if (methods === undefined) throw new HttpError(404, `there is no ${request.url.pathname}`);
+  if (methods === undefined) throw new HttpError('unknown_path', `unknown API path ${request.url.pathname}`);
   const handler = Object.hasOwn(methods, request.method) ? methods[request.method] : undefined;
   if (handler === undefined) {
     throw new HttpError(
-      405,
-      `${request.url.pathname} takes ${Object.keys(methods).join(' or ')}, not ${request.method}`,
+      'method_not_allowed',
+      `method ${request.method} is not allowed for ${request.url.pathname}; use ${Object.keys(methods).join(' or ')}`,
     );
   }
   return handler(agent, request);
@@ -94,7 +94,7 @@ function getStateStream({ supervisor }: ApiContext, { url }: ApiRequest): ApiRes
 
 function getEvents({ journal }: ApiContext, { url }: ApiRequest): ApiResponse {
   const since = Number(url.searchParams.get('since') ?? 0);
-  if (!Number.isSafeInteger(since)) throw new HttpError(400, 'since: expected the number of an event');
+  if (!Number.isSafeInteger(since)) throw new HttpError('invalid_request', 'since: expected an event sequence number');
   return {
     stream: (write, end) => {
       for (const event of journal.since(since)) write(event);
@@ -146,7 +146,8 @@ async function drain({ supervisor, wall }: ApiContext, { body }: ApiRequest): Pr
     guard,
   } = validate(drainSchema, body, 'drain');
   const objections = guard ? supervisor.overrides.findDrainObjections(realservers, services, supervisor.state()) : [];
-  if (objections.length > 0) throw new HttpError(409, `${objections.join('; ')} (--force drains all the same)`);
+  if (objections.length > 0)
+    throw new HttpError('unsafe_drain', `${objections.join('; ')} (use --force to drain anyway)`);
   const since = wall();
   const overrides = realservers.flatMap((realserver): Override[] =>
     (services ?? [null]).map((service) => ({ realserver, service, weight: 0, owner, reason, since, until })),
@@ -194,7 +195,7 @@ function endLameDuck({ supervisor }: ApiContext, { body }: ApiRequest): ApiRespo
 
 async function endRelay({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
   const { instance } = validate(object({ instance: text }), body, 'relay');
-  return { json: { instance, ended: await supervisor.handOvers.endRelays(instance, 'an operator says so') } };
+  return { json: { instance, ended: await supervisor.handOvers.endRelays(instance, 'requested by an operator') } };
 }
 
 function hold({ supervisor, wall }: ApiContext, { body }: ApiRequest): ApiResponse {

@@ -29,8 +29,8 @@ export async function startControlServer(path: string, agent: ApiContext): Promi
   // `lvs-agent stdio` half-closes the connection after sending its request, and still expects the response.
   Object.assign(server, { httpAllowHalfOpen: true });
   server.on('clientError', (error, socket) => {
-    if (socket.writable)
-      socket.end(`HTTP/1.1 400 Bad Request\r\n${ERROR_HEADERS}\r\n${JSON.stringify({ error: error.message })}\n`);
+    const { body } = new HttpError('malformed_request', error.message);
+    if (socket.writable) socket.end(`HTTP/1.1 400 Bad Request\r\n${ERROR_HEADERS}\r\n${JSON.stringify(body)}\n`);
     else socket.destroy();
   });
   rmSync(path, { force: true });
@@ -95,25 +95,28 @@ async function readBody(request: IncomingMessage): Promise<unknown> {
   const limit = request.method === 'PUT' ? MAX_BODY_BYTES.put : MAX_BODY_BYTES.post;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     length += chunk.length;
-    if (length > limit) throw new HttpError(413, `the body is longer than ${limit} bytes`);
+    if (length > limit) throw new HttpError('body_too_large', `the request body is larger than ${limit} bytes`);
     chunks.push(chunk);
   }
   if (length === 0) return undefined;
   try {
     return JSON.parse(Buffer.concat(chunks).toString('utf8'));
   } catch (error) {
-    throw new HttpError(400, `the body is no JSON: ${(error as Error).message}`);
+    throw new HttpError('invalid_json', `the request body is not valid JSON: ${(error as Error).message}`);
   }
 }
 
 function sendError(agent: ApiContext, response: ServerResponse, error: unknown): void {
-  const message = error instanceof Error ? error.message : String(error);
-  if (error instanceof HttpError) sendJson(response, error.status, { error: message });
-  else if (error instanceof ValidationError) sendJson(response, 400, { error: message });
-  else {
-    agent.journal.log('error', 'agent', `a request on the control socket failed: ${message}`);
-    sendJson(response, 500, { error: message });
-  }
+  const { status, code, message, body } = toHttpError(error);
+  if (code === 'internal_error')
+    agent.journal.log('error', 'agent.request_failed', `an API request failed: ${message}`);
+  sendJson(response, status, body);
+}
+
+function toHttpError(error: unknown): HttpError {
+  if (error instanceof HttpError) return error;
+  if (error instanceof ValidationError) return new HttpError('invalid_request', error.message);
+  return new HttpError('internal_error', error instanceof Error ? error.message : String(error));
 }
 
 function sendJson(response: ServerResponse, status: number, json: unknown): void {

@@ -70,7 +70,9 @@ export class StateCollector {
       ...getVrrpAlarms(link, activeConfig.stored),
       ...standby.peerSync.alarms(),
       ...keyRotation.alarms(),
-      ...stepDown.deferrals.map(({ instance, reason }) => `${instance} waits for ${reason}`),
+      ...stepDown.deferrals.map(
+        ({ instance, reason }) => `${instance} avoids the MASTER role on this director: waiting for ${reason}`,
+      ),
     ];
   }
 

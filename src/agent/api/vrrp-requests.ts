@@ -21,9 +21,15 @@ export class VrrpRequests {
    */
   stepDown(instance: string): void {
     const report = this.#requireInstance(instance);
-    if (report.state !== 'MASTER') throw new HttpError(409, `${instance} is ${report.state} here, not MASTER`);
+    if (report.state !== 'MASTER')
+      throw new HttpError('not_master', `cannot hand over ${instance}: this director is ${report.state}, not MASTER`);
     this.#link.send({ type: 'yield', instance });
-    this.#journal.log('notice', 'vrrp', `${instance} is to be handed over, as was asked for`, { instance });
+    this.#journal.log(
+      'notice',
+      'vrrp.hand_over_requested',
+      `${instance}: an operator requested a hand-over of the MASTER role`,
+      { instance },
+    );
   }
 
   /**
@@ -42,16 +48,17 @@ export class VrrpRequests {
    */
   async record(on: boolean): Promise<Pick<Recording, 'path' | 'bytes'>> {
     const recording = await this.#link.record(on);
-    if (recording === null) throw new HttpError(503, 'the VRRP process does not answer');
+    if (recording === null) throw new HttpError('vrrp_unavailable', 'the VRRP process is not responding');
     const { path, bytes, error } = recording;
-    if (error !== null) throw new HttpError(409, path === null ? error : `${error}: ${path}`);
+    if (error !== null) throw new HttpError('recording_failed', path === null ? error : `${error}: ${path}`);
     return { path, bytes };
   }
 
   #requireInstance(instance: string): InstanceReport {
     const report = this.#link.instances.find(({ name }) => name === instance);
-    if (!this.#link.isAlive) throw new HttpError(503, 'the VRRP process does not answer');
-    if (report === undefined) throw new HttpError(404, `there is no instance ${instance} here`);
+    if (!this.#link.isAlive) throw new HttpError('vrrp_unavailable', 'the VRRP process is not responding');
+    if (report === undefined)
+      throw new HttpError('unknown_instance', `this director has no VRRP instance named ${instance}`);
     return report;
   }
 }
@@ -64,10 +71,10 @@ export function listMasterVips({ isAlive, instances }: VrrpClient): string[] {
 
 /** Returns the alarms for the VRRP process. A missing process raises an alarm only if the configuration needs it. */
 export function getVrrpAlarms({ isAlive, configError }: VrrpClient, stored: StoredConfig | null): string[] {
-  if (isAlive) return configError === null ? [] : [`the VRRP process refused the configuration: ${configError}`];
+  if (isAlive) return configError === null ? [] : [`the VRRP process rejected the configuration: ${configError}`];
   const { self, config } = stored ?? {};
   const needsVrrp =
     config?.instances.length ||
     config?.directors.some((director) => director.name === self && director.vips.length > 0);
-  return needsVrrp ? ['the VRRP process does not answer'] : [];
+  return needsVrrp ? ['the VRRP process is not responding'] : [];
 }

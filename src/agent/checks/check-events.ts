@@ -22,9 +22,14 @@ export class CheckEvents {
     const isDown = verdict === 'down';
     const outcome = isDown ? `failed: ${lastError}` : 'passed';
     const rise = computeDampedRise(spec.timing, falls);
-    const flaps = isDown && falls > 1 ? `; it flaps, and is back after ${rise} successes in a row` : '';
+    const flaps = isDown && falls > 1 ? `; it is flapping and must pass ${rise} checks in a row to come back up` : '';
     const message = `${realserver} is ${verdict} for ${service}: check ${describeProbe(spec)} ${outcome}${flaps}`;
-    this.#journal.log(isDown ? 'warning' : 'notice', 'check', message, { realserver, service, before });
+    this.#journal.log(
+      isDown ? 'warning' : 'notice',
+      isDown ? 'check.realserver_down' : 'check.realserver_up',
+      message,
+      { realserver, service, before },
+    );
     return `${realserver} is ${verdict}`;
   }
 
@@ -32,10 +37,10 @@ export class CheckEvents {
   logWeightChange(spec: ProbeSpec, { verdict, weight }: CheckState): string | null {
     if (verdict !== 'up') return null;
     const { realserver, service } = this.#formatUsers(spec);
-    const weightText = weight === null ? 'its own weight again' : `weight ${weight}`;
-    const message = `${realserver} gets ${weightText} for ${service}: check ${describeProbe(spec)}`;
-    this.#journal.log('info', 'check', message, { realserver, service });
-    return `${realserver} gets ${weightText}`;
+    const weightText = weight === null ? 'its configured weight' : `weight ${weight}`;
+    const message = `${realserver} now has ${weightText} in ${service}, as reported by check ${describeProbe(spec)}`;
+    this.#journal.log('info', 'check.weight_changed', message, { realserver, service });
+    return `${realserver} now has ${weightText}`;
   }
 
   /** Returns the comma-separated names of the realservers and services that use a probe. */

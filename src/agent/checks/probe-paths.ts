@@ -18,6 +18,7 @@ import {
   type ProbePath,
   selectProbeSource,
 } from '../../model/config/in-path-probes.ts';
+import type { EventCode } from '../../model/status/event-code.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { DesiredService } from '../ipvs/table/desired-table.ts';
 import { buildInPathService, getInPathServiceId, getProbeMark, isPathIntact } from '../ipvs/table/in-path-services.ts';
@@ -98,18 +99,21 @@ export class ProbePaths implements PathReservations {
   /** Problems on this director that have repeatedly prevented probes from running, one message each. */
   get problems(): readonly string[] {
     const reportable = [...this.#failures.values()].filter(({ count }) => count >= FAILURE_REPORT_THRESHOLD);
-    return [...new Set(reportable.map(({ reason }) => `a check via: vip cannot be made: ${reason}`))];
+    return [...new Set(reportable.map(({ reason }) => `cannot run a \`via: vip\` check: ${reason}`))];
   }
 
   async reserve(spec: ProbeSpec): Promise<PathReservation | SkippedProbe> {
-    if (this.#isHandedOver(spec)) return { unasked: 'this director has handed over' };
+    if (this.#isHandedOver(spec)) return { unasked: 'this director has handed over the VIP' };
     const { path } = spec;
     const markedPath = path === undefined ? undefined : this.#markedPaths.get(formatPathKey(path));
     const director = this.#stored?.config.directors.find(({ name }) => name === this.#stored?.self);
     const source =
       markedPath === undefined || director === undefined ? undefined : selectProbeSource(director, markedPath.path);
     if (markedPath === undefined || source === undefined) {
-      const missing = markedPath === undefined ? 'no mark of ipvs.probe_marks' : 'no address of its own to ask from';
+      const missing =
+        markedPath === undefined
+          ? 'no free firewall mark in ipvs.probe_marks'
+          : 'no local address to send the check from';
       return this.#recordFailure(spec, `${describePath(spec)}: this director has ${missing}`);
     }
     const changes = this.#options.changes();
@@ -117,7 +121,7 @@ export class ProbePaths implements PathReservations {
     if (problem !== null) return this.#recordFailure(spec, problem);
     const port = this.#takePort(spec);
     if (port === undefined)
-      return this.#recordFailure(spec, `${describePath(spec)}: each of its source ports is in use`);
+      return this.#recordFailure(spec, `${describePath(spec)}: all source ports for this check are in use`);
     return {
       mark: markedPath.mark,
       from: { address: source.address, port },
@@ -152,10 +156,10 @@ export class ProbePaths implements PathReservations {
     try {
       const found = await this.#options.ipvs.destinations(getInPathServiceId(path, mark));
       if (!isPathIntact(path, found))
-        return `${describePath(spec)}: IPVS has no service on mark ${mark} that leads there`;
-      if (this.#options.changes() !== changes) return `${describePath(spec)}: IPVS was changed meanwhile`;
+        return `${describePath(spec)}: the IPVS service for firewall mark ${mark} is missing or does not point to this realserver`;
+      if (this.#options.changes() !== changes) return `${describePath(spec)}: the IPVS table changed during the check`;
       if (isAfterProbe && found.every(({ active, inactive }) => active + inactive === 0)) {
-        return `${describePath(spec)}: what was sent did not come to IPVS with mark ${mark}; a rule of the firewall may change marks of what this director sends`;
+        return `${describePath(spec)}: the check's packets did not reach IPVS with mark ${mark}; look for a firewall rule that changes the mark of outgoing packets`;
       }
       return null;
     } catch (error) {
@@ -220,14 +224,19 @@ export class ProbePaths implements PathReservations {
     try {
       writeJson(this.#options.leasesPath, leases);
     } catch (error) {
-      this.#log('error', `${this.#options.leasesPath} cannot be written: ${(error as Error).message}`);
+      this.#log(
+        'error',
+        'check.leases_write_failed',
+        `cannot write ${this.#options.leasesPath}: ${(error as Error).message}`,
+      );
     }
   }
 
   #recordFailure({ key }: ProbeSpec, reason: string): SkippedProbe {
     const count = (this.#failures.get(key)?.count ?? 0) + 1;
     this.#failures.set(key, { count, reason });
-    if (count === FAILURE_REPORT_THRESHOLD) this.#log('error', `a check via: vip cannot be made: ${reason}`);
+    if (count === FAILURE_REPORT_THRESHOLD)
+      this.#log('error', 'check.vip_path_failed', `cannot run a \`via: vip\` check: ${reason}`);
     return { unasked: reason };
   }
 
@@ -235,16 +244,16 @@ export class ProbePaths implements PathReservations {
     const { count = 0 } = this.#failures.get(spec.key) ?? {};
     this.#failures.delete(spec.key);
     if (count >= FAILURE_REPORT_THRESHOLD)
-      this.#log('notice', `${describePath(spec)}: checks via: vip can be made again`);
+      this.#log('notice', 'check.vip_path_recovered', `${describePath(spec)}: \`via: vip\` checks are running again`);
   }
 
-  #log(level: 'error' | 'notice', message: string): void {
-    this.#options.journal.log(level, 'check', message);
+  #log(level: 'error' | 'notice', code: EventCode, message: string): void {
+    this.#options.journal.log(level, code, message);
   }
 }
 
 function describePath({ address, port, path }: ProbeSpec): string {
-  return `${path?.address} for ${address.includes(':') ? `[${address}]` : address}:${port}`;
+  return `realserver ${path?.address} via ${address.includes(':') ? `[${address}]` : address}:${port}`;
 }
 
 function toListenerKey({ address, port }: ProbeSpec): string {
@@ -259,7 +268,11 @@ function readLeases({ leasesPath, journal }: ProbePathsOptions): StoredLeases {
   try {
     return validate(leasesSchema, readJson(leasesPath) ?? { marks: {}, ports: {} }, 'leases');
   } catch (error) {
-    journal.log('error', 'check', `${leasesPath} is not readable and was passed over: ${(error as Error).message}`);
+    journal.log(
+      'error',
+      'check.leases_read_failed',
+      `cannot read ${leasesPath}, ignoring it: ${(error as Error).message}`,
+    );
     return { marks: {}, ports: {} };
   }
 }

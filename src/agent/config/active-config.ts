@@ -47,7 +47,7 @@ export class ActiveConfig {
   load(): StoredConfig | null {
     const { stored: loaded, error } = this.#store.load();
     const stored = loaded && upgradeConfig(loaded);
-    if (error !== null) this.#options.journal.log('error', 'config', error);
+    if (error !== null) this.#options.journal.log('error', 'config.load_failed', error);
     this.#stored = stored;
     this.#error = error;
     return stored;
@@ -64,27 +64,32 @@ export class ActiveConfig {
     const { journal, onConfirmed } = this.#options;
     const previous = this.#stored;
     if (previous !== null && next.generation < previous.generation) {
-      throw new HttpError(409, `generation ${next.generation} is older than ${previous.generation}, which is in force`);
+      throw new HttpError(
+        'stale_generation',
+        `configuration generation ${next.generation} is older than the active generation ${previous.generation}`,
+      );
     }
     const problems = await this.#tryConfig(next);
     if (problems.length === 0) {
       this.#store.saveLastGood(next);
       this.#error = null;
       onConfirmed(next);
-      journal.log('notice', 'config', `configuration ${next.generation} is in force`, { hash: next.hash });
+      journal.log('notice', 'config.activated', `configuration generation ${next.generation} is now active`, {
+        hash: next.hash,
+      });
       return;
     }
-    this.#error = `configuration ${next.generation} was rolled back: ${problems.join('; ')}`;
-    journal.log('error', 'config', this.#error, { hash: next.hash });
+    this.#error = `configuration generation ${next.generation} was rolled back: ${problems.join('; ')}`;
+    journal.log('error', 'config.rolled_back', this.#error, { hash: next.hash });
     await this.#tryConfig(previous);
-    throw new HttpError(422, this.#error);
+    throw new HttpError('config_rolled_back', this.#error);
   }
 
   async #tryConfig(next: StoredConfig | null): Promise<readonly string[]> {
     try {
       this.#store.save(next);
     } catch (error) {
-      return [`it cannot be written: ${(error as Error).message}`];
+      return [`cannot save it to disk: ${(error as Error).message}`];
     }
     this.#stored = next;
     return this.#options.apply(next);

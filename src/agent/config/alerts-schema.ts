@@ -16,7 +16,7 @@ import {
 
 const secret = object({ source: oneOf('literal'), value: text });
 /** An HTTP header value must not contain line breaks or control characters (RFC 9110 section 5.5). */
-const headerValue = matching((value) => /^[\t\u0020-\u007e\u0080-\u00ff]*$/.test(value), 'the value of a header');
+const headerValue = matching((value) => /^[\t\u0020-\u007e\u0080-\u00ff]*$/.test(value), 'a valid HTTP header value');
 const mailbox = matching((value) => /^[^\s@<>,]+@[^\s@<>,]+$/.test(value), 'a mail address');
 const url = matching((value) => /^https?:\/\//.test(value) && URL.canParse(value), 'an http or https URL');
 

@@ -117,7 +117,7 @@ const check: Schema<CheckConfig> = ((value: unknown, path: string) => {
   if (problem !== undefined) return problem;
   const { kind: checkKind, target } = value as CheckConfig;
   if (target.via === 'rip' || getInPathProtocol(checkKind) !== null) return undefined;
-  return `${path}: a ${checkKind} check cannot go via: vip`;
+  return `${path}: a ${checkKind} check does not support \`via: vip\``;
 }) as Schema<CheckConfig>;
 
 const destination = object({
@@ -141,7 +141,7 @@ const service = object({
   mark: nullable(mark),
   mode,
   tunnel: object({ type: oneOf('ipip', 'gue', 'gre'), port, checksum: flag }),
-  scheduler: matching((value) => /^[a-z]{1,15}$/.test(value), 'the name of a scheduler'),
+  scheduler: matching((value) => /^[a-z]{1,15}$/.test(value), 'a scheduler name'),
   schedulerPort: flag,
   schedulerFallback: flag,
   onePacket: flag,
@@ -215,5 +215,5 @@ export const storedConfigSchema: Schema<StoredConfig> = (value, path) => {
   if (problem !== undefined) return problem;
   const { self, config: parsedConfig } = value as StoredConfig;
   const isKnown = parsedConfig.directors.some((director) => director.name === self);
-  return isKnown ? undefined : `${path}.self: ${self} is none of the configuration's directors`;
+  return isKnown ? undefined : `${path}.self: ${self} is not a director in this configuration`;
 };

@@ -30,7 +30,7 @@ export class ConfigStore {
     const [current, error] = this.#read(this.path);
     if (current !== null || error === null) return { stored: current, error };
     const [lastGood, lastGoodError] = this.#read(this.#lastGoodPath);
-    if (lastGoodError !== null) this.#journal.log('error', 'config', lastGoodError);
+    if (lastGoodError !== null) this.#journal.log('error', 'config.load_failed', lastGoodError);
     if (lastGood !== null) this.#restore(lastGood);
     return { stored: lastGood, error };
   }
@@ -49,7 +49,11 @@ export class ConfigStore {
     try {
       writeJson(this.#lastGoodPath, stored);
     } catch (error) {
-      this.#journal.log('error', 'config', `${this.#lastGoodPath} cannot be written: ${(error as Error).message}`);
+      this.#journal.log(
+        'error',
+        'config.write_failed',
+        `cannot write ${this.#lastGoodPath}: ${(error as Error).message}`,
+      );
     }
   }
 
@@ -58,7 +62,7 @@ export class ConfigStore {
     try {
       this.save(lastGood);
     } catch (error) {
-      this.#journal.log('error', 'config', `${this.path} cannot be written: ${(error as Error).message}`);
+      this.#journal.log('error', 'config.write_failed', `cannot write ${this.path}: ${(error as Error).message}`);
     }
   }
 
@@ -67,7 +71,7 @@ export class ConfigStore {
       const value = readJson(path);
       return [value === undefined ? null : validate(storedConfigSchema, value, 'config'), null];
     } catch (error) {
-      return [null, `${path} cannot be used: ${(error as Error).message}`];
+      return [null, `cannot load ${path}: ${(error as Error).message}`];
     }
   }
 }

@@ -6,8 +6,10 @@
  * If no peer takes over, the role stays here. Step-downs are rate-limited, so that two unhealthy directors do not pass
  * the role back and forth.
  */
+
 import { findOtherGroupMembers } from '../../model/config/sync-group.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
+import type { EventCode } from '../../model/status/event-code.ts';
 import type { Reachability } from '../checks/health/reachability.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Clock } from '../kernel/clock.ts';
@@ -114,14 +116,19 @@ export class AutomaticStepDown {
     const healthierPeer =
       failing.length === 0 ? null : this.#options.findHealthierPeer(buildPeerQuery(instance, stored));
     if (healthierPeer === null) {
-      if (before !== undefined) this.#log('notice', name, `${name} is no longer left to another director`);
+      if (before !== undefined)
+        this.#log('notice', 'vrrp.deferral_ended', name, `${name}: no longer deferring to another director`);
       return null;
     }
-    const cause = `nearly all of ${failing.join(' and ')} fails for this director only`;
+    const cause = `most checks of service ${failing.join(' and ')} fail here but pass on ${healthierPeer}`;
     if (before === undefined)
-      this.#log('warning', name, `${name} is left to ${healthierPeer}, which sees more: ${cause}`);
+      this.#log('warning', 'vrrp.deferral_started', name, `${name}: deferring to ${healthierPeer}: ${cause}`);
     const since = before?.since ?? this.#options.clock.wall();
-    return { instance: name, reason: `sight of ${failing.join(' and ')}, which ${healthierPeer} has`, since };
+    return {
+      instance: name,
+      reason: `the checks of service ${failing.join(' and ')} to pass here as they do on ${healthierPeer}`,
+      since,
+    };
   }
 
   #stepDown({ instance }: Deferral): void {
@@ -135,11 +142,16 @@ export class AutomaticStepDown {
       return;
     if (!send({ type: 'yield', instance })) return;
     this.#steppedDownMs.set(instance, nowMs);
-    this.#log('warning', instance, `${instance} is to be handed over to a director that sees more`);
+    this.#log(
+      'warning',
+      'vrrp.auto_failover_started',
+      instance,
+      `${instance}: starting an automatic failover because checks fail here but pass on another director`,
+    );
   }
 
-  #log(level: 'warning' | 'notice', instance: string, message: string): void {
-    this.#options.journal.log(level, 'vrrp', message, { instance });
+  #log(level: 'warning' | 'notice', code: EventCode, instance: string, message: string): void {
+    this.#options.journal.log(level, code, message, { instance });
   }
 }
 

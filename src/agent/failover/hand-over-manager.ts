@@ -114,8 +114,17 @@ export class HandOverManager {
 
   recordHandOver({ instance, outcome, cause }: Extract<FromVrrp, { type: 'hand-over' }>): void {
     const { journal } = this.#options;
-    if (outcome === 'begun') journal.record('notice', 'vrrp', `${instance} is handed over (${cause})`, { instance });
-    else journal.record('warning', 'vrrp', `${instance} is still MASTER here: ${cause}`, { instance });
+    if (outcome === 'begun')
+      journal.record('notice', 'vrrp.hand_over_started', `${instance}: handing over the MASTER role (${cause})`, {
+        instance,
+      });
+    else
+      journal.record(
+        'warning',
+        'vrrp.hand_over_failed',
+        `${instance}: the hand-over failed and this director is still MASTER: ${cause}`,
+        { instance },
+      );
   }
 
   /**
@@ -130,14 +139,19 @@ export class HandOverManager {
         ...this.#relays.filter((relay) => relay.order.instance !== instance),
         createRelayProgress(order),
       ]);
-      await apply(`${instance} is taken over from ${to}`);
+      await apply(`taking over ${instance} from ${to}`);
       this.#isMarked = this.#options.hasMarks();
       this.#updateSysctls(this.#options.instances() ?? []);
       await this.#expireClosedConnections(currentConfig, instance);
-      journal.log('info', 'vrrp', `connections of ${instance} that are not known here are relayed to ${to}`, {
-        instance,
-        to,
-      });
+      journal.log(
+        'info',
+        'vrrp.relay_started',
+        `${instance}: relaying unknown connections to the previous MASTER ${to}`,
+        {
+          instance,
+          to,
+        },
+      );
     }
     send({ type: 'relay-ready', instance });
   }
@@ -160,7 +174,11 @@ export class HandOverManager {
     try {
       await closed.expire(vips, { device, address: dip.address, id, group, port });
     } catch (error) {
-      journal.log('warning', 'ipvs', `connections that have ended are not forgotten: ${(error as Error).message}`);
+      journal.log(
+        'warning',
+        'ipvs.expire_failed',
+        `cannot expire closed connections before the hand-over: ${(error as Error).message}`,
+      );
     }
   }
 
@@ -203,7 +221,7 @@ export class HandOverManager {
     if (to === 'MASTER')
       this.#relays = this.#relays.map((relay) => (isForInstance(relay) ? { ...relay, wasMaster: true } : relay));
     else if (this.#relays.some((relay) => isForInstance(relay) && relay.wasMaster))
-      void this.endRelays(instance, `${instance} is ${to}`);
+      void this.endRelays(instance, `this director is now ${to}`);
   }
 
   get #orders(): readonly RelayRequest[] {
@@ -244,13 +262,18 @@ export class HandOverManager {
     this.#saveRelays(this.#relays.filter((relay) => !ended.includes(relay)));
     for (const standing of ended) {
       const { instance, to } = standing.order;
-      this.#options.journal.log('info', 'vrrp', `the relay of ${instance} to ${to} has ended: ${getReason(standing)}`, {
-        instance,
-        to,
-      });
+      this.#options.journal.log(
+        'info',
+        'vrrp.relay_ended',
+        `${instance}: stopped relaying connections to ${to}: ${getReason(standing)}`,
+        {
+          instance,
+          to,
+        },
+      );
     }
     this.#updateSysctls(this.#options.instances() ?? []);
-    await withConnectionExpiry(this.#options.temporarySysctls, () => this.#options.apply('a relay has ended'));
+    await withConnectionExpiry(this.#options.temporarySysctls, () => this.#options.apply('a connection relay ended'));
   }
 
   /** Requires two consecutive reconciliations, because the first may have read the table before the hand-over. */
@@ -288,7 +311,11 @@ export class HandOverManager {
     try {
       writeJson(this.#path, this.#orders);
     } catch (error) {
-      this.#options.journal.log('error', 'agent', `${this.#path} cannot be written: ${(error as Error).message}`);
+      this.#options.journal.log(
+        'error',
+        'agent.state_write_failed',
+        `cannot write ${this.#path}: ${(error as Error).message}`,
+      );
     }
   }
 }
@@ -301,7 +328,7 @@ function readRelays(path: string, journal: Journal): readonly RelayRequest[] {
   try {
     return validate(relaysSchema, readJson(path) ?? [], 'relays');
   } catch (error) {
-    journal.log('error', 'agent', `${path} is not readable and was passed over: ${(error as Error).message}`);
+    journal.log('error', 'agent.state_read_failed', `cannot read ${path}, ignoring it: ${(error as Error).message}`);
     return [];
   }
 }

@@ -87,7 +87,7 @@ export class HoldManager {
       speakers.some(({ director }) => director === self),
     );
     if (!comes && instance !== null && !localInstances?.some(({ name }) => name === instance)) {
-      throw new HttpError(404, `there is no instance ${instance} here`);
+      throw new HttpError('unknown_instance', `this director has no VRRP instance named ${instance}`);
     }
     this.#store.add(hold);
     this.#sendIfChanged();

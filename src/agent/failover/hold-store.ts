@@ -1,5 +1,6 @@
 /** Stores the holds that keep this director from becoming MASTER. Holds survive restarts, are logged, and expire. */
 
+import type { EventCode } from '../../model/status/event-code.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
 import { validate } from '../runtime/validator.ts';
@@ -41,6 +42,7 @@ export class HoldStore {
     ]);
     const origin = `${owner}${reason === null ? '' : `: ${reason}`}`;
     this.#log(
+      'vrrp.hold_placed',
       instance,
       `${formatHoldSubject(instance)} held as BACKUP until ${new Date(until).toISOString()} (${origin})`,
     );
@@ -55,7 +57,7 @@ export class HoldStore {
   release(instance: string | null, owner: string | null): readonly HoldRecord[] {
     const matches = (holdRecord: HoldRecord): boolean =>
       (instance === null || holdRecord.instance === instance) && (owner === null || holdRecord.owner === owner);
-    return this.#remove(matches, 'was released');
+    return this.#remove(matches, 'vrrp.hold_released');
   }
 
   /**
@@ -64,7 +66,7 @@ export class HoldStore {
    */
   expire(): boolean {
     try {
-      return this.#remove((holdRecord) => this.#isExpired(holdRecord), 'has run out').length > 0;
+      return this.#remove((holdRecord) => this.#isExpired(holdRecord), 'vrrp.hold_expired').length > 0;
     } catch {
       return false; // The disk is probably full. Expired holds have no effect, and the next call tries again.
     }
@@ -74,18 +76,22 @@ export class HoldStore {
     return hold.until <= this.#options.wall() && !this.#options.isExtended(hold);
   }
 
-  #remove(shouldRemove: (holdRecord: HoldRecord) => boolean, outcome: string): readonly HoldRecord[] {
+  #remove(
+    shouldRemove: (holdRecord: HoldRecord) => boolean,
+    code: 'vrrp.hold_released' | 'vrrp.hold_expired',
+  ): readonly HoldRecord[] {
     const removed = this.#all.filter(shouldRemove);
     if (removed.length === 0) return [];
     this.#save(this.#all.filter((holdRecord) => !removed.includes(holdRecord)));
+    const outcome = code === 'vrrp.hold_released' ? 'was released' : 'has expired';
     for (const { instance, owner } of removed) {
-      this.#log(instance, `the hold of ${instance ?? 'all instances'} by ${owner} ${outcome}`);
+      this.#log(code, instance, `the hold on ${instance ?? 'all instances'} placed by ${owner} ${outcome}`);
     }
     return removed;
   }
 
-  #log(instance: string | null, message: string): void {
-    this.#options.journal.log('notice', 'vrrp', message, instance === null ? {} : { instance });
+  #log(code: EventCode, instance: string | null, message: string): void {
+    this.#options.journal.log('notice', code, message, instance === null ? {} : { instance });
   }
 
   #save(holds: readonly HoldRecord[]): void {
@@ -101,7 +107,7 @@ export function toVrrpHold(
 ): Hold {
   return {
     instance,
-    reason: `release by ${owner}${reason === null ? '' : ` (${reason})`}`,
+    reason: `${owner} to release the hold${reason === null ? '' : ` (${reason})`}`,
     untilMs: toMonotonicMs(until),
     endsAlone: false,
   };
@@ -115,7 +121,11 @@ function readHolds({ path, journal }: HoldStoreOptions): readonly HoldRecord[] {
   try {
     return validate(holdsSchema, readJson(path) ?? [], 'holds');
   } catch (error) {
-    journal.log('error', 'vrrp', `${path} is not readable, nothing is held: ${(error as Error).message}`);
+    journal.log(
+      'error',
+      'vrrp.holds_read_failed',
+      `cannot read ${path}, so the saved holds are lost: ${(error as Error).message}`,
+    );
     return [];
   }
 }

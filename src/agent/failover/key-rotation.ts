@@ -3,7 +3,9 @@
  * and keeps signing in a way that its peers accept, until peer sync shows that all directors have the same
  * configuration.
  */
+
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
+import type { EventCode } from '../../model/status/event-code.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { type HmacStatePaths, readHmacState } from '../config/hmac-state-file.ts';
 import type { Clock } from '../kernel/clock.ts';
@@ -80,7 +82,7 @@ export class KeyRotation {
       if (state === undefined || isSendingWantedKey(state) || nowMs - sinceMs < SYNC_TIMEOUT_MS) return [];
       const missing = this.#findOutdatedPeers(instance);
       return [
-        `${instance.name} still ${describeSigning(state)} as before: ${missing.join(' and ')} has not told that it has this configuration`,
+        `${instance.name}: the HMAC change is stuck and advertisements are still ${describeSigning(state)}: ${missing.join(' and ')} has not confirmed the new configuration; run \`lvsctl apply\` on all directors`,
       ];
     });
   }
@@ -103,11 +105,17 @@ export class KeyRotation {
     const { clock, journal } = this.#options;
     this.#changedAtMs.set(instance, clock.now());
     if (before === undefined) return;
-    const log = (message: string): void => journal.log('notice', 'vrrp', `${instance} ${message}`, { instance });
+    const log = (code: EventCode, message: string): void =>
+      journal.log('notice', code, `${instance}: ${message}`, { instance });
     if (isSendingWantedKey(before) && !isSendingWantedKey(after))
-      log(`${describeSigning(after)} as before until all directors have this configuration`);
-    if (!isSendingWantedKey(before) && isSendingWantedKey(after)) log(`${describeSigning(after)} from now on`);
-    if (before.former.length > 0 && after.former.length === 0) log('believes no former kind of advertisement any more');
+      log(
+        'vrrp.hmac_change_pending',
+        `advertisements stay ${describeSigning(after)} until all directors have the new configuration`,
+      );
+    if (!isSendingWantedKey(before) && isSendingWantedKey(after))
+      log('vrrp.hmac_changed', `advertisements are now ${describeSigning(after)}`);
+    if (before.former.length > 0 && after.former.length === 0)
+      log('vrrp.hmac_old_retired', 'advertisements with the old HMAC settings are no longer accepted');
   }
 
   #canRetireOldKeys(name: string, { foreignPeers }: InstanceConfig): boolean {
@@ -136,7 +144,11 @@ export class KeyRotation {
     try {
       return readHmacState(paths) ?? {};
     } catch (error) {
-      journal.log('error', 'vrrp', `how advertisements were signed is not known: ${(error as Error).message}`);
+      journal.log(
+        'error',
+        'vrrp.hmac_read_failed',
+        `cannot read the previous HMAC settings, using only the configured ones: ${(error as Error).message}`,
+      );
       return {};
     }
   }
@@ -146,12 +158,12 @@ export class KeyRotation {
     try {
       writeJson(paths.hmacState, this.#states);
     } catch (error) {
-      journal.log('error', 'vrrp', `${paths.hmacState} cannot be written: ${(error as Error).message}`);
+      journal.log('error', 'vrrp.hmac_write_failed', `cannot write ${paths.hmacState}: ${(error as Error).message}`);
     }
   }
 }
 
 function describeSigning(state: Ring): string {
   const key = getSigningKey(state);
-  return key === null ? 'sends unsigned' : `signs with key ${key.id}`;
+  return key === null ? 'unsigned' : `signed with key ${key.id}`;
 }

@@ -127,8 +127,8 @@ export class TrackedFiles {
       watched.watcher.on('error', () => this.#unwatchFolder(watched));
     } catch (error) {
       const { message } = error as Error;
-      const warning = `${path} cannot be watched: ${message}; it is looked at every ${POLL_INTERVAL_MS / 1000} s`;
-      this.#options.journal.log('warning', 'tracker', warning, { file: watched.path });
+      const warning = `cannot watch ${path}: ${message}; polling every ${POLL_INTERVAL_MS / 1000} s instead`;
+      this.#options.journal.log('warning', 'tracker.file_watch_failed', warning, { file: watched.path });
     }
   }
 
@@ -143,13 +143,21 @@ export class TrackedFiles {
     const { journal, onChange } = this.#options;
     const { path, state: before } = watched;
     if (found.problem !== null && found.problem !== watched.problem)
-      journal.log('warning', 'tracker', `file ${path} cannot be looked at: ${found.problem}`, { file: path });
+      journal.log('warning', 'tracker.file_check_failed', `cannot check tracked file ${path}: ${found.problem}`, {
+        file: path,
+      });
     watched.problem = found.problem;
     // Keep the previous state if stat failed.
     if (found.state === null || found.state === before) return;
     watched.state = found.state;
-    if (found.state === 'down') journal.log('warning', 'tracker', `file ${path} exists`, { file: path });
-    else if (before === 'down') journal.log('notice', 'tracker', `file ${path} is gone`, { file: path });
+    if (found.state === 'down')
+      journal.log('warning', 'tracker.file_down', `tracked file ${path} exists, so its tracker is down`, {
+        file: path,
+      });
+    else if (before === 'down')
+      journal.log('notice', 'tracker.file_up', `tracked file ${path} was removed, so its tracker is up`, {
+        file: path,
+      });
     onChange();
   }
 }

@@ -104,9 +104,14 @@ export class TrackedScripts {
   #reportChange(name: string, state: TrackerState, problem: string | undefined): void {
     const { journal, onChange } = this.#options;
     const cause = problem === undefined ? '' : `: ${problem}`;
-    journal.log(state === 'down' ? 'warning' : 'notice', 'tracker', `script ${name} is ${state}${cause}`, {
-      script: name,
-    });
+    journal.log(
+      state === 'down' ? 'warning' : 'notice',
+      state === 'down' ? 'tracker.script_down' : 'tracker.script_up',
+      `script ${name} is ${state}${cause}`,
+      {
+        script: name,
+      },
+    );
     onChange();
   }
 }

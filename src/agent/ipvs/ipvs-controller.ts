@@ -174,7 +174,7 @@ export class IpvsController {
     } finally {
       this.#skipsJitter = false;
     }
-    await this.#reconcileAll('this director has another role');
+    await this.#reconcileAll('the VRRP role has changed');
   }
 
   /** Names of the `only_when_master` services that are inactive because another director is MASTER. */
@@ -306,7 +306,11 @@ export class IpvsController {
   }
 
   #logFailure({ message }: Error): void {
-    this.#options.journal.log('error', 'agent', `reconciling failed: ${message}`);
+    this.#options.journal.log(
+      'error',
+      'agent.reconcile_failed',
+      `cannot reconcile IPVS with the configuration: ${message}`,
+    );
   }
 
   async #reconcile(reason: string | null): Promise<void> {

@@ -71,7 +71,7 @@ export class SettingsReconciler {
     if (areMarksStale) this.#dueMs = Math.min(this.#dueMs, clock.now() + RELAY_MARKS_DELAY_MS);
     if (!isUrgent && clock.now() < this.#dueMs) return;
     const errors = await this.#settings.reconcile(config, self, relayMarks);
-    for (const error of errors) if (!this.#errors.includes(error)) journal.log('error', 'ipvs', error);
+    for (const error of errors) if (!this.#errors.includes(error)) journal.log('error', 'ipvs.settings_failed', error);
     this.#errors = errors;
     this.#logRelayMarkError(this.#settings.relayMarkError);
     this.#dueMs = clock.now() + (errors.length === 0 ? SETTINGS_INTERVAL_MS : retryMs);
@@ -79,7 +79,11 @@ export class SettingsReconciler {
 
   #logRelayMarkError(error: string | null): void {
     if (error !== null && error !== this.#relayMarkError)
-      this.#options.journal.log('warning', 'ipvs', `a hand-over to this director would cut connections: ${error}`);
+      this.#options.journal.log(
+        'warning',
+        'ipvs.relay_marks_failed',
+        `a hand-over to this director would drop connections: ${error}`,
+      );
     this.#relayMarkError = error;
   }
 }

@@ -1,5 +1,6 @@
 /** Reconciles the kernel's IPVS table: reads it, compares it with the desired table and applies only the difference. */
 
+import type { EventCode } from '../../model/status/event-code.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { IpvsNotLoadedError } from '../kernel/kernel-error.ts';
 import { ownershipSchema } from '../overrides/override-schema.ts';
@@ -101,9 +102,9 @@ export class TableReconciler {
   async flush(): Promise<void> {
     try {
       await this.#options.ipvs.flush();
-      this.#options.journal.log('notice', 'ipvs', 'the IPVS table was emptied, as on_start: flush asks for');
+      this.#options.journal.log('notice', 'ipvs.flushed', 'cleared the IPVS table because on_start: flush is set');
     } catch (error) {
-      this.#options.journal.log('error', 'ipvs', (error as Error).message);
+      this.#options.journal.log('error', 'ipvs.flush_failed', (error as Error).message);
     }
   }
 
@@ -193,19 +194,28 @@ export class TableReconciler {
 
   #logChanges(changes: readonly IpvsChange[], reason: string | null): void {
     const { journal } = this.#options;
-    const isOnlyRemovals = changes.every(({ op }) => op === 'delete-service' || op === 'delete-destination');
-    const cause = reason ?? (isOnlyRemovals ? 'drained, or out of time' : 'something else has changed the table');
+    const { code, cause } = classifyChanges(changes, reason);
     const named = changes.slice(0, MAX_LOGGED_CHANGES).map(describeChange).join('; ');
     const more = changes.length > MAX_LOGGED_CHANGES ? `; and ${changes.length - MAX_LOGGED_CHANGES} more` : '';
-    journal.log('info', 'ipvs', `IPVS: ${named}${more} (${cause})`, { changes: changes.length });
+    journal.log('info', code, `IPVS: ${named}${more} (${cause})`, { changes: changes.length });
   }
 
   #logErrors(errors: readonly string[]): void {
     const { journal } = this.#options;
     const known = new Set(this.#view.errors);
-    for (const error of errors.slice(0, MAX_LOGGED_CHANGES)) if (!known.has(error)) journal.log('error', 'ipvs', error);
-    if (errors.length === 0 && known.size > 0) journal.log('notice', 'ipvs', 'IPVS is as it should be again');
+    for (const error of errors.slice(0, MAX_LOGGED_CHANGES))
+      if (!known.has(error)) journal.log('error', 'ipvs.table_failed', error);
+    if (errors.length === 0 && known.size > 0)
+      journal.log('notice', 'ipvs.table_recovered', 'the IPVS table matches the configuration again');
   }
+}
+
+function classifyChanges(changes: readonly IpvsChange[], reason: string | null): { code: EventCode; cause: string } {
+  if (reason !== null) return { code: 'ipvs.table_updated', cause: reason };
+  const isOnlyRemovals = changes.every(({ op }) => op === 'delete-service' || op === 'delete-destination');
+  if (isOnlyRemovals) return { code: 'ipvs.drained_removed', cause: 'drain finished or timed out' };
+  // Keep this text: `lvsctl doctor` of release 0.1.0 matches it instead of the code.
+  return { code: 'ipvs.external_change', cause: 'something else has changed the table' };
 }
 
 function getServiceId(change: IpvsChange): ServiceId {
@@ -232,7 +242,11 @@ function readOwnership({ ownershipPath, journal }: TableReconcilerOptions): Tabl
   try {
     return validate(ownershipSchema, readJson(ownershipPath) ?? {}, 'ownership');
   } catch (error) {
-    journal.log('error', 'agent', `${ownershipPath} is not readable and was passed over: ${(error as Error).message}`);
+    journal.log(
+      'error',
+      'agent.state_read_failed',
+      `cannot read ${ownershipPath}, ignoring it: ${(error as Error).message}`,
+    );
     return {};
   }
 }

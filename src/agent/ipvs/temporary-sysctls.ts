@@ -126,7 +126,8 @@ export class TemporarySysctls {
 
   #write(name: string, value: string): boolean {
     const error = this.#sysctls.write(name, value);
-    if (error !== undefined && error.message !== this.#lastError) this.#journal.log('error', 'agent', error.message);
+    if (error !== undefined && error.message !== this.#lastError)
+      this.#journal.log('error', 'agent.sysctl_write_failed', error.message);
     this.#lastError = error?.message ?? '';
     return error === undefined;
   }
@@ -136,7 +137,7 @@ export class TemporarySysctls {
     try {
       writeJson(this.#path, changes);
     } catch (error) {
-      this.#journal.log('error', 'agent', `${this.#path} cannot be written: ${(error as Error).message}`);
+      this.#journal.log('error', 'agent.state_write_failed', `cannot write ${this.#path}: ${(error as Error).message}`);
     }
   }
 }
@@ -145,7 +146,7 @@ function readChanges(path: string, journal: Journal): Readonly<Record<string, Sy
   try {
     return validate(changesSchema, readJson(path) ?? {}, 'sysctls');
   } catch (error) {
-    journal.log('error', 'agent', `${path} is not readable and was passed over: ${(error as Error).message}`);
+    journal.log('error', 'agent.state_read_failed', `cannot read ${path}, ignoring it: ${(error as Error).message}`);
     return {};
   }
 }

@@ -71,7 +71,7 @@ export class NotificationDispatcher {
     const { instance, from, to, cause, at } = transition;
     const level = to === 'FAULT' ? 'warning' : 'notice';
     const message = `${instance}: ${from} → ${to} (${cause})`;
-    this.#options.journal.record(level, 'vrrp', message, { instance, from, to }, at);
+    this.#options.journal.record(level, 'vrrp.transition', message, { instance, from, to }, at);
     this.#transitions.onTransition(transition);
   }
 
@@ -80,7 +80,10 @@ export class NotificationDispatcher {
     const { clock, journal } = this.#options;
     for (const { name, state, cause, since } of instances) {
       const when = new Date(since).toISOString();
-      journal.record('info', 'vrrp', `${name} is ${state} since ${when} (${cause})`, { instance: name, to: state });
+      journal.record('info', 'vrrp.state_reported', `${name} has been ${state} since ${when} (${cause})`, {
+        instance: name,
+        to: state,
+      });
     }
     this.#transitions.onConnected(instances, clock.wall());
   }

@@ -67,10 +67,14 @@ export class LastNotifiedStore {
 
   #read(): Readonly<Record<string, LastNotified>> {
     try {
-      return validate(lastNotifiedSchema, readJson(this.#path) ?? {}, 'told');
+      return validate(lastNotifiedSchema, readJson(this.#path) ?? {}, 'states');
     } catch (error) {
       const reason = (error as Error).message;
-      this.#journal.log('error', 'agent', `${this.#path} is not readable, so what was told last is unknown: ${reason}`);
+      this.#journal.log(
+        'error',
+        'agent.state_read_failed',
+        `cannot read ${this.#path}, so notifications may be repeated: ${reason}`,
+      );
       return {};
     }
   }
@@ -80,7 +84,7 @@ export class LastNotifiedStore {
     try {
       writeJson(this.#path, Object.fromEntries(this.#entries));
     } catch (error) {
-      this.#journal.log('error', 'agent', `${this.#path} cannot be written: ${(error as Error).message}`);
+      this.#journal.log('error', 'agent.state_write_failed', `cannot write ${this.#path}: ${(error as Error).message}`);
     }
   }
 }

@@ -42,7 +42,7 @@ export class StateChangeTracker {
     const removed = [...this.#subjects, ...this.#removed].filter((subject) => !names.has(toSubjectKey(subject)));
     this.#subjects = subjects;
     this.#removed = removed.filter(({ type, name }) => type === 'INSTANCE' && this.#states.has(name));
-    const details = { cause: 'no longer in the configuration', priority: 0, at: now, seen: 'transition' } as const;
+    const details = { cause: 'removed from the configuration', priority: 0, at: now, seen: 'transition' } as const;
     for (const subject of removed) if (subject.type === 'GROUP') this.#onChange({ subject, to: 'STOP', ...details });
   }
 
@@ -61,7 +61,11 @@ export class StateChangeTracker {
     const names = [...new Set([...reports.keys(), ...expected])];
     for (const name of names) this.#states.set(name, toNotifiedState(reports.get(name)?.state ?? 'INIT'));
     for (const name of names) {
-      const { cause = 'the VRRP process has no such instance', priority = 0, since = now } = reports.get(name) ?? {};
+      const {
+        cause = 'the instance does not exist in the VRRP process',
+        priority = 0,
+        since = now,
+      } = reports.get(name) ?? {};
       this.#emit(name, this.#states.get(name), { cause, priority, at: since, seen: 'found' });
       if (!reports.has(name)) this.#forget(name);
     }

@@ -21,11 +21,17 @@ export class UnknownRouterEvents {
         const key = `${name} ${router.source}`;
         if (!this.#goneMessages.has(key)) {
           const fields = { instance: name, source: router.source };
-          this.#journal.log('warning', 'vrrp', formatVridConflictAlarm(instance, router), fields);
+          this.#journal.log(
+            'warning',
+            'vrrp.unknown_router_detected',
+            formatVridConflictAlarm(instance, router),
+            fields,
+          );
         }
-        current.set(key, `${router.source} advertises VRID ${vrid} of ${name} no longer`);
+        current.set(key, `${router.source} has stopped advertising VRID ${vrid} (instance ${name})`);
       }
-    for (const [key, text] of this.#goneMessages) if (!current.has(key)) this.#journal.log('info', 'vrrp', text);
+    for (const [key, text] of this.#goneMessages)
+      if (!current.has(key)) this.#journal.log('info', 'vrrp.unknown_router_gone', text);
     this.#goneMessages = current;
   }
 }

@@ -7,6 +7,7 @@ import type { Config } from '../../model/config/config.ts';
 import { findDrainObjections } from '../../model/config/drain-policy.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { findActiveDrain, findServingRealservers } from '../../model/status/drain.ts';
+import type { EventCode } from '../../model/status/event-code.ts';
 import { isSameOverrideTarget, type Override, type OverrideTarget } from '../ipvs/table/override.ts';
 import type { OverrideSet } from '../ipvs/table/override-set.ts';
 import { HttpError } from '../runtime/http-error.ts';
@@ -54,8 +55,8 @@ export class OverrideManager {
     for (const { realserver, service } of overrides) this.#assertConfigured(realserver, service);
     this.#options.store.add(overrides);
     this.#options.onChange();
-    for (const override of overrides) this.#log(override.realserver, describeOverride(override));
-    await this.#options.apply('an operator has changed a weight');
+    for (const override of overrides) this.#log('override.set', override.realserver, describeOverride(override));
+    await this.#options.apply('an operator set a drain or a weight');
   }
 
   /**
@@ -70,8 +71,8 @@ export class OverrideManager {
       isAnyPeerOutOfSync() ? this.#listTargets(realservers, services) : [],
     );
     this.#options.onChange();
-    this.#logEnded(removed, 'was taken back');
-    await this.#options.apply('an override was taken back');
+    this.#logEnded('override.removed', removed, 'was removed');
+    await this.#options.apply('an operator removed a drain or a weight');
     return removed.length;
   }
 
@@ -80,34 +81,44 @@ export class OverrideManager {
     const { store, journal, onChange, apply } = this.#options;
     try {
       const { added, removed, hasChanged } = store.merge(remote);
-      for (const override of added) this.#log(override.realserver, `${describeOverride(override)}, as ${from} knows`);
+      for (const override of added)
+        this.#log('override.set', override.realserver, `${describeOverride(override)}, synced from ${from}`);
       const ended = removed.filter((override) => !added.some((other) => isSameOverrideTarget(override, other)));
-      this.#logEnded(ended, `was taken back, as ${from} knows`);
+      this.#logEnded('override.removed', ended, `was removed, synced from ${from}`);
       if (hasChanged) onChange();
-      if (added.length > 0 || removed.length > 0) void apply(`${from} knew of other drains`);
+      if (added.length > 0 || removed.length > 0) void apply(`overrides were synced from ${from}`);
     } catch (error) {
-      journal.log('error', 'override', `what ${from} knows of drains cannot be kept: ${(error as Error).message}`);
+      journal.log(
+        'error',
+        'override.sync_failed',
+        `cannot save the drains and weight overrides received from ${from}: ${(error as Error).message}`,
+      );
     }
   }
 
   /** Removes expired overrides from the store. The desired table already ignores them. */
   expire(): void {
     try {
-      this.#logEnded(this.#options.store.expire(this.#options.wall()), 'has run out');
+      this.#logEnded('override.expired', this.#options.store.expire(this.#options.wall()), 'has expired');
     } catch {
       // The disk is probably full. Expired overrides have no effect, and the next call tries again.
     }
   }
 
-  #logEnded(removed: readonly Override[], outcome: string): void {
+  #logEnded(code: EventCode, removed: readonly Override[], outcome: string): void {
     for (const override of removed) {
-      const { realserver, owner } = override;
-      this.#log(realserver, `the override of ${realserver}${formatServiceSuffix(override)} by ${owner} ${outcome}`);
+      const { realserver, owner, weight } = override;
+      const type = weight === 0 ? 'drain' : 'weight override';
+      this.#log(
+        code,
+        realserver,
+        `the ${type} of ${realserver}${formatServiceSuffix(override)} set by ${owner} ${outcome}`,
+      );
     }
   }
 
-  #log(realserver: string, message: string): void {
-    this.#options.journal.log('notice', 'override', message, { realserver });
+  #log(code: EventCode, realserver: string, message: string): void {
+    this.#options.journal.log('notice', code, message, { realserver });
   }
 
   /** Lists every realserver and service pair for which these realservers could have an override. */
@@ -124,7 +135,7 @@ export class OverrideManager {
   #assertConfigured(realserver: string, service: string | null): void {
     const services = this.#options.config()?.services ?? [];
     if (service !== null && !services.some(({ name }) => name === service)) {
-      throw new HttpError(404, `there is no service ${service}`);
+      throw new HttpError('unknown_service', `the active configuration has no service named ${service}`);
     }
     const isMember = services.some(
       ({ name, realservers }) =>
@@ -132,8 +143,8 @@ export class OverrideManager {
     );
     if (isMember) return;
     throw new HttpError(
-      404,
-      `${service ?? 'no service'} has ${service === null ? 'a' : 'no'} realserver ${realserver}`,
+      'unknown_realserver',
+      `${realserver} is not a realserver of ${service === null ? 'any service' : `service ${service}`}`,
     );
   }
 }

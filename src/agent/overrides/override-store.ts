@@ -39,8 +39,18 @@ export class OverrideStore {
 
   constructor(options: OverrideStoreOptions) {
     this.#options = options;
-    const overrides = readList(options, OVERRIDES_FILE, overridesSchema, 'drains are lost');
-    const removals = readList(options, REMOVALS_FILE, removalsSchema, 'what was taken back is forgotten');
+    const overrides = readList(
+      options,
+      OVERRIDES_FILE,
+      overridesSchema,
+      'the saved drains and weight overrides are lost',
+    );
+    const removals = readList(
+      options,
+      REMOVALS_FILE,
+      removalsSchema,
+      'a peer may restore drains that were already removed',
+    );
     // Merge on load: a crash between the two writes can leave both an override and its tombstone.
     this.#overrideSet = mergeOverrides({ overrides, removals }, EMPTY_SET, options.wall());
   }
@@ -137,7 +147,7 @@ function readList<T>(
   try {
     return validate(schema, readJson(path) ?? [], name.replace('.json', ''));
   } catch (error) {
-    journal.log('error', 'override', `${path} is not readable, ${consequence}: ${(error as Error).message}`);
+    journal.log('error', 'override.read_failed', `cannot read ${path}, so ${consequence}: ${(error as Error).message}`);
     return [];
   }
 }

@@ -46,15 +46,25 @@ export class PeerMonitor {
     const newest = findNewerPeer(Math.max(generation, this.#ignoredGeneration), peers);
     if (newest === null) {
       if (this.#outdatedConfig !== null) {
-        this.#journal.log('notice', 'config', 'no longer held for an old configuration', { generation });
+        this.#journal.log(
+          'notice',
+          'config.outdated_hold_released',
+          'released the hold for an outdated configuration',
+          { generation },
+        );
       }
       this.#outdatedConfig = null;
       return;
     }
     const { director, generation: peerGeneration } = newest;
-    const reason = `generation ${peerGeneration} of the configuration, which ${director} has (ours is ${generation})`;
+    const reason = `configuration generation ${peerGeneration} (${director} has it, this director has ${generation})`;
     if (this.#outdatedConfig === null) {
-      this.#journal.log('warning', 'config', `no instance becomes MASTER before there is ${reason}`, { director });
+      this.#journal.log(
+        'warning',
+        'config.outdated',
+        `the configuration is outdated, so this director avoids becoming MASTER until it has ${reason}; run \`lvsctl apply\``,
+        { director },
+      );
     }
     this.#outdatedConfig = { reason, since: this.#outdatedConfig?.since ?? wallMs };
   }
@@ -63,8 +73,14 @@ export class PeerMonitor {
     const silent = new Set(peers.filter((peer) => isSilent(peer, sinceMs, nowMs)).map(({ director }) => director));
     for (const { director } of peers) {
       if (silent.has(director) === this.#silent.has(director)) continue;
-      if (silent.has(director)) this.#journal.log('warning', 'agent', `${director} is not heard from`, { director });
-      else this.#journal.log('notice', 'agent', `${director} is heard from again`, { director });
+      if (silent.has(director))
+        this.#journal.log('warning', 'agent.peer_lost', `no peer sync messages are arriving from ${director}`, {
+          director,
+        });
+      else
+        this.#journal.log('notice', 'agent.peer_recovered', `peer sync messages from ${director} are arriving again`, {
+          director,
+        });
     }
     this.#silent = silent;
   }

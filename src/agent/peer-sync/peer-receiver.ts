@@ -80,13 +80,15 @@ export class PeerReceiver {
     const { director, lastMessage, lastRejection } = peer;
     if (lastMessage !== null && !isSilent(peer, this.#sinceMs, this.#clock.now())) return;
     if (lastRejection?.reason !== reason) {
-      this.#journal.log('warning', 'agent', `what ${director} says is not believed: ${reason}`, { director });
+      this.#journal.log('warning', 'agent.peer_rejected', `rejected a peer sync message from ${director}: ${reason}`, {
+        director,
+      });
     }
     this.#peers = new Map(this.#peers).set(director, { ...peer, lastRejection: { atMs: this.#clock.now(), reason } });
   }
 }
 
-const WRONG_KEY = 'it seals with another key; apply gives all directors the same';
+const WRONG_KEY = 'it signs with a different key; run `lvsctl apply` to install the same key on all directors';
 
 /** Returns the message, or the reason why it is invalid. */
 function parseMessage(bytes: Uint8Array): PeerSyncMessage | string {

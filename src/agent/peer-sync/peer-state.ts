@@ -1,5 +1,5 @@
 /** The state of each peer, and the rules for accepting its messages and raising alarms. Pure. */
-import type { PeerSyncEndpoint } from '../../model/config/peer-sync.ts';
+import { PEER_SYNC_PORT, type PeerSyncEndpoint } from '../../model/config/peer-sync.ts';
 import type { PeerSyncMessage } from '../wire/peer-message.ts';
 
 export interface Peer extends PeerSyncEndpoint {
@@ -44,10 +44,10 @@ export function findMessageProblem(
   wallMs: number,
 ): string | null {
   if (message.cluster !== cluster) return `it belongs to cluster ${message.cluster}`;
-  if (message.director !== director) return `it calls itself ${message.director}`;
+  if (message.director !== director) return `the sender identifies itself as ${message.director}`;
   const skewMs = message.sentAt - wallMs;
   if (Math.abs(skewMs) <= MAX_CLOCK_SKEW_MS) return null;
-  return `its clock is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead' : 'behind'}: set the clocks (NTP)`;
+  return `its clock is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead' : 'behind'}; synchronise the clocks with NTP`;
 }
 
 /**
@@ -107,10 +107,13 @@ export function getPeerAlarms(peers: readonly Peer[], local: LocalState, sinceMs
   return peers.flatMap((peer) => {
     const { director, lastMessage, lastRejection } = peer;
     if (lastRejection !== null && nowMs - lastRejection.atMs < PEER_TIMEOUT_MS)
-      return [`${director} is not believed: ${lastRejection.reason}`];
+      return [`ignoring peer sync messages from ${director}: ${lastRejection.reason}`];
     if (isSilent(peer, sinceMs, nowMs)) {
       const seconds = Math.round((nowMs - (lastMessage?.atMs ?? sinceMs)) / 1000);
-      return [`${director} was not heard from for ${seconds} s`];
+      // Keep the words 'was not heard from': lvsctl matches them to hide this alarm for a director that runs no agent.
+      return [
+        `${director} was not heard from for ${seconds} s; check its lvs-agent and that UDP port ${PEER_SYNC_PORT} is open`,
+      ];
     }
     return lastMessage === null ? [] : describeConfigMismatch(director, lastMessage, local);
   });
@@ -118,7 +121,11 @@ export function getPeerAlarms(peers: readonly Peer[], local: LocalState, sinceMs
 
 function describeConfigMismatch(director: string, { generation, hash }: PeerMessage, local: LocalState): string[] {
   if (generation !== local.generation) {
-    return [`${director} has generation ${generation} of the configuration, this director ${local.generation}`];
+    return [
+      `${director} has configuration generation ${generation}, but this director has ${local.generation}; run \`lvsctl apply\``,
+    ];
   }
-  return hash === local.hash ? [] : [`${director} has another configuration under generation ${generation}`];
+  return hash === local.hash
+    ? []
+    : [`${director} has a different configuration with the same generation ${generation}; run \`lvsctl apply\``];
 }

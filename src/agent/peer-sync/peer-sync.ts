@@ -192,7 +192,7 @@ export class PeerSync {
 
   alarms(): string[] {
     if (this.#receiver.peers.length === 0) return [];
-    if (this.#transport.problem !== null) return [`no exchange with the other directors: ${this.#transport.problem}`];
+    if (this.#transport.problem !== null) return [`cannot sync with the other directors: ${this.#transport.problem}`];
     const { nowMs, sinceMs } = this.#getTimes();
     return getPeerAlarms(this.#receiver.peers, this.#getLocalState(), sinceMs, nowMs);
   }
@@ -246,7 +246,7 @@ export class PeerSync {
     const isAnswered = peers.some(({ lastMessage }) => lastMessage !== null);
     if (isAnswered && peers.every(({ lastMessage }) => lastMessage === null || lastMessage.digest === digest))
       return null;
-    return `word from ${peers.map(({ director }) => director).join(' or ')}`;
+    return `a peer sync message from ${peers.map(({ director }) => director).join(' or ')}`;
   }
 
   #sendToPeer(peer: Peer): void {

@@ -66,9 +66,11 @@ function isRecent(path: string, wallMs: number): boolean {
 function readKey(path: string): [Key, null] | [null, string] {
   try {
     const key = parseKeyFile(readFileSync(path, 'utf8'), sha256);
-    return key === undefined ? [null, `${path} is damaged; remove it and apply`] : [key, null];
+    return key === undefined
+      ? [null, `the key file ${path} is corrupt; delete it and run \`lvsctl apply\``]
+      : [key, null];
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    return [null, code === 'ENOENT' ? `there is no ${path}; apply makes one` : message];
+    return [null, code === 'ENOENT' ? `the key file ${path} is missing; run \`lvsctl apply\` to create it` : message];
   }
 }

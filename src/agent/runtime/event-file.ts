@@ -83,7 +83,7 @@ export class EventFile {
   }
 
   #reportFailure(error: unknown): void {
-    if (!this.#hasFailed) this.#onError(`events are not kept: ${(error as Error).message}`);
+    if (!this.#hasFailed) this.#onError(`cannot save events to disk: ${(error as Error).message}`);
     this.#hasFailed = true;
   }
 }

@@ -1,8 +1,10 @@
 /**
  * The agent's event log. Each event goes to the subscribers of the event stream and to stdout, as one line in the
- * format of sd-daemon(3): `<4>message key=value …`.
+ * format of sd-daemon(3): `<4>message kind=… code=… key=value …`.
  */
+
 import type { AgentEvent } from '../../model/status/event.ts';
+import { type EventCode, getEventKind } from '../../model/status/event-code.ts';
 
 /** sd-daemon(3), SD_ERR … SD_INFO. */
 const PRIORITY = { error: 3, warning: 4, notice: 5, info: 6 } as const;
@@ -36,8 +38,8 @@ export class Journal {
   }
 
   /** Records an event and writes it to stdout. */
-  log(level: AgentEvent['level'], kind: AgentEvent['kind'], message: string, fields: EventFields = {}): void {
-    this.#write(formatJournalLine(this.record(level, kind, message, fields)));
+  log(level: AgentEvent['level'], code: EventCode, message: string, fields: EventFields = {}): void {
+    this.#write(formatJournalLine(this.record(level, code, message, fields)));
   }
 
   /**
@@ -46,12 +48,13 @@ export class Journal {
    */
   record(
     level: AgentEvent['level'],
-    kind: AgentEvent['kind'],
+    code: EventCode,
     message: string,
     fields: EventFields = {},
     at = this.#wall(),
   ): AgentEvent {
-    const event = { seq: ++this.#seq, at, director: this.director, level, kind, message, fields };
+    const kind = getEventKind(code);
+    const event = { seq: ++this.#seq, at, director: this.director, level, kind, code, message, fields };
     this.#events.push(event);
     if (this.#events.length > MAX_EVENTS) this.#events.shift();
     this.#store?.add(event);
@@ -74,8 +77,8 @@ export class Journal {
   }
 }
 
-function formatJournalLine({ level, kind, message, fields }: AgentEvent): string {
-  const pairs = Object.entries({ kind, ...fields }).map(([key, value]) => ` ${key}=${quoteValue(String(value))}`);
+function formatJournalLine({ level, kind, code, message, fields }: AgentEvent): string {
+  const pairs = Object.entries({ kind, code, ...fields }).map(([key, value]) => ` ${key}=${quoteValue(String(value))}`);
   return `<${PRIORITY[level]}>${toSingleLine(message)}${pairs.join('')}\n`;
 }
 

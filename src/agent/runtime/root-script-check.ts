@@ -23,7 +23,7 @@ function findFileProblem(program: string): string | undefined {
     const writablePath = findWritableComponent(program);
     return writablePath === undefined
       ? undefined
-      : `${program} is not run as root: others than root can change ${writablePath}`;
+      : `refusing to run ${program} as root: ${writablePath} can be modified by a non-root user`;
   } catch (error) {
     return `${program} could not be started: ${(error as Error).message}`;
   }
@@ -49,7 +49,7 @@ function findWritableComponent(program: string): string | undefined {
       current = path;
       continue;
     }
-    if (++links > MAX_SYMLINKS) throw new Error(`${program} leads through too many links`);
+    if (++links > MAX_SYMLINKS) throw new Error(`too many symbolic links in ${program}`);
     const target = readlinkSync(path);
     if (target.startsWith('/')) current = '/';
     remaining.unshift(...target.split('/').filter((candidate) => candidate !== '' && candidate !== '.'));

@@ -84,7 +84,7 @@ function execute(helper: string, program: Program, signal: AbortSignal): Promise
     killTimer ??= setTimeout(() => signalGroup('SIGKILL'), KILL_GRACE_MS);
   };
   const expire = (): void => {
-    if (!hasEnded) terminate(`${path} did not end within ${program.timeoutMs} ms`);
+    if (!hasEnded) terminate(`${path} timed out after ${program.timeoutMs} ms`);
   };
   // If the event loop stalled, timers run before a pending exit event. setImmediate lets that event be handled first.
   const timer = setTimeout(() => setImmediate(expire), program.timeoutMs);
@@ -148,6 +148,6 @@ function describeExit(
   if (code === 0) return undefined;
   const outputSuffix = output.trim() === '' ? '' : `: ${output.trim().slice(-MAX_LOGGED_CHARS)}`;
   return code === null
-    ? `${program} was ended by ${exitSignal}${outputSuffix}`
-    : `${program} ended with ${code}${outputSuffix}`;
+    ? `${program} was killed by ${exitSignal}${outputSuffix}`
+    : `${program} exited with code ${code}${outputSuffix}`;
 }

@@ -13,7 +13,7 @@ export type Infer<S> = S extends Schema<infer T> ? T : never;
 
 /** Thrown when a value does not match its schema. */
 export class ValidationError extends Error {
-  override name = 'ShapeError';
+  override name = 'ValidationError';
 }
 
 /** @throws ValidationError */

@@ -51,7 +51,9 @@ it('serves metrics, writes a world-readable textfile, follows configuration chan
     await exporter.refresh();
     await exporter.refresh();
     await expect(fetch('http://127.0.0.1:19184/metrics')).rejects.toThrow();
-    expect(journal.since(0).map(({ message }) => message)).toEqual([expect.stringContaining('metrics have no file: ')]);
+    expect(journal.since(0).map(({ message }) => message)).toEqual([
+      expect.stringContaining('cannot write the metrics textfile: '),
+    ]);
   } finally {
     await exporter.stop();
   }

@@ -29,35 +29,72 @@ function sendRaw(bytes: string | Uint8Array): Promise<string> {
 }
 
 describe('the control socket', () => {
-  it.each<[string, string, unknown, number, RegExp]>([
-    ['GET', '/v1/nope', undefined, 404, /there is no \/v1\/nope/],
-    ['GET', '/constructor', undefined, 404, /there is no \/constructor/],
-    ['DELETE', '/v1/state', undefined, 405, /takes GET, not DELETE/],
-    ['PUT', '/v1/config', '{"generation":', 400, /the body is no JSON/],
-    ['PUT', '/v1/config', '', 400, /config: expected an object/],
-    ['PUT', '/v1/config', '[]', 400, /config: expected an object/],
-    ['PUT', '/v1/config', 'null', 400, /config: expected an object/],
-    ['PUT', '/v1/config', { ...good, generation: -1 }, 400, /config\.generation: expected a whole number/],
-    ['PUT', '/v1/config', { ...good, hash: '../x' }, 400, /config\.hash: expected a hash/],
-    ['PUT', '/v1/config', { ...good, self: 'lb9' }, 400, /lb9 is none of the configuration's directors/],
+  it.each<[string, string, unknown, number, string, RegExp]>([
+    ['GET', '/v1/nope', undefined, 404, 'unknown_path', /unknown API path \/v1\/nope/],
+    ['GET', '/constructor', undefined, 404, 'unknown_path', /unknown API path \/constructor/],
+    [
+      'DELETE',
+      '/v1/state',
+      undefined,
+      405,
+      'method_not_allowed',
+      /method DELETE is not allowed for \/v1\/state; use GET/,
+    ],
+    ['PUT', '/v1/config', '{"generation":', 400, 'invalid_json', /the request body is not valid JSON/],
+    ['PUT', '/v1/config', '', 400, 'invalid_request', /config: expected an object/],
+    ['PUT', '/v1/config', '[]', 400, 'invalid_request', /config: expected an object/],
+    ['PUT', '/v1/config', 'null', 400, 'invalid_request', /config: expected an object/],
+    [
+      'PUT',
+      '/v1/config',
+      { ...good, generation: -1 },
+      400,
+      'invalid_request',
+      /config\.generation: expected a whole number/,
+    ],
+    ['PUT', '/v1/config', { ...good, hash: '../x' }, 400, 'invalid_request', /config\.hash: expected a hash/],
+    [
+      'PUT',
+      '/v1/config',
+      { ...good, self: 'lb9' },
+      400,
+      'invalid_request',
+      /lb9 is not a director in this configuration/,
+    ],
     [
       'PUT',
       '/v1/config',
       { ...good, config: { ...good.config, services: [{}] } },
       400,
+      'invalid_request',
       /services\[0\]\.name: expected a name/,
     ],
-    ['POST', '/v1/drain', { realservers: ['web1'] }, 400, /drain\.owner: expected a string/],
-    ['POST', '/v1/drain', { realservers: [7], owner: 'x' }, 400, /drain\.realservers\[0\]: expected a name/],
-    ['POST', '/v1/drain', { realservers: ['web1'], owner: 'x', until: 'soon' }, 400, /drain\.until: expected a number/],
-    ['POST', '/v1/drain', 'x'.repeat(300_000), 413, /longer than 262144 bytes/],
-    ['POST', '/v1/yield', {}, 400, /yield\.instance: expected a string/],
-    ['POST', '/v1/record', { on: 'yes' }, 400, /record\.on: expected true or false/],
-    ['POST', '/v1/record', { on: true }, 503, /the VRRP process does not answer/],
-    ['GET', '/v1/events?since=x', undefined, 400, /since: expected the number of an event/],
-  ])('%s %s %.40j: %i', async (method, path, body, status, error) => {
+    ['POST', '/v1/drain', { realservers: ['web1'] }, 400, 'invalid_request', /drain\.owner: expected a string/],
+    [
+      'POST',
+      '/v1/drain',
+      { realservers: [7], owner: 'x' },
+      400,
+      'invalid_request',
+      /drain\.realservers\[0\]: expected a name/,
+    ],
+    [
+      'POST',
+      '/v1/drain',
+      { realservers: ['web1'], owner: 'x', until: 'soon' },
+      400,
+      'invalid_request',
+      /drain\.until: expected a number/,
+    ],
+    ['POST', '/v1/drain', 'x'.repeat(300_000), 413, 'body_too_large', /larger than 262144 bytes/],
+    ['POST', '/v1/yield', {}, 400, 'invalid_request', /yield\.instance: expected a string/],
+    ['POST', '/v1/record', { on: 'yes' }, 400, 'invalid_request', /record\.on: expected true or false/],
+    ['POST', '/v1/record', { on: true }, 503, 'vrrp_unavailable', /the VRRP process is not responding/],
+    ['GET', '/v1/events?since=x', undefined, 400, 'invalid_request', /since: expected an event sequence number/],
+  ])('%s %s %.40j: %i', async (method, path, body, status, code, error) => {
     const response = await agent.request(method, path, body);
     expect(response.status).toBe(status);
+    expect(response.json.code).toBe(code);
     expect(response.json.error).toMatch(error);
   });
 
@@ -82,7 +119,9 @@ describe('the control socket', () => {
   });
 
   it('responds with status 400 to input that is not HTTP', async () => {
-    expect(await sendRaw('\u0000\u0001\u0002\r\n\r\n')).toMatch(/^HTTP\/1\.1 400 Bad Request\r\n[\s\S]*"error":/);
+    expect(await sendRaw('\u0000\u0001\u0002\r\n\r\n')).toMatch(
+      /^HTTP\/1\.1 400 Bad Request\r\n[\s\S]*"error":.*"code":"malformed_request"/,
+    );
     expect(await sendRaw(`GET /${'x'.repeat(100_000)} HTTP/1.1\r\n\r\n`)).toMatch(/^HTTP\/1\.1 400 /);
   });
 
@@ -122,7 +161,7 @@ describe('the control socket', () => {
       text += part;
       seen.splice(0, seen.length, ...parseEventLines(text));
     });
-    await expect.poll(() => seen.some(({ message }) => message.includes('100000 is in force'))).toBe(true);
+    await expect.poll(() => seen.some(({ message }) => message.includes('100000 is now active'))).toBe(true);
     await agent.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ann' });
     await expect.poll(() => seen.some(({ message }) => message === 'web1 is drained (ann)')).toBe(true);
     socket.destroy();

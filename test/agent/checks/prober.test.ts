@@ -66,9 +66,9 @@ describe('the prober', () => {
   });
 
   it.each([
-    ['no more than a few', 2_000, '{ tcp: 80 }', 32],
-    ['by no more than a twentieth of their interval', 100, '{ tcp: 80, interval: 200ms, warmup: 1s }', 2],
-    ['none that start a program', 100, '{ script: [/bin/true] }', 1],
+    ['at most one batch', 2_000, '{ tcp: 80 }', 32],
+    ['by at most a twentieth of their interval', 100, '{ tcp: 80, interval: 200ms, warmup: 1s }', 2],
+    ['never script probes', 100, '{ script: [/bin/true] }', 1],
   ])('starts probes early: %s', (_title, count, check, together) => {
     const { clock, started } = startProber(count, check, spreadEvenly(count));
     clock.advance(0);

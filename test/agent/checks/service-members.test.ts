@@ -62,9 +62,9 @@ describe('member snapshot', () => {
   });
 
   it.each<[string, Partial<CheckState>, object]>([
-    ['a verdict', { verdict: 'down', sinceMs: 4, lastError: 'x' }, { verdict: 'down', sinceMs: 4, error: 'x' }],
-    ['its time', { sinceMs: 4 }, { sinceMs: 4 }],
-    ['a weight', { weight: 9 }, { weight: 9 }],
+    ['the health status', { verdict: 'down', sinceMs: 4, lastError: 'x' }, { verdict: 'down', sinceMs: 4, error: 'x' }],
+    ['the status time', { sinceMs: 4 }, { sinceMs: 4 }],
+    ['the weight', { weight: 9 }, { weight: 9 }],
   ])('reflects a change of %s', (_title, to, expected) => {
     takeSnapshot();
     change('http', to);

@@ -19,7 +19,7 @@ describe('configuration schema', () => {
     expect(storedConfigSchema(damaged, 'config')).toBeUndefined();
     damaged.config.services[0].realservers[0].checks[0].kind = 'ping';
     expect(storedConfigSchema(damaged, 'config')).toBe(
-      'config.config.services[0].realservers[0].checks[0]: a ping check cannot go via: vip',
+      'config.config.services[0].realservers[0].checks[0]: a ping check does not support `via: vip`',
     );
   });
 

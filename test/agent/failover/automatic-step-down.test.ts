@@ -109,11 +109,13 @@ describe('a director whose checks fail', () => {
     pair.seconds(2);
     expect([lb1.isSteppingDown, lb1.stepDown.deferrals, lb2.isSteppingDown, lb2.stepDown.deferrals]).toMatchObject([
       true,
-      [{ instance: 'public', reason: 'sight of http, which lb2 has' }],
+      [{ instance: 'public', reason: 'the checks of service http to pass here as they do on lb2' }],
       false,
       [],
     ]);
-    expect(lb1.lines.join()).toContain('public is left to lb2, which sees more');
+    expect(lb1.lines.join()).toContain(
+      'public: deferring to lb2: most checks of service http fail here but pass on lb2',
+    );
     pair.handOver();
     pair.seconds(60);
     expect([lb1.stepDowns, lb2.stepDowns, lb1.stepDown.deferrals.length]).toEqual([1, 0, 1]);

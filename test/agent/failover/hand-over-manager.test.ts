@@ -141,7 +141,7 @@ describe('the new MASTER', () => {
     });
     await prepareRelay();
     expect(settings()['sloppy_tcp']).toBe('0');
-    const warning = 'a hand-over to this director would cut connections: cannot mark packets: no firewall';
+    const warning = 'a hand-over to this director would drop connections: cannot mark packets: no firewall';
     expect(JSON.stringify(await agent.events())).toContain(warning);
     expect((await agent.state()).ipvs.inSync).toBe(true);
   });
@@ -180,9 +180,11 @@ describe('the old MASTER', () => {
   it('stays MASTER until a peer takes over, and logs the outcome', async () => {
     report({ state: 'MASTER', handingOver: { since: 1, deadline: 2, cause: 'x' } });
     await eventually(async () => (await agent.state()).vrrp.instances[0]?.handingOver?.cause).toBe('x');
-    vrrp.send({ type: 'hand-over', instance: 'public', outcome: 'kept', cause: 'nobody took it' });
+    vrrp.send({ type: 'hand-over', instance: 'public', outcome: 'kept', cause: 'no peer took over' });
     const events = async (): Promise<string> => JSON.stringify(await agent.events());
-    await eventually(events).toContain('public is still MASTER here: nobody took it');
+    await eventually(events).toContain(
+      'public: the hand-over failed and this director is still MASTER: no peer took over',
+    );
   });
 
   it('forwards operator requests to the VRRP process', async () => {

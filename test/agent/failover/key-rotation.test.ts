@@ -62,21 +62,23 @@ describe('key change', () => {
     rotation.configure(config(1, signed(1)));
     rotation.configure(config(2, signed(2)));
     expect([keyId(), sent]).toEqual([1, [{ type: 'protections' }, { type: 'protections' }]]);
-    expect(lines.at(-1)).toContain('public signs with key 1 as before until all directors have this configuration');
+    expect(lines.at(-1)).toContain(
+      'public: advertisements stay signed with key 1 until all directors have the new configuration',
+    );
     upToDatePeers.add('b 1');
     rotation.advance();
     expect(keyId()).toBe(1);
     upToDatePeers.add('b 2');
     rotation.advance();
     expect([keyId(), onDisk()?.former.length]).toEqual([2, 1]);
-    expect(lines.at(-1)).toContain('public signs with key 2 from now on');
+    expect(lines.at(-1)).toContain('public: advertisements are now signed with key 2');
     clock.advance(59_000);
     rotation.advance();
     expect(onDisk()?.former.length).toBe(1);
     clock.advance(1_000);
     rotation.advance();
     expect(onDisk()?.former).toEqual([]);
-    expect(lines.at(-1)).toContain('public believes no former kind of advertisement any more');
+    expect(lines.at(-1)).toContain('public: advertisements with the old HMAC settings are no longer accepted');
   });
 
   it('accepts the old key while advertisements still use it', () => {
@@ -117,7 +119,7 @@ describe('key change', () => {
     expect(rotation.alarms()).toEqual([]);
     clock.advance(1_000);
     expect(rotation.alarms()).toEqual([
-      'public still signs with key 1 as before: b has not told that it has this configuration',
+      'public: the HMAC change is stuck and advertisements are still signed with key 1: b has not confirmed the new configuration; run `lvsctl apply` on all directors',
     ]);
   });
 
@@ -185,7 +187,7 @@ describe('hmac.json', () => {
   it('is ignored with an error if corrupt, and the configured key is used', () => {
     writeFileSync(paths().hmacState, '{"public":{"wanted":{"mode":"enforce","key":"s3cret"}}}');
     createRotation().configure(config(1, signed(1)));
-    expect(lines[0]).toContain('how advertisements were signed is not known: ');
+    expect(lines[0]).toContain('cannot read the previous HMAC settings, using only the configured ones: ');
     expect(lines.join()).not.toContain('s3cret');
     expect(keyId()).toBe(1);
   });

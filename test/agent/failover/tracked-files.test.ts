@@ -54,11 +54,9 @@ describe('a tracked file', () => {
     rmSync(hold);
     await waitForState(hold, 'up');
     expect(onChange).toHaveBeenCalledTimes(5);
-    expect(lines).toEqual(
-      ['<4>', '<5>', '<4>', '<5>'].map(
-        (level, index) => `${level}file ${hold} ${index % 2 === 0 ? 'exists' : 'is gone'} kind=tracker file=${hold}\n`,
-      ),
-    );
+    const down = `<4>tracked file ${hold} exists, so its tracker is down kind=tracker code=tracker.file_down file=${hold}\n`;
+    const up = `<5>tracked file ${hold} was removed, so its tracker is up kind=tracker code=tracker.file_up file=${hold}\n`;
+    expect(lines).toEqual([down, up, down, up]);
   });
 
   it('is reported immediately if it already exists', async () => {
@@ -66,7 +64,9 @@ describe('a tracked file', () => {
     writeFileSync(hold, '');
     files.configure([hold]);
     await waitForState(hold, 'down');
-    expect(lines).toEqual([`<4>file ${hold} exists kind=tracker file=${hold}\n`]);
+    expect(lines).toEqual([
+      `<4>tracked file ${hold} exists, so its tracker is down kind=tracker code=tracker.file_down file=${hold}\n`,
+    ]);
   });
 
   it('is detected in a folder that is created later, removed and re-created', async () => {
@@ -100,7 +100,7 @@ describe('a tracked file', () => {
     files.configure([hold]);
     await vi.waitFor(() => expect(files.problems()[hold]).toMatch(/ENAMETOOLONG/));
     await waitForStateAfterPoll(hold, 'unknown');
-    expect(lines.filter((line) => line.includes('cannot be looked at'))).toHaveLength(1);
+    expect(lines.filter((line) => line.includes('cannot check tracked file'))).toHaveLength(1);
     expect(onChange).not.toHaveBeenCalled();
   });
 

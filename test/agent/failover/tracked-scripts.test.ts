@@ -57,15 +57,15 @@ it('runs a script immediately and then at its interval, without overlapping runs
 it('logs each state change once, with its cause', async () => {
   const { clock, runs, scripts, onChange, lines } = createTracker();
   scripts.configure([script()]);
-  for (const problem of [undefined, undefined, 'ended with 1', 'ended with 1', 'ended with 1']) {
+  for (const problem of [undefined, undefined, 'exited with code 1', 'exited with code 1', 'exited with code 1']) {
     await runs.at(-1)!.end(problem);
     clock.advance(1_000);
   }
   expect(onChange).toHaveBeenCalledTimes(2);
   expect(scripts.states()).toEqual({ nginx: 'down' });
   expect(lines).toEqual([
-    '<5>script nginx is up kind=tracker script=nginx\n',
-    '<4>script nginx is down: ended with 1 kind=tracker script=nginx\n',
+    '<5>script nginx is up kind=tracker code=tracker.script_up script=nginx\n',
+    '<4>script nginx is down: exited with code 1 kind=tracker code=tracker.script_down script=nginx\n',
   ]);
 });
 
@@ -105,7 +105,7 @@ it.each<[TrackScriptConfig['start'], string, string]>([
     expect(scripts.states()).toEqual({ nginx: 'unknown' });
     let seen = '';
     for (const result of results) {
-      await runs.at(-1)!.end(result === '+' ? undefined : 'ended with 1');
+      await runs.at(-1)!.end(result === '+' ? undefined : 'exited with code 1');
       clock.advance(1_000);
       const { nginx } = scripts.states();
       seen += nginx === 'unknown' ? '?' : nginx?.[0];
@@ -117,11 +117,11 @@ it.each<[TrackScriptConfig['start'], string, string]>([
 it('logs the first failure of a script that starts down, and reports the error until it recovers', async () => {
   const { clock, runs, scripts, lines } = createTracker();
   scripts.configure([script({ start: 'down', rise: 1 })]);
-  await runs[0]!.end('x is not run as root: others than root can change /tmp');
+  await runs[0]!.end('refusing to run x as root');
   expect(lines).toEqual([
-    '<4>script nginx is down: x is not run as root: others than root can change /tmp kind=tracker script=nginx\n',
+    '<4>script nginx is down: refusing to run x as root kind=tracker code=tracker.script_down script=nginx\n',
   ]);
-  expect(scripts.problems()).toEqual({ nginx: 'x is not run as root: others than root can change /tmp' });
+  expect(scripts.problems()).toEqual({ nginx: 'refusing to run x as root' });
   clock.advance(1_000);
   await runs[1]!.end();
   expect(scripts.problems()).toEqual({ nginx: null });

@@ -58,10 +58,11 @@ it('repairs and logs an external change to the table within one second', async (
   await expect.poll(() => reconcileCount).toBe(2);
   const wanted = await ipvs.read();
   expect(wanted).toHaveLength(1);
+  expect(lines).toEqual([expect.stringContaining('(the agent has started) kind=ipvs code=ipvs.table_updated')]);
   await ipvs.flush();
   clock.advance(999);
   await expect.poll(() => ipvs.read()).toEqual(wanted);
-  expect(lines.join('\n')).toContain('something else has changed the table');
+  expect(lines.join('\n')).toContain('(something else has changed the table) kind=ipvs code=ipvs.external_change');
   await controller.stop(false);
 });
 

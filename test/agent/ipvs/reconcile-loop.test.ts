@@ -23,9 +23,9 @@ async function measurePause(takesMs: number): Promise<number> {
 
 it.each([
   ['twice a second', 0, 500],
-  ['also where one takes a moment', 100, 400],
-  ['a quarter of the time at the most where one takes longer', 400, 1_200],
-  ['soon all the same after one that took very long', 40_000, 5_000],
+  ['twice a second if it takes 100 ms', 100, 400],
+  ['at most a quarter of the time if it is slow', 400, 1_200],
+  ['within five seconds after a very slow run', 40_000, 5_000],
 ])('reconciles the table %s', async (_title, takesMs, pauseMs) => {
   expect(await measurePause(takesMs)).toBe(pauseMs);
 });

@@ -27,6 +27,6 @@ it('logs one event when an unknown router appears and one when it disappears', (
       message:
         'foreign VRID 51 on eth1: 10.77.1.99 advertises it with 10.77.1.200 (version 3, priority 200); here it is public',
     },
-    { level: 'info', kind: 'vrrp', message: '10.77.1.99 advertises VRID 51 of public no longer' },
+    { level: 'info', kind: 'vrrp', message: '10.77.1.99 has stopped advertising VRID 51 (instance public)' },
   ]);
 });

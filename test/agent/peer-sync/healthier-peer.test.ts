@@ -25,9 +25,9 @@ describe('reachability per instance', () => {
   });
 
   it.each<[string, string[], string[]]>([
-    ['all is well', ['web', 'both'], []],
-    ['one of them fails', ['both'], ['10.77.1.100']],
-    ['one of both fails', ['web'], ['10.77.1.100', '10.77.1.102']],
+    ['lists no VIP if all services are healthy', ['web', 'both'], []],
+    ['lists the instance of an unhealthy service', ['both'], ['10.77.1.100']],
+    ['lists both instances if a shared service is unhealthy', ['web'], ['10.77.1.100', '10.77.1.102']],
   ])('%s', (_what, well, expected) => {
     expect(listDegradedVips(config.instances, served, (service) => well.includes(service))).toEqual(expected);
   });

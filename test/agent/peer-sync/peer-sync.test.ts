@@ -12,8 +12,8 @@ beforeEach(() => {
 afterEach(() => directors.end());
 
 const [LB1, LB2] = [parseAddress(ADDRESSES['lb1'] ?? '')!, parseAddress(ADDRESSES['lb2'] ?? '')!];
-const OUTDATED_REASON = 'generation 8 of the configuration, which lb1 has (ours is 7)';
-const [WAITS_1, WAITS_2] = ['word from lb2', 'word from lb1'];
+const OUTDATED_REASON = 'configuration generation 8 (lb1 has it, this director has 7)';
+const [WAITS_1, WAITS_2] = ['a peer sync message from lb2', 'a peer sync message from lb1'];
 
 function pair(item: object = {}, other: object = {}): [Director, Director] {
   return [directors.add('lb1', item), directors.add('lb2', other)];
@@ -62,7 +62,9 @@ describe('a starting director', () => {
     const lb1 = directors.add('lb1', {}, null);
     lb1.peerSync.start();
     expect(lb1.held).toEqual([]);
-    expect(lb1.peerSync.alarms()).toEqual([expect.stringMatching(/there is no .*exchange\.key; apply makes one$/)]);
+    expect(lb1.peerSync.alarms()).toEqual([
+      expect.stringMatching(/the key file .*exchange\.key is missing; run `lvsctl apply` to create it$/),
+    ]);
     lb1.peerSync.configure(null);
     expect(lb1.peerSync.alarms()).toEqual([]);
   });
@@ -72,7 +74,9 @@ describe('a director with an older configuration', () => {
   it('is held until it has the newer one', () => {
     const [lb1, lb2] = startPair({ generation: 8 }, { generation: 7 });
     expect([lb1.held, lb2.held]).toEqual([[], [OUTDATED_REASON]]);
-    expect(lb1.peerSync.alarms()).toEqual(['lb2 has generation 7 of the configuration, this director 8']);
+    expect(lb1.peerSync.alarms()).toEqual([
+      'lb2 has configuration generation 7, but this director has 8; run `lvsctl apply`',
+    ]);
     expect(lb2.peerSync.holds()).toEqual([{ instance: null, reason: OUTDATED_REASON, untilMs: null, endsAlone: true }]);
     lb2.configure({ self: 'lb2', generation: 8 });
     expect([lb2.held, lb2.peerSync.outdatedConfig]).toEqual([[], null]);
@@ -116,12 +120,14 @@ describe('a director with an older configuration', () => {
     directors.clock.advance(10_000);
     expect([lb2.held, lb2.peerSync.releaseOutdatedHold()]).toEqual([[], false]);
     lb1.configure({ self: 'lb1', generation: 9 });
-    expect(lb2.held).toEqual(['generation 9 of the configuration, which lb1 has (ours is 7)']);
+    expect(lb2.held).toEqual(['configuration generation 9 (lb1 has it, this director has 7)']);
   });
 
   it('raises an alarm if the generation is equal but the content differs', () => {
     const [lb1] = startPair({ hash: 'one' }, { hash: 'other' });
-    expect(lb1.peerSync.alarms()).toEqual(['lb2 has another configuration under generation 1']);
+    expect(lb1.peerSync.alarms()).toEqual([
+      'lb2 has a different configuration with the same generation 1; run `lvsctl apply`',
+    ]);
     expect(getPeer(lb1)?.agrees).toBe(false);
   });
 });
@@ -185,12 +191,14 @@ describe('a silent director', () => {
     directors.clock.advance(9_000);
     expect(lb1.peerSync.alarms()).toEqual([]);
     directors.clock.advance(5_000);
-    expect(lb1.peerSync.alarms()).toEqual([expect.stringMatching(/^lb2 was not heard from for 1[34] s$/)]);
+    expect(lb1.peerSync.alarms()).toEqual([
+      expect.stringMatching(/^lb2 was not heard from for 1[34] s; check its lvs-agent and that UDP port 8112 is open$/),
+    ]);
     expect(getPeer(lb1)?.agrees).toBe(false);
     directors.datagrams.cut.delete(LB2);
     directors.clock.advance(2_000);
     expect(lb1.peerSync.alarms()).toEqual([]);
-    expect(lb1.lines.filter((line) => /heard/.test(line))).toHaveLength(2);
+    expect(lb1.lines.filter((line) => /code=agent\.peer_(lost|recovered)/.test(line))).toHaveLength(2);
   });
 });
 
@@ -207,13 +215,13 @@ describe('message validation', () => {
     lb1.peerSync.start();
     directors.clock.advance(12_000);
     expect([lb1.held, getPeer(lb1)?.heardAt]).toEqual([[], null]);
-    expect(lb1.peerSync.alarms()[0]).toMatch(/^lb2 is not believed: it seals with another key/);
-    expect(lb1.lines.filter((line) => line.includes('not believed'))).toHaveLength(1);
+    expect(lb1.peerSync.alarms()[0]).toMatch(/^ignoring peer sync messages from lb2: it signs with a different key/);
+    expect(lb1.lines.filter((line) => line.includes('code=agent.peer_rejected'))).toHaveLength(1);
   });
 
   it.each([
-    [90_000, 'lb2 is not believed: its clock is 90 s ahead: set the clocks (NTP)'],
-    [-90_000, 'lb2 is not believed: its clock is 90 s behind: set the clocks (NTP)'],
+    [90_000, 'ignoring peer sync messages from lb2: its clock is 90 s ahead; synchronise the clocks with NTP'],
+    [-90_000, 'ignoring peer sync messages from lb2: its clock is 90 s behind; synchronise the clocks with NTP'],
   ])('rejects a peer whose clock is off by %d ms', (wallMs, alarm) => {
     const lb1 = directors.add('lb1');
     directors.add('lb2', { generation: 8 }, KEY, wallMs).peerSync.start();
@@ -316,7 +324,7 @@ describe('a local address that does not exist yet', () => {
     await Promise.resolve();
     directors.clock.advance(1_000);
     await Promise.resolve();
-    expect(lb1.peerSync.alarms()).toEqual([`no exchange with the other directors: bind EADDRNOTAVAIL ${LB1}`]);
+    expect(lb1.peerSync.alarms()).toEqual([`cannot sync with the other directors: bind EADDRNOTAVAIL ${LB1}`]);
     directors.datagrams.missing.clear();
     directors.clock.advance(2_000);
     await Promise.resolve();

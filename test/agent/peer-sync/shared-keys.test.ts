@@ -53,13 +53,17 @@ describe('the key file', () => {
   });
 
   it.each([
-    ['nothing', ''],
-    ['another fingerprint', keyText(ONE).replace(/^./, (digit) => (digit === '0' ? '1' : '0'))],
-    ['half a key', keyText(ONE).slice(0, -20)],
+    ['no content', ''],
+    ['a wrong fingerprint', keyText(ONE).replace(/^./, (digit) => (digit === '0' ? '1' : '0'))],
+    ['a truncated key', keyText(ONE).slice(0, -20)],
   ])('with %s gives an error and no key', (_what, text) => {
     writeFileSync(path, text);
     const keys = new PeerSyncKeys(path, () => now);
-    expect([keys.all, keys.id, keys.error]).toEqual([[], null, `${path} is damaged; remove it and apply`]);
+    expect([keys.all, keys.id, keys.error]).toEqual([
+      [],
+      null,
+      `the key file ${path} is corrupt; delete it and run \`lvsctl apply\``,
+    ]);
   });
 
   it('keeps the previous key valid for an hour after it is replaced, even if it was deleted first', () => {

@@ -22,12 +22,12 @@ function openJournal(name: string, errors: string[] = []) {
 
 it('keeps events and sequence numbers across a restart, even after a partly written line', async () => {
   const before = openJournal('a');
-  before.journal.record('info', 'agent', 'one');
-  before.journal.record('notice', 'vrrp', 'two', { instance: 'public' });
+  before.journal.record('info', 'agent.peer_lost', 'one');
+  before.journal.record('notice', 'vrrp.transition', 'two', { instance: 'public' });
   await before.file.close();
   appendFileSync(join(folder, 'a'), '{"seq":3,"at":1');
   const after = openJournal('a');
-  after.journal.record('info', 'agent', 'three');
+  after.journal.record('info', 'agent.peer_lost', 'three');
   expect(after.journal.since(0).map(({ seq, message }) => [seq, message])).toEqual([
     [1, 'one'],
     [2, 'two'],
@@ -39,7 +39,7 @@ it('keeps events and sequence numbers across a restart, even after a partly writ
 it('keeps the last 1,000 events and limits the file size', async () => {
   for (let run = 0; run < 5; run++) {
     const { file, journal } = openJournal('b');
-    for (let index = 0; index < 700; index++) journal.record('info', 'agent', `${run} ${index}`);
+    for (let index = 0; index < 700; index++) journal.record('info', 'agent.peer_lost', `${run} ${index}`);
     await file.close();
   }
   const { journal } = openJournal('b');
@@ -52,10 +52,10 @@ it('keeps the last 1,000 events and limits the file size', async () => {
 it('reports a write error once and keeps recording events', async () => {
   const errors: string[] = [];
   const { file, journal } = openJournal('a/b', errors);
-  journal.record('info', 'agent', 'one');
+  journal.record('info', 'agent.peer_lost', 'one');
   await file.close();
-  journal.record('info', 'agent', 'two');
+  journal.record('info', 'agent.peer_lost', 'two');
   await file.close();
-  expect(errors).toEqual([expect.stringContaining('events are not kept: ')]);
+  expect(errors).toEqual([expect.stringContaining('cannot save events to disk: ')]);
   expect(journal.since(0)).toHaveLength(2);
 });

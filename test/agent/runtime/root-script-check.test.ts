@@ -19,7 +19,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 const expectedError = (program: string, writablePath: string): string =>
-  `${program} is not run as root: others than root can change ${writablePath}`;
+  `refusing to run ${program} as root: ${writablePath} can be modified by a non-root user`;
 const link = (name: string, target: string): string => {
   symlinkSync(target, join(folder, name));
   return join(folder, name);
@@ -35,21 +35,21 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
   });
 
   it.each<[string, () => [program: string, culprit: string]]>([
-    ['the file is for others to write', () => [setMode(script, 0o757), script]],
-    ['the file is for its group to write', () => [setMode(script, 0o775), script]],
-    ['the file is of another user', () => [giveToNobody(script), script]],
-    ['its folder is for others to write', () => [setMode(join(folder, 'bin'), 0o777) && script, join(folder, 'bin')]],
-    ['a folder further up is', () => [setMode(folder, 0o777) && script, folder]],
-    ['a folder is of another user', () => [giveToNobody(join(folder, 'bin')) && script, join(folder, 'bin')]],
+    ['the file is world-writable', () => [setMode(script, 0o757), script]],
+    ['the file is group-writable', () => [setMode(script, 0o775), script]],
+    ['the file belongs to another user', () => [giveToNobody(script), script]],
+    ['its folder is world-writable', () => [setMode(join(folder, 'bin'), 0o777) && script, join(folder, 'bin')]],
+    ['a higher folder is world-writable', () => [setMode(folder, 0o777) && script, folder]],
+    ['its folder belongs to another user', () => [giveToNobody(join(folder, 'bin')) && script, join(folder, 'bin')]],
     [
-      'a link leads to such a file',
+      'a symlink points to a writable file',
       () => {
         chmodSync(script, 0o777);
         return [link('to', 'bin/check'), script];
       },
     ],
     [
-      'a link leads through such a folder',
+      'a symlink passes through a writable folder',
       () => {
         mkdirSync(join(folder, 'open'));
         chmodSync(join(folder, 'open'), 0o777);
@@ -57,7 +57,7 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
       },
     ],
     [
-      'the link itself is of another user, where it cannot be replaced',
+      'the symlink belongs to another user',
       () => {
         const path = link('foreign', 'bin/check');
         lchownSync(path, NOBODY, NOBODY);
@@ -65,7 +65,7 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
       },
     ],
     [
-      'the link stands in such a folder',
+      'the symlink is in a writable folder',
       () => {
         mkdirSync(join(folder, 'open'));
         symlinkSync(script, join(folder, 'open', 'check'));
@@ -82,7 +82,7 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
     chmodSync(script, 0o777);
     expect(findRootScriptProblem(['/bin/sh', '-e', script])).toBe(expectedError(script, script));
     expect(findRootScriptProblem(['/usr/bin/python3.11', script])).toMatch(
-      /python3\.11 could not be started|is not run as root/,
+      /python3\.11 could not be started|refusing to run .* as root/,
     );
     expect(findRootScriptProblem(['/bin/cat', script])).toBeUndefined();
     expect(findRootScriptProblem(['/bin/sh', '-c', 'true'])).toBeUndefined();
@@ -92,7 +92,7 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
     expect(findRootScriptProblem([join(folder, 'none')])).toMatch(/none could not be started: ENOENT/);
     const circle = link('circle', 'circle');
     expect(findRootScriptProblem([circle])).toBe(
-      `${circle} could not be started: ${circle} leads through too many links`,
+      `${circle} could not be started: too many symbolic links in ${circle}`,
     );
   });
 });

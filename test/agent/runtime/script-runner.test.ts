@@ -23,9 +23,9 @@ describe.runIf(isRoot)('a script', () => {
 
   it('succeeds with exit code 0, and otherwise reports the exit status and stderr', async () => {
     expect(await run(['/bin/true'])).toBeUndefined();
-    expect(await run(['/bin/sh', '-c', 'echo broken >&2; exit 3'])).toBe('/bin/sh ended with 3: broken');
-    expect(await run(['/bin/sh', '-c', 'kill -9 $$'])).toBe('/bin/sh was ended by SIGKILL');
-    expect(await run(['/no/such'])).toMatch(/^\/no\/such ended with 127: lvs-run: .*No such file/);
+    expect(await run(['/bin/sh', '-c', 'echo broken >&2; exit 3'])).toBe('/bin/sh exited with code 3: broken');
+    expect(await run(['/bin/sh', '-c', 'kill -9 $$'])).toBe('/bin/sh was killed by SIGKILL');
+    expect(await run(['/no/such'])).toMatch(/^\/no\/such exited with code 127: lvs-run: .*No such file/);
   });
 
   it('fails if it cannot be spawned', async () => {
@@ -49,7 +49,7 @@ describe.runIf(isRoot)('a script', () => {
     writeFileSync(file, '');
     chmodSync(file, 0o666);
     const script = `trap '' TERM; sleep 60 & echo $! > ${file}; wait; sleep 60`;
-    expect(await run(['/bin/sh', '-c', script], { timeoutMs: 2_000 })).toBe('/bin/sh did not end within 2000 ms');
+    expect(await run(['/bin/sh', '-c', script], { timeoutMs: 2_000 })).toBe('/bin/sh timed out after 2000 ms');
     const pid = readFileSync(file, 'utf8').trim();
     await expect.poll(() => isAlive(Number(pid))).toBe(false);
   });
@@ -77,7 +77,7 @@ describe.runIf(isRoot)('a script', () => {
     expect(output.length).toBeLessThanOrEqual(4_000);
     expect(output).toMatch(/line 898\nline 899\n/);
     expect(output).toContain('bye\n');
-    expect(problem).toMatch(/^\/bin\/sh ended with 4: /);
+    expect(problem).toMatch(/^\/bin\/sh exited with code 4: /);
     expect(problem?.length).toBeLessThan(500);
   });
 
@@ -90,7 +90,9 @@ describe.runIf(isRoot)('a script', () => {
     const file = join(folder, 'own.sh');
     writeFileSync(file, '#!/bin/sh\nexit 0\n');
     chmodSync(file, 0o777);
-    expect(await run([file], { user: 'root' })).toBe(`${file} is not run as root: others than root can change ${file}`);
+    expect(await run([file], { user: 'root' })).toBe(
+      `refusing to run ${file} as root: ${file} can be modified by a non-root user`,
+    );
     chmodSync(file, 0o755);
     expect(await run([file], { user: 'root' })).toBeUndefined();
   });

@@ -29,9 +29,13 @@ function formatAlertMessage(
   { kind, name, service, from, to, cause, late }: AlertEvent,
   { director }: NotificationOrigin,
 ): string {
-  const location = kind === 'realserver' ? `in ${service}, seen from ${director}` : `on ${director}`;
+  const location = kind === 'realserver' ? `in service ${service} on ${director}` : `on ${director}`;
   const subject = kind === 'group' ? `sync group ${name}` : kind === 'service' ? `service ${name}` : name;
-  const was = from === null ? '' : `, was ${from}`;
-  const lateSuffix = late ? ' (found when the agent came back)' : '';
+  const was = from === null ? '' : ` (was ${from})`;
+  const lateSuffix = late ? ' (detected late, after the agent restarted or reconnected)' : '';
   return `${subject} is ${to} ${location}${was}: ${cause}${lateSuffix}`;
+}
+
+export function formatAlertCount(count: number): string {
+  return count === 1 ? '1 alert' : `${count} alerts`;
 }

@@ -6,6 +6,7 @@
 import type { Alert } from '../../../model/status/alert.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import type { Journal } from '../../runtime/journal.ts';
+import { formatAlertCount } from './alert-builder.ts';
 import { getRetryDelayMs } from './retry-backoff.ts';
 import type { ChannelName, Spool } from './spool.ts';
 
@@ -57,7 +58,7 @@ export class Delivery {
   get problem(): string | null {
     const waiting = this.#pending.length;
     if (this.#failures === 0 || waiting === 0) return null;
-    return `${waiting} alerts wait to be sent by ${this.channel.name} to ${this.channel.target}: ${this.#problem}`;
+    return `cannot send ${formatAlertCount(waiting)} by ${this.channel.name} to ${this.channel.target}: ${this.#problem}`;
   }
 
   /** Schedules a delivery if alerts are pending. */
@@ -109,9 +110,14 @@ export class Delivery {
     try {
       const warning = await this.channel.send(alerts, this.#aborter.signal);
       spool.markDelivered(new Set(alerts.map(({ id }) => id)), name);
-      const tries = this.#failures === 0 ? '' : ` at try ${this.#failures + 1}`;
-      journal.log('info', 'alert', `${formatAlertCount(alerts)} sent by ${name} to ${target}${tries}`, fields);
-      if (warning !== undefined) journal.log('warning', 'alert', `${name} to ${target}: ${warning}`, fields);
+      const tries = this.#failures === 0 ? '' : ` on attempt ${this.#failures + 1}`;
+      journal.log(
+        'info',
+        'alert.sent',
+        `sent ${formatAlertCount(alerts.length)} by ${name} to ${target}${tries}`,
+        fields,
+      );
+      if (warning !== undefined) journal.log('warning', 'alert.rejected', `${name} to ${target}: ${warning}`, fields);
       this.#failures = 0;
       this.#notBeforeMs = clock.now() + pauseMs;
     } catch (error) {
@@ -119,13 +125,9 @@ export class Delivery {
       this.#problem = (error as Error).message;
       const delayMs = getRetryDelayMs(this.#failures, this.#options.random());
       this.#notBeforeMs = clock.now() + delayMs;
-      const next = `next try in ${Math.round(delayMs / 1000)} s`;
-      const message = `${formatAlertCount(alerts)} not sent by ${name} to ${target}: ${this.#problem}; ${next}`;
-      journal.log('warning', 'alert', message, { ...fields, failures: this.#failures });
+      const next = `retrying in ${Math.round(delayMs / 1000)} s`;
+      const message = `cannot send ${formatAlertCount(alerts.length)} by ${name} to ${target}: ${this.#problem}; ${next}`;
+      journal.log('warning', 'alert.send_failed', message, { ...fields, failures: this.#failures });
     }
   }
-}
-
-function formatAlertCount({ length }: readonly Alert[]): string {
-  return length === 1 ? '1 alert' : `${length} alerts`;
 }

@@ -37,7 +37,8 @@ export function createMailChannel(
       try {
         return await deliver(smtp, director, alerts, AbortSignal.any([signal, limit]), trust);
       } catch (error) {
-        if (limit.aborted) throw new Error(`it was not taken within ${smtp.timeoutMs / 1000} s`);
+        if (limit.aborted)
+          throw new Error(`the mail server did not accept the message within ${smtp.timeoutMs / 1000} s`);
         throw new Error(redactSecrets((error as Error).message, secrets));
       }
     },
@@ -80,7 +81,9 @@ async function deliver(
     disableUrlAccess: true,
     signal,
   });
-  return rejected.length === 0 ? undefined : `refused for ${rejected.map(getMailAddress).join(', ')}`;
+  return rejected.length === 0
+    ? undefined
+    : `the server rejected these recipients: ${rejected.map(getMailAddress).join(', ')}`;
 }
 
 function getMailAddress(recipient: string | { readonly address: string }): string {

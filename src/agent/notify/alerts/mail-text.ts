@@ -14,11 +14,11 @@ export function formatMail(alerts: readonly Alert[]): MailText {
   const [first, last] = [alerts[0], alerts.at(-1)];
   const { cluster = '', director = '' } = first ?? {};
   const summary =
-    alerts.length === 1 ? (first?.message ?? '') : `${alerts.length} alerts of ${director}, the last: ${last?.message}`;
+    alerts.length === 1 ? (first?.message ?? '') : `${alerts.length} alerts from ${director}, latest: ${last?.message}`;
   const subject = `[${cluster}] ${summary}`;
   return {
     subject: subject.length > MAX_SUBJECT_LENGTH ? `${subject.slice(0, MAX_SUBJECT_LENGTH - 1)}…` : subject,
-    text: `${alerts.map(formatAlertLine).join('\n')}\n\nCluster ${cluster}, director ${director}. What it looks like now: lvsctl status\n`,
+    text: `${alerts.map(formatAlertLine).join('\n')}\n\nCluster ${cluster}, director ${director}. To see the current state, run: lvsctl status\n`,
   };
 }
 

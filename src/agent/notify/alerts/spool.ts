@@ -2,6 +2,7 @@
  * Stores undelivered alerts as one file each, so that they survive network outages and restarts. The spool is limited
  * in size and age. Files are written asynchronously, so that a burst of alerts does not block the agent.
  */
+
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,6 +11,7 @@ import type { Journal } from '../../runtime/journal.ts';
 import { readJson, writeJsonAsync } from '../../runtime/json-file.ts';
 import { Mutex } from '../../runtime/mutex.ts';
 import { decimal, flag, list, nullable, object, oneOf, text, validate } from '../../runtime/validator.ts';
+import { formatAlertCount } from './alert-builder.ts';
 
 export type ChannelName = 'mail' | 'webhook';
 
@@ -85,7 +87,7 @@ export class Spool {
     const entry = { file, alert, pending, since: this.#options.wall() };
     this.#entries = [...this.#entries, entry];
     const surplus = this.#entries.slice(0, Math.max(0, this.#entries.length - MAX_ALERTS));
-    if (surplus.length > 0) this.#drop(surplus, `more than ${MAX_ALERTS} alerts wait`);
+    if (surplus.length > 0) this.#drop(surplus, `the queue is full (limit ${MAX_ALERTS})`);
     return this.#write(entry);
   }
 
@@ -98,13 +100,17 @@ export class Spool {
     const waiting = this.pending(channel).length;
     if (waiting === 0) return;
     this.#removeChannel(channel, () => true);
-    this.#options.journal.log('warning', 'alert', `${waiting} alerts by ${channel} are dropped: it is not configured`);
+    this.#options.journal.log(
+      'warning',
+      'alert.channel_removed',
+      `dropped ${formatAlertCount(waiting)} because the ${channel} channel is no longer configured`,
+    );
   }
 
   expire(): void {
     const oldest = this.#options.wall() - MAX_AGE_MS;
     const old = this.#entries.filter(({ since }) => since < oldest);
-    if (old.length > 0) this.#drop(old, 'they have waited for three days');
+    if (old.length > 0) this.#drop(old, 'not delivered within three days');
   }
 
   /** Waits for all pending file operations. */
@@ -126,7 +132,7 @@ export class Spool {
   #drop(dropped: readonly SpoolEntry[], reason: string): void {
     this.#entries = this.#entries.filter((spooled) => !dropped.includes(spooled));
     for (const spooled of dropped) void this.#remove(spooled);
-    this.#options.journal.log('error', 'alert', `${dropped.length} alerts are lost: ${reason}`, {
+    this.#options.journal.log('error', 'alert.dropped', `dropped ${formatAlertCount(dropped.length)}: ${reason}`, {
       alerts: dropped.length,
     });
   }
@@ -144,9 +150,10 @@ export class Spool {
     return this.#mutex.runExclusive(async () => {
       const problem = await work().then(
         () => undefined,
-        (error: Error) => `alerts cannot be kept: ${error.message}`,
+        (error: Error) => `cannot save pending alerts to disk: ${error.message}`,
       );
-      if (problem !== undefined && problem !== this.#problem) this.#options.journal.log('error', 'alert', problem);
+      if (problem !== undefined && problem !== this.#problem)
+        this.#options.journal.log('error', 'alert.spool_write_failed', problem);
       this.#problem = problem;
     });
   }
@@ -159,7 +166,11 @@ export class Spool {
         .sort()
         .flatMap((file) => this.#read(file));
     } catch (error) {
-      journal.log('error', 'alert', `${folder} is not readable: ${(error as Error).message}`);
+      journal.log(
+        'error',
+        'alert.spool_read_failed',
+        `cannot read the alert queue in ${folder}: ${(error as Error).message}`,
+      );
       return [];
     }
   }
@@ -168,11 +179,15 @@ export class Spool {
   #read(file: string): SpoolEntry[] {
     const path = join(this.#options.folder, file);
     try {
-      if (!/^\d+-[\w-]+\.json$/.test(file)) throw new Error('not the name of an alert');
+      if (!/^\d+-[\w-]+\.json$/.test(file)) throw new Error('unexpected file name');
       return [{ file, ...validate(spoolEntrySchema, readJson(path), 'alert') }];
     } catch (error) {
       const reason = (error as Error).message;
-      this.#options.journal.log('error', 'alert', `${path} is no alert and was passed over: ${reason}`);
+      this.#options.journal.log(
+        'error',
+        'alert.spool_file_invalid',
+        `deleting ${path}, which is not a valid alert: ${reason}`,
+      );
       rmSync(path, { force: true, recursive: true });
       return [];
     }

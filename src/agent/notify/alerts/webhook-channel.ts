@@ -55,13 +55,14 @@ async function post(
   const signal = AbortSignal.any([stop, limit]);
   try {
     const status = await sendRequest(url, customHeaders, alert, signal, trust);
-    if (status >= 300 && status < 400) throw new Error(`it answers ${status}, and redirects are not followed`);
+    if (status >= 300 && status < 400)
+      throw new Error(`the webhook returned HTTP ${status}; redirects are not followed, so configure the final URL`);
     if (PERMANENT_FAILURE_STATUSES.includes(status))
-      return [`it refuses the alert (${status}), which is given up: ${alert.message}`];
-    if (status < 200 || status >= 300) throw new Error(`it answers ${status}`);
+      return [`the webhook rejected this alert with HTTP ${status}, so it will not be retried: ${alert.message}`];
+    if (status < 200 || status >= 300) throw new Error(`the webhook returned HTTP ${status}`);
     return [];
   } catch (error) {
-    throw limit.aborted ? new Error(`no answer within ${TIMEOUT_MS / 1000} s`) : error;
+    throw limit.aborted ? new Error(`no response within ${TIMEOUT_MS / 1000} s`) : error;
   }
 }
 

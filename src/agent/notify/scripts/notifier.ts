@@ -65,7 +65,7 @@ export class Notifier {
     if (change.seen === 'found' && last !== undefined && hasCommands(change.subject)) this.#logMissed(change, last);
     const { waiting, skipped } = enqueueChange(queue.waiting, change, this.#getLastState(queue));
     queue.waiting = waiting;
-    if (skipped.length > 0) this.#logSkipped(change.subject, skipped, 'changes faster than its commands run');
+    if (skipped.length > 0) this.#logSkipped(change.subject, skipped, 'the state changes faster than the commands run');
     this.#start(queue);
   }
 
@@ -104,7 +104,7 @@ export class Notifier {
     this.onStateChange({ subject, to: 'STOP', cause, priority: 0, at, seen: 'transition' });
     const { waiting, skipped } = collapseQueue(queue.waiting, this.#getLastState(queue));
     queue.waiting = waiting;
-    if (skipped.length > 0) this.#logSkipped(subject, skipped, 'is stopped');
+    if (skipped.length > 0) this.#logSkipped(subject, skipped, 'the agent is stopping');
   }
 
   #discardWaiting(queue: SubjectQueue): void {
@@ -112,7 +112,7 @@ export class Notifier {
     const states = queue.waiting.map(({ to }) => to);
     queue.waiting = [];
     if (subject === undefined || states.length === 0) return;
-    this.#logSkipped(subject, states, 'is left to the next process, which tells what it is then');
+    this.#logSkipped(subject, states, 'the agent is restarting and will notify the current state afterwards');
   }
 
   #getQueue(key: string): SubjectQueue {
@@ -177,34 +177,33 @@ export class Notifier {
     const startedMs = clock.now();
     const result = await run(program, signal);
     const milliseconds = Math.round(clock.now() - startedMs);
-    const label = `notify ${name} of ${subject.name} (${to})`;
+    const label = `notify command "${name}" for ${subject.name} (${to})`;
     const fields = { subject: subject.name, type: subject.type, state: to, command: name, milliseconds };
     if (signal.aborted) {
-      journal.log('warning', 'notify', `${label} did not end in time: the agent ends`, fields);
+      journal.log('warning', 'notify.command_aborted', `${label} was terminated because the agent is stopping`, fields);
       return false;
     }
-    const outcome = result.problem === undefined ? 'is done' : `failed: ${result.problem}`;
-    const outputSuffix = result.problem === undefined ? formatOutput(result) : '';
-    journal.log(
-      result.problem === undefined ? 'info' : 'warning',
-      'notify',
-      `${label} ${outcome}${outputSuffix}`,
-      fields,
-    );
+    if (result.problem === undefined)
+      journal.log('info', 'notify.command_succeeded', `${label} succeeded${formatOutput(result)}`, fields);
+    else journal.log('warning', 'notify.command_failed', `${label} failed: ${result.problem}`, fields);
     return true;
   }
 
   #logMissed({ subject: { name }, to }: AnyStateChange, { state, left }: LastNotified): void {
     const message =
       state === to
-        ? `${name} is ${to}; the agent ended before ${left.join(' and ')} was done, which is run now`
-        : `${name} is ${to}, and was ${state} when notify told of it last; what came in between was not seen`;
-    this.#options.journal.log('notice', 'notify', message, { subject: name, from: state, state: to });
+        ? `${name} is ${to}; running the notify commands that the previous agent process did not finish: ${left.join(', ')}`
+        : `${name} is ${to}, but the last notified state was ${state}; any states in between were missed`;
+    this.#options.journal.log('notice', state === to ? 'notify.commands_resumed' : 'notify.states_missed', message, {
+      subject: name,
+      from: state,
+      state: to,
+    });
   }
 
   #logSkipped({ name }: VrrpSubject | ServiceSubject, states: readonly NotifiedState[], reason: string): void {
-    const message = `${name} ${reason}: notify passes over ${states.join(', ')}`;
-    this.#options.journal.log('warning', 'notify', message, { subject: name, states: states.length });
+    const message = `${name}: skipped the notify commands for ${states.join(', ')} because ${reason}`;
+    this.#options.journal.log('warning', 'notify.states_skipped', message, { subject: name, states: states.length });
   }
 }
 

@@ -17,7 +17,7 @@ describe('an alert', () => {
   it.each([
     [
       stateChangeToEvent({ ...move, subject: public_! }, 'MASTER'),
-      'public is FAULT on lb1, was MASTER: interface eth1 is down (found when the agent came back)',
+      'public is FAULT on lb1 (was MASTER): interface eth1 is down (detected late, after the agent restarted or reconnected)',
     ],
     [
       stateChangeToEvent({ ...move, subject: group!, seen: 'transition' }, null),
@@ -25,11 +25,14 @@ describe('an alert', () => {
     ],
     [
       healthChangeToEvent({ realserver: 'web1', service: 'http', from: 'up', to: 'down', cause: 'refused' }, 5),
-      'web1 is down in http, seen from lb1, was up: refused',
+      'web1 is down in service http on lb1 (was up): refused',
     ],
     [
-      healthChangeToEvent({ realserver: null, service: 'http', from: null, to: 'down', cause: 'nobody' }, 5),
-      'service http is down on lb1: nobody',
+      healthChangeToEvent(
+        { realserver: null, service: 'http', from: null, to: 'down', cause: 'no realserver is up' },
+        5,
+      ),
+      'service http is down on lb1: no realserver is up',
     ],
   ])('has a complete one-line message and matches the published schema', (what, message) => {
     const one = alert('x', what);
@@ -41,10 +44,10 @@ describe('an alert', () => {
 describe('a mail', () => {
   it("with one alert has the alert's message as its subject", () => {
     expect(formatMail([alert('1')])).toEqual({
-      subject: '[shop] public is MASTER on lb1, was BACKUP: 10.77.1.12 is not heard any more',
-      text: `2026-11-21 09:38:50 UTC  public is MASTER on lb1, was BACKUP: 10.77.1.12 is not heard any more
+      subject: '[shop] public is MASTER on lb1 (was BACKUP): no advertisements from 10.77.1.12',
+      text: `2026-11-21 09:38:50 UTC  public is MASTER on lb1 (was BACKUP): no advertisements from 10.77.1.12
 
-Cluster shop, director lb1. What it looks like now: lvsctl status
+Cluster shop, director lb1. To see the current state, run: lvsctl status
 `,
     });
   });
@@ -52,7 +55,7 @@ Cluster shop, director lb1. What it looks like now: lvsctl status
   it('with many alerts is a digest with one line each and a short subject', () => {
     const alerts = Array.from({ length: 50 }, (_, index) => alert(String(index), { cause: 'x'.repeat(index * 10) }));
     const { subject, text } = formatMail(alerts);
-    expect(subject).toMatch(/^\[shop\] 50 alerts of lb1, the last: public is MASTER on lb1.*…$/);
+    expect(subject).toMatch(/^\[shop\] 50 alerts from lb1, latest: public is MASTER on lb1.*…$/);
     expect(subject.length).toBeLessThanOrEqual(160);
     expect(text.split('\n')).toHaveLength(53);
   });

@@ -72,7 +72,7 @@ describe('a delivery', () => {
     await advance(60_000);
     expect(sent).toEqual(['ab', 'cde', 'fg']);
     expect(clock.nextAtMs()).toBeUndefined();
-    expect(lines[0]).toMatch(/^<6>2 alerts sent by mail to mail:25 kind=alert/);
+    expect(lines[0]).toMatch(/^<6>sent 2 alerts by mail to mail:25 kind=alert code=alert\.sent/);
   });
 
   it('is retried with increasing delays and includes new alerts', async () => {
@@ -80,8 +80,8 @@ describe('a delivery', () => {
     sendError = 'refused';
     add(delivery, 'a');
     await advance(2_000);
-    expect(delivery.problem).toBe('1 alerts wait to be sent by mail to mail:25: refused');
-    expect(lines[0]).toMatch(/^<4>1 alert not sent by mail to mail:25: refused; next try in 3 s/);
+    expect(delivery.problem).toBe('cannot send 1 alert by mail to mail:25: refused');
+    expect(lines[0]).toMatch(/^<4>cannot send 1 alert by mail to mail:25: refused; retrying in 3 s/);
     add(delivery, 'b');
     await advance(2_499);
     expect(sent).toEqual(['a']);
@@ -92,7 +92,7 @@ describe('a delivery', () => {
     await advance(10_000);
     expect(sent).toHaveLength(4);
     expect([spool.pending('mail'), delivery.problem]).toEqual([[], null]);
-    expect(lines.at(-1)).toContain('2 alerts sent by mail to mail:25 at try 4');
+    expect(lines.at(-1)).toContain('sent 2 alerts by mail to mail:25 on attempt 4');
   });
 
   it('never starts while another one is running', async () => {

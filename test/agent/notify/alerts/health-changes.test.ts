@@ -35,25 +35,40 @@ const describeChanges = (before: ReturnType<typeof snapshot>, after: ReturnType<
 
 describe('health changes between two snapshots', () => {
   it.each<[string, ReturnType<typeof snapshot>, ReturnType<typeof snapshot>, string[]]>([
-    ['nothing', snapshot('up', 'up', 'down'), snapshot('up', 'up', 'down'), []],
-    ['the first answers', snapshot('unknown', 'up', 'unknown'), snapshot('up', 'up', 'up'), []],
-    ['one check fails', snapshot('up', 'up', 'up'), snapshot('up', 'down', 'up'), ['web1: up → down, b is refused']],
-    ['the other one too', snapshot('up', 'down', 'up'), snapshot('down', 'down', 'up'), []],
-    ['what was changed is not known yet', snapshot('up', 'up', 'down'), snapshot('unknown', 'up', 'unknown'), []],
+    ['identical snapshots have no changes', snapshot('up', 'up', 'down'), snapshot('up', 'up', 'down'), []],
     [
-      'the last one goes',
+      'the first successful results are not a change',
+      snapshot('unknown', 'up', 'unknown'),
+      snapshot('up', 'up', 'up'),
+      [],
+    ],
+    [
+      'one failing check takes the realserver down',
+      snapshot('up', 'up', 'up'),
+      snapshot('up', 'down', 'up'),
+      ['web1: up → down, b is refused'],
+    ],
+    ['a second failing check is not a change', snapshot('up', 'down', 'up'), snapshot('down', 'down', 'up'), []],
+    [
+      'a reconfigured check without a result is not a change',
+      snapshot('up', 'up', 'down'),
+      snapshot('unknown', 'up', 'unknown'),
+      [],
+    ],
+    [
+      'the last realserver goes down',
       snapshot('down', 'up', 'up'),
       snapshot('down', 'up', 'down'),
       ['web2: up → down, c is refused', 'all: up → down, none of its realservers is up'],
     ],
     [
-      'one comes back',
+      'a realserver recovers',
       snapshot('down', 'down', 'down'),
       snapshot('up', 'up', 'down'),
       ['web1: down → up, its checks pass', 'all: down → up, 1 of its 2 realservers are up'],
     ],
     [
-      'a new one fails at once',
+      'a new realserver fails its first check',
       snapshot('unknown', 'unknown', 'up'),
       snapshot('down', 'unknown', 'up'),
       ['web1: null → down, a is refused'],

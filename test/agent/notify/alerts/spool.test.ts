@@ -46,12 +46,12 @@ it('drops and logs the oldest alerts above 1,000 and those older than three days
   await spool.flush();
   expect(ids(spool)).toHaveLength(1_000);
   expect(ids(openSpool())[0]).toBe('n3');
-  expect(lines.at(-1)).toMatch(/^<3>1 alerts are lost: more than 1000 alerts wait/);
+  expect(lines.at(-1)).toMatch(/^<3>dropped 1 alert: the queue is full \(limit 1000\)/);
   nowMs += 3 * 24 * 3_600_000 + 1;
   spool.expire();
   await spool.flush();
   expect([ids(spool), readdirSync(folder)]).toEqual([[], []]);
-  expect(lines.at(-1)).toMatch(/^<3>1000 alerts are lost: they have waited for three days/);
+  expect(lines.at(-1)).toMatch(/^<3>dropped 1000 alerts: not delivered within three days/);
 });
 
 it('skips and deletes corrupt or foreign files', async () => {
@@ -83,7 +83,7 @@ it('keeps alerts in memory if writes fail, and logs the error once', async () =>
   await spool.add(alert('1'), ['mail']);
   await spool.add(alert('2'), ['mail']);
   expect(ids(spool)).toEqual(['1', '2']);
-  expect(lines.filter((line) => line.includes('alerts cannot be kept'))).toHaveLength(1);
+  expect(lines.filter((line) => line.includes('cannot save pending alerts'))).toHaveLength(1);
 });
 
 it('finds the newest alert for a subject', async () => {

@@ -123,13 +123,15 @@ describe('commands', () => {
     notifier.onStateChange(stateChange('BACKUP'));
     notifier.onStateChange(stateChange('MASTER'));
     await nextTick();
-    running[0]?.end({ problem: '/b ended with 3: no route' });
+    running[0]?.end({ problem: '/b exited with code 3: no route' });
     await nextTick();
     running[0]?.end({ output: `${'x\n'.repeat(100)}announced\n` });
     await finish();
-    expect(lines[0]).toMatch(/^<4>notify backup of public \(BACKUP\) failed: \/b ended with 3: no route /);
+    expect(lines[0]).toMatch(
+      /^<4>notify command "backup" for public \(BACKUP\) failed: \/b exited with code 3: no route /,
+    );
     expect(lines[1]).toMatch(
-      /^<6>notify master of public \(MASTER\) is done: x \| x \| x \| x \| announced kind=notify/,
+      /^<6>notify command "master" for public \(MASTER\) succeeded: x \| x \| x \| x \| announced kind=notify/,
     );
   });
 
@@ -149,8 +151,8 @@ describe('commands', () => {
     expect(startedCommands.length).toBeLessThan(12);
     expect(startedCommands[0]).toBe('/m');
     expect(startedCommands.at(-1)).toBe('/m');
-    expect(lines.find((line) => line.includes('passes over'))).toMatch(
-      /^<4>public changes faster than its commands run: notify passes over BACKUP, MASTER, /,
+    expect(lines.find((line) => line.includes('code=notify.states_skipped'))).toMatch(
+      /^<4>public: skipped the notify commands for BACKUP, MASTER, .* because the state changes faster than the commands run/,
     );
   });
 });
@@ -177,7 +179,7 @@ describe('a restart', () => {
     await finish();
     expect(startedCommands).toEqual(['/m', '/f']);
     expect(lines.at(-2)).toMatch(
-      /^<5>public is FAULT, and was MASTER when notify told of it last; what came in between/,
+      /^<5>public is FAULT, but the last notified state was MASTER; any states in between were missed/,
     );
   });
 
@@ -190,7 +192,7 @@ describe('a restart', () => {
     running[0]?.end();
     await stopped;
     expect(startedCommands).toEqual(['/b']);
-    expect(lines.some((line) => line.includes('left to the next process'))).toBe(true);
+    expect(lines.some((line) => line.includes('will notify the current state afterwards'))).toBe(true);
     createNotifier().onStateChange(stateChange('MASTER', 'found'));
     await finish();
     expect(startedCommands).toEqual(['/b', '/m']);
@@ -198,7 +200,7 @@ describe('a restart', () => {
 
   it.each<[string, (notifier: Notifier) => Promise<unknown>]>([
     [
-      'that cannot wait',
+      'that times out',
       (notifier) => Promise.all([notifier.stop(false, 0), nextTick().then(() => clock.advance(5_000))]),
     ],
     ['after a crash', () => nextTick()],
@@ -216,7 +218,7 @@ describe('a restart', () => {
     createNotifier().onStateChange(stateChange('MASTER', 'found'));
     await finish();
     expect(startedCommands).toEqual(['/any INSTANCE public MASTER 100']);
-    expect(lines.some((line) => line.includes('the agent ended before any was done'))).toBe(true);
+    expect(lines.some((line) => line.includes('the previous agent process did not finish: any '))).toBe(true);
     expect(readStoredState()).toEqual({ state: 'MASTER', left: [] });
   });
 
@@ -233,7 +235,7 @@ describe('a restart', () => {
     createNotifier().onStateChange(stateChange('MASTER', 'found'));
     await finish();
     expect(startedCommands).toEqual(['/m']);
-    expect(lines[0]).toMatch(/^<3>.*notified\.json is not readable/);
+    expect(lines[0]).toMatch(/^<3>cannot read .*notified\.json/);
   });
 });
 

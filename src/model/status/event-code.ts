@@ -1,0 +1,108 @@
+/**
+ * The stable codes of the agent's events. Programs should match an event by its code, because the message text can change between
+ * releases. A code has the form `<kind>.<snake_case>`. Codes may be added, but a released code is never renamed or reused.
+ */
+import type { AgentEvent } from './event.ts';
+
+type EventKind = AgentEvent['kind'];
+
+/** Every event code and its meaning. */
+export const EVENT_CODES = {
+  'agent.metrics_export_failed': 'The metrics port could not be opened, or the metrics textfile could not be updated.',
+  'agent.peer_lost': 'Peer sync messages from another director have stopped arriving.',
+  'agent.peer_recovered': 'Peer sync messages from another director are arriving again.',
+  'agent.peer_rejected': 'A peer sync message was rejected, for example because of its key or its timestamp.',
+  'agent.reconcile_failed': 'A reconciliation of IPVS failed with an unexpected error.',
+  'agent.request_failed': 'An API request failed with an internal error.',
+  'agent.state_read_failed': 'A state file is unreadable or invalid and was ignored.',
+  'agent.state_write_failed': 'A state file could not be written.',
+  'agent.sysctl_write_failed': 'A temporary sysctl value could not be set or restored.',
+
+  'alert.channel_removed': 'Pending alerts were dropped because their channel is no longer configured.',
+  'alert.dropped': 'Pending alerts were dropped because the queue is full or they are too old.',
+  'alert.rejected': 'The server rejected a mail recipient or a webhook alert. There is no retry.',
+  'alert.send_failed': 'Alerts could not be sent. The agent will retry.',
+  'alert.sent': 'Alerts were sent by mail or to the webhook.',
+  'alert.spool_file_invalid': 'A file in the alert queue is not a valid alert and was deleted.',
+  'alert.spool_read_failed': 'The folder of the alert queue could not be read.',
+  'alert.spool_write_failed': 'The alert queue could not be updated on disk.',
+
+  'check.leases_read_failed': 'The file of marks and ports for `via: vip` checks could not be read.',
+  'check.leases_write_failed': 'The file of marks and ports for `via: vip` checks could not be written.',
+  'check.realserver_down': 'A health check of a realserver changed to down.',
+  'check.realserver_up': 'A health check of a realserver changed to up.',
+  'check.service_degraded': 'A service lost its quorum, entered fail-open or switched to its sorry server.',
+  'check.service_recovered': 'A service regained its quorum, left fail-open or stopped using its sorry server.',
+  'check.vip_path_failed': 'A problem on the director prevents a `via: vip` check from running.',
+  'check.vip_path_recovered': 'A `via: vip` check is running again.',
+  'check.weight_changed': 'A script check reported a new weight for a realserver.',
+
+  'config.activated': 'A new configuration is active.',
+  'config.load_failed': 'A stored configuration is unreadable or invalid.',
+  'config.outdated': 'Another director has a newer configuration, so this director is held as BACKUP.',
+  'config.outdated_hold_released': 'This director is no longer held for an outdated configuration.',
+  'config.rolled_back': 'A new configuration could not be applied and was rolled back.',
+  'config.write_failed': 'The last good configuration could not be saved or restored.',
+
+  'ipvs.drained_removed': 'Entries were removed from the IPVS table after their drain finished or timed out.',
+  'ipvs.expire_failed': 'Closed connections could not be expired before a hand-over.',
+  'ipvs.external_change': 'The IPVS table differed from the desired table for no known reason and was corrected.',
+  'ipvs.flush_failed': 'The IPVS table could not be cleared for `on_start: flush`.',
+  'ipvs.flushed': 'The IPVS table was cleared for `on_start: flush`.',
+  'ipvs.relay_marks_failed': 'The firewall marks that relay connections during a hand-over could not be installed.',
+  'ipvs.settings_failed': 'Firewall marks, timeouts or connection sync daemons could not be set up.',
+  'ipvs.table_failed': 'The IPVS table could not be read or changed.',
+  'ipvs.table_recovered': 'The IPVS table matches the configuration again after an error.',
+  'ipvs.table_updated': 'The agent changed the IPVS table for the reason given in the message.',
+
+  'notify.command_aborted': 'A notify command was terminated because the agent is stopping.',
+  'notify.command_failed': 'A notify command failed or timed out.',
+  'notify.command_succeeded': 'A notify command finished successfully.',
+  'notify.commands_resumed': 'The agent runs notify commands that its previous process did not finish.',
+  'notify.states_missed': 'The state changed while the agent was not running or not connected to the VRRP process.',
+  'notify.states_skipped': 'Queued state changes were dropped without running their notify commands.',
+
+  'override.expired': 'A drain or weight override expired.',
+  'override.read_failed': 'The saved overrides or their removal records could not be read.',
+  'override.removed': 'A drain or weight override was removed, here or on another director.',
+  'override.set': 'A drain or weight override was set, here or on another director.',
+  'override.sync_failed': 'Overrides received from another director could not be saved.',
+
+  'tracker.file_check_failed': 'The agent cannot determine whether a tracked file exists.',
+  'tracker.file_down': 'A tracked file exists, so its tracker is down.',
+  'tracker.file_up': 'A tracked file was removed, so its tracker is up.',
+  'tracker.file_watch_failed': 'The folder of a tracked file cannot be watched, so the agent polls the file.',
+  'tracker.script_down': 'A tracked script is down.',
+  'tracker.script_up': 'A tracked script is up.',
+
+  'vrrp.auto_failover_started': 'This director steps down because its checks fail and those of another director pass.',
+  'vrrp.deferral_ended': 'This director no longer defers to a healthier director.',
+  'vrrp.deferral_started': 'This director avoids the MASTER role because another director is healthier.',
+  'vrrp.hand_over_failed': 'A hand-over failed, and this director is still MASTER.',
+  'vrrp.hand_over_requested': 'An operator requested a hand-over of the MASTER role.',
+  'vrrp.hand_over_started': 'This director started to hand over the MASTER role.',
+  'vrrp.hmac_change_pending': 'New HMAC settings wait until all directors have the new configuration.',
+  'vrrp.hmac_changed': 'Advertisements now use the new HMAC settings.',
+  'vrrp.hmac_old_retired': 'Advertisements with the old HMAC settings are no longer accepted.',
+  'vrrp.hmac_read_failed': 'The previous HMAC settings could not be read.',
+  'vrrp.hmac_write_failed': 'The HMAC rotation state could not be saved.',
+  'vrrp.hold_expired': 'A hold that kept this director from becoming MASTER expired.',
+  'vrrp.hold_placed': 'A hold keeps this director from becoming MASTER.',
+  'vrrp.hold_released': 'A hold that kept this director from becoming MASTER was released.',
+  'vrrp.holds_read_failed': 'The saved holds could not be read.',
+  'vrrp.process_down': 'The VRRP process is not responding.',
+  'vrrp.process_up': 'The VRRP process is responding.',
+  'vrrp.relay_ended': 'This director stopped relaying connections to the previous MASTER.',
+  'vrrp.relay_started': 'This director started relaying unknown connections to the previous MASTER.',
+  'vrrp.state_reported': 'The state of an instance when the agent connected to the VRRP process.',
+  'vrrp.transition': 'An instance changed its VRRP state.',
+  'vrrp.unknown_router_detected': 'An unknown or mismatched VRRP router advertises the VRID of an instance.',
+  'vrrp.unknown_router_gone': 'An unknown or mismatched VRRP router has stopped advertising.',
+} as const satisfies Record<`${EventKind}.${string}`, string>;
+
+export type EventCode = keyof typeof EVENT_CODES;
+
+/** Returns the part of the code before the dot. */
+export function getEventKind(code: EventCode): EventKind {
+  return code.slice(0, code.indexOf('.')) as EventKind;
+}
