@@ -6,7 +6,7 @@ import type { StoredConfig } from './config/config-schema.ts';
 import { AutomaticStepDown } from './failover/automatic-step-down.ts';
 import { HandOverManager } from './failover/hand-over-manager.ts';
 import { HoldManager, type HoldManagerOptions } from './failover/hold-manager.ts';
-import { KeyRotation } from './failover/key-rotation.ts';
+import { KeyRotator } from './failover/key-rotation.ts';
 import type { RunScript } from './failover/tracked-scripts.ts';
 import { Trackers } from './failover/trackers.ts';
 import { VrrpClient } from './failover/vrrp-client.ts';
@@ -55,12 +55,12 @@ export interface SupervisorHooks {
 export class Components {
   readonly activeConfig: ActiveConfig;
   readonly overrides: OverrideManager;
-  readonly standby: HoldManager;
+  readonly holdManager: HoldManager;
   readonly stepDown: AutomaticStepDown;
-  readonly keyRotation: KeyRotation;
+  readonly keyRotation: KeyRotator;
   readonly ipvsController: IpvsController;
   readonly trackers: Trackers;
-  readonly link: VrrpClient;
+  readonly vrrpClient: VrrpClient;
   /** Operator requests for the VRRP process. */
   readonly vrrp: VrrpRequests;
   readonly notifications: NotificationDispatcher;
@@ -71,7 +71,7 @@ export class Components {
     const { clock, journal, runScript, stateFolder, configPath } = options;
     const wall = (): number => clock.wall();
     const config = () => this.activeConfig.stored?.config ?? null;
-    const send = (message: ToVrrp): boolean => this.link.send(message);
+    const send = (message: ToVrrp): boolean => this.vrrpClient.send(message);
     const overrideStore = new OverrideStore({ folder: stateFolder, journal, wall });
     const getConfiguredSysctl = (name: string) => config()?.ipvs.sysctl[name.replace('net.ipv4.vs.', '')];
     this.temporarySysctls = new TemporarySysctls(
@@ -84,9 +84,9 @@ export class Components {
       configPath,
       journal,
       apply: hooks.apply,
-      onConfirmed: (stored) => this.standby.configure(stored),
+      onConfirmed: (stored) => this.holdManager.configure(stored),
     });
-    this.ipvsController = this.#createBalancing(options, overrideStore, hooks);
+    this.ipvsController = this.#createIpvsController(options, overrideStore, hooks);
     const { prober } = this.ipvsController;
     this.overrides = new OverrideManager({
       store: overrideStore,
@@ -94,8 +94,8 @@ export class Components {
       wall,
       config,
       apply: (cause) => this.ipvsController.reconcile(cause),
-      isAnyPeerOutOfSync: () => this.standby.peerSync.isAnyPeerOutOfSync,
-      onChange: () => this.standby.peerSync.broadcast(),
+      isAnyPeerOutOfSync: () => this.holdManager.peerSync.isAnyPeerOutOfSync,
+      onChange: () => this.holdManager.peerSync.broadcast(),
     });
     this.stepDown = new AutomaticStepDown({
       clock,
@@ -103,36 +103,40 @@ export class Components {
       send,
       stored: () => this.activeConfig.stored,
       getReachability: () => this.ipvsController.policies.getReachability(),
-      findHealthierPeer: (query) => this.standby.peerSync.findHealthierPeer(query),
-      reports: () => this.link.instances,
-      onReachabilityChange: () => this.standby.peerSync.broadcast(),
+      findHealthierPeer: (query) => this.holdManager.peerSync.findHealthierPeer(query),
+      reports: () => this.vrrpClient.instances,
+      onReachabilityChange: () => this.holdManager.peerSync.broadcast(),
     });
-    this.standby = new HoldManager({
+    this.holdManager = new HoldManager({
       ...options,
       send,
       overrideSet: () => overrideStore.overrideSet,
       mergeOverrides: (remote, from) => this.overrides.mergeFromPeer(remote, from),
-      masters: () => listMasterVips(this.link),
+      masters: () => listMasterVips(this.vrrpClient),
       degradedVips: () => this.stepDown.degradedVips,
       getDeferrals: () => this.stepDown.deferrals,
       onChange: () => this.keyRotation.advance(),
     });
-    this.keyRotation = new KeyRotation({
+    this.keyRotation = new KeyRotator({
       paths: { hmacState: `${stateFolder}/hmac.json`, lastGood: `${dirname(configPath)}/last-good.json` },
       clock,
       journal,
       send,
-      peerHasConfig: (director, stored) => this.standby.peerSync.peerHasConfig(director, stored),
-      reports: () => this.link.instances,
+      peerHasConfig: (director, stored) => this.holdManager.peerSync.peerHasConfig(director, stored),
+      reports: () => this.vrrpClient.instances,
     });
     this.trackers = new Trackers({ clock, journal, runScript, prober, send });
     this.notifications = new NotificationDispatcher({ ...options, prober });
-    this.link = this.#createVrrpClient(options, hooks.getInitialMessages);
-    this.vrrp = new VrrpRequests(this.link, journal);
+    this.vrrpClient = this.#createVrrpClient(options, hooks.getInitialMessages);
+    this.vrrp = new VrrpRequests(this.vrrpClient, journal);
     this.handOvers = this.#createHandOvers(options, config);
   }
 
-  #createBalancing(options: ComponentsOptions, overrideStore: OverrideStore, hooks: SupervisorHooks): IpvsController {
+  #createIpvsController(
+    options: ComponentsOptions,
+    overrideStore: OverrideStore,
+    hooks: SupervisorHooks,
+  ): IpvsController {
     const { stateFolder } = options;
     return new IpvsController({
       ...options,
@@ -140,8 +144,8 @@ export class Components {
       ownershipPath: `${stateFolder}/table.json`,
       leasesPath: `${options.runtimeFolder}/probe-paths.json`,
       relays: { services: () => this.handOvers.services, markings: () => this.handOvers.markings },
-      forgetting: (work) => withConnectionExpiry(this.temporarySysctls, work),
-      reschedule: createRescheduleSwitch(this.temporarySysctls),
+      withConnectionExpiry: (work) => withConnectionExpiry(this.temporarySysctls, work),
+      setRescheduling: createRescheduleSwitch(this.temporarySysctls),
       policy: this.#buildPolicyHooks(options),
       onHealthChange: () => {
         this.trackers.scheduleUpdate();
@@ -164,8 +168,8 @@ export class Components {
       entries: () => this.ipvsController.view.entries,
       apply: (cause) => this.ipvsController.reconcileWithMarks(cause),
       hasMarks: () => this.ipvsController.hasMarks,
-      instances: () => (this.link.isAlive ? this.link.instances : null),
-      send: (message) => void this.link.send(message),
+      instances: () => (this.vrrpClient.isAlive ? this.vrrpClient.instances : null),
+      send: (message) => void this.vrrpClient.send(message),
     });
   }
 
@@ -182,14 +186,14 @@ export class Components {
 
   #createVrrpClient(
     { clock, journal, vrrpSocket }: ComponentsOptions,
-    greeting: SupervisorHooks['getInitialMessages'],
+    getInitialMessages: SupervisorHooks['getInitialMessages'],
   ): VrrpClient {
     return new VrrpClient({
       path: vrrpSocket,
       clock,
-      getInitialMessages: greeting,
+      getInitialMessages,
       onTransition: (transition) => {
-        setImmediate(() => this.standby.peerSync.broadcast()); // deferred, because the updated report follows the transition
+        setImmediate(() => this.holdManager.peerSync.broadcast()); // deferred, because the updated report follows the transition
         this.notifications.onTransition(transition);
         this.handOvers.onTransition(transition.instance, transition.to);
       },

@@ -2,9 +2,10 @@
  * The supervisor starts, configures and stops the agent's components: configuration, overrides, IPVS, trackers and the
  * connection to the VRRP process, which manages the VIPs. The API routes call this class.
  */
+
 import { existsSync } from 'node:fs';
 import type { AgentState } from '../model/status/agent-state.ts';
-import { type Release, StateCollector } from './api/state-collector.ts';
+import { StateCollector } from './api/state-collector.ts';
 import { type StateStreamOptions, streamState } from './api/state-stream.ts';
 import type { VrrpRequests } from './api/vrrp-requests.ts';
 import { Components, type ComponentsOptions } from './components.ts';
@@ -12,6 +13,7 @@ import type { StoredConfig } from './config/config-schema.ts';
 import type { HandOverManager } from './failover/hand-over-manager.ts';
 import type { HoldManager } from './failover/hold-manager.ts';
 import type { OverrideManager } from './overrides/override-manager.ts';
+import type { RunningRelease } from './runtime/running-release.ts';
 import type { ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
 
 /** How long to wait for the VRRP process when both processes are stopped. It needs up to 5 s to hand over its roles. */
@@ -21,7 +23,7 @@ const VRRP_SHUTDOWN_POLL_MS = 20;
 export interface SupervisorOptions extends ComponentsOptions {
   /** Path of a marker file that exists when systemd stops the agent permanently, but not when it restarts it. */
   readonly handoverMark: string;
-  readonly release: Release;
+  readonly release: RunningRelease;
 }
 
 export class Supervisor {
@@ -41,22 +43,22 @@ export class Supervisor {
   }
 
   async start(): Promise<void> {
-    const { activeConfig, standby, ipvsController, notifications, link } = this.#components;
+    const { activeConfig, holdManager, ipvsController, notifications, vrrpClient } = this.#components;
     const stored = activeConfig.load();
     this.#configureComponents(stored);
-    standby.configure(stored);
-    standby.peerSync.start();
+    holdManager.configure(stored);
+    holdManager.peerSync.start();
     await ipvsController.start(stored);
     notifications.checkHealthChanges();
-    link.start();
+    vrrpClient.start();
   }
 
   async stop(): Promise<void> {
-    const { standby, ipvsController, trackers, notifications, link } = this.#components;
+    const { holdManager, ipvsController, trackers, notifications, vrrpClient } = this.#components;
     const isPermanent = existsSync(this.#options.handoverMark);
     if (isPermanent) await this.#waitForVrrpShutdown();
-    standby.peerSync.stop();
-    link.stop();
+    holdManager.peerSync.stop();
+    vrrpClient.stop();
     trackers.stop();
     await Promise.all([notifications.stop(isPermanent), ipvsController.stop(isPermanent)]);
   }
@@ -67,9 +69,9 @@ export class Supervisor {
    */
   async #waitForVrrpShutdown(): Promise<void> {
     const { clock } = this.#options;
-    const { link, notifications } = this.#components;
+    const { vrrpClient, notifications } = this.#components;
     const endMs = clock.now() + VRRP_SHUTDOWN_TIMEOUT_MS;
-    while (link.isAlive && !notifications.areStopped && clock.now() < endMs)
+    while (vrrpClient.isAlive && !notifications.areStopped && clock.now() < endMs)
       await new Promise<void>((resolve) => clock.setTimer(clock.now() + VRRP_SHUTDOWN_POLL_MS, resolve));
   }
 
@@ -82,12 +84,12 @@ export class Supervisor {
   }
 
   async #apply(next: StoredConfig | null): Promise<readonly string[]> {
-    const { ipvsController, notifications, trackers, link } = this.#components;
+    const { ipvsController, notifications, trackers, vrrpClient } = this.#components;
     this.#configureComponents(next);
     const errors = await ipvsController.configure(next);
     notifications.checkHealthChanges();
     if (errors.length > 0 || next === null) return errors;
-    const rejection = await link.configure(next.config);
+    const rejection = await vrrpClient.configure(next.config);
     trackers.scheduleUpdate();
     return rejection === null ? [] : [`the VRRP process rejected it: ${rejection}`];
   }
@@ -109,8 +111,8 @@ export class Supervisor {
     return this.#components.overrides;
   }
 
-  get standby(): HoldManager {
-    return this.#components.standby;
+  get holdManager(): HoldManager {
+    return this.#components.holdManager;
   }
 
   get handOvers(): HandOverManager {
@@ -139,25 +141,25 @@ export class Supervisor {
    * initial result.
    */
   #onReconciled(): void {
-    const { link, overrides, standby, handOvers, ipvsController, stepDown } = this.#components;
-    link.checkLiveness();
+    const { vrrpClient, overrides, holdManager, handOvers, ipvsController, stepDown } = this.#components;
+    vrrpClient.checkLiveness();
     overrides.expire();
-    standby.expire();
+    holdManager.expire();
     handOvers.onReconciled();
     stepDown.evaluate();
     if (this.#isReady || !ipvsController.isReady) return;
     this.#isReady = true;
-    link.send({ type: 'ready' });
+    vrrpClient.send({ type: 'ready' });
   }
 
   /** Includes the configuration, because either process may have been down when it changed. */
   #getInitialMessages(): ToVrrp[] {
-    const { activeConfig, trackers, standby } = this.#components;
+    const { activeConfig, trackers, holdManager } = this.#components;
     const { stored } = activeConfig;
     return [
       ...(stored === null ? [] : [{ type: 'config', config: stored.config } as const]),
       trackers.getInitialMessage(),
-      standby.getInitialMessage(),
+      holdManager.getInitialMessage(),
       ...(this.#isReady ? [{ type: 'ready' } as const] : []),
     ];
   }

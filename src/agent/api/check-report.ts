@@ -4,13 +4,13 @@
  */
 
 import type { CheckState } from '../../model/status/agent-state.ts';
-import type { CheckState as Standing } from '../checks/health/check-state.ts';
+import type { CheckState as ProbeState } from '../checks/health/check-state.ts';
 import { computeDampedRise, isDamped } from '../checks/health/flap-damping.ts';
 import { describeProbe, NO_PROBES, type ProbePlan } from '../checks/health/probe-plan.ts';
 
 export interface CheckSnapshot {
   readonly plan: ProbePlan;
-  readonly getState: (key: string) => Standing | undefined;
+  readonly getState: (key: string) => ProbeState | undefined;
   /** Monotonic ms. */
   readonly nowMs: number;
   /** Converts monotonic ms to epoch ms. */
@@ -56,7 +56,7 @@ function buildRows({ destinations, probes }: ProbePlan): Row[] {
 
 function buildCheckState(
   { key, identity, state: before }: Row,
-  current: Standing,
+  current: ProbeState,
   { plan, nowMs, toEpochMs }: CheckSnapshot,
 ): CheckState {
   const { verdict, sinceMs, lastError, latencyMs, weight, falls, certificateUntil } = current;

@@ -93,7 +93,7 @@ export class TableReport {
     const positions = new Map(desired?.destinations.map((destination, index) => [destinationKey(destination), index]));
     const ranks = destinations.map(({ destination }) => positions.get(destinationKey(destination)) ?? positions.size);
     return {
-      order: destinations.map((_one, index) => index).toSorted((a, b) => (ranks[a] ?? 0) - (ranks[b] ?? 0)),
+      order: destinations.map((_destination, index) => index).toSorted((a, b) => (ranks[a] ?? 0) - (ranks[b] ?? 0)),
       names: destinations.map(({ destination }, index) =>
         ranks[index] === positions.size || names === undefined
           ? null

@@ -87,8 +87,12 @@ export async function routeRequest(agent: ApiContext, request: ApiRequest): Prom
 }
 
 function getStateStream({ supervisor }: ApiContext, { url }: ApiRequest): ApiResponse {
-  const { min, usual, max } = STREAM_INTERVAL_MS;
-  const everyMs = validate(decimal(min, max), Number(url.searchParams.get('every') ?? usual), 'every');
+  const { min, max } = STREAM_INTERVAL_MS;
+  const everyMs = validate(
+    decimal(min, max),
+    Number(url.searchParams.get('every') ?? STREAM_INTERVAL_MS.default),
+    'every',
+  );
   return { stream: (write, _end, isBehind) => supervisor.watch({ everyMs, write, isBehind }) };
 }
 
@@ -202,12 +206,12 @@ function hold({ supervisor, wall }: ApiContext, { body }: ApiRequest): ApiRespon
   const request = validate(holdRequestSchema, body, 'hold');
   const { instance = null, owner, reason = null, forMs = DEFAULT_HOLD_MS, whileServed, comes } = request;
   const since = wall();
-  supervisor.standby.hold({ instance, owner, reason, since, until: since + forMs, whileServed }, comes);
-  return { json: { holds: supervisor.standby.holds } };
+  supervisor.holdManager.hold({ instance, owner, reason, since, until: since + forMs, whileServed }, comes);
+  return { json: { holds: supervisor.holdManager.holds } };
 }
 
 function release({ supervisor }: ApiContext, { body }: ApiRequest): ApiResponse {
   const { instance = null, owner = null } = validate(releaseRequestSchema, body ?? {}, 'release');
-  const released = supervisor.standby.release(instance, owner);
-  return { json: { released, holds: supervisor.standby.holds } };
+  const released = supervisor.holdManager.release(instance, owner);
+  return { json: { released, holds: supervisor.holdManager.holds } };
 }

@@ -3,27 +3,23 @@
 import type { AgentState } from '../../model/status/agent-state.ts';
 import type { Components } from '../components.ts';
 import type { Clock } from '../kernel/clock.ts';
+import type { RunningRelease } from '../runtime/running-release.ts';
 import { WallClockOffset } from '../runtime/wall-clock-offset.ts';
 import { CheckReport } from './check-report.ts';
 import { listDrainingEntries, TableReport } from './ipvs-table-report.ts';
 import { buildAgentState } from './state-report.ts';
 import { getVrrpAlarms } from './vrrp-requests.ts';
 
-export interface Release {
-  readonly hash: string;
-  readonly version: string;
-}
-
 export class StateCollector {
   readonly #components: Components;
   readonly #clock: Clock;
-  readonly #release: Release;
+  readonly #release: RunningRelease;
   readonly #startedAt: number;
   readonly #wallOffset: WallClockOffset;
   readonly #table = new TableReport();
   readonly #checks = new CheckReport();
 
-  constructor(components: Components, { clock, release }: { readonly clock: Clock; readonly release: Release }) {
+  constructor(components: Components, { clock, release }: { readonly clock: Clock; readonly release: RunningRelease }) {
     this.#components = components;
     this.#clock = clock;
     this.#release = release;
@@ -32,12 +28,12 @@ export class StateCollector {
   }
 
   collect(): AgentState {
-    const { activeConfig, ipvsController, overrides, standby, handOvers, link, trackers } = this.#components;
+    const { activeConfig, ipvsController, overrides, holdManager, handOvers, vrrpClient, trackers } = this.#components;
     const toEpochMs = this.#wallOffset.getConverter();
     const { view, desiredServices, prober, policies } = ipvsController;
-    const { peerSync } = standby;
+    const { peerSync } = holdManager;
     const config = activeConfig.stored?.config ?? null;
-    const getState = (key: string) => prober.standing(key);
+    const getState = (key: string) => prober.getState(key);
     return buildAgentState({
       config,
       self: activeConfig.stored?.self ?? '',
@@ -48,11 +44,11 @@ export class StateCollector {
       waiting: ipvsController.standbyServices,
       sync: ipvsController.sync,
       overrides: overrides.all,
-      holds: standby.holds,
+      holds: holdManager.holds,
       relays: handOvers.state,
       lent: this.#components.temporarySysctls.all,
       exchange: { key: peerSync.key(), peers: peerSync.peers(toEpochMs) },
-      vrrp: { alive: link.isAlive, report: link.report },
+      vrrp: { alive: vrrpClient.isAlive, report: vrrpClient.report },
       getTrackerProblem: (kind, name) => trackers.getProblem(kind, name),
       alarms: [
         ...this.#collectAlarms(),
@@ -65,10 +61,10 @@ export class StateCollector {
   }
 
   #collectAlarms(): string[] {
-    const { activeConfig, standby, keyRotation, stepDown, link } = this.#components;
+    const { activeConfig, holdManager, keyRotation, stepDown, vrrpClient } = this.#components;
     return [
-      ...getVrrpAlarms(link, activeConfig.stored),
-      ...standby.peerSync.alarms(),
+      ...getVrrpAlarms(vrrpClient, activeConfig.stored),
+      ...holdManager.peerSync.alarms(),
       ...keyRotation.alarms(),
       ...stepDown.deferrals.map(
         ({ instance, reason }) => `${instance} avoids the MASTER role on this director: waiting for ${reason}`,

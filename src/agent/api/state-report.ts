@@ -30,12 +30,15 @@ export interface StateInputs {
   readonly services: readonly ServiceState[];
   readonly checks: readonly CheckState[];
   readonly policies: readonly PolicyState[];
+  /** The `only_when_master` services that are on standby. */
   readonly waiting: readonly string[];
   readonly sync: AgentState['sync'] | null;
   readonly overrides: readonly Override[];
   readonly holds: NonNullable<AgentState['holds']>;
+  /** Peer sync state. */
   readonly exchange: NonNullable<AgentState['exchange']>;
   readonly relays: NonNullable<AgentState['relays']>;
+  /** Temporarily changed sysctls. */
   readonly lent: NonNullable<AgentState['lent']>;
   readonly vrrp: { readonly alive: boolean; readonly report: Report | undefined };
   /** Returns the error of a tracker that is down, or null. */
@@ -102,7 +105,7 @@ function buildInstanceState(report: InstanceReport, { getTrackerProblem, config 
     ...report,
     vips: [...vips],
     owners: [...owners],
-    strangers: strangers.map((stranger) => ({ ...stranger, addresses: [...stranger.addresses] })),
+    strangers: strangers.map((router) => ({ ...router, addresses: [...router.addresses] })),
     transitions,
     trackers: trackers.map((tracker) => ({ ...tracker, error: getTrackerProblem(tracker.kind, tracker.name) })),
     ...(configured === undefined ? {} : { speech: getVrrpParameters(configured) }),

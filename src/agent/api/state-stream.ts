@@ -6,7 +6,7 @@ import type { StreamLine } from '../../model/status/state-stream.ts';
 import type { Clock } from '../kernel/clock.ts';
 
 /** Limits and default of the `every` parameter. */
-export const STREAM_INTERVAL_MS = { min: 250, usual: 1_000, max: 60_000 } as const;
+export const STREAM_INTERVAL_MS = { min: 250, default: 1_000, max: 60_000 } as const;
 
 export interface StateStreamOptions {
   readonly clock: Clock;

@@ -7,11 +7,11 @@ import type { Journal } from '../runtime/journal.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 
 export class VrrpRequests {
-  readonly #link: VrrpClient;
+  readonly #vrrpClient: VrrpClient;
   readonly #journal: Journal;
 
-  constructor(link: VrrpClient, journal: Journal) {
-    this.#link = link;
+  constructor(vrrpClient: VrrpClient, journal: Journal) {
+    this.#vrrpClient = vrrpClient;
     this.#journal = journal;
   }
 
@@ -23,7 +23,7 @@ export class VrrpRequests {
     const report = this.#requireInstance(instance);
     if (report.state !== 'MASTER')
       throw new HttpError('not_master', `cannot hand over ${instance}: this director is ${report.state}, not MASTER`);
-    this.#link.send({ type: 'yield', instance });
+    this.#vrrpClient.send({ type: 'yield', instance });
     this.#journal.log(
       'notice',
       'vrrp.hand_over_requested',
@@ -38,7 +38,7 @@ export class VrrpRequests {
    */
   endLameDuck(instance: string): void {
     this.#requireInstance(instance);
-    this.#link.send({ type: 'end-lame-duck', instance });
+    this.#vrrpClient.send({ type: 'end-lame-duck', instance });
   }
 
   /**
@@ -47,7 +47,7 @@ export class VrrpRequests {
    * @throws HttpError
    */
   async record(on: boolean): Promise<Pick<Recording, 'path' | 'bytes'>> {
-    const recording = await this.#link.record(on);
+    const recording = await this.#vrrpClient.record(on);
     if (recording === null) throw new HttpError('vrrp_unavailable', 'the VRRP process is not responding');
     const { path, bytes, error } = recording;
     if (error !== null) throw new HttpError('recording_failed', path === null ? error : `${error}: ${path}`);
@@ -55,8 +55,8 @@ export class VrrpRequests {
   }
 
   #requireInstance(instance: string): InstanceReport {
-    const report = this.#link.instances.find(({ name }) => name === instance);
-    if (!this.#link.isAlive) throw new HttpError('vrrp_unavailable', 'the VRRP process is not responding');
+    const report = this.#vrrpClient.instances.find(({ name }) => name === instance);
+    if (!this.#vrrpClient.isAlive) throw new HttpError('vrrp_unavailable', 'the VRRP process is not responding');
     if (report === undefined)
       throw new HttpError('unknown_instance', `this director has no VRRP instance named ${instance}`);
     return report;

@@ -24,7 +24,10 @@ export function snapshotHealth(
   nowMs: number,
 ): PreviousHealthLookup {
   const probesByRealserver = new Map(
-    prober.plan.destinations.map((judged) => [toRealserverKey(judged.service, judged.realserver), judged.probes]),
+    prober.plan.destinations.map((destination) => [
+      toRealserverKey(destination.service, destination.realserver),
+      destination.probes,
+    ]),
   );
   return (service, realserver) => {
     const probes = probesByRealserver.get(toRealserverKey(service, realserver));
@@ -97,10 +100,10 @@ function mergeInitialStates(left: InitialProbeState | undefined, right: InitialP
 function getKernelWeights(config: Config, kernel: readonly ServiceEntry[]): ReadonlyMap<string, number | 'missing'> {
   const entries = new Map(kernel.map((entry) => [serviceKey(entry.service.id), entry]));
   const highestWeights = new Map<string, number | 'missing'>();
-  const judge = () => ({ verdict: 'up', forMs: 0 }) as const;
+  const getHealth = () => ({ verdict: 'up', forMs: 0 }) as const;
   const names = new Map(config.services.map(({ name, realservers }) => [name, realservers]));
   for (const { name, service, destinations } of buildDesiredTable(config, {
-    getHealth: judge,
+    getHealth,
     overrides: [],
     wallMs: 0,
   })) {

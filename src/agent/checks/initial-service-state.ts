@@ -24,12 +24,12 @@ export function inferServiceHealth(
       nowMs - estimateServedMs(lowestWeight, hasCheckWeight ? lowestWeight : weight, service.slowStartMs),
     ],
   );
-  const sorryServes =
+  const isSorryActive =
     service.sorry !== null &&
     buildFullTable(service, true).some((candidate) => (getKernelWeight(candidate, 0, weights) ?? 0) > 0);
   return {
-    quorum: sorryServes ? 'down' : notifiedQuorum,
-    isSorryActive: sorryServes,
+    quorum: isSorryActive ? 'down' : notifiedQuorum,
+    isSorryActive,
     servingSince: new Map(servingSince),
   };
 }
@@ -78,7 +78,7 @@ interface ServingRealserver {
 function findServingRealservers(service: ServiceConfig, weights: KernelWeights): ServingRealserver[] {
   const table = buildFullTable(service, false);
   return service.realservers.flatMap(({ name, weight, checks }, index) => {
-    const lowestWeight = Math.min(...table.flatMap((item) => getKernelWeight(item, index, weights) ?? []));
+    const lowestWeight = Math.min(...table.flatMap((desired) => getKernelWeight(desired, index, weights) ?? []));
     if (!Number.isFinite(lowestWeight) || lowestWeight === 0) return [];
     return [
       {
@@ -100,18 +100,15 @@ function getKernelWeight(
   return destination && weights.get(`${serviceKey(id)} ${destinationKey(destination)}`);
 }
 
-/** Builds a table with all realservers in configuration order. With `sorryServes`, the sorry server comes first. */
-function buildFullTable(service: ServiceConfig, sorryServes: boolean): DesiredService[] {
+/** Builds a table with all realservers in configuration order. With `isSorryActive`, the sorry server comes first. */
+function buildFullTable(service: ServiceConfig, isSorryActive: boolean): DesiredService[] {
   const policy: ServicePolicy = {
     isFailOpen: () => false,
     servedMs: () => Number.POSITIVE_INFINITY,
-    isSorryActive: sorryServes,
+    isSorryActive,
   };
-  const judge = () => ({ verdict: 'up', forMs: 0 }) as const;
-  return buildDesiredTable(
-    { services: [service] },
-    { getHealth: judge, policy: () => policy, overrides: [], wallMs: 0 },
-  );
+  const getHealth = () => ({ verdict: 'up', forMs: 0 }) as const;
+  return buildDesiredTable({ services: [service] }, { getHealth, policy: () => policy, overrides: [], wallMs: 0 });
 }
 
 /** Keyed by service and destination. */

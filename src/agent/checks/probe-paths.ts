@@ -61,6 +61,7 @@ export class ProbePaths implements PathReservations {
   readonly #markedPaths = new Map<string, MarkedPath>();
   /** Source ports in use, keyed by listener and port. */
   readonly #busyPorts = new Set<string>();
+  /** The port that each path used last, keyed by port lease. */
   readonly #lastPortIndex = new Map<string, number>();
   readonly #failures = new Map<string, { readonly count: number; readonly reason: string }>();
   #leases: StoredLeases;

@@ -40,9 +40,9 @@ export interface ProberOptions {
    * @default never
    */
   readonly isDrained?: (spec: ProbeSpec) => boolean;
-  readonly onHealthChange: (spec: ProbeSpec, standing: CheckState, before: HealthStatus) => void;
+  readonly onHealthChange: (spec: ProbeSpec, state: CheckState, before: HealthStatus) => void;
   /** Called when a probe reports a new weight and its health status is unchanged. */
-  readonly onWeightChange: (spec: ProbeSpec, standing: CheckState) => void;
+  readonly onWeightChange: (spec: ProbeSpec, state: CheckState) => void;
 }
 
 /** Initial state of a probe that has not run yet. */
@@ -55,7 +55,7 @@ const UNKNOWN_STATE: InitialProbeState = { verdict: 'unknown', weight: null, for
 interface ActiveProbe {
   readonly spec: ProbeSpec;
   readonly probe: InPathProbe;
-  standing: CheckState;
+  state: CheckState;
   /** Aborts the running attempt. */
   aborter: AbortController | null;
 }
@@ -92,9 +92,9 @@ export class Prober {
     for (const [key, spec] of plan.probes) {
       if (this.#probes.has(key)) continue;
       const { verdict, weight, forMs } = initial(spec);
-      const standing = { ...createCheckState(verdict, spec.timing, nowMs, random()), weight, sinceMs: nowMs - forMs };
-      this.#probes.set(key, { spec, probe: createProbe(spec), standing, aborter: null });
-      this.#schedule.set(key, standing.nextMs);
+      const state = { ...createCheckState(verdict, spec.timing, nowMs, random()), weight, sinceMs: nowMs - forMs };
+      this.#probes.set(key, { spec, probe: createProbe(spec), state, aborter: null });
+      this.#schedule.set(key, state.nextMs);
     }
     this.#setTimer();
   }
@@ -103,8 +103,8 @@ export class Prober {
     return this.#plan;
   }
 
-  standing(key: string): CheckState | undefined {
-    return this.#probes.get(key)?.standing;
+  getState(key: string): CheckState | undefined {
+    return this.#probes.get(key)?.state;
   }
 
   /**
@@ -112,9 +112,9 @@ export class Prober {
    * weight, the lowest wins.
    */
   getCombinedHealth(probes: readonly string[]): Pick<CheckState, 'verdict' | 'sinceMs' | 'weight'> {
-    const states = probes.flatMap((key) => this.standing(key) ?? []);
-    const verdict = combineStatuses(states.map((standing) => standing.verdict));
-    const times = states.filter((standing) => standing.verdict === verdict).map(({ sinceMs }) => sinceMs);
+    const states = probes.flatMap((key) => this.getState(key) ?? []);
+    const verdict = combineStatuses(states.map((state) => state.verdict));
+    const times = states.filter((state) => state.verdict === verdict).map(({ sinceMs }) => sinceMs);
     // A destination is down since its first check failed, and up since its last check recovered.
     const sinceMs = times.length === 0 ? 0 : verdict === 'down' ? Math.min(...times) : Math.max(...times);
     const weights = states.flatMap(({ weight }) => weight ?? []);
@@ -122,7 +122,7 @@ export class Prober {
   }
 
   get awaitsFirstResults(): boolean {
-    return [...this.#probes.values()].some(({ standing }) => standing.verdict === 'unknown');
+    return [...this.#probes.values()].some(({ state }) => state.verdict === 'unknown');
   }
 
   stop(): void {
@@ -162,8 +162,8 @@ export class Prober {
     // A timer can fire up to 1 ms early, so probes due within 1 ms count as due.
     const due = this.#take(nowMs + 1, Number.POSITIVE_INFINITY);
     for (const candidate of this.#take(nowMs + COALESCING.aheadMs, COALESCING.size - due.length)) {
-      if (canCoalesce(candidate.spec, candidate.standing, nowMs)) due.push(candidate);
-      else this.#schedule.set(candidate.spec.key, candidate.standing.nextMs);
+      if (canCoalesce(candidate.spec, candidate.state, nowMs)) due.push(candidate);
+      else this.#schedule.set(candidate.spec.key, candidate.state.nextMs);
     }
     return due;
   }
@@ -207,18 +207,18 @@ export class Prober {
   #finish(key: string, active: ActiveProbe, result: ProbeResult | SkippedProbe, startedMs: number): void {
     if ('unasked' in result) {
       const pauseMs = Math.min(SKIPPED_RETRY_MS, active.spec.timing.intervalMs);
-      active.standing = { ...active.standing, nextMs: this.#options.clock.now() + pauseMs };
-      this.#schedule.set(key, active.standing.nextMs);
+      active.state = { ...active.state, nextMs: this.#options.clock.now() + pauseMs };
+      this.#schedule.set(key, active.state.nextMs);
       return;
     }
-    const { verdict: before, weight, falls } = active.standing;
+    const { verdict: before, weight, falls } = active.state;
     const { spec } = active;
     const shouldDamp = falls > 1 && this.#options.shouldDamp(spec);
-    const after = updateCheckState(active.standing, spec.timing, result, startedMs, this.#getLoopTime(), shouldDamp);
-    active.standing = after.falls > falls && this.#options.isDrained?.(spec) ? { ...after, falls } : after;
-    this.#schedule.set(key, active.standing.nextMs);
-    if (active.standing.verdict !== before) this.#options.onHealthChange(spec, active.standing, before);
-    else if (active.standing.weight !== weight) this.#options.onWeightChange(spec, active.standing);
+    const after = updateCheckState(active.state, spec.timing, result, startedMs, this.#getLoopTime(), shouldDamp);
+    active.state = after.falls > falls && this.#options.isDrained?.(spec) ? { ...after, falls } : after;
+    this.#schedule.set(key, active.state.nextMs);
+    if (active.state.verdict !== before) this.#options.onHealthChange(spec, active.state, before);
+    else if (active.state.weight !== weight) this.#options.onWeightChange(spec, active.state);
   }
 }
 

@@ -14,7 +14,7 @@ import type { Prober } from './prober.ts';
 
 export interface ServiceMembersOptions {
   readonly clock: Clock;
-  readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth' | 'standing'>;
+  readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth' | 'getState'>;
   readonly overrides: () => readonly Override[];
 }
 
@@ -63,7 +63,10 @@ export class ServiceMembers {
     if (plan !== this.#plan) {
       this.#plan = plan;
       this.#probes = new Map(
-        plan.destinations.map((judged) => [`${judged.service}\n${judged.realserver}`, judged.probes]),
+        plan.destinations.map((destination) => [
+          `${destination.service}\n${destination.realserver}`,
+          destination.probes,
+        ]),
       );
       this.#cache = new Map();
     }
@@ -81,7 +84,7 @@ export class ServiceMembers {
     const { prober } = this.#options;
     const isSamePlan = prober.plan === this.#plan;
     const cached = isSamePlan ? this.#cache.get(service) : undefined;
-    if (cached?.keys.every((key, index) => isSameSummary(cached.summaries[index], prober.standing(key))))
+    if (cached?.keys.every((key, index) => isSameSummary(cached.summaries[index], prober.getState(key))))
       return cached.snapshot;
     const members = service.realservers.map((realserver) => this.#buildMember(service, realserver));
     const snapshot = {
@@ -91,7 +94,7 @@ export class ServiceMembers {
     };
     const names = [...service.realservers.map(({ name }) => name), SORRY_SERVER_NAME];
     const keys = [...new Set(names.flatMap((name) => this.getProbeKeys(service.name, name)))];
-    this.#cache.set(service, { snapshot, keys, summaries: keys.map((key) => prober.standing(key)) });
+    this.#cache.set(service, { snapshot, keys, summaries: keys.map((key) => prober.getState(key)) });
     return snapshot;
   }
 
@@ -99,9 +102,9 @@ export class ServiceMembers {
     const { prober } = this.#options;
     const probes = this.getProbeKeys(service.name, name);
     const { verdict, sinceMs, weight: checkWeight } = prober.getCombinedHealth(probes);
-    const down = verdict === 'down' ? probes.filter((key) => prober.standing(key)?.verdict === 'down') : [];
-    const error = down.map((key) => prober.standing(key)?.lastError ?? null).find((text) => text !== null) ?? null;
-    const isMeant = down.some((key) => prober.plan.probes.get(key)?.check.kind === 'file');
+    const down = verdict === 'down' ? probes.filter((key) => prober.getState(key)?.verdict === 'down') : [];
+    const error = down.map((key) => prober.getState(key)?.lastError ?? null).find((text) => text !== null) ?? null;
+    const isDeliberate = down.some((key) => prober.plan.probes.get(key)?.check.kind === 'file');
     const override = findOverride(this.#overrideIndex.byRealserver.get(name) ?? [], name, service.name, this.#wallMs);
     const isPresumed = verdict === 'down' && error === null;
     return {
@@ -109,7 +112,7 @@ export class ServiceMembers {
       verdict,
       sinceMs,
       isPresumed,
-      isDeliberate: isMeant,
+      isDeliberate,
       weight: override?.weight ?? checkWeight ?? weight,
       error,
     };

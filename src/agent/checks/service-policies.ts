@@ -34,7 +34,7 @@ export interface ServicePoliciesOptions extends ServiceMembersOptions {
   readonly getNotifiedQuorum: (service: string) => Quorum;
   readonly onEvent: (event: ServiceChange) => void;
   /** Called after evaluating a service whose state may have changed. */
-  readonly onEvaluated: (service: ServiceConfig, members: readonly ServiceMember[], standing: ServiceHealth) => void;
+  readonly onEvaluated: (service: ServiceConfig, members: readonly ServiceMember[], health: ServiceHealth) => void;
 }
 
 interface ServiceRecord {
@@ -131,7 +131,7 @@ export class ServicePolicies {
       const sorry = this.#members.getSorryHealth(service);
       const inputs = [health, sorry, offset];
       // Reuse the last state, unless a slow start is running, which ends on a timer.
-      if (reported?.state.rising.length === 0 && inputs.every((item, index) => item === reported.inputs[index]))
+      if (reported?.state.rising.length === 0 && inputs.every((input, index) => input === reported.inputs[index]))
         return reported.state;
       const state = buildPolicyState(service, health, sorry, nowMs, toEpochMs);
       record.reported = { inputs, state };

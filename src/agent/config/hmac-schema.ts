@@ -8,6 +8,7 @@ const mode = oneOf('receive', 'permissive', 'enforce');
 
 const hmacSettings = nullable(object({ mode, key: hmacKeySchema }));
 
+/** For each instance: the configured settings, the settings in use for sending, and the old ones that are still accepted. */
 export const rotationStatesSchema: Schema<KeyRotations> = record(
   object({ wanted: hmacSettings, sends: hmacSettings, former: list(hmacSettings) }),
 );

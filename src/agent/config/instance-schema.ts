@@ -42,6 +42,7 @@ export const instanceSchema = object({
   family: oneOf(4, 6),
   vips: list(vipSchema),
   extraVips: list(vipSchema),
+  /** The VRRP routers of the instance, one per director. */
   speakers: list(object({ director: name, interface: name, source: nullable(address), priority: integer(1, 255) })),
   foreignPeers: list(address),
   transport: oneOf('unicast', 'multicast'),

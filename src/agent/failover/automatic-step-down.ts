@@ -88,9 +88,9 @@ export class AutomaticStepDown {
     const deferrals = this.#getLocalInstances(current).flatMap(
       (instance) => this.#getDeferral(instance, current, reachability) ?? [],
     );
-    this.#deferrals = new Map(deferrals.map((left) => [left.instance, left]));
+    this.#deferrals = new Map(deferrals.map((deferral) => [deferral.instance, deferral]));
     if (hasChanged) onReachabilityChange();
-    for (const left of deferrals) this.#stepDown(left);
+    for (const deferral of deferrals) this.#stepDown(deferral);
   }
 
   /** Cached per configuration, because it is needed every second and there can be a thousand services. */

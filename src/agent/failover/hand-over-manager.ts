@@ -258,14 +258,14 @@ export class HandOverManager {
     };
   }
 
-  async #removeRelays(ended: readonly RelayProgress[], getReason: (standing: RelayProgress) => string): Promise<void> {
+  async #removeRelays(ended: readonly RelayProgress[], getReason: (relay: RelayProgress) => string): Promise<void> {
     this.#saveRelays(this.#relays.filter((relay) => !ended.includes(relay)));
-    for (const standing of ended) {
-      const { instance, to } = standing.order;
+    for (const relay of ended) {
+      const { instance, to } = relay.order;
       this.#options.journal.log(
         'info',
         'vrrp.relay_ended',
-        `${instance}: stopped relaying connections to ${to}: ${getReason(standing)}`,
+        `${instance}: stopped relaying connections to ${to}: ${getReason(relay)}`,
         {
           instance,
           to,

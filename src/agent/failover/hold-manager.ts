@@ -62,8 +62,8 @@ export class HoldManager {
   get holds(): NonNullable<AgentState['holds']> {
     const { outdatedConfig } = this.peerSync;
     const outdatedHolds = outdatedConfig === null ? [] : [{ instance: null, ...outdatedConfig }];
-    const automatic = [...outdatedHolds, ...this.#options.getDeferrals()].map((item) => ({
-      ...item,
+    const automatic = [...outdatedHolds, ...this.#options.getDeferrals()].map((hold) => ({
+      ...hold,
       owner: AGENT_HOLD_OWNER,
       until: null,
     }));
@@ -77,16 +77,16 @@ export class HoldManager {
 
   /**
    * Keeps one instance, or all instances, from becoming MASTER on this director.
-   * @param comes - allows an instance that is not in the configuration yet
+   * @param allowsUnknown - allows an instance that is not in the configuration yet
    * @throws HttpError if the instance is unknown; Error if the hold cannot be saved
    */
-  hold(hold: HoldRecord, comes = false): void {
+  hold(hold: HoldRecord, allowsUnknown = false): void {
     const { instance } = hold;
     const { config, self } = this.#stored ?? {};
     const localInstances = config?.instances.filter(({ speakers }) =>
       speakers.some(({ director }) => director === self),
     );
-    if (!comes && instance !== null && !localInstances?.some(({ name }) => name === instance)) {
+    if (!allowsUnknown && instance !== null && !localInstances?.some(({ name }) => name === instance)) {
       throw new HttpError('unknown_instance', `this director has no VRRP instance named ${instance}`);
     }
     this.#store.add(hold);
@@ -101,9 +101,9 @@ export class HoldManager {
    */
   release(instance: string | null, owner: string | null): number {
     const released = this.#store.release(instance, owner).length;
-    const isWaived = instance === null && owner === null && this.peerSync.releaseOutdatedHold();
+    const wasOutdated = instance === null && owner === null && this.peerSync.releaseOutdatedHold();
     this.#sendIfChanged();
-    return released + (isWaived ? 1 : 0);
+    return released + (wasOutdated ? 1 : 0);
   }
 
   /** Removes expired holds. */

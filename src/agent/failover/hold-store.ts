@@ -27,7 +27,7 @@ export class HoldStore {
 
   /** The holds that have not expired. */
   get all(): readonly HoldRecord[] {
-    return this.#all.filter((holdRecord) => !this.#isExpired(holdRecord));
+    return this.#all.filter((held) => !this.#isExpired(held));
   }
 
   /**
@@ -36,10 +36,7 @@ export class HoldStore {
    */
   add(hold: HoldRecord): void {
     const { instance, owner, reason, until } = hold;
-    this.#save([
-      ...this.#all.filter((holdRecord) => holdRecord.instance !== instance || holdRecord.owner !== owner),
-      hold,
-    ]);
+    this.#save([...this.#all.filter((held) => held.instance !== instance || held.owner !== owner), hold]);
     const origin = `${owner}${reason === null ? '' : `: ${reason}`}`;
     this.#log(
       'vrrp.hold_placed',
@@ -55,8 +52,8 @@ export class HoldStore {
    * @throws if the file cannot be written
    */
   release(instance: string | null, owner: string | null): readonly HoldRecord[] {
-    const matches = (holdRecord: HoldRecord): boolean =>
-      (instance === null || holdRecord.instance === instance) && (owner === null || holdRecord.owner === owner);
+    const matches = (held: HoldRecord): boolean =>
+      (instance === null || held.instance === instance) && (owner === null || held.owner === owner);
     return this.#remove(matches, 'vrrp.hold_released');
   }
 
@@ -66,7 +63,7 @@ export class HoldStore {
    */
   expire(): boolean {
     try {
-      return this.#remove((holdRecord) => this.#isExpired(holdRecord), 'vrrp.hold_expired').length > 0;
+      return this.#remove((held) => this.#isExpired(held), 'vrrp.hold_expired').length > 0;
     } catch {
       return false; // The disk is probably full. Expired holds have no effect, and the next call tries again.
     }
@@ -77,12 +74,12 @@ export class HoldStore {
   }
 
   #remove(
-    shouldRemove: (holdRecord: HoldRecord) => boolean,
+    shouldRemove: (held: HoldRecord) => boolean,
     code: 'vrrp.hold_released' | 'vrrp.hold_expired',
   ): readonly HoldRecord[] {
     const removed = this.#all.filter(shouldRemove);
     if (removed.length === 0) return [];
-    this.#save(this.#all.filter((holdRecord) => !removed.includes(holdRecord)));
+    this.#save(this.#all.filter((held) => !removed.includes(held)));
     const outcome = code === 'vrrp.hold_released' ? 'was released' : 'has expired';
     for (const { instance, owner } of removed) {
       this.#log(code, instance, `the hold on ${instance ?? 'all instances'} placed by ${owner} ${outcome}`);

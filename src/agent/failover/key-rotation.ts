@@ -16,8 +16,8 @@ import {
   getHmacSettings,
   getSigningKey,
   isSendingWantedKey,
+  type KeyRotation,
   type KeyRotations,
-  type KeyRotation as Ring,
   startRotation,
   switchToWantedKey,
 } from '../vrrp/protocol/key-rotation.ts';
@@ -33,7 +33,7 @@ const RETIRE_DELAY_FOREIGN_MS = 600_000;
 /** An apply should finish within this time. After it, an unfinished rotation raises an alarm. */
 const SYNC_TIMEOUT_MS = 60_000;
 
-export interface KeyRotationOptions {
+export interface KeyRotatorOptions {
   readonly paths: HmacStatePaths;
   readonly clock: Clock;
   readonly journal: Journal;
@@ -43,14 +43,14 @@ export interface KeyRotationOptions {
   readonly send: (message: ToVrrp) => unknown;
 }
 
-export class KeyRotation {
-  readonly #options: KeyRotationOptions;
+export class KeyRotator {
+  readonly #options: KeyRotatorOptions;
   #states: KeyRotations;
   #stored: StoredConfig | null = null;
   /** When each instance's rotation state last changed, in monotonic ms. */
   readonly #changedAtMs = new Map<string, number>();
 
-  constructor(options: KeyRotationOptions) {
+  constructor(options: KeyRotatorOptions) {
     this.#options = options;
     this.#states = this.#read();
   }
@@ -87,7 +87,7 @@ export class KeyRotation {
     });
   }
 
-  #update(next: (name: string, state: Ring | undefined, instance: InstanceConfig) => Ring): void {
+  #update(next: (name: string, state: KeyRotation | undefined, instance: InstanceConfig) => KeyRotation): void {
     const before = this.#states;
     const entries = this.#getLocalInstances().map((instance) => {
       const state = before[instance.name];
@@ -101,7 +101,7 @@ export class KeyRotation {
     this.#options.send({ type: 'protections' });
   }
 
-  #logChange(instance: string, before: Ring | undefined, after: Ring): void {
+  #logChange(instance: string, before: KeyRotation | undefined, after: KeyRotation): void {
     const { clock, journal } = this.#options;
     this.#changedAtMs.set(instance, clock.now());
     if (before === undefined) return;
@@ -163,7 +163,7 @@ export class KeyRotation {
   }
 }
 
-function describeSigning(state: Ring): string {
+function describeSigning(state: KeyRotation): string {
   const key = getSigningKey(state);
   return key === null ? 'unsigned' : `signed with key ${key.id}`;
 }

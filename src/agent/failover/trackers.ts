@@ -72,8 +72,8 @@ export class Trackers {
   /** Returns why a script last failed or a file cannot be checked, or null. */
   getProblem(kind: TrackerKind, name: string): string | null {
     const problems = { script: this.#scripts.problems(), file: this.#files.problems(), interface: {}, service: {} };
-    const ofKind: Record<string, string | null> = problems[kind];
-    return ofKind[name] ?? null;
+    const byName: Record<string, string | null> = problems[kind];
+    return byName[name] ?? null;
   }
 
   stop(): void {
@@ -90,9 +90,11 @@ export class Trackers {
     const { services } = this.#tracked;
     if (services.length === 0) return {};
     const { prober } = this.#options;
-    const judged = Map.groupBy(prober.plan.destinations, ({ service }) => service);
+    const destinations = Map.groupBy(prober.plan.destinations, ({ service }) => service);
     const getHealth = (service: ServiceConfig): HealthStatus =>
-      evaluateTrackedService(service, judged.get(service.name) ?? [], (probes) => prober.getCombinedHealth(probes));
+      evaluateTrackedService(service, destinations.get(service.name) ?? [], (probes) =>
+        prober.getCombinedHealth(probes),
+      );
     return Object.fromEntries(services.map((service) => [service.name, getHealth(service)]));
   }
 }

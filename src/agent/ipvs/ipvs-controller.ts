@@ -45,8 +45,8 @@ export interface IpvsControllerOptions {
     readonly services: () => readonly DesiredService[];
     readonly markings: () => readonly FwmarkRule[];
   };
-  readonly forgetting: TableReconcilerOptions['withConnectionExpiry'];
-  readonly reschedule: TableReconcilerOptions['setRescheduling'];
+  readonly withConnectionExpiry: TableReconcilerOptions['withConnectionExpiry'];
+  readonly setRescheduling: TableReconcilerOptions['setRescheduling'];
   readonly onHealthChange: () => void;
   /** Called after every reconciliation. */
   readonly onReconciled: () => void;
@@ -73,7 +73,8 @@ export class IpvsController {
   #isAdopted = false;
 
   constructor(options: IpvsControllerOptions) {
-    const { clock, random, ipvs, firewall, journal, createProbe, ownershipPath, leasesPath, forgetting } = options;
+    const { clock, random, ipvs, firewall, journal, createProbe, ownershipPath, leasesPath, withConnectionExpiry } =
+      options;
     const wall = (): number => clock.wall();
     this.#options = options;
     this.#table = new TableReconciler({
@@ -81,8 +82,8 @@ export class IpvsController {
       journal,
       ownershipPath,
       wall,
-      withConnectionExpiry: forgetting,
-      setRescheduling: options.reschedule,
+      withConnectionExpiry,
+      setRescheduling: options.setRescheduling,
       withdrawn: () => this.#masterOnly.getWithdrawnKeys(this.#stored),
       isInternal: (id) => id.kind === 'mark' && this.#stored !== null && isReservedMark(this.#stored.config, id.mark),
     });
@@ -225,8 +226,8 @@ export class IpvsController {
     const { services } = this.#masterOnly.getActiveConfig(this.#stored);
     const inputs: TableInputs = {
       getHealth: (service, realserver) => {
-        const { sinceMs, ...judged } = this.prober.getCombinedHealth(this.policies.getProbeKeys(service, realserver));
-        return { ...judged, forMs: nowMs - sinceMs };
+        const { sinceMs, ...health } = this.prober.getCombinedHealth(this.policies.getProbeKeys(service, realserver));
+        return { ...health, forMs: nowMs - sinceMs };
       },
       policy: (service) => this.policies.getPolicy(service, nowMs),
       overrides: overrides.all,
@@ -260,7 +261,7 @@ export class IpvsController {
     this.prober.stop();
     await this.#loop.runExclusive(async () => {
       if (!isPermanent) return;
-      this.#options.reschedule(false);
+      this.#options.setRescheduling(false);
       if (this.#stored?.config.ipvs.onStop === 'flush') await this.#table.clear();
     });
   }

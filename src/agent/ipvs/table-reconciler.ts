@@ -131,8 +131,8 @@ export class TableReconciler {
   /** Deletes all services that the agent owns, even if they have connections (`on_stop: flush`). */
   async clear(): Promise<void> {
     const entries = await this.#options.ipvs.read();
-    const ours = entries.filter(({ service }) => serviceKey(service.id) in this.#owned);
-    await this.#options.ipvs.apply(ours.map(({ service }) => ({ op: 'delete-service', id: service.id })));
+    const owned = entries.filter(({ service }) => serviceKey(service.id) in this.#owned);
+    await this.#options.ipvs.apply(owned.map(({ service }) => ({ op: 'delete-service', id: service.id })));
   }
 
   async #applyDifference(desired: readonly DesiredService[], reason: string | null): Promise<readonly string[]> {

@@ -26,7 +26,7 @@ export interface NotificationDispatcherOptions {
   readonly random: () => number;
   readonly journal: Journal;
   readonly runProgram: RunProgram;
-  readonly prober: Pick<Prober, 'plan' | 'standing'>;
+  readonly prober: Pick<Prober, 'plan' | 'getState'>;
   /** Folder of notified.json, alerted.json and the `alerts` spool. */
   readonly stateFolder: string;
   /** Folder of services-notified.json. */
@@ -101,7 +101,7 @@ export class NotificationDispatcher {
     }
     const { clock, prober } = this.#options;
     const before = this.#health;
-    const now = buildHealthSnapshot(prober.plan, (key) => prober.standing(key));
+    const now = buildHealthSnapshot(prober.plan, (key) => prober.getState(key));
     this.#health = before === null ? now : keepKnownHealth(before, now);
     if (before === null) return;
     for (const change of findHealthChanges(before, this.#health)) this.#alerter.onHealthChange(change, clock.wall());

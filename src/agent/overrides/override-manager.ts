@@ -151,8 +151,8 @@ export class OverrideManager {
 
 function describeOverride(override: Override): string {
   const { realserver, owner, reason, weight } = override;
-  const what = weight === 0 ? 'is drained' : `has weight ${weight}`;
-  return `${realserver} ${what}${formatServiceSuffix(override)} (${owner}${reason === null ? '' : `: ${reason}`})`;
+  const effect = weight === 0 ? 'is drained' : `has weight ${weight}`;
+  return `${realserver} ${effect}${formatServiceSuffix(override)} (${owner}${reason === null ? '' : `: ${reason}`})`;
 }
 
 function formatServiceSuffix({ service }: Override): string {

@@ -84,8 +84,8 @@ export class OverrideStore {
     const kept = withoutOverrides(this.all, realservers, services);
     const removed = this.all.filter((override) => !kept.includes(override));
     const wallMs = this.#options.wall();
-    const others = remoteTargets.filter((subject) => !removed.some((known) => isSameOverrideTarget(known, subject)));
-    const removals = createTombstones([...removed, ...others.map((subject) => ({ ...subject, since: 0 }))], wallMs);
+    const others = remoteTargets.filter((target) => !removed.some((known) => isSameOverrideTarget(known, target)));
+    const removals = createTombstones([...removed, ...others.map((target) => ({ ...target, since: 0 }))], wallMs);
     if (removals.length > 0) this.#save(mergeOverrides(this.#overrideSet, { overrides: [], removals }, wallMs));
     return removed;
   }
@@ -134,7 +134,7 @@ const EMPTY_SET: OverrideSet = { overrides: [], removals: [] };
 /** Returns the items of `list` that have no identical item in `known`. */
 function findMissing<T>(known: readonly T[], list: readonly T[]): T[] {
   const texts = new Set(known.map(toCanonicalJson));
-  return list.filter((nonNullable) => !texts.has(toCanonicalJson(nonNullable)));
+  return list.filter((item) => !texts.has(toCanonicalJson(item)));
 }
 
 function readList<T>(

@@ -17,7 +17,7 @@ export function toEntries({ overrides, removals }: OverrideSet): PeerOverrideEnt
       owner: override.owner.slice(0, MAX_NAME_LENGTH),
       reason: override.reason?.slice(0, MAX_REASON_LENGTH) ?? null,
     })),
-    ...removals.map((removal) => ({ ...removal, ...tombstoneFields })),
+    ...removals.map((tombstone) => ({ ...tombstone, ...tombstoneFields })),
   ];
 }
 

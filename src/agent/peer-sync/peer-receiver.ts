@@ -39,14 +39,14 @@ export class PeerReceiver {
   }
 
   /** Sets the expected peers. Peers with an unchanged address keep their state. */
-  setPeers(points: readonly PeerSyncEndpoint[]): void {
+  setPeers(endpoints: readonly PeerSyncEndpoint[]): void {
     if (this.#peers.size === 0) this.#sinceMs = this.#clock.now();
     this.#peers = new Map(
-      points.map((point) => {
-        const known = this.#peers.get(point.director);
+      endpoints.map((endpoint) => {
+        const known = this.#peers.get(endpoint.director);
         return [
-          point.director,
-          known?.address === point.address ? known : { ...point, lastMessage: null, lastRejection: null },
+          endpoint.director,
+          known?.address === endpoint.address ? known : { ...endpoint, lastMessage: null, lastRejection: null },
         ];
       }),
     );

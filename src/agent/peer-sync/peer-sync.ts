@@ -95,10 +95,10 @@ export class PeerSync {
 
   /** Switches to a new configuration and announces it to the peers immediately. */
   configure(stored: StoredConfig | null): void {
-    const points = stored === null ? [] : listPeerSyncEndpoints(stored.config);
+    const endpoints = stored === null ? [] : listPeerSyncEndpoints(stored.config);
     this.#stored = stored;
-    this.#self = points.find(({ director }) => director === stored?.self);
-    this.#receiver.setPeers(this.#self === undefined ? [] : points.filter((point) => point !== this.#self));
+    this.#self = endpoints.find(({ director }) => director === stored?.self);
+    this.#receiver.setPeers(this.#self === undefined ? [] : endpoints.filter((endpoint) => endpoint !== this.#self));
     this.broadcast();
   }
 
@@ -294,10 +294,10 @@ export class PeerSync {
   }
 
   /** Replies immediately to a peer that has just started or has different overrides. */
-  #reply(peer: Peer, isNew: boolean): void {
+  #reply(peer: Peer, hasRestarted: boolean): void {
     const agoMs = this.#options.clock.now() - (this.#sendState.get(peer.director)?.atMs ?? 0);
     const hasDifferentOverrides = peer.lastMessage?.digest !== this.#getDigest();
-    if (isNew || (hasDifferentOverrides && agoMs >= MIN_REPLY_INTERVAL_MS)) this.#sendToPeer(peer);
+    if (hasRestarted || (hasDifferentOverrides && agoMs >= MIN_REPLY_INTERVAL_MS)) this.#sendToPeer(peer);
   }
 
   #evaluate(): void {

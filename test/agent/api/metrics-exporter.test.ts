@@ -60,14 +60,14 @@ it('serves metrics, writes a world-readable textfile, follows configuration chan
 });
 
 it('removes the stale textfile when the path changes and when it stops', async () => {
-  const [former, later] = [join(folder, 'former.prom'), join(folder, 'later.prom')];
-  let textfile = former;
+  const [oldPath, newPath] = [join(folder, 'former.prom'), join(folder, 'later.prom')];
+  let textfile = oldPath;
   const stored = () => ({ self: 'lb1', config: configWith({ ...NONE, textfile }) });
   const exporter = new MetricsExporter({ journal: new Journal(() => {}, Date.now), stored, text: () => '' });
   await exporter.refresh();
-  textfile = later;
+  textfile = newPath;
   await exporter.refresh();
-  expect([former, later].map(existsSync)).toEqual([false, true]);
+  expect([oldPath, newPath].map(existsSync)).toEqual([false, true]);
   await Promise.all([exporter.refresh(), exporter.stop()]);
-  expect(existsSync(later)).toBe(false);
+  expect(existsSync(newPath)).toBe(false);
 });

@@ -13,15 +13,19 @@ import { storedConfig, webTopology } from '../stored-config-fixture.ts';
  */
 async function getInitialStates(
   weights: readonly (number | null)[],
-  { former: getPrevious = null, service = '' }: { former?: PreviousHealthLookup | null; service?: string } = {},
+  { getPrevious = null, service = '' }: { getPrevious?: PreviousHealthLookup | null; service?: string } = {},
 ): Promise<InitialProbeState[]> {
   const { config } = storedConfig(webTopology({ ports: [80, 80, 80], service }));
   const ipvs = new FakeIpvs();
-  const [one] = buildDesiredTable(config, { getHealth: () => ({ verdict: 'up', forMs: 0 }), overrides: [], wallMs: 0 });
-  await ipvs.apply([{ op: 'new-service', service: one!.service }]);
+  const [desired] = buildDesiredTable(config, {
+    getHealth: () => ({ verdict: 'up', forMs: 0 }),
+    overrides: [],
+    wallMs: 0,
+  });
+  await ipvs.apply([{ op: 'new-service', service: desired!.service }]);
   for (const [index, weight] of weights.entries()) {
-    const destination = { ...one!.destinations[index]!, weight: weight ?? 0 };
-    if (weight !== null) await ipvs.apply([{ op: 'new-destination', id: one!.service.id, destination }]);
+    const destination = { ...desired!.destinations[index]!, weight: weight ?? 0 };
+    if (weight !== null) await ipvs.apply([{ op: 'new-destination', id: desired!.service.id, destination }]);
   }
   const plan = buildProbePlan(config, 'lb1');
   const initial = buildInitialStates(config, plan, await ipvs.read(), getPrevious);
@@ -47,12 +51,14 @@ describe('initial probe state', () => {
       web1: { verdict: 'up', forMs: 7 },
       web2: { verdict: 'down', forMs: 9_000 },
     };
-    const all = await getInitialStates([0, null, null], { former: (_service, realserver) => previous[realserver] });
+    const all = await getInitialStates([0, null, null], {
+      getPrevious: (_service, realserver) => previous[realserver],
+    });
     expect(all.map(({ verdict, forMs }) => [verdict, forMs])).toEqual([['up', 7], ['down', 9_000], ['unknown', 0]]); // biome-ignore format: a table
   });
 
   it('comes from the kernel if there was no previous result', async () => {
-    const all = await getInitialStates([1, 0, null], { former: () => ({ verdict: 'unknown', forMs: 0 }) });
+    const all = await getInitialStates([1, 0, null], { getPrevious: () => ({ verdict: 'unknown', forMs: 0 }) });
     expect(verdicts(all)).toEqual(['up', 'down', 'unknown']);
   });
 });

@@ -28,7 +28,7 @@ beforeEach(() => {
     overrides: () => overrides,
     prober: {
       plan,
-      standing: (key) => states.get(key),
+      getState: (key) => states.get(key),
       getCombinedHealth: (probes) => {
         const all = probes.flatMap((key) => states.get(key) ?? []);
         return all.find(({ verdict }) => verdict === 'down') ?? all[0]!;

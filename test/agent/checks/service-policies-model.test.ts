@@ -57,7 +57,7 @@ class Model {
       prober: {
         plan: this.#plan,
         getCombinedHealth: (probes) => this.#states.get(probes[0] ?? '') ?? { verdict: 'up', sinceMs: 0, weight: null },
-        standing: (key) => this.#states.get(key),
+        getState: (key) => this.#states.get(key),
       },
       overrides: () => this.overrides,
       getNotifiedQuorum: () => 'unknown',
@@ -68,8 +68,8 @@ class Model {
   }
 
   verdict(realserver: string, verdict: 'up' | 'down'): void {
-    const judged = this.#plan.destinations.find((candidate) => candidate.realserver === realserver);
-    for (const key of judged?.probes ?? []) this.#set(key, verdict, verdict === 'down' ? 'it failed' : null);
+    const destination = this.#plan.destinations.find((candidate) => candidate.realserver === realserver);
+    for (const key of destination?.probes ?? []) this.#set(key, verdict, verdict === 'down' ? 'it failed' : null);
   }
 
   #set(key: string, verdict: HealthStatus, lastError: string | null): void {
@@ -92,8 +92,8 @@ class Model {
     this.#policies.evaluate();
     const inputs: TableInputs = {
       getHealth: (service, realserver) => {
-        const standing = this.#states.get(this.#policies.getProbeKeys(service, realserver)[0] ?? '');
-        return { verdict: standing?.verdict ?? 'up', forMs: this.clock.now() - (standing?.sinceMs ?? 0) };
+        const state = this.#states.get(this.#policies.getProbeKeys(service, realserver)[0] ?? '');
+        return { verdict: state?.verdict ?? 'up', forMs: this.clock.now() - (state?.sinceMs ?? 0) };
       },
       policy: (service) => this.#policies.getPolicy(service, this.clock.now()),
       overrides: this.overrides,
@@ -122,29 +122,29 @@ class Model {
 const getAddress = (realserver: string): string => `127.0.0.${20 + Number(realserver.slice(3))}`;
 
 type ModelEvent =
-  | { readonly what: 'verdict'; readonly who: string; readonly verdict: 'up' | 'down' }
-  | { readonly what: 'override'; readonly who: string; readonly weight: number }
-  | { readonly what: 'back' | 'restart' | 'wait'; readonly who: string; readonly byMs: number };
+  | { readonly type: 'verdict'; readonly name: string; readonly verdict: 'up' | 'down' }
+  | { readonly type: 'override'; readonly name: string; readonly weight: number }
+  | { readonly type: 'back' | 'restart' | 'wait'; readonly name: string; readonly byMs: number };
 
-const who = fc.constantFrom(...NAMES);
+const name = fc.constantFrom(...NAMES);
 const modelEvent: fc.Arbitrary<ModelEvent> = fc.oneof(
-  { weight: 5, arbitrary: fc.record({ what: fc.constant('verdict' as const), who: fc.constantFrom(...NAMES, SORRY_SERVER_NAME), verdict: fc.constantFrom('up', 'down') }) }, // biome-ignore format: a table
+  { weight: 5, arbitrary: fc.record({ type: fc.constant('verdict' as const), name: fc.constantFrom(...NAMES, SORRY_SERVER_NAME), verdict: fc.constantFrom('up', 'down') }) }, // biome-ignore format: a table
   {
     weight: 2,
-    arbitrary: fc.record({ what: fc.constant('override' as const), who, weight: fc.constantFrom(0, 0, 7) }),
+    arbitrary: fc.record({ type: fc.constant('override' as const), name, weight: fc.constantFrom(0, 0, 7) }),
   },
-  { weight: 4, arbitrary: fc.record({ what: fc.constantFrom('back', 'restart', 'wait', 'wait'), who, byMs: fc.integer({ min: 0, max: 15_000 }) }) }, // biome-ignore format: a table
+  { weight: 4, arbitrary: fc.record({ type: fc.constantFrom('back', 'restart', 'wait', 'wait'), name, byMs: fc.integer({ min: 0, max: 15_000 }) }) }, // biome-ignore format: a table
 );
 
-async function applyEvent(model: Model, happening: ModelEvent): Promise<void> {
-  const without = model.overrides.filter(({ realserver }) => realserver !== happening.who);
-  if (happening.what === 'verdict') model.verdict(happening.who, happening.verdict);
-  else if (happening.what === 'override') {
-    const override = { service: null, weight: happening.weight, owner: 'x', reason: null, since: 0, until: null };
-    model.overrides = [...without, { ...override, realserver: happening.who }];
-  } else if (happening.what === 'back') model.overrides = without;
-  else if (happening.what === 'restart') await model.start();
-  else model.clock.advance(happening.byMs);
+async function applyEvent(model: Model, event: ModelEvent): Promise<void> {
+  const without = model.overrides.filter(({ realserver }) => realserver !== event.name);
+  if (event.type === 'verdict') model.verdict(event.name, event.verdict);
+  else if (event.type === 'override') {
+    const override = { service: null, weight: event.weight, owner: 'x', reason: null, since: 0, until: null };
+    model.overrides = [...without, { ...override, realserver: event.name }];
+  } else if (event.type === 'back') model.overrides = without;
+  else if (event.type === 'restart') await model.start();
+  else model.clock.advance(event.byMs);
 }
 
 /** Returns a model in which all realservers have finished slow start and have one connection each. */
@@ -191,12 +191,12 @@ describe.each(SERVICES)('with %j', (service) => {
     await fc.assert(
       fc.asyncProperty(fc.array(modelEvent, { maxLength: 60, size: 'max' }), async (events) => {
         const model = await createStableModel(service);
-        for (const happening of events) {
+        for (const event of events) {
           const before = await model.weights();
-          await applyEvent(model, happening);
+          await applyEvent(model, event);
           const changes = await model.reconcile();
           expectConnectionsKept(changes);
-          if (happening.what === 'restart') expect(changes).toEqual([]);
+          if (event.type === 'restart') expect(changes).toEqual([]);
           const now = await model.weights();
           expectDrainsApplied(model, now);
           expectSlowStart(model, before, now);

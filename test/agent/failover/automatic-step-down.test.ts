@@ -73,7 +73,7 @@ class Director {
       ),
       stored: () => stored,
       getReachability: () => new Map([['http', this.reachability]]),
-      findHealthierPeer: (asked) => findHealthierPeer([this.#peer(self === 'lb1' ? 'lb2' : 'lb1')], asked, clock.now()),
+      findHealthierPeer: (query) => findHealthierPeer([this.#peer(self === 'lb1' ? 'lb2' : 'lb1')], query, clock.now()),
       reports: () => [instanceReport({ name: 'public', state: this.state })],
       onReachabilityChange: () => {},
       send: () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { StoredConfig } from '../../../src/agent/config/config-schema.ts';
 import { readHmacState } from '../../../src/agent/config/hmac-state-file.ts';
-import { KeyRotation } from '../../../src/agent/failover/key-rotation.ts';
+import { KeyRotator } from '../../../src/agent/failover/key-rotation.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { getSigningKey } from '../../../src/agent/vrrp/protocol/key-rotation.ts';
 import type { InstanceReport, ToVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
@@ -32,8 +32,8 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 const paths = () => ({ hmacState: join(folder, 'hmac.json'), lastGood: join(folder, 'last-good.json') });
-const createRotation = (): KeyRotation =>
-  new KeyRotation({
+const createRotation = (): KeyRotator =>
+  new KeyRotator({
     paths: paths(),
     clock,
     journal: new Journal(
@@ -44,11 +44,11 @@ const createRotation = (): KeyRotation =>
     reports: () => [{ name: 'public', hmac: { formerAt } } as InstanceReport],
     send: (message) => sent.push(message),
   });
-const config = (generation: number, item: InstanceConfig): StoredConfig => ({
+const config = (generation: number, vrrpInstance: InstanceConfig): StoredConfig => ({
   generation,
   hash: 'h',
   self: 'a',
-  config: configuration([item]),
+  config: configuration([vrrpInstance]),
 });
 const onDisk = () => readHmacState(paths())?.['public'];
 const keyId = (): number | null | undefined => {

@@ -41,36 +41,36 @@ describe('the sync daemons', () => {
 
   it('restart when their parameters change, and stop when sync is disabled', async () => {
     const ipvs = new RoundingIpvs();
-    const one = new IpvsSettings(ipvs, new FakeFirewall());
-    await one.reconcile(configWith(), 'lb1');
-    await one.reconcile(configWith('sync: { maxlen: 256 }'), 'lb1');
+    const settings = new IpvsSettings(ipvs, new FakeFirewall());
+    await settings.reconcile(configWith(), 'lb1');
+    await settings.reconcile(configWith('sync: { maxlen: 256 }'), 'lb1');
     expect(ipvs.log.slice(2)).toEqual(['stop master', 'start master eth1 256', 'stop backup', 'start backup eth1 256']);
-    await one.reconcile(configWith('sync: { enabled: false }'), 'lb1');
+    await settings.reconcile(configWith('sync: { enabled: false }'), 'lb1');
     expect(await ipvs.daemons()).toEqual([]);
   });
 
   it('are reported as both running, one running, none running, or not needed', async () => {
     const ipvs = new RoundingIpvs();
-    const one = new IpvsSettings(ipvs, new FakeFirewall());
-    await one.reconcile(configWith(), 'lb1');
-    expect(one.sync).toEqual({ interface: 'eth1', id: 51, sends: true, hears: true });
+    const settings = new IpvsSettings(ipvs, new FakeFirewall());
+    await settings.reconcile(configWith(), 'lb1');
+    expect(settings.sync).toEqual({ interface: 'eth1', id: 51, sends: true, hears: true });
     await ipvs.stopDaemon('backup');
     ipvs.startDaemon = () => Promise.reject(new Error('no such device'));
-    expect(await one.reconcile(configWith(), 'lb1')).toEqual(['no such device']);
-    expect(one.sync).toMatchObject({ sends: true, hears: false });
+    expect(await settings.reconcile(configWith(), 'lb1')).toEqual(['no such device']);
+    expect(settings.sync).toMatchObject({ sends: true, hears: false });
     await ipvs.stopDaemon('master');
-    await one.reconcile(configWith(), 'lb1');
-    expect(one.sync).toMatchObject({ sends: false, hears: false });
-    await one.reconcile(configWith('sync: { enabled: false }'), 'lb1');
-    expect(one.sync).toBeNull();
+    await settings.reconcile(configWith(), 'lb1');
+    expect(settings.sync).toMatchObject({ sends: false, hears: false });
+    await settings.reconcile(configWith('sync: { enabled: false }'), 'lb1');
+    expect(settings.sync).toBeNull();
   });
 
   it('restart after another program has stopped them', async () => {
     const ipvs = new RoundingIpvs();
-    const one = new IpvsSettings(ipvs, new FakeFirewall());
-    await one.reconcile(configWith(), 'lb1');
+    const settings = new IpvsSettings(ipvs, new FakeFirewall());
+    await settings.reconcile(configWith(), 'lb1');
     await ipvs.stopDaemon('backup');
-    await one.reconcile(configWith(), 'lb1');
+    await settings.reconcile(configWith(), 'lb1');
     expect((await ipvs.daemons()).map(({ role }) => role)).toEqual(['master', 'backup']);
   });
 });
@@ -83,15 +83,15 @@ it('sets only the configured timeouts', async () => {
 
 it("resets timeouts removed from the configuration to the kernel's defaults, and keeps those set by other programs", async () => {
   const ipvs = new FakeIpvs();
-  const one = new IpvsSettings(ipvs, new FakeFirewall());
-  await one.reconcile(configWith('ipvs: { timeouts: { tcp: 20m, tcp_fin: 10s } }'), 'lb1');
+  const settings = new IpvsSettings(ipvs, new FakeFirewall());
+  await settings.reconcile(configWith('ipvs: { timeouts: { tcp: 20m, tcp_fin: 10s } }'), 'lb1');
   await ipvs.setTimeouts({ tcpMs: null, tcpFinMs: null, udpMs: 7_000 });
-  await one.reconcile(configWith('ipvs: { timeouts: { tcp: 20m } }'), 'lb1');
+  await settings.reconcile(configWith('ipvs: { timeouts: { tcp: 20m } }'), 'lb1');
   expect(await ipvs.timeouts()).toEqual({ tcpMs: 1_200_000, tcpFinMs: 120_000, udpMs: 7_000 });
-  await one.reconcile(configWith(), 'lb1');
+  await settings.reconcile(configWith(), 'lb1');
   expect(await ipvs.timeouts()).toEqual({ tcpMs: 900_000, tcpFinMs: 120_000, udpMs: 7_000 });
   await ipvs.setTimeouts({ tcpMs: 60_000, tcpFinMs: null, udpMs: null });
-  await one.reconcile(configWith(), 'lb1');
+  await settings.reconcile(configWith(), 'lb1');
   expect(await ipvs.timeouts()).toMatchObject({ tcpMs: 60_000 });
 });
 

@@ -29,28 +29,28 @@ function createReconciler(firewall: FakeFirewall) {
   );
   return {
     clock,
-    surroundings: new SettingsReconciler({ clock, journal, firewall, ipvs: new FakeIpvs(), retryMs: 500 }),
+    reconciler: new SettingsReconciler({ clock, journal, firewall, ipvs: new FakeIpvs(), retryMs: 500 }),
   };
 }
 
 it('installs the relay marks shortly after losing the MASTER role, long before they are needed', async () => {
   const firewall = new FakeFirewall();
-  const { clock, surroundings } = createReconciler(firewall);
-  await surroundings.reconcile(STORED, [], true);
-  await surroundings.reconcile(STORED, RELAY_MARKS, false);
-  expect(surroundings.hasMarks(STORED, RELAY_MARKS)).toBe(false);
+  const { clock, reconciler } = createReconciler(firewall);
+  await reconciler.reconcile(STORED, [], true);
+  await reconciler.reconcile(STORED, RELAY_MARKS, false);
+  expect(reconciler.hasMarks(STORED, RELAY_MARKS)).toBe(false);
   clock.advance(2_000);
-  await surroundings.reconcile(STORED, RELAY_MARKS, false);
-  expect(surroundings.hasMarks(STORED, RELAY_MARKS)).toBe(true);
+  await reconciler.reconcile(STORED, RELAY_MARKS, false);
+  expect(reconciler.hasMarks(STORED, RELAY_MARKS)).toBe(true);
   expect(firewall.rules).toEqual(RELAY_MARKS);
 });
 
 it('applies an urgent request that arrives while an earlier one is still running', async () => {
   const firewall = new SlowFirewall();
-  const { surroundings } = createReconciler(firewall);
-  await surroundings.reconcile(STORED, [], true);
+  const { reconciler } = createReconciler(firewall);
+  await reconciler.reconcile(STORED, [], true);
   const other = RELAY_MARKS.map((marking) => ({ ...marking, port: 81 }));
-  const runs = [surroundings.reconcile(STORED, other, true), surroundings.reconcile(STORED, RELAY_MARKS, true)];
+  const runs = [reconciler.reconcile(STORED, other, true), reconciler.reconcile(STORED, RELAY_MARKS, true)];
   for (const count of [1, 2]) {
     await expect.poll(() => firewall.waiting.length).toBe(count);
     firewall.waiting.at(-1)?.();

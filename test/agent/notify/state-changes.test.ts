@@ -15,7 +15,7 @@ let tracker: StateChangeTracker;
 const configure = (config: Config) => tracker.configure(listVrrpSubjects(config, 'a'), 99);
 beforeEach(() => {
   seen = [];
-  tracker = new StateChangeTracker((move) => seen.push(move));
+  tracker = new StateChangeTracker((change) => seen.push(change));
   configure(CONFIG);
 });
 

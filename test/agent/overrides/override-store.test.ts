@@ -58,52 +58,52 @@ it('removes an override that only a peer has', () => {
 });
 
 it('keeps overrides.json readable by older releases', () => {
-  const one = store();
-  one.add([drain()]);
-  one.remove(['web1'], null);
-  one.add([drain({ realserver: 'web2' })]);
+  const local = store();
+  local.add([drain()]);
+  local.remove(['web1'], null);
+  local.add([drain({ realserver: 'web2' })]);
   expect(JSON.parse(file('overrides.json'))).toEqual([drain({ realserver: 'web2' })]);
 });
 
 it('uses the newer entry if a crash left both a drain and its tombstone', () => {
-  const one = store();
-  one.add([drain()]);
+  const local = store();
+  local.add([drain()]);
   const before = file('overrides.json');
-  one.remove(['web1'], null);
+  local.remove(['web1'], null);
   writeFileSync(join(folder, 'overrides.json'), before);
   expect(store().all).toEqual([]);
 });
 
 it('merges newer entries from a peer and returns the changes', () => {
-  const one = store();
-  one.add([drain(), drain({ realserver: 'web2' })]);
+  const local = store();
+  local.add([drain(), drain({ realserver: 'web2' })]);
   const newOverride = drain({ realserver: 'web3', since: 5 });
   const removals = [{ realserver: 'web1', service: null, since: nowMs + 1 }];
-  expect(one.merge({ overrides: [newOverride, drain({ realserver: 'web2', since: 3, weight: 9 })], removals })).toEqual(
-    {
-      added: [newOverride],
-      removed: [drain()],
-      hasChanged: true,
-    },
-  );
-  expect(one.merge({ overrides: [newOverride], removals })).toEqual({ added: [], removed: [], hasChanged: false });
+  expect(
+    local.merge({ overrides: [newOverride, drain({ realserver: 'web2', since: 3, weight: 9 })], removals }),
+  ).toEqual({
+    added: [newOverride],
+    removed: [drain()],
+    hasChanged: true,
+  });
+  expect(local.merge({ overrides: [newOverride], removals })).toEqual({ added: [], removed: [], hasChanged: false });
   expect(store().all).toEqual([drain({ realserver: 'web2' }), newOverride]);
 });
 
 it('does not let a returning peer restore an override whose replacement has expired', () => {
-  const one = store();
-  one.add([drain({ since: 1 })]);
-  one.add([drain({ until: nowMs + 100 })]);
+  const local = store();
+  local.add([drain({ since: 1 })]);
+  local.add([drain({ until: nowMs + 100 })]);
   nowMs += 100;
-  expect(one.expire(nowMs)).toHaveLength(1);
-  expect(one.merge({ overrides: [drain({ since: 1 })], removals: [] })).toMatchObject({ hasChanged: false });
+  expect(local.expire(nowMs)).toHaveLength(1);
+  expect(local.merge({ overrides: [drain({ since: 1 })], removals: [] })).toMatchObject({ hasChanged: false });
   expect(store().all).toEqual([]);
 });
 
 it('ignores a corrupt file and logs what was lost', () => {
-  const one = store();
-  one.add([drain(), drain({ realserver: 'web2' })]);
-  one.remove(['web1'], null);
+  const local = store();
+  local.add([drain(), drain({ realserver: 'web2' })]);
+  local.remove(['web1'], null);
   writeFileSync(join(folder, 'removals.json'), '[{}]');
   expect(store().all).toEqual([drain({ realserver: 'web2' })]);
   expect(lines.join()).toContain(

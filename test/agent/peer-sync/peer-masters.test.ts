@@ -16,7 +16,7 @@ function peer(director: string, atMs: number | null, masters: readonly string[] 
 
 function getStatus(messages: readonly Peer[], peers: readonly Peer[], nowMs: number) {
   const peerMasters = new PeerMasters();
-  for (const item of messages) peerMasters.update(item);
+  for (const message of messages) peerMasters.update(message);
   return peerMasters.getStatus(VIPS, peers, nowMs);
 }
 

@@ -15,12 +15,12 @@ const [LB1, LB2] = [parseAddress(ADDRESSES['lb1'] ?? '')!, parseAddress(ADDRESSE
 const OUTDATED_REASON = 'configuration generation 8 (lb1 has it, this director has 7)';
 const [WAITS_1, WAITS_2] = ['a peer sync message from lb2', 'a peer sync message from lb1'];
 
-function pair(item: object = {}, other: object = {}): [Director, Director] {
-  return [directors.add('lb1', item), directors.add('lb2', other)];
+function pair(first: object = {}, second: object = {}): [Director, Director] {
+  return [directors.add('lb1', first), directors.add('lb2', second)];
 }
 
-function startPair(item: object = {}, other: object = {}): [Director, Director] {
-  const both = pair(item, other);
+function startPair(first: object = {}, second: object = {}): [Director, Director] {
+  const both = pair(first, second);
   for (const { peerSync } of both) peerSync.start();
   directors.clock.advance(100);
   return both;

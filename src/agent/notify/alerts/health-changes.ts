@@ -25,8 +25,8 @@ export function buildHealthSnapshot(
 ): HealthSnapshot {
   const realservers = destinations.map(({ realserver, service, probes }): HealthEntry => {
     const states = probes.flatMap((key) => getState(key) ?? []);
-    const verdict = combineStatuses(states.map((standing) => standing.verdict));
-    const failed = states.find((standing) => standing.verdict === 'down')?.lastError;
+    const verdict = combineStatuses(states.map((state) => state.verdict));
+    const failed = states.find((state) => state.verdict === 'down')?.lastError;
     return {
       realserver,
       service,
@@ -38,24 +38,21 @@ export function buildHealthSnapshot(
   const services = [...Map.groupBy(serving, ({ service }) => service)].map(([service, all]) =>
     buildServiceEntry(service, all),
   );
-  return new Map(
-    [...realservers, ...services].map((judgement) => [
-      `${judgement.service}\n${judgement.realserver ?? ''}`,
-      judgement,
-    ]),
-  );
+  return new Map([...realservers, ...services].map((entry) => [`${entry.service}\n${entry.realserver ?? ''}`, entry]));
 }
 
 function buildServiceEntry(service: string, all: readonly HealthEntry[]): HealthEntry {
   const alive = all.filter(({ verdict }) => verdict === 'up').length;
-  const verdict = alive > 0 ? 'up' : all.some((judgement) => judgement.verdict === 'unknown') ? 'unknown' : 'down';
+  const verdict = alive > 0 ? 'up' : all.some((entry) => entry.verdict === 'unknown') ? 'unknown' : 'down';
   const cause = alive > 0 ? `${alive} of its ${all.length} realservers are up` : 'none of its realservers is up';
   return { realserver: null, service, verdict, cause };
 }
 
 /** An `unknown` status keeps its previous value, because a reconfigured check has no result yet. */
 export function keepKnownHealth(before: HealthSnapshot, now: HealthSnapshot): HealthSnapshot {
-  return new Map([...now].map(([key, one]) => [key, one.verdict === 'unknown' ? (before.get(key) ?? one) : one]));
+  return new Map(
+    [...now].map(([key, entry]) => [key, entry.verdict === 'unknown' ? (before.get(key) ?? entry) : entry]),
+  );
 }
 
 /**

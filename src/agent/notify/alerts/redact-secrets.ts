@@ -6,5 +6,7 @@ export function redactSecrets(text: string, secrets: readonly string[]): string 
     secret === '' ? [] : [secret, Buffer.from(secret).toString('base64')],
   );
   // Replace the longest first, because one secret may contain another.
-  return encodings.sort((a, b) => b.length - a.length).reduce((rest, item) => rest.replaceAll(item, '***'), text);
+  return encodings
+    .sort((a, b) => b.length - a.length)
+    .reduce((rest, encoding) => rest.replaceAll(encoding, '***'), text);
 }

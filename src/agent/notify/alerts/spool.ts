@@ -118,20 +118,20 @@ export class Spool {
     return this.#mutex.runExclusive(async () => {});
   }
 
-  #removeChannel(channel: ChannelName, matches: (spooled: SpoolEntry) => boolean): void {
-    const after = this.#entries.map((spooled) =>
-      spooled.pending.includes(channel) && matches(spooled)
-        ? { ...spooled, pending: spooled.pending.filter((other) => other !== channel) }
-        : spooled,
+  #removeChannel(channel: ChannelName, matches: (entry: SpoolEntry) => boolean): void {
+    const after = this.#entries.map((entry) =>
+      entry.pending.includes(channel) && matches(entry)
+        ? { ...entry, pending: entry.pending.filter((other) => other !== channel) }
+        : entry,
     );
-    const changed = after.filter((spooled, index) => spooled !== this.#entries[index]);
+    const changed = after.filter((entry, index) => entry !== this.#entries[index]);
     this.#entries = after.filter(({ pending }) => pending.length > 0);
-    for (const spooled of changed) void (spooled.pending.length > 0 ? this.#write(spooled) : this.#remove(spooled));
+    for (const entry of changed) void (entry.pending.length > 0 ? this.#write(entry) : this.#remove(entry));
   }
 
   #drop(dropped: readonly SpoolEntry[], reason: string): void {
-    this.#entries = this.#entries.filter((spooled) => !dropped.includes(spooled));
-    for (const spooled of dropped) void this.#remove(spooled);
+    this.#entries = this.#entries.filter((entry) => !dropped.includes(entry));
+    for (const entry of dropped) void this.#remove(entry);
     this.#options.journal.log('error', 'alert.dropped', `dropped ${formatAlertCount(dropped.length)}: ${reason}`, {
       alerts: dropped.length,
     });

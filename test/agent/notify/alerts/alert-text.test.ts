@@ -12,15 +12,15 @@ import { alert, alertEvent } from './alert-fixture.ts';
 describe('an alert', () => {
   const both = { name: 'both', members: ['public'], notify: instance().notify, alert: true };
   const [public_, group] = listVrrpSubjects(configuration([instance()], { syncGroups: [both] }), 'a');
-  const move = { to: 'FAULT', cause: 'interface eth1 is down', priority: 100, at: 5, seen: 'found' } as const;
+  const change = { to: 'FAULT', cause: 'interface eth1 is down', priority: 100, at: 5, seen: 'found' } as const;
 
   it.each([
     [
-      stateChangeToEvent({ ...move, subject: public_! }, 'MASTER'),
+      stateChangeToEvent({ ...change, subject: public_! }, 'MASTER'),
       'public is FAULT on lb1 (was MASTER): interface eth1 is down (detected late, after the agent restarted or reconnected)',
     ],
     [
-      stateChangeToEvent({ ...move, subject: group!, seen: 'transition' }, null),
+      stateChangeToEvent({ ...change, subject: group!, seen: 'transition' }, null),
       'sync group both is FAULT on lb1: interface eth1 is down',
     ],
     [
@@ -34,10 +34,10 @@ describe('an alert', () => {
       ),
       'service http is down on lb1: no realserver is up',
     ],
-  ])('has a complete one-line message and matches the published schema', (what, message) => {
-    const one = alert('x', what);
-    expect(one.message).toBe(message);
-    expect(alertSchema.strict().parse(one)).toEqual(one);
+  ])('has a complete one-line message and matches the published schema', (event, message) => {
+    const built = alert('x', event);
+    expect(built.message).toBe(message);
+    expect(alertSchema.strict().parse(built)).toEqual(built);
   });
 });
 
@@ -64,9 +64,9 @@ Cluster shop, director lb1. To see the current state, run: lvsctl status
 describe('a secret', () => {
   it('is redacted in plain text and in the base64 form that SMTP uses', () => {
     const plain = Buffer.from('\0lvs\0hunter2').toString('base64');
-    expect(redactSecrets(`500 what is hunter2, or ${plain}, or aHVudGVyMg==?`, ['hunter2', '\0lvs\0hunter2', ''])).toBe(
-      '500 what is ***, or ***, or ***?',
-    );
+    expect(
+      redactSecrets(`500 event is hunter2, or ${plain}, or aHVudGVyMg==?`, ['hunter2', '\0lvs\0hunter2', '']),
+    ).toBe('500 event is ***, or ***, or ***?');
   });
 
   it('is fully redacted even if it contains another secret', () => {

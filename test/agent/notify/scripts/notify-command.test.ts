@@ -7,7 +7,7 @@ import { configuration, instance } from '../../vrrp/protocol/config-fixtures.ts'
 const notify = { master: ['/m', 'up'], backup: null, fault: null, stop: ['/s'], any: ['/any', 'x'], user: 'joe' };
 const group = { name: 'g', members: ['public'], notify: { ...notify, any: null }, alert: false };
 const subjects = listVrrpSubjects(configuration([instance({ notify })], { syncGroups: [group] }), 'a');
-const move: StateChange = {
+const change: StateChange = {
   subject: subjects[0]!,
   to: 'MASTER',
   cause: 'a\n\0b',
@@ -15,10 +15,10 @@ const move: StateChange = {
   at: 0,
   seen: 'transition',
 };
-const where = { cluster: 'shop', director: 'lb1' };
+const origin = { cluster: 'shop', director: 'lb1' };
 
 it("runs the state's command unchanged, then `any` with keepalived's four arguments", () => {
-  const commands = buildNotifyCommands(move, 'BACKUP', where);
+  const commands = buildNotifyCommands(change, 'BACKUP', origin);
   expect(commands.map(({ name, program }) => [name, program.run, program.user])).toEqual([
     ['master', ['/m', 'up'], 'joe'],
     ['any', ['/any', 'x', 'INSTANCE', 'public', 'MASTER', '110'], 'joe'],
@@ -38,10 +38,10 @@ it("runs the state's command unchanged, then `any` with keepalived's four argume
 });
 
 it('runs only the commands that are configured', () => {
-  expect(buildNotifyCommands({ ...move, to: 'BACKUP' }, null, where).map(({ name }) => name)).toEqual(['any']);
-  const ofGroup = { ...move, subject: subjects[1]! };
-  expect(buildNotifyCommands({ ...ofGroup, to: 'FAULT' }, null, where)).toEqual([]);
-  expect(buildNotifyCommands({ ...ofGroup, to: 'STOP' }, null, where)[0]?.program.environment).toMatchObject({
+  expect(buildNotifyCommands({ ...change, to: 'BACKUP' }, null, origin).map(({ name }) => name)).toEqual(['any']);
+  const groupChange = { ...change, subject: subjects[1]! };
+  expect(buildNotifyCommands({ ...groupChange, to: 'FAULT' }, null, origin)).toEqual([]);
+  expect(buildNotifyCommands({ ...groupChange, to: 'STOP' }, null, origin)[0]?.program.environment).toMatchObject({
     LVS_TYPE: 'GROUP',
     LVS_FROM: '',
   });
