@@ -7,7 +7,6 @@ import type { Alert } from '../../../model/status/alert.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import type { Journal } from '../../runtime/journal.ts';
 import { formatAlertCount } from './alert-builder.ts';
-import { getRetryDelayMs } from './retry-backoff.ts';
 import type { ChannelName, Spool } from './spool.ts';
 
 /** A transport for alerts: mail or webhook. */
@@ -130,4 +129,17 @@ export class Delivery {
       journal.log('warning', 'alert.send_failed', message, { ...fields, failures: this.#failures });
     }
   }
+}
+
+const [INITIAL_RETRY_MS, MAX_RETRY_MS] = [5_000, 600_000];
+
+/**
+ * The delay doubles with each failure, up to ten minutes. Half of it is random jitter, so that directors do not all
+ * retry a recovering server at the same time.
+ * @param failures - number of consecutive failures, starting at 1
+ * @param random - 0 ≤ random < 1
+ */
+export function getRetryDelayMs(failures: number, random: number): number {
+  const fullMs = Math.min(MAX_RETRY_MS, INITIAL_RETRY_MS * 2 ** Math.min(failures - 1, 20));
+  return fullMs / 2 + (fullMs / 2) * random;
 }

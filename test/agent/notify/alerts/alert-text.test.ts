@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { healthChangeToEvent, stateChangeToEvent } from '../../../../src/agent/notify/alerts/alert-builder.ts';
-import { formatMail } from '../../../../src/agent/notify/alerts/mail-text.ts';
+import { getRetryDelayMs } from '../../../../src/agent/notify/alerts/delivery.ts';
+import { formatMail } from '../../../../src/agent/notify/alerts/mail-channel.ts';
 import { redactSecrets } from '../../../../src/agent/notify/alerts/redact-secrets.ts';
-import { getRetryDelayMs } from '../../../../src/agent/notify/alerts/retry-backoff.ts';
 import { listVrrpSubjects } from '../../../../src/agent/notify/vrrp-subject.ts';
 import { alert as alertSchema } from '../../../../src/model/status/alert.ts';
 import { configuration, instance } from '../../vrrp/protocol/config-fixtures.ts';
