@@ -3,7 +3,7 @@ import { HMAC_KEY_FORMAT, parseHmacKey } from '../../model/config/hmac-key.ts';
 import { list, matching, nullable, object, oneOf, record, type Schema, text } from '../runtime/validator.ts';
 import type { KeyRotations } from '../vrrp/protocol/key-rotation.ts';
 
-export const hmacKeySchema = matching((value) => !('problem' in parseHmacKey(value)), `a key of ${HMAC_KEY_FORMAT}`);
+export const hmacKeySchema = matching((value) => !('problem' in parseHmacKey(value)), HMAC_KEY_FORMAT);
 const mode = oneOf('receive', 'permissive', 'enforce');
 
 const hmacSettings = nullable(object({ mode, key: hmacKeySchema }));

@@ -25,7 +25,7 @@ it('logs one event when an unknown router appears and one when it disappears', (
       level: 'warning',
       kind: 'vrrp',
       message:
-        'foreign VRID 51 on eth1: 10.77.1.99 advertises it with 10.77.1.200 (version 3, priority 200); here it is public',
+        'an unknown router uses VRID 51 on eth1, which belongs to public: 10.77.1.99 advertises 10.77.1.200 (version 3, priority 200)',
     },
     { level: 'info', kind: 'vrrp', message: '10.77.1.99 has stopped advertising VRID 51 (instance public)' },
   ]);
