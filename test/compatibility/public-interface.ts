@@ -1,0 +1,138 @@
+/** Describes the public interface as one line per promise, so that two releases can be compared line by line. */
+import { globSync, readFileSync } from 'node:fs';
+import type { Command } from 'commander';
+import { CATALOGUE } from '../../src/controller/commands/catalogue.ts';
+import { MODULES_BY_NAME } from '../../src/controller/playbook/modules/module-registry.ts';
+import { buildTopologyJsonSchema } from '../../src/model/config/json-schema.ts';
+import { buildDocumentSchema, SCHEMAS } from '../../src/model/status/json-schema.ts';
+import { AgentFixture } from '../agent/agent-fixture.ts';
+import { listJsonFields, readJsonFixture } from './released.ts';
+
+export async function listCommandLines() {
+  const commands = await Promise.all(CATALOGUE.map(({ load }) => load()));
+  return commands.flatMap((command) => describeCommand(command, 'lvsctl'));
+}
+
+function describeCommand(command: Command, parent: string): string[] {
+  const name = `${parent} ${command.name()}`;
+  const options = command.options.flatMap(({ short, long, required, optional, argChoices }) =>
+    [short, long].flatMap((flag) => {
+      if (flag === undefined) return [];
+      const usage = `${name} ${flag}${required ? ' VALUE' : ''}${optional ? ' [VALUE]' : ''}`;
+      return [usage, ...(argChoices ?? []).map((choice) => `${name} ${flag} ${choice}`)];
+    }),
+  );
+  const operands = command.registeredArguments.flatMap(({ required, variadic, argChoices }, index) => [
+    `${name} argument ${index + 1}`,
+    ...(required ? [] : [`${name} argument ${index + 1} is optional`]),
+    ...(variadic ? [`${name} argument ${index + 1} may be repeated`] : []),
+    ...(argChoices ?? []).map((choice) => `${name} argument ${index + 1} = ${choice}`),
+  ]);
+  return [name, ...options, ...operands, ...command.commands.flatMap((child) => describeCommand(child, name))];
+}
+
+interface JsonSchema {
+  readonly type?: string | string[];
+  readonly const?: unknown;
+  readonly enum?: unknown[];
+  readonly properties?: Record<string, JsonSchema>;
+  readonly additionalProperties?: JsonSchema | boolean;
+  readonly items?: JsonSchema;
+  readonly anyOf?: JsonSchema[];
+  readonly oneOf?: JsonSchema[];
+  readonly allOf?: JsonSchema[];
+}
+
+function describeSchema(schema: JsonSchema, path: string): string[] {
+  const { properties = {}, additionalProperties, items, anyOf = [], oneOf = [], allOf = [] } = schema;
+  const values = schema.enum ?? ('const' in schema ? [schema.const] : []);
+  return [
+    ...[schema.type ?? []].flat().map((type) => `${path}: ${type}`),
+    ...values.map((value) => `${path} = ${JSON.stringify(value)}`),
+    ...Object.entries(properties).flatMap(([key, child]) => describeSchema(child, `${path}.${key}`)),
+    ...(typeof additionalProperties === 'object' ? describeSchema(additionalProperties, `${path}.*`) : []),
+    ...(items === undefined ? [] : describeSchema(items, `${path}[]`)),
+    ...[...anyOf, ...oneOf, ...allOf].flatMap((child) => describeSchema(child, path)),
+  ];
+}
+
+export function listTopologyLines() {
+  return describeSchema(buildTopologyJsonSchema() as JsonSchema, 'topology');
+}
+
+export function listDocumentLines() {
+  return SCHEMAS.flatMap((name) => describeSchema(buildDocumentSchema(name) as JsonSchema, name));
+}
+
+export function listModuleLines() {
+  return [...MODULES_BY_NAME].flatMap(([name, module]) => {
+    if (name !== module.name) return [`${name} = ${module.name}`];
+    const described = Object.entries(module.arguments).flatMap(([key, argument]) => [
+      `${name}.${key}: ${argument.type}`,
+      ...(argument.required ? [] : [`${name}.${key} defaults to ${JSON.stringify(argument.default ?? null)}`]),
+      ...(argument.aliases ?? []).map((alias) => `${name}.${alias} is ${key}`),
+      ...(argument.choices ?? []).map((choice) => `${name}.${key} = ${choice}`),
+    ]);
+    return [name, ...described];
+  });
+}
+
+/** Reads the names from the source, because some metrics have samples only in rare states. */
+export function listMetricNames() {
+  return globSync(`${import.meta.dirname}/../../src/model/status/**/*.ts`).flatMap(
+    (file) => readFileSync(file, 'utf8').match(/(?<=')lvs_\w+(?=')/g) ?? [],
+  );
+}
+
+const REQUESTS: readonly (readonly [method: string, path: string, body?: unknown])[] = [
+  [
+    'POST',
+    '/v1/drain',
+    { realservers: ['web1'], services: null, owner: 'ops', reason: 'r', until: null, guard: false },
+  ],
+  ['POST', '/v1/weight', { realservers: ['web2'], services: ['http'], weight: 5, owner: 'ops', reason: null }],
+  ['POST', '/v1/undrain', { realservers: ['web1'], services: [null] }],
+  ['POST', '/v1/hold', { instance: 'public', owner: 'ops', reason: 'r', forMs: 60_000 }],
+  ['GET', '/v1/state'],
+  ['POST', '/v1/release', { instance: 'public', owner: 'ops' }],
+  ['POST', '/v1/record', { on: true }],
+  ['POST', '/v1/yield', { instance: 'public' }],
+  ['POST', '/v1/lame-duck/end', { instance: 'public' }],
+  ['POST', '/v1/relay/end', { instance: 'public' }],
+  // a wrong method or value shows that the route exists, without opening a stream or reading the kernel's table
+  ['POST', '/v1/connections'],
+  ['GET', '/v1/yield'],
+  ['GET', '/v1/lame-duck/end'],
+  ['GET', '/v1/state/stream?every=0'],
+  ['GET', '/v1/events?since=x'],
+  ['GET', '/v1/unknown'],
+];
+
+/** Sends the requests of release 0.1.0 to a running agent and lists the status and fields of each response. */
+export async function listRouteLines() {
+  const agent = new AgentFixture();
+  const lines: string[] = [];
+  const send = async (method: string, path: string, body?: unknown) => {
+    const { status, json } = await agent.request(method, path, body);
+    lines.push(...['', ...listJsonFields(json)].map((field) => `${method} ${path} ${status} ${field}`.trimEnd()));
+  };
+  try {
+    await agent.startVrrp();
+    await agent.start();
+    await send('PUT', '/v1/config', readJsonFixture('api/loopback-config.json'));
+    for (const [method, path, body] of REQUESTS) await send(method, path, body);
+    const metrics = (await agent.text('/v1/metrics')).match(/(?<=^# TYPE )lvs_agent_.*/gm) ?? [];
+    return [...lines, ...metrics.map((metric) => `GET /v1/metrics ${metric}`)];
+  } finally {
+    await agent.end();
+  }
+}
+
+export const INTERFACES = {
+  commands: listCommandLines,
+  topology: listTopologyLines,
+  documents: listDocumentLines,
+  modules: listModuleLines,
+  metrics: listMetricNames,
+  routes: listRouteLines,
+};

@@ -1,0 +1,244 @@
+/** Every file that release 0.1.0 stored must open whole: with its data, and without an error in the journal. */
+import { createHash } from 'node:crypto';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { leasesSchema } from '../../src/agent/checks/probe-leases-schema.ts';
+import { ConfigStore } from '../../src/agent/config/config-store.ts';
+import { readHmacState } from '../../src/agent/config/hmac-state-file.ts';
+import { HoldStore } from '../../src/agent/failover/hold-store.ts';
+import { relaysSchema } from '../../src/agent/failover/relay-schema.ts';
+import { TemporarySysctls } from '../../src/agent/ipvs/temporary-sysctls.ts';
+import { Spool } from '../../src/agent/notify/alerts/spool.ts';
+import { LastNotifiedStore } from '../../src/agent/notify/last-notified-store.ts';
+import { ownershipSchema } from '../../src/agent/overrides/override-schema.ts';
+import { OverrideStore } from '../../src/agent/overrides/override-store.ts';
+import { PeerSyncKeys } from '../../src/agent/peer-sync/shared-keys.ts';
+import { EventFile } from '../../src/agent/runtime/event-file.ts';
+import { Journal } from '../../src/agent/runtime/journal.ts';
+import { validate } from '../../src/agent/runtime/validator.ts';
+import { openClockOffsetStore } from '../../src/agent/vrrp/process/clock-offset-store.ts';
+import { getDrainOwnership } from '../../src/controller/cluster/drain/ownership.ts';
+import { inspectLock } from '../../src/controller/cluster/lock.ts';
+import { POLL_SCRIPT, parseCommandStatus } from '../../src/controller/cluster/maintenance/detached-command.ts';
+import { parseSavedPlan } from '../../src/controller/cluster/plan/saved-plan.ts';
+import { findLastFailedHosts } from '../../src/controller/cluster/run-history.ts';
+import { readPreferences } from '../../src/controller/commands/top/preferences-file.ts';
+import { HEADER_MARK, RECORD_MARK } from '../../src/controller/host/desired/managed-file.ts';
+import { agentFact } from '../../src/controller/host/facts/agent-status.ts';
+import { extractRecords, parseManagedFiles } from '../../src/controller/host/facts/managed-files.ts';
+import {
+  parseFirewallRecords,
+  parseNetworkRecords,
+  parseOriginalSysctls,
+} from '../../src/controller/host/facts/records.ts';
+import { readRuns } from '../../src/controller/output/run-log.ts';
+import { agentState } from '../../src/model/status/agent-state.ts';
+import { alert } from '../../src/model/status/alert.ts';
+import { agentEvent } from '../../src/model/status/event.ts';
+import { FakeSysctls } from '../agent/kernel/fakes/fake-sysctls.ts';
+import { firstDifference, readRecording } from '../agent/vrrp/protocol/replay-recording.ts';
+import { getFixturePath, readFixture, readFixtureLines, readJsonFixture } from './released.ts';
+
+/** A moment at which the recorded holds and drains had not expired. */
+const wall = () => 1_798_230_900_000;
+
+let folder: string;
+let journal: Journal;
+let log: string[];
+
+/** The stores work on a copy, because some of them rewrite or delete what they cannot read. */
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'lvsctl-compatibility-'));
+  cpSync(getFixturePath('director/state'), folder, { recursive: true });
+  cpSync(getFixturePath('director/run'), folder, { recursive: true });
+  log = [];
+  journal = new Journal((line) => log.push(line), wall);
+});
+
+afterEach(() => {
+  vi.unstubAllEnvs();
+  rmSync(folder, { recursive: true });
+  expect(log).toEqual([]);
+});
+
+const readStored = (name: string) => JSON.parse(readFileSync(join(folder, name), 'utf8'));
+
+describe("the agent's files", () => {
+  it('config.json', () => {
+    const { stored, error } = new ConfigStore(join(folder, 'config.json'), journal).load();
+    expect(error).toBeNull();
+    expect(stored).toMatchObject(readJsonFixture('director/state/config.json'));
+  });
+
+  it('overrides.json and removals.json', () => {
+    const overrides = readStored('overrides.json');
+    const removals = readStored('removals.json');
+    // the two files were recorded at different times: the newer tombstone cancels web3's weight
+    const { overrideSet } = new OverrideStore({ folder, journal, wall });
+    expect(overrideSet).toEqual({ overrides: overrides.slice(1), removals });
+    expect(overrideSet.overrides.map(({ realserver }) => realserver)).toEqual(['web1', 'web2']);
+  });
+
+  it('holds.json', () => {
+    const store = new HoldStore({ path: join(folder, 'holds.json'), journal, wall, isExtended: () => false });
+    expect(store.all).toEqual(readJsonFixture('director/state/holds.json'));
+    expect(store.all).toHaveLength(1);
+  });
+
+  it.each(['notified.json', 'alerted.json', 'services-notified.json'])('%s', (name) => {
+    const store = new LastNotifiedStore(join(folder, name), journal);
+    const entries = Object.entries(readStored(name));
+    expect(entries.length).toBeGreaterThan(1);
+    for (const [key, value] of entries) expect(store.get(key)).toEqual(value);
+  });
+
+  it('hmac.json', () => {
+    const paths = { hmacState: join(folder, 'hmac.json'), lastGood: join(folder, 'last-good.json') };
+    expect(readHmacState(paths)).toEqual(readStored('hmac.json'));
+  });
+
+  it('sysctls.json', () => {
+    const sysctls = new TemporarySysctls(new FakeSysctls(), journal, join(folder, 'sysctls.json'), () => undefined);
+    expect(sysctls.all).toEqual({ 'net.ipv4.vs.expire_nodest_conn': { before: '0', now: '1' } });
+  });
+
+  it('table.json, relays.json and probe-paths.json', () => {
+    expect(validate(ownershipSchema, readStored('table.json'), 'table')).toEqual(readStored('table.json'));
+    expect(validate(relaysSchema, readStored('relays.json'), 'relays')).toEqual(readStored('relays.json'));
+    expect(validate(leasesSchema, readStored('probe-paths.json'), 'paths')).toEqual(readStored('probe-paths.json'));
+  });
+
+  it('clocks.json', () => {
+    const clocks = readStored('clocks.json');
+    expect(openClockOffsetStore(join(folder, 'clocks.json')).read(clocks.atMs + 1)).toEqual(clocks);
+  });
+
+  it('spooled alerts, which are also the webhook bodies', () => {
+    const stored = readdirSync(join(folder, 'alerts')).map((name) => readStored(`alerts/${name}`).alert);
+    expect(stored).toHaveLength(3);
+    expect(new Spool({ folder: join(folder, 'alerts'), journal, wall }).pending('webhook')).toEqual(stored);
+    expect(stored.map((body) => alert.parse(body))).toEqual(stored);
+  });
+
+  it('events.jsonl', () => {
+    const stored = readFixtureLines('director/state/events.jsonl').map((line) => JSON.parse(line));
+    const events = new EventFile(join(folder, 'events.jsonl'), (message) => log.push(message)).read();
+    expect(events.map((event) => agentEvent.parse(event))).toEqual(stored);
+  });
+
+  it('exchange.key', () => {
+    const keys = new PeerSyncKeys(join(folder, 'exchange.key'), wall);
+    const hex = keys.all.map((key) => Buffer.from(key).toString('hex'));
+    expect([keys.id, ...hex]).toEqual(readFixtureLines('director/state/exchange.key'));
+  });
+
+  it('a VRRP recording, which replays with the same effects', () => {
+    const recording = readRecording(readFixture('director/recording.jsonl'));
+    expect(recording.steps.length).toBeGreaterThan(100);
+    expect(firstDifference(recording)).toBeUndefined();
+  });
+});
+
+describe("the controller's files on hosts", () => {
+  function readRecords(host: string) {
+    const names = readdirSync(getFixturePath(host));
+    const texts = Object.fromEntries(names.map((name) => [name, readFixture(`${host}/${name}`)]));
+    const markers = { header: HEADER_MARK, record: RECORD_MARK };
+    const files = parseManagedFiles(texts, names, markers);
+    for (const name of names) {
+      const body = texts[name]!.replace(/^# Managed by .*\n/m, '');
+      expect(files[name]?.managed, name).toBe(createHash('sha256').update(body).digest('hex'));
+    }
+    return extractRecords(files, markers);
+  }
+
+  it('managed files of a director', () => {
+    expect(parseOriginalSysctls(readRecords('director/managed'))).toMatchObject({
+      'net.ipv4.ip_forward': '0',
+      'net.ipv4.vs.sloppy_tcp': null,
+    });
+  });
+
+  it('managed files of a DR and TUN realserver', () => {
+    expect(parseNetworkRecords(readRecords('realservers/web2'))).toMatchObject({
+      tunnel: true,
+      vips: [
+        { device: 'lo', address: '10.77.1.100', prefixLength: 32 },
+        { device: 'tunl0', address: '10.77.1.102', prefixLength: 32 },
+      ],
+    });
+  });
+
+  it('managed files of a NAT realserver', () => {
+    expect(parseNetworkRecords(readRecords('realservers/web3')).returnRoute).toEqual({
+      rip: '10.77.2.23',
+      via: '10.77.2.1',
+      direct: ['10.77.1.11', '10.77.1.12', '10.77.2.11', '10.77.2.12'],
+    });
+  });
+
+  it('the firewall script', () => {
+    expect(parseFirewallRecords(readRecords('realservers/web1'))).toEqual([
+      { program: 'nft', table: 'inet filter', base: 'input', rule: 'ip daddr 10.77.1.100 tcp dport 80 accept' },
+    ]);
+  });
+
+  it('the release stamp', async () => {
+    const [name = '', node = '', vrrpPart] = readFixtureLines('director/release/stamp');
+    mkdirSync(join(folder, 'releases'));
+    cpSync(getFixturePath('director/release'), join(folder, 'releases', name), { recursive: true });
+    const none = join(folder, 'none');
+    const query = { root: folder, socket: none, command: none, exchangeKey: join(folder, 'exchange.key') };
+    const { stdout } = await execa('sh', ['-c', agentFact.script(query)]);
+    expect(agentFact.parse(stdout)).toMatchObject({
+      releases: [name],
+      nodes: { [node]: name },
+      vrrpParts: { [name]: vrrpPart },
+      exchangeKey: readFixtureLines('director/state/exchange.key')[0],
+    });
+  });
+
+  it('the lock holder', async () => {
+    const stdout = `lives\n${readFixture('director/run/lock-holder')}`;
+    const connection = { runScript: async () => ({ steps: [{ stdout }] }) };
+    expect(await inspectLock(connection as never)).toEqual({ shell: 'lives', holder: readStored('lock-holder') });
+  });
+
+  it("the result of a maintenance command, and the run's drain", async () => {
+    const { stdout } = await execa('sh', ['-c', POLL_SCRIPT, 'sh', getFixturePath('maintenance'), '0']);
+    expect(parseCommandStatus(stdout)).toMatchObject({ status: 3, isRunning: false, output: 'broken' });
+    const state = agentState.parse(readJsonFixture('api/state.json'));
+    expect(getDrainOwnership([state], 'web2')).toEqual({ ours: ['tunnelled'], others: [] });
+  });
+});
+
+describe("the controller's own files", () => {
+  it('a saved plan', () => {
+    const name = 'controller/saved-plan.json';
+    expect(parseSavedPlan(readFixture(name))).toEqual(readJsonFixture(name));
+  });
+
+  it('the run history', async () => {
+    const runs = getFixturePath('controller/lvsctl/runs');
+    expect(await findLastFailedHosts('compat', runs)).toEqual([]);
+    expect(await findLastFailedHosts('another', runs)).toBeNull();
+  });
+
+  it('the run logs that top shows', () => {
+    vi.stubEnv('XDG_STATE_HOME', getFixturePath('controller'));
+    const runs = readRuns();
+    expect(runs.map(({ command }) => command)).toEqual(['failover', 'apply']);
+    for (const { id, command, events } of runs) {
+      const lines = readFixtureLines(`controller/lvsctl/runs/${id}-${command}.ndjson`);
+      expect(events).toEqual(lines.map((line) => JSON.parse(line)));
+    }
+  });
+
+  it("top's preferences", () => {
+    const name = 'controller/lvsctl/top/compat.json';
+    expect(readPreferences(getFixturePath(name))).toEqual(readJsonFixture(name));
+  });
+});

@@ -1,0 +1,105 @@
+/** An agent of release 0.1.0 runs beside a newer one, so its messages must still be read, and written the same way. */
+import { createHmac } from 'node:crypto';
+import { describe, expect, it, vi } from 'vitest';
+import { VrrpClient } from '../../src/agent/failover/vrrp-client.ts';
+import { systemClock } from '../../src/agent/kernel/clock.ts';
+import { signDatagram, verifyDatagram } from '../../src/agent/peer-sync/datagram-signature.ts';
+import { parseMessage } from '../../src/agent/vrrp/process/supervisor-socket.ts';
+import { decodePeerMessage, encodePeerMessage } from '../../src/agent/wire/peer-message.ts';
+import { isSignedBy, splitTrailer } from '../../src/agent/wire/vrrp-hmac.ts';
+import { agentState } from '../../src/model/status/agent-state.ts';
+import { connectionReport } from '../../src/model/status/connection-report.ts';
+import { eventDocument } from '../../src/model/status/event.ts';
+import { applyStreamLine } from '../../src/model/status/state-stream.ts';
+import { statusDocument } from '../../src/model/status/status-document.ts';
+import { AgentFixture } from '../agent/agent-fixture.ts';
+import { readFixture, readFixtureLines, readJsonFixture } from './released.ts';
+
+const { peerSync, signedAdvertisement } = readJsonFixture('wire/datagrams.json');
+const readJsonLines = (name: string) => readFixtureLines(name).map((line) => JSON.parse(line));
+
+describe('between directors', () => {
+  it('verifies, decodes and reproduces a peer sync datagram', () => {
+    const key = Buffer.from(readFixtureLines('director/state/exchange.key')[1]!, 'hex');
+    const message = decodePeerMessage(verifyDatagram(Buffer.from(peerSync.hex, 'hex'), [key])!);
+    expect(message).toMatchObject({
+      cluster: 'compat',
+      director: 'lb1',
+      masters: ['10.77.1.100', '10.77.2.1'],
+      entries: [
+        { realserver: 'web3', service: 'app', weight: 7, owner: 'ops' },
+        { realserver: 'web1', service: 'http', weight: null },
+        { realserver: 'web2', service: 'tunnelled', weight: null },
+      ],
+    });
+    expect(Buffer.from(signDatagram(encodePeerMessage(message), key)).toString('hex')).toBe(peerSync.hex);
+  });
+
+  it('accepts the HMAC trailer of an advertisement', () => {
+    const key = Uint8Array.from({ length: 32 }, (_, index) => index);
+    const { message, trailer } = splitTrailer(Buffer.from(signedAdvertisement.hex, 'hex'), 4);
+    const signed = { message, trailer: trailer!, source: signedAdvertisement.source };
+    const hmac = (secret: Uint8Array, bytes: Uint8Array) => createHmac('sha256', secret).update(bytes).digest();
+    expect(isSignedBy(key, signed, hmac)).toBe(true);
+    expect(isSignedBy(key.toReversed(), signed, hmac)).toBe(false);
+  });
+});
+
+describe('between the supervisor and the VRRP process', () => {
+  it("accepts each of the supervisor's messages", () => {
+    const lines = readFixtureLines('wire/to-vrrp.jsonl');
+    expect(lines.map(parseMessage)).toMatchObject(lines.map((line) => JSON.parse(line)));
+  });
+
+  it("dispatches the VRRP process's reports, transitions and relay requests", async () => {
+    const sent = readJsonLines('wire/from-vrrp.jsonl');
+    const listSent = (type: string) => sent.filter((message) => message.type === type);
+    const [onReport, onTransition, onRelay] = [vi.fn(), vi.fn(), vi.fn()];
+    const fixture = new AgentFixture();
+    const vrrp = await fixture.startVrrp();
+    const client = new VrrpClient({
+      path: fixture.vrrpSocket,
+      clock: systemClock,
+      getInitialMessages: () => [],
+      onReport,
+      onTransition,
+      onRelay,
+      onFirstReport: () => {},
+      onHandOver: () => {},
+      onAlive: () => {},
+    });
+    try {
+      client.start();
+      await expect.poll(() => vrrp.connections).toBe(1);
+      vrrp.sendText(readFixture('wire/from-vrrp.jsonl'));
+      await expect.poll(() => onReport.mock.calls.flat()).toEqual(listSent('report').map(({ instances }) => instances));
+      await expect.poll(() => onTransition.mock.calls.flat()).toEqual(listSent('transition'));
+      await expect.poll(() => onRelay.mock.calls.flat()).toEqual(listSent('relay'));
+    } finally {
+      client.stop();
+      await fixture.end();
+    }
+  });
+});
+
+describe('between the agent and the controller', () => {
+  it.each([
+    ['api/state.json', agentState],
+    ['api/connections.json', connectionReport],
+    ['cli/status.json', statusDocument],
+  ])('reads %s without losing a field', (name, schema) => {
+    expect(schema.parse(readJsonFixture(name))).toMatchObject(readJsonFixture(name));
+  });
+
+  it('reads events, which have no code', () => {
+    const events = readJsonLines('cli/events.ndjson');
+    expect(events.map((event) => eventDocument.parse(event))).toEqual(events);
+  });
+
+  it('follows the state stream', () => {
+    const [first, ...patches] = readJsonLines('api/state-stream.ndjson');
+    const state = patches.reduce((before, line) => applyStreamLine(before, line), applyStreamLine(null, first));
+    expect(state.director).toBe('lb2');
+    expect(state.at).toBeGreaterThan(first.state.at);
+  });
+});
