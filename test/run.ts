@@ -1,98 +1,106 @@
 /**
- * `npm test` and `npm run test:soak`: the static checks, the build, then every kind of test in turn. The last line is
- * the count of all of them. What the machine lacks is installed first; nothing is skipped for the lack of it.
+ * `npm test` and `npm run test:soak`: installs missing packages, builds, runs the static checks and then each kind of test.
+ * Arguments select steps (`unit`, `lab`) or test files (`test/lab/handover.test.ts`). The last line gives the totals.
  */
+import { existsSync } from 'node:fs';
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { availableParallelism, tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import { execa } from 'execa';
 import { rowsOf } from './lab/lab-order.ts';
-import { type Count, countOf, type Report, sumOf } from './report.ts';
+import { addSummaries, EMPTY_SUMMARY, formatCounts, formatLists, type Summary, summarizeRun } from './summary.ts';
 
-const soak = process.argv.includes('--soak');
-const only = process.argv.slice(2).filter((word) => !word.startsWith('--'));
+const isSoak = process.argv.includes('--soak');
+const selection = process.argv.slice(2).filter((word) => word !== '--soak');
+const selectedFiles = selection.filter((word) => /\.test\.tsx?$/.test(word)).map((file) => relative('.', file));
 const seed = process.env['LVSCTL_TEST_SEED'] ?? String(Math.floor(Math.random() * 2 ** 31));
-const env = { LVSCTL_TEST_SEED: seed, LVSCTL_TEST_SOAK: soak ? '1' : '0', CI: undefined };
-/** A lab at work takes two thirds of a processor and 1.5 GiB. */
-const labs = Number(process.env['LVSCTL_TEST_LABS']) || Math.min(availableParallelism(), 4);
+const env = { LVSCTL_TEST_SEED: seed, LVSCTL_TEST_SOAK: isSoak ? '1' : '0', CI: undefined };
 
-/** One after another: machines of the lab that share two processors with anything else do not boot in time. */
-const STEPS: readonly (readonly [name: string, run: () => Promise<Count>])[] = [
-  ['packages', () => program(['node', 'vm-lab/prepare.ts'])],
-  ['build', () => program(['node', 'bin/build.ts'])],
-  ['types', () => program(['tsc'])],
-  ['lint', () => program(['biome', 'check', '--error-on-warnings', '.'])],
-  ['dead code', () => program(['knip'])],
-  ['unit', () => tests('unit')],
-  ['scenarios', () => tests('scenarios')],
-  ['netns', () => tests('netns')],
-  ['lab', () => (soak ? labsSideBySide() : tests('lab'))],
-];
+/** A busy lab needs 1.5 GiB, and two processors to keep its timers. */
+const labCount = Number(process.env['LVSCTL_TEST_LABS']) || Math.min(Math.ceil(availableParallelism() / 2), 4);
 
-async function program([file = '', ...args]: readonly string[]): Promise<Count> {
-  const { failed } = await execa(file, args, { stdio: 'inherit', reject: false, env });
-  return failed ? { passed: 0, failed: 1 } : { passed: 1, failed: 0 };
+/** The steps run in sequence: lab machines that share two processors with other work do not boot in time. */
+const STEPS: Readonly<Record<string, () => Promise<Summary>>> = {
+  packages: () => runProgram('node', 'vm-lab/prepare.ts'),
+  build: () => runProgram('node', 'bin/build.ts'),
+  types: () => runProgram('tsc'),
+  lint: () => runProgram('biome', 'check', '--error-on-warnings', '.'),
+  'dead-code': () => runProgram('knip'),
+  unit: () => runTests('unit', listSelectedFiles('unit')),
+  scenarios: () => runTests('scenarios', listSelectedFiles('scenarios')),
+  netns: () => runTests('netns', listSelectedFiles('netns')),
+  lab: () => (isSoak && selectedFiles.length === 0 ? runLabRows() : runTests('lab', listSelectedFiles('lab'))),
+};
+
+function getProject(file: string): string {
+  return /^test\/(scenarios|netns|lab)\//.exec(file)?.[1] ?? 'unit';
 }
 
-/** Hours one after another, much of it waiting. */
-async function labsSideBySide(): Promise<Count> {
+function listSelectedFiles(project: string): string[] {
+  return selectedFiles.filter((file) => getProject(file) === project);
+}
+
+function isSelected(step: string): boolean {
+  const preparesFiles = selectedFiles.length > 0 && (step === 'packages' || step === 'build');
+  return selection.length === 0 || selection.includes(step) || preparesFiles || listSelectedFiles(step).length > 0;
+}
+
+async function runProgram(program: string, ...args: string[]): Promise<Summary> {
+  const { failed, command } = await execa(program, args, { stdio: 'inherit', reject: false, env });
+  return failed ? { ...EMPTY_SUMMARY, failed: [command] } : { ...EMPTY_SUMMARY, passed: 1 };
+}
+
+/** Runs each row of lab files in a fresh lab, with up to `labCount` labs at a time. */
+async function runLabRows(): Promise<Summary> {
   const files = (await readdir('test/lab')).filter((file) => file.endsWith('.test.ts'));
   const rows = rowsOf(files.map((file) => basename(file, '.test.ts'))).values();
-  const counts: Count[] = [];
-  const lane = async (lab: string) => {
-    for (const row of rows)
-      counts.push(
-        await tests(
-          'lab',
-          row.map((name) => `test/lab/${name}.test.ts`),
-          lab,
-        ),
-      );
+  const summaries: Summary[] = [];
+  const runRemainingRows = async (lab: string) => {
+    for (const row of rows) {
+      const rowFiles = row.map((name) => `test/lab/${name}.test.ts`);
+      summaries.push(await runTests('lab', rowFiles, { LVSCTL_TEST_LAB: lab }));
+    }
   };
-  await Promise.all(Array.from({ length: labs }, (_, index) => lane(`soak-${index + 1}`)));
-  return sumOf(counts);
+  await Promise.all(Array.from({ length: labCount }, (_, index) => runRemainingRows(`soak-${index + 1}`)));
+  return addSummaries(summaries);
 }
 
-/** Runs one kind of test, or some files of it in the lab of that name; a run that ends without a report counts as a failure. */
-async function tests(project: string, files: readonly string[] = [], lab?: string): Promise<Count> {
+/** Runs one vitest project, or only the given files of it. A run that leaves no report counts as a failure. */
+async function runTests(project: string, files: readonly string[], extraEnv = {}): Promise<Summary> {
   const folder = await mkdtemp(join(tmpdir(), 'lvsctl-test-'));
   const report = join(folder, 'report.json');
+  const args = ['run', '--config', 'test/vitest.config.ts', '--project', project, ...files];
+  const runEnv = { ...env, ...extraEnv, LVSCTL_TEST_REPORT: report, LVSCTL_TEST_NAMED_FILES: String(files.length) };
   try {
-    const { exitCode } = await execa(
-      'vitest',
-      [
-        'run',
-        '--config',
-        'test/vitest.config.ts',
-        '--project',
-        project,
-        lab === undefined ? '--reporter=default' : '--reporter=verbose',
-        '--reporter=json',
-      ].concat(`--outputFile.json=${report}`, files),
-      { stdio: 'inherit', reject: false, env: lab === undefined ? env : { ...env, LVSCTL_TEST_LAB: lab } },
-    );
-    return countOf(JSON.parse(await readFile(report, 'utf8')) as Report, exitCode ?? 1);
-  } catch {
-    return { passed: 0, failed: 1 };
+    const { exitCode } = await execa('vitest', args, { stdio: 'inherit', reject: false, env: runEnv });
+    return summarizeRun(JSON.parse(await readFile(report, 'utf8')), exitCode ?? 1);
+  } catch (error) {
+    return { ...EMPTY_SUMMARY, failed: [`${project}: no test report (${error})`] };
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
 }
 
-console.log(`seed ${seed} (LVSCTL_TEST_SEED=${seed} gives the same run again)`);
-let total: Count = { passed: 0, failed: 0 };
-const lines: string[] = [];
-
-for (const [name, run] of STEPS) {
-  if (only.length > 0 && !only.includes(name)) continue;
-  console.log(`\n== ${name}`);
-  const started = performance.now();
-  const { passed, failed } = await run();
-  total = sumOf([total, { passed, failed }]);
-  const seconds = ((performance.now() - started) / 1000).toFixed(0).padStart(4);
-  lines.push(`${name.padEnd(10)} ${seconds} s  ${passed} passed, ${failed} failed`);
+const unknown = selection.filter((word) => !(word in STEPS) && !(/\.test\.tsx?$/.test(word) && existsSync(word)));
+if (unknown.length > 0) {
+  console.error(`not a step or a test file: ${unknown.join(', ')}`);
+  console.error(`The steps are ${Object.keys(STEPS).join(', ')}. A file looks like test/lab/handover.test.ts.`);
+  process.exit(5);
 }
 
-console.log(`\n${lines.join('\n')}\n`);
-console.log(`${total.passed} passed, ${total.failed} failed`);
-process.exitCode = total.failed === 0 && total.passed > 0 ? 0 : 1;
+console.log(`seed ${seed} (set LVSCTL_TEST_SEED=${seed} to repeat this run)`);
+const summaries: Summary[] = [];
+const stepLines: string[] = [];
+
+for (const [name, runStep] of Object.entries(STEPS).filter(([step]) => isSelected(step))) {
+  console.log(`\n== ${name}`);
+  const startMs = performance.now();
+  const summary = await runStep();
+  const seconds = ((performance.now() - startMs) / 1000).toFixed(0).padStart(4);
+  summaries.push(summary);
+  stepLines.push(`${name.padEnd(10)} ${seconds} s  ${formatCounts(summary)}`);
+}
+
+const total = addSummaries(summaries);
+console.log(['', ...stepLines, '', ...formatLists(total), '', formatCounts(total)].join('\n'));
+process.exitCode = total.failed.length === 0 && total.passed > 0 ? 0 : 1;

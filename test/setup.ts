@@ -1,4 +1,4 @@
-/** Every property test of a run draws from one seed, printed by the runner, so that a failure can be had again. */
+/** All property tests of a run use one seed, which the runner prints so that a failure can be reproduced. */
 import fc from 'fast-check';
 import { inject } from 'vitest';
 

@@ -1,0 +1,44 @@
+import { expect, it } from 'vitest';
+import { type FileResult, formatCounts, formatLists, summarizeRun, type TestResult } from './summary.ts';
+
+function result(state: TestResult['state'], change: Partial<TestResult> = {}): TestResult {
+  return { title: state, state, mayRetry: false, wasRetried: false, retryReason: null, ...change };
+}
+
+function file(hasFailed: boolean, ...states: TestResult['state'][]): FileResult {
+  return { file: 'a.test.ts', hasFailed, tests: states.map((state) => result(state)) };
+}
+
+it.each<[string, FileResult[], number, string]>([
+  ['passing tests', [file(false, 'passed', 'passed', 'skipped')], 0, '2 passed, 0 failed, 1 skipped'],
+  ['failing tests', [file(true, 'failed', 'passed', 'failed')], 1, '1 passed, 2 failed, 0 skipped'],
+  ['a file that could not be loaded', [file(true), file(false, 'passed')], 1, '1 passed, 1 failed, 0 skipped'],
+  ['a hook that fails before its tests', [file(true, 'skipped', 'passed')], 1, '1 passed, 1 failed, 1 skipped'],
+  ['a hook that fails after its tests', [file(true, 'passed')], 1, '1 passed, 1 failed, 0 skipped'],
+  [
+    "a failing hook beside another file's failing test",
+    [file(true, 'skipped'), file(true, 'failed'), file(true)],
+    1,
+    '0 passed, 3 failed, 1 skipped',
+  ],
+  ['an error outside all tests', [file(false, 'passed')], 1, '1 passed, 1 failed, 0 skipped'],
+])('counts %s', (_what, files, exitCode, counts) => {
+  expect(formatCounts(summarizeRun(files, exitCode))).toBe(counts);
+});
+
+it('lists skipped tests, and retried tests with their reason', () => {
+  const retried = result('passed', { mayRetry: true, wasRetried: true, retryReason: 'asserts a timer' });
+  const summary = summarizeRun([{ ...file(false), tests: [result('skipped'), retried] }], 0);
+  expect(formatLists(summary)).toEqual([
+    'Skipped: 1',
+    '  a.test.ts > skipped',
+    'Retried: 1',
+    '  a.test.ts > passed (asserts a timer)',
+    'Failed: none',
+  ]);
+});
+
+it('fails a test that allows a retry without a reason', () => {
+  const summary = summarizeRun([{ ...file(false), tests: [result('passed', { mayRetry: true })] }], 0);
+  expect(summary).toMatchObject({ passed: 0, failed: [expect.stringContaining('without a reason')] });
+});

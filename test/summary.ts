@@ -1,0 +1,70 @@
+/** Adds up test results, and lists the tests that failed, were skipped or needed a retry. */
+
+export interface TestResult {
+  readonly title: string;
+  readonly state: 'passed' | 'failed' | 'skipped' | 'pending';
+  readonly mayRetry: boolean;
+  readonly wasRetried: boolean;
+  readonly retryReason: string | null;
+}
+
+export interface FileResult {
+  readonly file: string;
+  readonly hasFailed: boolean;
+  readonly tests: readonly TestResult[];
+}
+
+/** The lists hold one line per test. */
+export interface Summary {
+  readonly passed: number;
+  readonly failed: readonly string[];
+  readonly skipped: readonly string[];
+  readonly retried: readonly string[];
+}
+
+export const EMPTY_SUMMARY: Summary = { passed: 0, failed: [], skipped: [], retried: [] };
+
+export function addSummaries(summaries: readonly Summary[]): Summary {
+  return {
+    passed: summaries.reduce((total, { passed }) => total + passed, 0),
+    failed: summaries.flatMap(({ failed }) => failed),
+    skipped: summaries.flatMap(({ skipped }) => skipped),
+    retried: summaries.flatMap(({ retried }) => retried),
+  };
+}
+
+/** A file or a run that fails without a failed test (a load error, a hook, an unhandled error) counts as one failure. */
+export function summarizeRun(files: readonly FileResult[], exitCode: number): Summary {
+  const summary = addSummaries(files.map(summarizeFile));
+  if (exitCode === 0 || summary.failed.length > 0) return summary;
+  return { ...summary, failed: [`vitest exited with code ${exitCode}`] };
+}
+
+function summarizeFile({ file, hasFailed, tests }: FileResult): Summary {
+  const summary = addSummaries(tests.map((test) => summarizeTest(file, test)));
+  return hasFailed && summary.failed.length === 0 ? { ...summary, failed: [file] } : summary;
+}
+
+function summarizeTest(file: string, { title, state, mayRetry, wasRetried, retryReason }: TestResult): Summary {
+  const name = `${file} > ${title}`;
+  if (mayRetry && retryReason === null) {
+    return { ...EMPTY_SUMMARY, failed: [`${name} (allows a retry without a reason; use retryBecause)`] };
+  }
+  return {
+    passed: state === 'passed' ? 1 : 0,
+    failed: state === 'failed' ? [name] : [],
+    skipped: state === 'skipped' || state === 'pending' ? [name] : [],
+    retried: wasRetried ? [`${name} (${retryReason})`] : [],
+  };
+}
+
+export function formatCounts({ passed, failed, skipped }: Summary): string {
+  return `${passed} passed, ${failed.length} failed, ${skipped.length} skipped`;
+}
+
+export function formatLists({ skipped, retried, failed }: Summary): string[] {
+  return Object.entries({ Skipped: skipped, Retried: retried, Failed: failed }).flatMap(([heading, names]) => [
+    `${heading}: ${names.length === 0 ? 'none' : names.length}`,
+    ...names.map((name) => `  ${name}`),
+  ]);
+}
