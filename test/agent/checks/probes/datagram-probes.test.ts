@@ -35,7 +35,7 @@ describe('udp', () => {
       return [hex('323334')];
     };
     expect(await runProbe(check('3233'), answer)).toMatchObject({ ok: true });
-    expect(seen.map((uint8Array) => Buffer.from(uint8Array).toString('hex'))).toEqual(['3031']);
+    expect(seen.map((request) => Buffer.from(request).toString('hex'))).toEqual(['3031']);
   });
 
   it.each<[string, string | null, FakeAnswer]>([
@@ -114,87 +114,74 @@ describe('dns', () => {
     buildCheck({ kind: 'dns', name: 'WWW.example.', type, expect: wanted }, FAST);
 
   it.each<[string, string, string | null, (request: Uint8Array) => Uint8Array[]]>([
-    ['an answer', 'A', null, (uint8Array) => [dnsAnswer(uint8Array, '8180', A('c0000201'))]],
-    ['an empty answer without an error', 'A', null, (uint8Array) => [dnsAnswer(uint8Array, '8180')]],
-    ['a truncated answer', 'A', null, (uint8Array) => [dnsAnswer(uint8Array, '8380')]],
-    ['the address', 'A', '192.0.2.1', (uint8Array) => [dnsAnswer(uint8Array, '8180', A('c0000207'), A('c0000201'))]],
-    [
-      'the address after a CNAME',
-      'A',
-      '192.0.2.1',
-      (uint8Array) => [dnsAnswer(uint8Array, '8180', CNAME, A('c0000201'))],
-    ],
-    [
-      'the address in a truncated answer',
-      'A',
-      '192.0.2.1',
-      (uint8Array) => [dnsAnswer(uint8Array, '8380', A('c0000201'))],
-    ],
-    ['a name in different letter case', 'CNAME', 'Example.', (uint8Array) => [dnsAnswer(uint8Array, '8180', CNAME)]],
+    ['an answer', 'A', null, (request) => [dnsAnswer(request, '8180', A('c0000201'))]],
+    ['an empty answer without an error', 'A', null, (request) => [dnsAnswer(request, '8180')]],
+    ['a truncated answer', 'A', null, (request) => [dnsAnswer(request, '8380')]],
+    ['the address', 'A', '192.0.2.1', (request) => [dnsAnswer(request, '8180', A('c0000207'), A('c0000201'))]],
+    ['the address after a CNAME', 'A', '192.0.2.1', (request) => [dnsAnswer(request, '8180', CNAME, A('c0000201'))]],
+    ['the address in a truncated answer', 'A', '192.0.2.1', (request) => [dnsAnswer(request, '8380', A('c0000201'))]],
+    ['a name in different letter case', 'CNAME', 'Example.', (request) => [dnsAnswer(request, '8180', CNAME)]],
     ['a name with zone file escapes', 'PTR', 'a\\.b\\\\c.example', (query) => [dnsAnswer(query, '8180', PTR)]],
-    ['a field of an MX', 'MX', 'mail.example', (uint8Array) => [dnsAnswer(uint8Array, '8180', MX)]],
-    ['all fields of an MX', 'MX', '10  MAIL.example.', (uint8Array) => [dnsAnswer(uint8Array, '8180', MX)]],
-    ['an answer after a junk datagram', 'A', null, (uint8Array) => [hex('00'), dnsAnswer(uint8Array, '8180')]],
+    ['a field of an MX', 'MX', 'mail.example', (request) => [dnsAnswer(request, '8180', MX)]],
+    ['all fields of an MX', 'MX', '10  MAIL.example.', (request) => [dnsAnswer(request, '8180', MX)]],
+    ['an answer after a junk datagram', 'A', null, (request) => [hex('00'), dnsAnswer(request, '8180')]],
     [
       'an answer after a corrupt datagram with another ID',
       'A',
       null,
-      (uint8Array) => [Uint8Array.from([~uint8Array[0]! & 0xff, 1, 2]), dnsAnswer(uint8Array, '8180')],
+      (request) => [Uint8Array.from([~request[0]! & 0xff, 1, 2]), dnsAnswer(request, '8180')],
     ],
-    ['a TXT record with several strings', 'TXT', 'ab', (uint8Array) => [dnsAnswer(uint8Array, '8180', TXT)]],
+    ['a TXT record with several strings', 'TXT', 'ab', (request) => [dnsAnswer(request, '8180', TXT)]],
     [
       'an answer after the response to another query',
       'A',
       null,
-      (uint8Array) => [
-        dnsAnswer(Uint8Array.from(uint8Array).fill(~uint8Array[0]!, 0, 1), '8182'),
-        dnsAnswer(uint8Array, '8180'),
-      ],
+      (request) => [dnsAnswer(Uint8Array.from(request).fill(~request[0]!, 0, 1), '8182'), dnsAnswer(request, '8180')],
     ],
   ])('passes %s', async (_title, type, wanted, answer) => {
     expect(await runProbe(check(type, wanted), answer)).toMatchObject({ ok: true });
   });
 
   it.each<[string, string, string | null, (request: Uint8Array) => FakeAnswer, RegExp]>([
-    ['NXDOMAIN', 'A', null, (uint8Array) => [dnsAnswer(uint8Array, '8183')], /^127\.0\.0\.1:5353 answered NXDOMAIN$/],
-    ['SERVFAIL', 'A', null, (uint8Array) => [dnsAnswer(uint8Array, '8182')], /answered SERVFAIL$/],
-    ['REFUSED', 'A', null, (uint8Array) => [dnsAnswer(uint8Array, '8185')], /answered REFUSED$/],
-    ['FORMERR without the question', 'A', null, (uint8Array) => [formerr(uint8Array)], /answered FORMERR$/],
+    ['NXDOMAIN', 'A', null, (request) => [dnsAnswer(request, '8183')], /^127\.0\.0\.1:5353 answered NXDOMAIN$/],
+    ['SERVFAIL', 'A', null, (request) => [dnsAnswer(request, '8182')], /answered SERVFAIL$/],
+    ['REFUSED', 'A', null, (request) => [dnsAnswer(request, '8185')], /answered REFUSED$/],
+    ['FORMERR without the question', 'A', null, (request) => [formerr(request)], /answered FORMERR$/],
     [
       'an unknown response code',
       'A',
       null,
-      (uint8Array) => [dnsAnswer(uint8Array, '8189')],
+      (request) => [dnsAnswer(request, '8189')],
       /answered with response code 9$/,
     ],
     [
       'another address',
       'A',
       '192.0.2.1',
-      (uint8Array) => [dnsAnswer(uint8Array, '8180', A('c0000207'))],
+      (request) => [dnsAnswer(request, '8180', A('c0000207'))],
       /answered A 192\.0\.2\.7, expected 192\.0\.2\.1$/,
     ],
     [
       'many other addresses',
       'A',
       '192.0.2.1',
-      (uint8Array) => [dnsAnswer(uint8Array, '8180', ...['02', '03', '04', '05'].map((last) => A(`c00002${last}`)))],
+      (request) => [dnsAnswer(request, '8180', ...['02', '03', '04', '05'].map((last) => A(`c00002${last}`)))],
       /answered A 192\.0\.2\.2, 192\.0\.2\.3, 192\.0\.2\.4, …, expected/,
     ],
     [
       'no address',
       'A',
       '192.0.2.1',
-      (uint8Array) => [dnsAnswer(uint8Array, '8180', CNAME)],
+      (request) => [dnsAnswer(request, '8180', CNAME)],
       /without a record of type A, expected/,
     ],
     ['a timeout', 'A', null, () => [], /did not answer within 100 ms$/],
-    ['a malformed response', 'A', null, (uint8Array) => [uint8Array.subarray(0, 5)], /sent a malformed response: /],
+    ['a malformed response', 'A', null, (request) => [request.subarray(0, 5)], /sent a malformed response: /],
     [
       'an echo of the query',
       'A',
       null,
-      (uint8Array) => [uint8Array],
+      (request) => [request],
       /within 100 ms \(received only responses to other queries\)$/,
     ],
     ['another id', 'A', null, otherId, /within 100 ms \(received only responses to other queries\)$/],
@@ -222,9 +209,9 @@ describe('dns', () => {
 
   it('uses a random ID for each query', async () => {
     const ids = new Set<number>();
-    const answer = (uint8Array: Uint8Array) => {
-      ids.add(uint8Array[0]! * 256 + uint8Array[1]!);
-      return [dnsAnswer(uint8Array, '8180')];
+    const answer = (request: Uint8Array) => {
+      ids.add(request[0]! * 256 + request[1]!);
+      return [dnsAnswer(request, '8180')];
     };
     for (let count = 0; count < 20; count++) await runProbe(check(), answer);
     expect(ids.size).toBeGreaterThan(15);
@@ -233,7 +220,7 @@ describe('dns', () => {
   describe('retries over TCP after a truncated response', () => {
     const servers = new LoopbackServers();
     afterEach(() => servers.close());
-    const truncated = (uint8Array: Uint8Array) => [dnsAnswer(uint8Array, '8380')];
+    const truncated = (request: Uint8Array) => [dnsAnswer(request, '8380')];
     const overTcp = async (behave: (socket: Socket, question: Uint8Array) => void) => {
       const server = createServer((socket) => {
         servers.track(socket);
@@ -259,11 +246,11 @@ describe('dns', () => {
     it.each<[string, (socket: Socket, question: Uint8Array) => void, RegExp]>([
       [
         'the response is for another query',
-        (socket, uint8Array) =>
+        (socket, request) =>
           socket.write(
             framed(
               dnsAnswer(
-                uint8Array.map((byte) => ~byte),
+                request.map((byte) => ~byte),
                 '8180',
               ),
             ),
@@ -272,7 +259,7 @@ describe('dns', () => {
       ],
       [
         'the expected record is missing',
-        (socket, uint8Array) => socket.write(framed(dnsAnswer(uint8Array, '8180'))),
+        (socket, request) => socket.write(framed(dnsAnswer(request, '8180'))),
         /without a record of type A/,
       ],
       [
@@ -322,12 +309,12 @@ describe('ping', () => {
     ['a timeout', () => [], /^127\.0\.0\.1 did not answer within 100 ms$/],
     [
       'replies to other pings',
-      (uint8Array) => [reply(Uint8Array.from(uint8Array).fill(1, 20, 40))],
+      (request) => [reply(Uint8Array.from(request).fill(1, 20, 40))],
       /did not answer within 100 ms$/,
     ],
     [
       'a damaged reply',
-      (uint8Array) => [Uint8Array.from(reply(uint8Array)).fill(7, 30, 31)],
+      (request) => [Uint8Array.from(reply(request)).fill(7, 30, 31)],
       /did not answer within 100 ms$/,
     ],
     ['an unreachable host', () => 'EHOSTUNREACH', /^127\.0\.0\.1 is unreachable: /],

@@ -28,7 +28,7 @@ export class FakeProbeSockets implements ProbeSockets {
           onError(answer, false);
           return;
         }
-        for (const uint8Array of answer) setImmediate(() => isOpen && onData(uint8Array));
+        for (const datagram of answer) setImmediate(() => isOpen && onData(datagram));
       },
       close: () => {
         isOpen = false;
