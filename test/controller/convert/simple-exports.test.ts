@@ -14,7 +14,7 @@ const TOPOLOGIES = resolve(import.meta.dirname, '../../../inventory/topologies')
 
 function loadExample(name: string): Config {
   const loaded = loadTopology(readFileSync(resolve(TOPOLOGIES, `${name}.yaml`), 'utf8'), name, TOPOLOGIES);
-  if ('problems' in loaded) throw new Error('it does not validate');
+  if ('problems' in loaded) throw new Error('the example topology is invalid');
   return loaded.config;
 }
 

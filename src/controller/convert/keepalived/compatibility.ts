@@ -56,7 +56,7 @@ export function checkKeepalivedCompatibility(
       ...comparePriorities(config, director, topology.config),
       ...services.remarks,
       ...compareConnectionSync(config, director, topology.config, hasSync(file, include)),
-      ...(lost === 0 ? [] : [`${lost} statements of keepalived.conf are not carried; lvsctl import names them`]),
+      ...(lost === 0 ? [] : [`keepalived.conf has ${lost} unsupported ${lost === 1 ? 'statement' : 'statements'}; run \`lvsctl import\` for details`]),
     ],
   };
 }
@@ -74,7 +74,7 @@ function compareInstances(config: Config, director: string, theirs: Config): str
   const ours = listDirectorInstances(config, director);
   const unknown = theirs.instances.filter((instance) => !ours.some(matchesRouter(instance)));
   return [
-    ...unknown.map(({ name, vrid }) => `keepalived runs VRID ${vrid} (${name}), and the topology has no such instance`),
+    ...unknown.map(({ name, vrid }) => `keepalived runs VRID ${vrid} (${name}), but the topology has no such instance`),
     ...ours.flatMap((item) => {
       const counterpart = theirs.instances.find(matchesRouter(item));
       if (counterpart === undefined) return [`keepalived does not run VRID ${item.vrid} (${item.name})`];
@@ -95,7 +95,7 @@ function compareInstance(config: Config, director: string, theirs: InstanceConfi
     ...(checksum ? [`checksum ${theirs.checksum} → ${ours.checksum}`] : []),
     ...compareLists('VIPs', listVips(theirs), listVips(ours)),
     ...(ours.transport === 'unicast'
-      ? compareLists('other speakers', listUnknownPeers(config, theirs), listUnknownPeers(config, ours))
+      ? compareLists('unmanaged peers', listUnknownPeers(config, theirs), listUnknownPeers(config, ours))
       : []),
   ];
 }
@@ -135,10 +135,10 @@ function compareHmac(config: Config, director: string, theirs: Config): string[]
   const signed = theirs.instances.filter(({ hmac }) => hmac !== null);
   const signs = listDirectorInstances(config, director).filter(({ hmac }) => hmac !== null && hmac.mode !== 'receive');
   return [
-    ...signed.map(({ name }) => `${name}: keepalived signs (auth_hmac); take it out on all directors first`),
+    ...signed.map(({ name }) => `${name}: keepalived signs its advertisements; remove auth_hmac on all directors first`),
     ...signs.map(
       ({ name, hmac }) =>
-        `${name}: hmac with mode: ${hmac?.mode} is not for keepalived; leave \`hmac\` out, or write mode: receive, until all directors run lvs-agent`,
+        `${name}: \`hmac\` with mode: ${hmac?.mode} is not compatible with keepalived; remove \`hmac\` or set mode: receive until all directors run lvs-agent`,
     ),
   ];
 }
@@ -166,15 +166,15 @@ function hasSync(file: SourceFile, include: IncludeResolver): boolean {
 /** Both sides use the kernel's sync daemons, so connection sync works if their settings match. */
 function compareConnectionSync(config: Config, director: string, theirs: Config, hasSyncDaemon: boolean): string[] {
   if (config.services.length === 0 || config.directors.length < 2) return [];
-  const CONSEQUENCE = 'whoever takes over knows none of the connections, and they are cut';
+  const CONSEQUENCE = 'open connections will be dropped at a failover';
   if (!config.sync.enabled) return [`\`sync.enabled\` is false: ${CONSEQUENCE}`];
-  if (!hasSyncDaemon) return [`keepalived syncs no connections (there is no lvs_sync_daemon): ${CONSEQUENCE}`];
+  if (!hasSyncDaemon) return [`keepalived does not sync connections (no lvs_sync_daemon): ${CONSEQUENCE}`];
   const dips = config.directors.find(({ name }) => name === director)?.dips ?? [];
   const describeSync = ({ sync }: Config): string =>
     `${sync.interface ?? dips.at(-1)?.interface}, id ${sync.id}, ${sync.group}:${sync.port}`;
   return describeSync(theirs) === describeSync(config)
     ? []
-    : [`connection sync: ${describeSync(theirs)} → ${describeSync(config)}; ${CONSEQUENCE}`];
+    : [`connection sync settings differ: ${describeSync(theirs)} → ${describeSync(config)}; ${CONSEQUENCE}`];
 }
 
 function compareServices(
@@ -192,7 +192,7 @@ function compareServices(
       listed.add(key);
       const ours = config.services.find((service) => listServiceKeys(service).includes(key));
       if (ours === undefined) {
-        differences.push(`keepalived balances ${key}, and the topology has no such service`);
+        differences.push(`keepalived balances ${key}, but the topology has no such service`);
         continue;
       }
       if (mode?.kind === 'value' && mode.value !== ours.mode)

@@ -36,7 +36,7 @@ describe('a topology imported from two keepalived.conf files', () => {
       'VRID',
       'virtual_router_id 51',
       'virtual_router_id 52',
-      'keepalived runs VRID 52 (shop), and the topology has no such instance',
+      'keepalived runs VRID 52 (shop), but the topology has no such instance',
     ],
     ['version', 'state ', 'version 3\nstate ', 'shop: version 3 → 2'],
     ['interval', 'advert_int 1', 'advert_int 2', 'shop: interval 2000 ms → 1000 ms'],
@@ -55,19 +55,19 @@ describe('a topology imported from two keepalived.conf files', () => {
       'service',
       '10.77.1.100 80',
       '10.77.1.100 81',
-      'keepalived balances 10.77.1.100:81, and the topology has no such service',
+      'keepalived balances 10.77.1.100:81, but the topology has no such service',
     ],
     [
       'mark',
       'virtual_server 10.77.1.100 80',
       'virtual_server fwmark 6',
-      'keepalived balances mark 6, and the topology has no such service',
+      'keepalived balances mark 6, but the topology has no such service',
     ],
     [
-      'readable text',
+      'syntax (unsupported parameter)',
       'priority 110',
       'priority ${PRIO}',
-      'keepalived.conf:12: priority ${PRIO}: a parameter ($NAME) is not read; write out what it stands for',
+      'keepalived.conf:12: priority ${PRIO}: parameters ($NAME) are not supported; expand this line by hand and try again',
     ],
   ])('is incompatible after a change of: %s', (_what, from, to, difference) => {
     const { speech, services } = compare('lb1', (same) => same.replace(from, to));
@@ -76,7 +76,7 @@ describe('a topology imported from two keepalived.conf files', () => {
 
   it.each<[string, RegExp | string, string, string]>([
     ['priority', 'priority 110', 'priority 120', 'shop: priority 120 → 110'],
-    ['pre-emption', 'state MASTER', 'nopreempt', 'shop: preempt false → true'],
+    ['preemption', 'state MASTER', 'nopreempt', 'shop: preempt false → true'],
     [
       'realservers',
       'real_server 10.77.1.21',
@@ -87,19 +87,19 @@ describe('a topology imported from two keepalived.conf files', () => {
       'sync',
       'id 51',
       'id 7',
-      'connection sync: eth1, id 7, 224.0.0.81:8848 → eth1, id 51, 224.0.0.81:8848; whoever takes over knows none of the connections, and they are cut',
+      'connection sync settings differ: eth1, id 7, 224.0.0.81:8848 → eth1, id 51, 224.0.0.81:8848; open connections will be dropped at a failover',
     ],
     [
       'sync daemon',
       /lvs_sync_daemon.*/,
       '',
-      'keepalived syncs no connections (there is no lvs_sync_daemon): whoever takes over knows none of the connections, and they are cut',
+      'keepalived does not sync connections (no lvs_sync_daemon): open connections will be dropped at a failover',
     ],
     [
       'statement',
       'delay_loop 2',
       'delay_loop 2\nha_suspend',
-      '1 statements of keepalived.conf are not carried; lvsctl import names them',
+      'keepalived.conf has 1 unsupported statement; run `lvsctl import` for details',
     ],
   ])('stays compatible, with a notice, after a change of: %s', (_what, from, to, remark) => {
     expect(compare('lb1', (same) => same.replace(from, to))).toEqual({ speech: [], services: [], remarks: [remark] });
@@ -115,14 +115,14 @@ describe('a topology imported from two keepalived.conf files', () => {
     const signing = { ...config, instances: config.instances.map((instance) => ({ ...instance, hmac })) };
     const { speech } = compare('lb1', undefined, signing);
     expect(speech).toHaveLength(count);
-    if (count > 0) expect(speech[0]).toMatch(/^shop: hmac with mode: \w+ is not for keepalived; /);
+    if (count > 0) expect(speech[0]).toMatch(/^shop: `hmac` with mode: \w+ is not compatible with keepalived; /);
   });
 
   it('is incompatible if keepalived signs its advertisements', () => {
     const signing = (text: string) =>
       text.replace('advert_int 1', `advert_int 1\nauth_hmac {\nkey 1 hex:${'5e'.repeat(32)}\nmode enforce\n}`);
     const { speech } = compare('lb1', signing);
-    expect(speech).toContain('shop: keepalived signs (auth_hmac); take it out on all directors first');
+    expect(speech).toContain('shop: keepalived signs its advertisements; remove auth_hmac on all directors first');
   });
 
   it('reports an instance that keepalived does not run', () => {

@@ -97,10 +97,10 @@ describe('importKeepalived', () => {
   });
 
   it.each([
-    ['blocks within blocks', 'a {\n'.repeat(2_000)],
-    ['a line without an end', 'a '.repeat(500_000)],
+    ['deeply nested blocks', 'a {\n'.repeat(2_000)],
+    ['a very long line', 'a '.repeat(500_000)],
     ['backslashes', 'a \\\n'.repeat(50_000)],
     ['quotes', '"'.repeat(60_000)],
-    ['ends of blocks', '}\n'.repeat(2_000)],
+    ['unmatched closing braces', '}\n'.repeat(2_000)],
   ])('survives %s', (_name, text) => expectTopologyOrErrors(text));
 });

@@ -97,7 +97,7 @@ virtual_server 10.0.0.9 80 {
 
   it('reports that remcsum is not imported', () => {
     expect(formatNotes(importText(server(' type gue port 6080 remcsum')))).toContain(
-      'lost: k.conf:7: remcsum: a checksum that the inner packet makes up for',
+      'lost: k.conf:7: remcsum: lvsctl does not support remote checksum offload',
     );
   });
 });
@@ -126,21 +126,21 @@ describe('signed advertisements', () => {
   it('are skipped with a note if no key is active', () => {
     const result = importText(signed(`key 1 hex:${HEX}\nactive_key 2`));
     expect(result.topology?.config.instances[0]?.hmac).toBeNull();
-    expect(formatNotes(result)).toContain('lost: k.conf:5: auth_hmac { … }: it has no active key');
+    expect(formatNotes(result)).toContain('lost: k.conf:5: auth_hmac { … }: the block has no active key');
   });
 });
 
 describe('preprocessor syntax and syntax errors', () => {
   it.each([
-    ['@main priority 100', 'a condition (@) depends on the host; write out what it stands for'],
-    ['$A=1', 'a definition ($NAME=) is not read; write out what it stands for'],
-    ['priority ${PRIO}', 'a parameter ($NAME) is not read; write out what it stands for'],
-    ['~SEQ(n, 1, 3) x $n', 'a sequence (~SEQ, ~LST) is not read; write out what it stands for'],
+    ['@main priority 100', 'conditional lines (@) are not supported; expand this line by hand and try again'],
+    ['$A=1', 'parameter definitions ($NAME=) are not supported; expand this line by hand and try again'],
+    ['priority ${PRIO}', 'parameters ($NAME) are not supported; expand this line by hand and try again'],
+    ['~SEQ(n, 1, 3) x $n', 'sequences (~SEQ, ~LST) are not supported; expand this line by hand and try again'],
     ['include missing.conf', 'there is no such file'],
-    ['notify "unended', 'a quote has no end'],
-    ['a {', 'the block that begins here has no end'],
-    ['}', 'no block is open here'],
-    ['{', 'nothing is named before the brace'],
+    ['notify "unended', 'missing closing quote'],
+    ['a {', 'this block has no closing brace'],
+    ['}', 'the closing brace has no matching opening brace'],
+    ['{', 'the opening brace has no keyword before it'],
   ])('%s is rejected with its line number', (line, why) => {
     const { topology, notes } = importText(`# a comment\n${line}\n`);
     expect(topology).toBeNull();
@@ -153,7 +153,7 @@ describe('preprocessor syntax and syntax errors', () => {
     const text = 'include again\n';
     const { topology, notes } = importText(text, { include: () => [{ name: 'again', text }] });
     expect(topology).toBeNull();
-    expect(notes[0]?.why).toBe('files include each other too deep');
+    expect(notes[0]?.why).toBe('includes are nested too deeply');
   });
 });
 

@@ -31,11 +31,11 @@ export function buildCheckerBlock(
   unsupported: UnsupportedSettings,
 ): readonly ConfNode[] {
   const { path } = context;
-  unsupported.addIf(check.target.via === 'vip', path, 'via: vip: keepalived asks the RIP, whatever clients get');
+  unsupported.addIf(check.target.via === 'vip', path, "via: vip is not supported; keepalived probes the realserver's own address");
   unsupported.addIf(
     check.timing.rise > DEFAULT_RISE,
     path,
-    'rise: keepalived takes a realserver back after one success',
+    'rise is not supported; keepalived marks a realserver up after one successful check',
   );
   const lines = [...buildTargetLines(check, context), ...buildTimingLines(check.timing, context.timing)];
   switch (check.kind) {
@@ -48,15 +48,15 @@ export function buildCheckerBlock(
       return [['HTTP_GET', [['url', buildUrlLines(check)], ...lines]]];
     case 'https':
       reportHttpOptions(check, path, unsupported);
-      unsupported.addIf(check.verify, path, 'keepalived looks at no certificate');
-      unsupported.addIf(check.expiresWithinMs !== null, path, 'expires_within: keepalived looks at no certificate');
+      unsupported.addIf(check.verify, path, 'verify is not supported; keepalived does not verify certificates');
+      unsupported.addIf(check.expiresWithinMs !== null, path, 'expires_within is not supported; keepalived does not check certificates');
       return [['SSL_GET', [['url', buildUrlLines(check)], ...includeIf(check.sni !== null, 'enable_sni'), ...lines]]];
     case 'smtp':
       return [
         ['SMTP_CHECK', [...includeIf(check.helo !== null, `helo_name ${quoteWord(check.helo ?? '')}`), ...lines]],
       ];
     case 'dns':
-      unsupported.addIf(check.expect !== null, path, 'expect: keepalived does not look at what a DNS server answers');
+      unsupported.addIf(check.expect !== null, path, 'expect is not supported; keepalived does not check the content of DNS responses');
       return [['DNS_CHECK', [`type ${check.type}`, `name ${quoteWord(check.name)}`, ...lines]]];
     case 'udp':
       return [
@@ -65,7 +65,7 @@ export function buildCheckerBlock(
     case 'script':
       return buildMiscCheckBlock(check, path, unsupported);
     case 'file':
-      unsupported.add(path, `file ${check.path}: a file counts by the number in it in keepalived (FILE_CHECK)`);
+      unsupported.add(path, `the file check of ${check.path} is not exported; keepalived's FILE_CHECK reads a number from the file instead of testing that it exists`);
       return [];
   }
 }
@@ -118,7 +118,7 @@ function reportHttpOptions(
   path: string,
   unsupported: UnsupportedSettings,
 ): void {
-  unsupported.addIf(method !== 'GET', path, `method: ${method}: keepalived asks by GET`);
-  unsupported.addIf(Object.keys(headers).length > 0, path, 'headers: keepalived sends none of its user');
-  unsupported.addIf(sha256 !== null, path, 'sha256: keepalived knows MD5 only');
+  unsupported.addIf(method !== 'GET', path, `method: ${method} is not supported; keepalived always uses GET`);
+  unsupported.addIf(Object.keys(headers).length > 0, path, 'headers is not supported; keepalived sends no custom headers');
+  unsupported.addIf(sha256 !== null, path, 'sha256 is not supported; keepalived supports only MD5 digests');
 }

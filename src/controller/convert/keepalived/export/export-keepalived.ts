@@ -87,15 +87,15 @@ function reportClusterSettings(
   secrets: string,
   unsupported: UnsupportedSettings,
 ): void {
-  unsupported.addIf(alerts.smtp !== null, 'alerts.smtp', 'write smtp_server and notification_email by hand');
-  unsupported.addIf(alerts.webhook !== null, 'alerts.webhook', 'keepalived calls no webhook: a notify command may');
+  unsupported.addIf(alerts.smtp !== null, 'alerts.smtp', 'not exported; add smtp_server and notification_email to keepalived.conf yourself');
+  unsupported.addIf(alerts.webhook !== null, 'alerts.webhook', 'keepalived does not support webhooks; call the webhook from a notify command');
   for (const { name, vips } of directors)
-    unsupported.addIf(vips.length > 0, `directors.${name}.vips`, 'addresses without VRRP are for the system to set');
+    unsupported.addIf(vips.length > 0, `directors.${name}.vips`, "static VIPs are not exported; add them to the host's network configuration");
   if (secrets === 'shown') return;
   for (const { name, authentication } of instances)
     unsupported.addIf(
       authentication !== null,
       `vrrp.${name}.authentication`,
-      'the password is left out (--secrets has it)',
+      'the password is omitted; use --secrets to include it',
     );
 }

@@ -14,7 +14,7 @@ export function buildServiceBlocks(service: ServiceConfig, unsupported: Unsuppor
   if (mark !== null) {
     unsupported.add(
       `services.${name}.fwmark`,
-      `keepalived marks no packets; mark those to ${listen.map(formatListener).join(', ')}`,
+      `keepalived does not mark packets; add firewall rules that mark the traffic to ${listen.map(formatListener).join(', ')}`,
     );
     return [buildVirtualServerBlock(`fwmark ${mark}`, service, listen[0], unsupported)];
   }
@@ -22,7 +22,7 @@ export function buildServiceBlocks(service: ServiceConfig, unsupported: Unsuppor
   unsupported.addIf(
     ports.size > 1,
     `services.${name}.listen`,
-    'keepalived has one virtual_server a port, each with its checks',
+    'exported as one virtual_server per port, each with its own checks',
   );
   return [...ports.values()].flatMap((listeners, index) => {
     const [first] = listeners;
@@ -142,13 +142,13 @@ function buildRealServerBlock(
 function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedSettings): void {
   const { name, slowStartMs, onFail, sorry, onlyWhenMaster, drain } = service;
   const path = `services.${name}`;
-  unsupported.addIf(slowStartMs > 0, `${path}.slow_start`, 'keepalived gives a realserver its whole weight at once');
-  unsupported.addIf(onFail.afterMs > 0, `${path}.on_fail.after`, 'keepalived acts at once');
-  unsupported.addIf(onlyWhenMaster, `${path}.only_when_master`, 'keepalived has ha_suspend, which goes by the VIP');
+  unsupported.addIf(slowStartMs > 0, `${path}.slow_start`, 'not supported; keepalived gives a realserver its full weight immediately');
+  unsupported.addIf(onFail.afterMs > 0, `${path}.on_fail.after`, 'not supported; keepalived handles a failed realserver without a delay');
+  unsupported.addIf(onlyWhenMaster, `${path}.only_when_master`, 'not exported; the closest keepalived option is ha_suspend, which depends on whether the VIP is present');
   unsupported.addIf(
     drain.persistent === 'wait',
     `${path}.drain`,
-    'keepalived drains nothing: it deletes what leaves the file',
+    'keepalived cannot drain; it immediately deletes a realserver that is removed from its configuration',
   );
   unsupported.addIf(
     sorry?.kind === 'host' && sorry.checks.length > 0,

@@ -143,7 +143,7 @@ function formatVip({ address, prefixLength, interface: interfaceName, label, sco
   ].join(' ');
 }
 
-const TRACK_FILE_REASON = 'a file counts by its existence in lvsctl, by the number in it in keepalived (track_file)';
+const TRACK_FILE_REASON = "not exported; keepalived's track_file reads a number from the file instead of testing that it exists";
 
 function usesPlainChecksum({ version, family, checksum }: InstanceConfig): boolean {
   return version === 3 && family === 4 && checksum === 'plain';
@@ -155,15 +155,15 @@ function reportInstanceSettings(instance: InstanceConfig, unsupported: Unsupport
   unsupported.addIf(
     usesPlainChecksum(instance),
     `${path}.checksum`,
-    'keepalived 2.2.8 and later have v3_checksum_as_v2: take the # away',
+    'requires keepalived 2.2.8 or later; uncomment v3_checksum_as_v2 in the exported file',
   );
   unsupported.addIf(
     hmac !== null,
     `${path}.hmac`,
-    'keepalived signs (auth_hmac) from 2.4.2 on; adverts go out unsigned',
+    'not exported, so advertisements will be unsigned; keepalived supports auth_hmac from version 2.4.2',
   );
-  unsupported.addIf(authentication !== null && version === 3, `${path}.authentication`, 'version 3 has none');
-  unsupported.addIf(garp.count !== garp.again, `${path}.garp.again`, 'keepalived has one number for both rounds');
-  unsupported.addIf(track.services.length > 0, `${path}.track.services`, 'keepalived tracks no services');
+  unsupported.addIf(authentication !== null && version === 3, `${path}.authentication`, 'VRRP version 3 does not support password authentication');
+  unsupported.addIf(garp.count !== garp.again, `${path}.garp.again`, 'keepalived uses the same packet count for both rounds, so `count` applies to both');
+  unsupported.addIf(track.services.length > 0, `${path}.track.services`, 'keepalived cannot track services');
   unsupported.addIf(track.files.length > 0, `${path}.track.files`, TRACK_FILE_REASON);
 }

@@ -32,15 +32,15 @@ export function parseAuthHmac(statement: Statement, notes: ImportNotes): HmacSet
     if (keyword === 'key') keys.set(first, second);
     else if (keyword === 'active_key') active = first;
     else if (keyword === 'mode' && MODES[first] !== undefined) mode = MODES[first];
-    else notes.add('lost', line.at, formatStatement(line), 'lvsctl has nothing like it');
+    else notes.add('lost', line.at, formatStatement(line), 'not supported by lvsctl');
   }
   const number = active ?? [...keys.keys()][0] ?? '';
   const key = keys.get(number);
   if (key === undefined) {
-    notes.add('lost', at, 'auth_hmac { … }', 'it has no active key');
+    notes.add('lost', at, 'auth_hmac { … }', 'the block has no active key');
     return undefined;
   }
-  if (keys.size > 1) notes.add('harmless', at, 'auth_hmac { … }', `key ${number} is carried, which is the active one`);
+  if (keys.size > 1) notes.add('harmless', at, 'auth_hmac { … }', `only the active key (${number}) is imported`);
   return { at, text: `${number} ${toHexKey(key)}`, mode };
 }
 

@@ -34,7 +34,7 @@ export function readBlock(
   }
 }
 
-const UNSUPPORTED_REASON = 'lvsctl has nothing like it';
+const UNSUPPORTED_REASON = 'not supported by lvsctl';
 
 export function formatStatement({ words, block }: Statement): string {
   return `${words.join(' ')}${block === null ? '' : ' { … }'}`;
@@ -58,13 +58,13 @@ export function parseInteger(statement: Statement, notes: ImportNotes, index = 1
 function parseNumber(statement: Statement, notes: ImportNotes, index: number, pattern: RegExp): number | undefined {
   const word = statement.words[index] ?? '';
   if (pattern.test(word)) return Number(word);
-  notes.add('lost', statement.at, formatStatement(statement), 'a number was expected');
+  notes.add('lost', statement.at, formatStatement(statement), 'expected a number');
   return undefined;
 }
 
 export function parseAddressArgument(statement: Statement, notes: ImportNotes, index = 1): Address | undefined {
   const address = parseAddress(statement.words[index] ?? '');
-  if (address === undefined) notes.add('lost', statement.at, formatStatement(statement), 'an address was expected');
+  if (address === undefined) notes.add('lost', statement.at, formatStatement(statement), 'expected an IP address');
   return address;
 }
 
@@ -88,7 +88,7 @@ export function escapeSecretSyntax(text: string): string {
 export function parseCommand(statement: Statement, notes: ImportNotes, index = 1): Tree | undefined {
   const words = splitCommand(statement.words[index] ?? '');
   if (words[0]?.startsWith('/')) return values(words.map(escapeSecretSyntax), statement.at);
-  notes.add('lost', statement.at, formatStatement(statement), 'a command begins with the absolute path of its program');
+  notes.add('lost', statement.at, formatStatement(statement), 'the command must start with the absolute path of a program');
   return undefined;
 }
 

@@ -204,7 +204,7 @@ function buildKindEntries(
       'lost',
       at,
       formatStatement(statement),
-      keyword === 'UDP_CHECK' ? 'lvsctl sends no random payload' : 'it runs nothing',
+      keyword === 'UDP_CHECK' ? 'the check has no payload, and lvsctl does not send a random one' : 'the check has no usable misc_path',
     );
     return [];
   }
@@ -218,7 +218,7 @@ function buildUrlEntries(
   notes: ImportNotes,
 ): CheckEntries[] {
   const { at } = statement;
-  if (state.urls.length === 0) notes.add('lost', at, formatStatement(statement), 'it asks for no url');
+  if (state.urls.length === 0) notes.add('lost', at, formatStatement(statement), 'the check has no url block');
   const kind = keyword === 'SSL_GET' ? 'https' : 'http';
   return state.urls.map((url) => {
     const found = new Map<string, Part>();

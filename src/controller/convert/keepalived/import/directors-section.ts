@@ -60,7 +60,7 @@ function addPlaceholderAddress(
     interfaceName,
     family === 4 ? `${PLACEHOLDER}${++placeholders.count}` : `${PLACEHOLDER_V6}${++placeholders.count}`,
   );
-  const reason = `its own address on ${interfaceName} is not in the file: say --dip ${name}:${interfaceName}=ADDRESS`;
+  const reason = `the file does not contain the director's own address on ${interfaceName}; pass --dip ${name}:${interfaceName}=ADDRESS`;
   notes.add('decide', at, `vrrp_instance ${instance}`, reason);
 }
 
@@ -71,7 +71,7 @@ function buildDirectorEntry(name: string, dips: ReadonlyMap<string, ReadonlySet<
     (address) => address.startsWith(PLACEHOLDER) || address.startsWith(PLACEHOLDER_V6),
   );
   const comment = hasPlaceholder
-    ? `DECIDE: ${name}'s own addresses; those that begin with ${PLACEHOLDER} or ${PLACEHOLDER_V6} are placeholders.`
+    ? `DECIDE: enter the real addresses of ${name}. Those that start with ${PLACEHOLDER} or ${PLACEHOLDER_V6} are placeholders.`
     : null;
   const dip = [...dips].map(([interfaceName, all]) =>
     entry(interfaceName, all.size === 1 ? ([...all][0] ?? '') : values([...all], null)),

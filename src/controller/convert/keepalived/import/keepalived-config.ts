@@ -132,7 +132,7 @@ function parseSyncDaemon({ words, at }: Statement, notes: ImportNotes): Part {
     if (kind === undefined) continue;
     const text = words[++index] ?? '';
     if (kind === 'text' || /^\d{1,6}$/.test(text)) parts.push(entry(word, kind === 'text' ? text : Number(text), at));
-    else notes.add('lost', at, `${word} ${text}`, 'a number was expected');
+    else notes.add('lost', at, `${word} ${text}`, 'expected a number');
   }
   return entry('sync', map(...parts), at);
 }
@@ -144,7 +144,7 @@ function parseTimeouts({ words, at }: Statement, notes: ImportNotes): Part[] {
     const [key, seconds = ''] = [keys[words[index] ?? ''], words[index + 1]];
     if (key !== undefined && /^\d{1,7}$/.test(seconds))
       parts.push(entry(key, formatDuration(Number(seconds) * 1000), at));
-    else notes.add('lost', at, words.slice(index, index + 2).join(' '), 'tcp, tcpfin or udp with seconds was expected');
+    else notes.add('lost', at, words.slice(index, index + 2).join(' '), 'expected tcp, tcpfin or udp, followed by a number of seconds');
   }
   return parts.length === 0 ? [] : [entry('ipvs', map(entry('timeouts', map(...parts), at)), at)];
 }

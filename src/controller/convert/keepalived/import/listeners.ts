@@ -31,7 +31,7 @@ export function resolveListeners(
   if (first !== 'group') return parseListener(statement, statement.words.slice(1), notes);
   const group = groups.get(second);
   if (group === undefined)
-    notes.add('lost', statement.at, formatStatement(statement), `there is no virtual_server_group ${second}`);
+    notes.add('lost', statement.at, formatStatement(statement), `virtual_server_group ${second} is not defined`);
   return group ?? [];
 }
 
@@ -45,7 +45,7 @@ function parseListener(statement: Statement, words: readonly string[], notes: Im
   const port = second === undefined ? 0 : Number(second);
   if (typeof addresses !== 'string' && Number.isInteger(port) && port >= 0 && port <= 65_535)
     return addresses.map((address) => ({ address, port, mark: null }));
-  const reason = typeof addresses === 'string' ? addresses : 'a port was expected';
+  const reason = typeof addresses === 'string' ? addresses : 'expected a port';
   notes.add('lost', statement.at, formatStatement(statement), reason);
   return [];
 }
@@ -56,7 +56,7 @@ function parseListener(statement: Statement, words: readonly string[], notes: Im
 function parseAddressRange(text: string): readonly Address[] | string {
   const [host = '', rest = ''] = text.split(/[-/]/, 2);
   const from = parseAddress(host);
-  if (from === undefined) return 'an address was expected';
+  if (from === undefined) return 'expected an IP address';
   if (rest === '') return [from];
   const start = addressToBigInt(from);
   const total = getFamily(from) === 4 ? 32 : 128;
@@ -65,12 +65,12 @@ function parseAddressRange(text: string): readonly Address[] | string {
     return Number.isInteger(bits) && bits >= 0 && bits <= 8 ? expandRange(from, 1 << bits) : RANGE_SIZE_REASON;
   }
   const end = parseAddress(rest) ?? parseAddress(host.replace(/[0-9a-fA-F]+$/, rest));
-  if (end === undefined || getFamily(end) !== getFamily(from)) return 'a range was expected';
+  if (end === undefined || getFamily(end) !== getFamily(from)) return 'expected an address range';
   const count = addressToBigInt(end) - start + 1n;
   return count > 0n && count <= BigInt(MAX_RANGE_SIZE) ? expandRange(from, Number(count)) : RANGE_SIZE_REASON;
 }
 
-const RANGE_SIZE_REASON = `lvsctl writes addresses out, and this range is not one of 1 to ${MAX_RANGE_SIZE}`;
+const RANGE_SIZE_REASON = `the range must contain 1 to ${MAX_RANGE_SIZE} addresses, because the topology lists each one`;
 
 function expandRange(from: Address, count: number): Address[] {
   const start = addressToBigInt(from);

@@ -94,8 +94,8 @@ export function mergeEntries(sides: readonly (readonly Part[])[], what: string, 
 
 function reportDifference(item: Part, other: Part | undefined, what: string, notes: ImportNotes): void {
   if (item.at === null) return;
-  const where = other?.at ? `not the same as in ${formatOrigin(other.at)}` : 'not in the other file';
-  notes.add('decide', item.at, `${item.key} of ${what}`, `${where}; the topology has one value for both`);
+  const where = other?.at ? `differs from ${formatOrigin(other.at)}` : 'missing from the other file';
+  notes.add('decide', item.at, `${item.key} of ${what}`, `${where}; the topology uses one value for both directors`);
 }
 
 /** Address → name of the realserver. */
@@ -141,7 +141,7 @@ export function mergeServices(
     if (first === undefined) return [];
     const name = claimUniqueName(first.name, 'service', taken);
     if (directors.length > 1 && copies.length === 1)
-      notes.add('decide', first.at, `virtual_server (${name})`, 'not in the other file; the topology has it on both');
+      notes.add('decide', first.at, `virtual_server (${name})`, 'missing from the other file; the topology puts it on both directors');
     const entriesPerFile = copies.map((service) => {
       const realservers = buildRealserverList(service, names);
       return service.destinations.length === 0

@@ -37,8 +37,8 @@ export function parseUser(statement: Statement, index: number, into: { user: Par
   if (name === undefined) return;
   into.user ??= entry('user', name, statement.at);
   if (into.user.draft.kind === 'value' && into.user.draft.value !== name)
-    notes.add('lost', statement.at, `user ${name}`, 'the commands that stand together run as one user');
-  if (group !== undefined) notes.add('lost', statement.at, `group ${group}`, "commands run with their user's groups");
+    notes.add('lost', statement.at, `user ${name}`, 'all commands of one `notify` section run as the same user; the first user is used');
+  if (group !== undefined) notes.add('lost', statement.at, `group ${group}`, 'a group cannot be set; commands run with the groups of their user');
 }
 
 export function buildNotifyEntry({ commands, user }: NotifyState): Part[] {

@@ -46,7 +46,7 @@ export function parseRealServer(
   const { at, words } = server;
   const address = parseAddress(words[1] ?? '');
   if (address === undefined) {
-    notes.add('lost', at, formatStatement(server), 'an address was expected');
+    notes.add('lost', at, formatStatement(server), 'expected an IP address');
     return undefined;
   }
   const serverPort = words[2] === undefined ? null : (parseInteger(server, notes, 2) ?? null);
@@ -100,7 +100,7 @@ function parseNotifyCommand(
       'lost',
       statement.at,
       formatStatement(statement),
-      'a service has one such command for all its realservers',
+      'lvsctl uses the same command for all realservers of a service; the first one is used',
     );
   notified[key] ??= entry(key, command, statement.at);
   parseUser(statement, 2, notified, notes);

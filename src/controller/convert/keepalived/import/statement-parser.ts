@@ -60,7 +60,7 @@ class StatementParser {
     for (let index = 0; index < lines.length; index++) {
       const at = { file: name, line: index + 1 };
       if (++this.#lineCount > MAX_LINES) {
-        if (this.#lineCount === MAX_LINES + 1) this.#notes.add('wrong', at, 'this line', 'there are too many lines');
+        if (this.#lineCount === MAX_LINES + 1) this.#notes.add('wrong', at, 'this line', 'the configuration has too many lines');
         return;
       }
       const pieces = [lines[index] ?? ''];
@@ -72,7 +72,7 @@ class StatementParser {
 
   end(): readonly Statement[] {
     for (const { at } of this.#openBlocks.slice(1)) {
-      if (at !== null) this.#notes.add('wrong', at, '{', 'the block that begins here has no end');
+      if (at !== null) this.#notes.add('wrong', at, '{', 'this block has no closing brace');
     }
     return this.#openBlocks[0]?.statements ?? [];
   }
@@ -106,7 +106,7 @@ class StatementParser {
     const owner = this.#statements.pop();
     if (owner === undefined || owner.block !== null || this.#openBlocks.length > MAX_BLOCK_DEPTH) {
       const reason =
-        this.#openBlocks.length > MAX_BLOCK_DEPTH ? 'blocks are nested too deep' : 'nothing is named before the brace';
+        this.#openBlocks.length > MAX_BLOCK_DEPTH ? 'blocks are nested too deeply' : 'the opening brace has no keyword before it';
       this.#notes.add('wrong', at, '{', reason);
       if (owner !== undefined) this.#statements.push(owner);
       this.#openBlocks.push({ statements: [], at: null });
@@ -119,23 +119,23 @@ class StatementParser {
 
   #closeBlock(at: At): void {
     if (this.#openBlocks.length > 1) this.#openBlocks.pop();
-    else this.#notes.add('wrong', at, '}', 'no block is open here');
+    else this.#notes.add('wrong', at, '}', 'the closing brace has no matching opening brace');
   }
 
   #readIncludedFiles(pattern: string, at: At, depth: number): void {
-    const files = depth < MAX_INCLUDE_DEPTH ? this.#include(pattern, at.file) : 'files include each other too deep';
+    const files = depth < MAX_INCLUDE_DEPTH ? this.#include(pattern, at.file) : 'includes are nested too deeply';
     if (typeof files === 'string') this.#notes.add('wrong', at, `include ${pattern}`, files);
     else for (const file of files) this.read(file, depth + 1);
   }
 }
 
-const EXPAND_HINT = 'write out what it stands for';
+const EXPAND_HINT = 'expand this line by hand and try again';
 
 /** Detects the preprocessor features in keepalived.conf(5), "Advanced configuration". */
 function findUnsupportedSyntax(line: string): string | undefined {
-  if (line.startsWith('@')) return `a condition (@) depends on the host; ${EXPAND_HINT}`;
-  if (/^~(SEQx?|LST)\b/.test(line)) return `a sequence (~SEQ, ~LST) is not read; ${EXPAND_HINT}`;
-  if (/^\$\w+\s*=/.test(line)) return `a definition ($NAME=) is not read; ${EXPAND_HINT}`;
-  if (/^[^#!]*\$(\{_|_|\{[A-Z])/.test(line)) return `a parameter ($NAME) is not read; ${EXPAND_HINT}`;
+  if (line.startsWith('@')) return `conditional lines (@) are not supported; ${EXPAND_HINT}`;
+  if (/^~(SEQx?|LST)\b/.test(line)) return `sequences (~SEQ, ~LST) are not supported; ${EXPAND_HINT}`;
+  if (/^\$\w+\s*=/.test(line)) return `parameter definitions ($NAME=) are not supported; ${EXPAND_HINT}`;
+  if (/^[^#!]*\$(\{_|_|\{[A-Z])/.test(line)) return `parameters ($NAME) are not supported; ${EXPAND_HINT}`;
   return undefined;
 }

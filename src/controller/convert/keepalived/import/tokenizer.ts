@@ -15,7 +15,7 @@ export function tokenizeLine(line: string): TokenizedLine | string {
   let words: string[] | null = null;
   for (const [token] of line.matchAll(TOKEN)) {
     if (/^[\s#!]/.test(token)) continue;
-    if (token === '"' || token === "'") return 'a quote has no end';
+    if (token === '"' || token === "'") return 'missing closing quote';
     if (token === '{' || token === '}') {
       parts.push(token);
       words = null;

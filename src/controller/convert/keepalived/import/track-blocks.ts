@@ -33,7 +33,7 @@ function parseTrackedItem(line: Statement, notes: ImportNotes): Part {
   const weight = rest[0] === 'weight' ? parseInteger(line, notes, 2) : undefined;
   for (const word of rest.slice(weight === undefined ? 0 : 2))
     if (!/^no_?reverse$/.test(word))
-      notes.add('lost', line.at, formatStatement(line), `lvsctl has nothing like ${word} here`);
+      notes.add('lost', line.at, formatStatement(line), `the option ${word} is not supported by lvsctl`);
   const draft =
     weight === undefined ? value(name) : map(entry('name', name, line.at), entry('weight', weight, line.at));
   return entry(name, draft as Part['draft'], line.at);

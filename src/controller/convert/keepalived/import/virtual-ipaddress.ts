@@ -11,7 +11,7 @@ export function parseVip(line: Statement, notes: ImportNotes): { draft: Tree; ad
   const [host = '', bits] = addressText.split('/');
   const address = parseAddress(host);
   if (address === undefined) {
-    notes.add('lost', line.at, formatStatement(line), 'an address was expected');
+    notes.add('lost', line.at, formatStatement(line), 'expected an IP address');
     return undefined;
   }
   const text = bits === undefined || Number(bits) === getHostPrefix(address) ? address : `${address}/${Number(bits)}`;
@@ -20,7 +20,7 @@ export function parseVip(line: Statement, notes: ImportNotes): { draft: Tree; ad
     const word = rest[index] ?? '';
     const key = VIP_KEYS[word];
     if (key !== undefined) settings.push(entry(key, escapeSecretSyntax(rest[++index] ?? ''), line.at));
-    else if (word !== 'no_track') notes.add('lost', line.at, formatStatement(line), `lvsctl has nothing like ${word}`);
+    else if (word !== 'no_track') notes.add('lost', line.at, formatStatement(line), `the option ${word} is not supported by lvsctl`);
   }
   if (settings.length === 0) return { address, draft: { kind: 'value', value: text } };
   return { address, draft: map(entry('address', text, line.at), ...settings) };

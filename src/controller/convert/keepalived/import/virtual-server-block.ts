@@ -199,7 +199,7 @@ function parseTunnel(words: readonly string[], at: At, notes: ImportNotes): Tree
   if (words[0] !== 'type') return null;
   const [, type = ''] = words;
   const port = words[words.indexOf('port') + 1];
-  if (words.includes('remcsum')) notes.add('lost', at, 'remcsum', 'a checksum that the inner packet makes up for');
+  if (words.includes('remcsum')) notes.add('lost', at, 'remcsum', 'lvsctl does not support remote checksum offload');
   return map(
     entry('type', type, at),
     words.includes('port') ? entry('port', Number(port), at) : null,
@@ -219,7 +219,7 @@ function parsePersistence(
     (before?.kind === 'map' ? before.entries.find((candidate) => candidate.key === key) : undefined) ?? null;
   const { seconds, mask } = found;
   if (seconds !== undefined && !Number.isSafeInteger(seconds)) {
-    notes.add('lost', at, 'persistence_timeout', 'a number was expected');
+    notes.add('lost', at, 'persistence_timeout', 'expected a number');
     return;
   }
   // A timeout of 0 disables persistence.

@@ -92,7 +92,7 @@ export function parseInstance(
   const [first] = vips;
   if (vrid === undefined || first === undefined) {
     const lacking = vrid === undefined ? 'virtual_router_id' : 'virtual_ipaddress';
-    notes.add('lost', at, `vrrp_instance ${name}`, `it has no ${lacking}`);
+    notes.add('lost', at, `vrrp_instance ${name}`, `the instance has no ${lacking}`);
     return undefined;
   }
   const family = getFamily(first.address);
@@ -159,7 +159,7 @@ function buildMulticastEntries(state: InstanceState, defaultGroup: Part | null, 
 function resolveVersion(state: InstanceState, family: Family, defaults: InstanceDefaults, notes: ImportNotes): 2 | 3 {
   const version = family === 6 ? 3 : (state.version?.number ?? defaults.version);
   if (state.pass !== undefined && version === 3)
-    notes.add('harmless', state.pass.at, 'authentication', 'version 3 has none, and keepalived sends none');
+    notes.add('harmless', state.pass.at, 'authentication', 'VRRP version 3 has no password authentication, so keepalived ignores it too');
   return version;
 }
 
@@ -192,7 +192,7 @@ function buildPreemptEntries(state: InstanceState, at: At): Part[] {
 }
 
 const PREEMPT_COMMENT =
-  'DECIDE: as keepalived does without nopreempt. false, the default, spares connections when a director comes back.';
+  'DECIDE: true matches keepalived without nopreempt. The default, false, avoids dropping connections when a director returns.';
 
 function createHandlers(state: InstanceState, notes: ImportNotes) {
   const set = <Key extends keyof InstanceState>(key: Key, value: InstanceState[Key] | undefined): void => {
@@ -231,7 +231,7 @@ function createHandlers(state: InstanceState, notes: ImportNotes) {
         const address = parseAddressArgument(line, notes, 0);
         if (address !== undefined) state.peers.push(address);
         if (line.words.length > 1)
-          notes.add('lost', line.at, formatStatement(line), 'the TTL of a unicast peer is not looked at');
+          notes.add('lost', line.at, formatStatement(line), 'lvsctl does not check the TTL of unicast peers');
       }
     },
     virtual_ipaddress: forEachVip((draft, address, at) => state.vips.push({ draft, address, at })),
@@ -266,11 +266,11 @@ function parseAuthentication(statement: Statement, state: InstanceState, notes: 
   for (const line of getBlockStatements(statement)) {
     if (line.words[0] === 'auth_type') kind = (line.words[1] ?? '').toUpperCase();
     else if (line.words[0] === 'auth_pass') pass = line.words[1];
-    else notes.add('lost', line.at, formatStatement(line).replace(/ .*/, ''), 'lvsctl has nothing like it');
+    else notes.add('lost', line.at, formatStatement(line).replace(/ .*/, ''), 'not supported by lvsctl');
   }
   const { at } = statement;
   if (kind !== 'PASS') {
-    notes.add('lost', at, `auth_type ${kind}`, 'lvsctl speaks PASS only: change it on both directors first');
+    notes.add('lost', at, `auth_type ${kind}`, 'lvsctl supports only auth_type PASS; change it on both directors first');
   } else if (pass !== undefined) {
     // keepalived truncates the password to 8 bytes with a warning (vrrp_parser.c).
     state.pass = { at, text: new TextDecoder().decode(new TextEncoder().encode(pass).subarray(0, 8)) };

@@ -52,7 +52,7 @@ function buildInstanceEntry(
 }
 
 const PEERS_COMMENT =
-  'DECIDE: speakers that are no director of this topology; with their keepalived.conf they could be.';
+  'DECIDE: these VRRP peers are not directors in this topology. To manage them, import their keepalived.conf too.';
 
 /** Omits `interface` if it equals the default: each director's first `dip`, which comes from its first instance. */
 function buildInterfaceEntry({ sides }: VirtualRouter, routers: readonly VirtualRouter[]): Part[] {
@@ -92,7 +92,7 @@ function buildAuthenticationEntry(
     notes,
   );
   const comment =
-    secrets === 'text' ? null : `The auth_pass of ${formatOrigin(first.at)}, of which keepalived sends 8 bytes.`;
+    secrets === 'text' ? null : `The auth_pass from ${formatOrigin(first.at)}. keepalived uses only its first 8 bytes.`;
   return [entry('authentication', map(entry('pass', pass, first.at)), first.at, comment)];
 }
 
@@ -110,7 +110,7 @@ function buildHmacEntry({ name, sides }: VirtualRouter, secrets: 'reference' | '
   const comment =
     secrets === 'text'
       ? null
-      : `The active key of ${formatOrigin(at)}, with its number: ${first.text.split(' ')[0]} hex:…`;
+      : `The active key from ${formatOrigin(at)}. Include its key ID: ${first.text.split(' ')[0]} hex:…`;
   return [entry('hmac', map(entry('key', key, at), entry('mode', mode, at)), at, comment)];
 }
 
@@ -124,7 +124,7 @@ function reportSecretMismatch(what: string, sides: number, found: readonly Secre
   const other = found.find(({ text }) => text !== first?.text);
   const at = (other ?? first)?.at;
   if (at !== undefined && (other !== undefined || found.length < sides))
-    notes.add('decide', at, what, 'not the same on all directors, which then do not believe each other');
+    notes.add('decide', at, what, "differs between the directors, so they reject each other's advertisements");
 }
 
 /** By default a secret is not copied into the topology, which refers to an environment variable instead. */
@@ -138,7 +138,7 @@ function formatSecret(
   notes: ImportNotes,
 ): string {
   if (secrets === 'text') return escapeSecretSyntax(text);
-  notes.add('decide', at, what, `set ${variable} to it, or write another \${env:…}, \${file:…} or \${cmd:…}`);
+  notes.add('decide', at, what, `the secret is not copied into the topology; set the environment variable ${variable} to it, or use another \${env:…}, \${file:…} or \${cmd:…} reference`);
   return `\${env:${variable}}`;
 }
 
@@ -167,7 +167,7 @@ export function buildSyncGroupsSection(
             'lost',
             group.part.at,
             `${member} of vrrp_sync_group ${group.name}`,
-            'there is no such vrrp_instance',
+            'this vrrp_instance is not defined',
           );
         return router?.name ?? [];
       });
