@@ -25,11 +25,11 @@ export function listKeyDocs(): KeyDoc[] {
 }
 
 function collectFieldPaths(
-  shape: ValueParser<unknown>,
+  parser: ValueParser<unknown>,
   steps: readonly string[],
   paths: Map<Field<unknown>, string[]>,
 ): void {
-  for (const { step, field, shape: inner } of shape.below) {
+  for (const { step, field, parser: inner } of parser.children) {
     const childSteps = step === '' ? steps : [...steps, step];
     if (field !== null) {
       const fieldPaths = paths.get(field) ?? [];
@@ -45,16 +45,18 @@ function buildKeyDoc(field: Field<unknown>, paths: readonly string[]): KeyDoc {
     paths,
     meaning: field.meaning,
     required: field.presence === 'required',
-    expected: field.shape.expected,
+    expected: field.parser.expected,
     default: field.defaultText,
     reason: field.reason,
     example: field.example,
-    keys: [...new Set(listChildKeys(field.shape))],
+    keys: [...new Set(listChildKeys(field.parser))],
   };
 }
 
-function listChildKeys(shape: ValueParser<unknown>): string[] {
-  return shape.below.flatMap(({ step, shape: inner }) => (step === '' || step === '*' ? listChildKeys(inner) : [step]));
+function listChildKeys(parser: ValueParser<unknown>): string[] {
+  return parser.children.flatMap(({ step, parser: inner }) =>
+    step === '' || step === '*' ? listChildKeys(inner) : [step],
+  );
 }
 
 /**

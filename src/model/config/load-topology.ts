@@ -34,13 +34,13 @@ export function loadTopology(
   // Stop after a syntax error: the tree is unreliable, so further messages could be misleading.
   if (root === null || syntaxErrors.length > 0) return { problems: toProblems(findings) };
   const nameErrors = findNameErrors(root);
-  const top = topology.parse(root, findings);
-  if (top === undefined) return { problems: toProblems([...findings, ...nameErrors]) };
+  const rawTopology = topology.parse(root, findings);
+  if (rawTopology === undefined) return { problems: toProblems([...findings, ...nameErrors]) };
   const earlier = { values: [...findings], names: nameErrors };
   findings.push(...nameErrors);
   const report = createProblemReporter(root, findings);
-  const config = resolveConfig({ top, base, report });
-  runValidationRules({ top, config, root, report }, earlier);
+  const config = resolveConfig({ rawTopology, base, report });
+  runValidationRules({ rawTopology, config, root, report }, earlier);
   if (findings.some(({ severity }) => severity === 'error')) return { problems: toProblems(findings) };
   return { config, warnings: toProblems(findings) };
 }

@@ -30,7 +30,7 @@ export function applySyncGroupSettings(config: SyncGroupsConfig, instance: Insta
     // The longest delay among the preempting members applies.
     preemptDelayMs: Math.max(
       0,
-      ...(preempting.length > 0 ? preempting : [instance]).map((item) => item.preemptDelayMs),
+      ...(preempting.length > 0 ? preempting : [instance]).map((member) => member.preemptDelayMs),
     ),
     track: {
       interfaces: mergeTrackers(
@@ -64,9 +64,9 @@ export function applySyncGroupSettings(config: SyncGroupsConfig, instance: Insta
 function mergeTrackers<T extends { readonly weight: number }>(
   own: readonly T[],
   others: readonly T[],
-  getKey: (item: T) => string,
+  getKey: (tracker: T) => string,
 ): readonly T[] {
-  const inherited = new Map(others.filter(({ weight }) => weight !== 0).map((item) => [getKey(item), item]));
-  for (const item of own) inherited.delete(getKey(item));
+  const inherited = new Map(others.filter(({ weight }) => weight !== 0).map((tracker) => [getKey(tracker), tracker]));
+  for (const tracker of own) inherited.delete(getKey(tracker));
   return [...own, ...inherited.values()];
 }

@@ -48,8 +48,8 @@ export function getVrrpParameters(instance: InstanceConfig): VrrpParameters {
  * compatible.
  */
 export function findVrrpIncompatibilities(before: VrrpParameters, after: VrrpParameters): string[] {
-  const describeChange = (what: string, item: unknown, other: unknown): string[] =>
-    item === other ? [] : [`${what} ${item} → ${other}`];
+  const describeChange = (label: string, from: unknown, to: unknown): string[] =>
+    from === to ? [] : [`${label} ${from} → ${to}`];
   return [
     ...describeChange('VRID', before.vrid, after.vrid),
     ...describeChange('version', before.version, after.version),

@@ -74,18 +74,18 @@ describe('the key documentation', () => {
   });
 
   /** Finds the parser of a key by its path, looking through lists and alternative notations. */
-  function getParserAt(shape: ValueParser<unknown>, steps: readonly string[]): ValueParser<unknown> {
-    const found = search(shape, steps);
+  function getParserAt(parser: ValueParser<unknown>, steps: readonly string[]): ValueParser<unknown> {
+    const found = search(parser, steps);
     if (found === undefined) throw new Error(`no parser at ${steps.join('.')}`);
     return found;
   }
 
-  function search(shape: ValueParser<unknown>, steps: readonly string[]): ValueParser<unknown> | undefined {
+  function search(parser: ValueParser<unknown>, steps: readonly string[]): ValueParser<unknown> | undefined {
     const [step, ...rest] = steps;
-    if (step === undefined) return shape;
-    for (const below of shape.below) {
+    if (step === undefined) return parser;
+    for (const child of parser.children) {
       const found =
-        below.step === '' ? search(below.shape, steps) : below.step === step ? search(below.shape, rest) : undefined;
+        child.step === '' ? search(child.parser, steps) : child.step === step ? search(child.parser, rest) : undefined;
       if (found !== undefined) return found;
     }
     return undefined;

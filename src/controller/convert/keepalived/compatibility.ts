@@ -56,7 +56,11 @@ export function checkKeepalivedCompatibility(
       ...comparePriorities(config, director, topology.config),
       ...services.remarks,
       ...compareConnectionSync(config, director, topology.config, hasSync(file, include)),
-      ...(lost === 0 ? [] : [`keepalived.conf has ${lost} unsupported ${lost === 1 ? 'statement' : 'statements'}; run \`lvsctl import\` for details`]),
+      ...(lost === 0
+        ? []
+        : [
+            `keepalived.conf has ${lost} unsupported ${lost === 1 ? 'statement' : 'statements'}; run \`lvsctl import\` for details`,
+          ]),
     ],
   };
 }
@@ -75,17 +79,17 @@ function compareInstances(config: Config, director: string, theirs: Config): str
   const unknown = theirs.instances.filter((instance) => !ours.some(matchesRouter(instance)));
   return [
     ...unknown.map(({ name, vrid }) => `keepalived runs VRID ${vrid} (${name}), but the topology has no such instance`),
-    ...ours.flatMap((item) => {
-      const counterpart = theirs.instances.find(matchesRouter(item));
-      if (counterpart === undefined) return [`keepalived does not run VRID ${item.vrid} (${item.name})`];
-      return compareInstance(config, director, counterpart, item).map((what) => `${item.name}: ${what}`);
+    ...ours.flatMap((instance) => {
+      const counterpart = theirs.instances.find(matchesRouter(instance));
+      if (counterpart === undefined) return [`keepalived does not run VRID ${instance.vrid} (${instance.name})`];
+      return compareInstance(config, director, counterpart, instance).map((what) => `${instance.name}: ${what}`);
     }),
   ];
 }
 
 function compareInstance(config: Config, director: string, theirs: InstanceConfig, ours: InstanceConfig): string[] {
-  const getInterface = (item: InstanceConfig) =>
-    item.speakers.find((speaker) => speaker.director === director)?.interface;
+  const getInterface = (instance: InstanceConfig) =>
+    instance.speakers.find((speaker) => speaker.director === director)?.interface;
   const checksum = ours.version === 3 && ours.family === 4 && theirs.checksum !== ours.checksum;
   return [
     ...findVrrpIncompatibilities(getKeepalivedParameters(config, theirs), getVrrpParameters(ours)),
@@ -105,8 +109,8 @@ function listVips({ vips, extraVips }: InstanceConfig): string[] {
 }
 
 function compareLists(what: string, theirs: readonly string[], ours: readonly string[]): string[] {
-  const [one, other] = [theirs, ours].map((list) => [...new Set(list)].sort().join(', '));
-  return one === other ? [] : [`${what} ${one || 'none'} → ${other || 'none'}`];
+  const [from, to] = [theirs, ours].map((list) => [...new Set(list)].sort().join(', '));
+  return from === to ? [] : [`${what} ${from || 'none'} → ${to || 'none'}`];
 }
 
 /** Returns keepalived's VRRP parameters, with peer addresses mapped to the names of the topology's directors. */
@@ -135,7 +139,9 @@ function compareHmac(config: Config, director: string, theirs: Config): string[]
   const signed = theirs.instances.filter(({ hmac }) => hmac !== null);
   const signs = listDirectorInstances(config, director).filter(({ hmac }) => hmac !== null && hmac.mode !== 'receive');
   return [
-    ...signed.map(({ name }) => `${name}: keepalived signs its advertisements; remove auth_hmac on all directors first`),
+    ...signed.map(
+      ({ name }) => `${name}: keepalived signs its advertisements; remove auth_hmac on all directors first`,
+    ),
     ...signs.map(
       ({ name, hmac }) =>
         `${name}: \`hmac\` with mode: ${hmac?.mode} is not compatible with keepalived; remove \`hmac\` or set mode: receive until all directors run lvs-agent`,
@@ -144,13 +150,14 @@ function compareHmac(config: Config, director: string, theirs: Config): string[]
 }
 
 function comparePriorities(config: Config, director: string, theirs: Config): string[] {
-  const priority = (item: InstanceConfig) => item.speakers.find((speaker) => speaker.director === director)?.priority;
+  const priority = (instance: InstanceConfig) =>
+    instance.speakers.find((speaker) => speaker.director === director)?.priority;
   return listDirectorInstances(config, director).flatMap((ours) => {
     const counterpart = theirs.instances.find(matchesRouter(ours));
     if (counterpart === undefined) return [];
-    const [one, other] = [priority(counterpart), priority(ours)];
+    const [from, to] = [priority(counterpart), priority(ours)];
     return [
-      ...(one === other ? [] : [`${ours.name}: priority ${one} → ${other}`]),
+      ...(from === to ? [] : [`${ours.name}: priority ${from} → ${to}`]),
       ...(counterpart.preempt === ours.preempt
         ? []
         : [`${ours.name}: preempt ${counterpart.preempt} → ${ours.preempt}`]),

@@ -16,10 +16,10 @@ export interface ValueParser<out T> {
   readonly expected: string;
   readonly json: Json;
   /** The child parsers. `step` is a mapping key, `*` for a user-defined name, or '' for list items. */
-  readonly below: readonly {
+  readonly children: readonly {
     readonly step: string;
     readonly field: Field<unknown> | null;
-    readonly shape: ValueParser<unknown>;
+    readonly parser: ValueParser<unknown>;
   }[];
   /** @returns undefined if the value is invalid; an error has then been added to `findings`. */
   parse(raw: Raw, findings: Finding[]): T | undefined;
@@ -29,7 +29,7 @@ export type Parsed<S> = S extends ValueParser<infer T> ? T : never;
 
 /** A key of a mapping, with the documentation that `lvsctl explain` prints. */
 export interface Field<out T> {
-  readonly shape: ValueParser<T>;
+  readonly parser: ValueParser<T>;
   readonly meaning: string;
   readonly presence: 'required' | 'optional';
   /** The default as YAML, or as prose if it depends on other keys; null for a required key. */
@@ -42,9 +42,9 @@ export interface Field<out T> {
 }
 
 /** @param placeholder Used if the key is missing or invalid, so that the rest of the mapping can still be validated. */
-export function required<T>(shape: ValueParser<T>, meaning: string, example: string, placeholder?: T): Field<T> {
+export function required<T>(parser: ValueParser<T>, meaning: string, example: string, placeholder?: T): Field<T> {
   return {
-    shape,
+    parser,
     meaning,
     presence: 'required',
     defaultText: null,
@@ -56,7 +56,7 @@ export function required<T>(shape: ValueParser<T>, meaning: string, example: str
 
 /** An optional key whose default is YAML text, parsed like user input. */
 export function defaulted<T>(
-  shape: ValueParser<T>,
+  parser: ValueParser<T>,
   yaml: string,
   meaning: string,
   reason: string,
@@ -64,27 +64,27 @@ export function defaulted<T>(
 ): Field<T> {
   let cached: { readonly value: T } | undefined;
   const fallback = (): T => {
-    cached ??= { value: parseDefault(shape, yaml) };
+    cached ??= { value: parseDefault(parser, yaml) };
     return cached.value;
   };
-  return { shape, meaning, presence: 'optional', defaultText: yaml, reason, example, fallback };
+  return { parser, meaning, presence: 'optional', defaultText: yaml, reason, example, fallback };
 }
 
 /** An optional key without a fixed default. `defaultText` describes what happens if it is omitted. */
 export function optional<T>(
-  shape: ValueParser<T>,
+  parser: ValueParser<T>,
   defaultText: string,
   meaning: string,
   example: string,
   reason: string | null = null,
 ): Field<T | undefined> {
-  return { shape, meaning, presence: 'optional', defaultText, reason, example, fallback: () => undefined };
+  return { parser, meaning, presence: 'optional', defaultText, reason, example, fallback: () => undefined };
 }
 
-function parseDefault<T>(shape: ValueParser<T>, yaml: string): T {
+function parseDefault<T>(parser: ValueParser<T>, yaml: string): T {
   const findings: Finding[] = [];
   const { root } = parseYamlDocument(yaml);
-  const value = root === null ? undefined : shape.parse(root, findings);
+  const value = root === null ? undefined : parser.parse(root, findings);
   if (value === undefined || findings.length > 0)
     throw new Error(`schema bug: the default '${yaml}' is not valid for its own key`);
   return value;
@@ -96,8 +96,8 @@ export type ParsedRecord<F extends Fields> = { readonly [K in keyof F]: F[K] ext
 /** A mapping with fixed keys. An invalid optional key falls back to its default, so that parsing can continue. */
 export function record<F extends Fields>(expected: string, fields: F): ValueParser<ParsedRecord<F>> {
   const known = Object.entries(fields);
-  const below = known.map(([step, field]) => ({ step, field, shape: field.shape }));
-  return { expected, json: buildRecordSchema(fields), below, parse };
+  const children = known.map(([step, field]) => ({ step, field, parser: field.parser }));
+  return { expected, json: buildRecordSchema(fields), children, parse };
 
   function parse(raw: Raw, findings: Finding[]): ParsedRecord<F> | undefined {
     if (raw.kind !== 'map') return reportMismatch(raw, expected, findings);
@@ -110,14 +110,14 @@ export function record<F extends Fields>(expected: string, fields: F): ValuePars
 
 function parseField(parent: RawMap, key: string, field: Field<unknown>, findings: Finding[]): unknown {
   const child = parent.entries.get(key);
-  if (child !== undefined) return field.shape.parse(child, findings) ?? field.fallback();
+  if (child !== undefined) return field.parser.parse(child, findings) ?? field.fallback();
   if (field.presence === 'required') findings.push(createMissingKeyError(parent, key, field));
   return field.fallback();
 }
 
 function buildRecordSchema(fields: Fields): Json {
   const properties = Object.fromEntries(
-    Object.entries(fields).map(([key, field]) => [key, { description: describeField(field), ...field.shape.json }]),
+    Object.entries(fields).map(([key, field]) => [key, { description: describeField(field), ...field.parser.json }]),
   );
   const needed = Object.keys(fields).filter((key) => fields[key]?.presence === 'required');
   return {
@@ -152,7 +152,7 @@ function createMissingKeyError(parent: Raw, key: string, field: Field<unknown>):
     ...(parent.keyPosition ?? parent.position),
     path,
     message: `required key '${key}' is missing`,
-    expected: field.shape.expected,
+    expected: field.parser.expected,
     suggestion: null,
     severity: 'error',
   };
@@ -184,7 +184,7 @@ export function named<T>(
       additionalProperties: item.json,
       ...(minCount > 0 ? { minProperties: minCount } : {}),
     },
-    below: [{ step: '*', field: null, shape: item }],
+    children: [{ step: '*', field: null, parser: item }],
     parse(raw, findings) {
       if (raw.kind !== 'map') return reportMismatch(raw, expected, findings);
       if (raw.entries.size < minCount) findings.push(createNodeError(raw, 'the mapping is empty', expected));
@@ -204,7 +204,7 @@ export function list<T>(item: ValueParser<T>, minCount = 0): ValueParser<readonl
   return {
     expected,
     json: { type: 'array', items: item.json, ...(minCount > 0 ? { minItems: minCount } : {}) },
-    below: [{ step: '', field: null, shape: item }],
+    children: [{ step: '', field: null, parser: item }],
     parse(raw, findings) {
       if (raw.kind !== 'list') return reportMismatch(raw, expected, findings);
       if (raw.items.length < minCount) findings.push(createNodeError(raw, 'the list is empty', expected));
@@ -221,11 +221,11 @@ export function alternatives<T>(
   expected: string,
   parsers: Readonly<Partial<Record<Raw['kind'], ValueParser<T>>>>,
 ): ValueParser<T> {
-  const shapes = Object.values(parsers);
+  const variants = Object.values(parsers);
   return {
     expected,
-    json: { anyOf: shapes.map((shape) => shape.json) },
-    below: shapes.map((shape) => ({ step: '', field: null, shape })),
+    json: { anyOf: variants.map((parser) => parser.json) },
+    children: variants.map((parser) => ({ step: '', field: null, parser })),
     parse(raw, findings) {
       const parser = parsers[raw.kind];
       if (parser === undefined || (raw.kind === 'scalar' && raw.value === null))
@@ -236,11 +236,11 @@ export function alternatives<T>(
 }
 
 /** Applies `transform` to the parsed value. */
-export function mapped<T, U>(shape: ValueParser<T>, transform: (value: T) => U): ValueParser<U> {
+export function mapped<T, U>(parser: ValueParser<T>, transform: (value: T) => U): ValueParser<U> {
   return {
-    ...shape,
+    ...parser,
     parse(raw, findings) {
-      const value = shape.parse(raw, findings);
+      const value = parser.parse(raw, findings);
       return value === undefined ? undefined : transform(value);
     },
   };

@@ -17,7 +17,7 @@ export function scalar<T>(
   return {
     expected,
     json,
-    below: [],
+    children: [],
     parse(raw: Raw, findings: Finding[]): T | undefined {
       if (raw.kind !== 'scalar' || raw.value === null) return reportMismatch(raw, expected, findings);
       const value = read(raw);
@@ -74,7 +74,7 @@ export function oneOf<const W extends string>(...choices: readonly W[]): ValuePa
   return {
     expected,
     json: { enum: choices },
-    below: [],
+    children: [],
     parse(raw, findings) {
       const found = choices.find((word) => raw.kind === 'scalar' && raw.value === word);
       if (found !== undefined) return found;
@@ -84,17 +84,17 @@ export function oneOf<const W extends string>(...choices: readonly W[]): ValuePa
 }
 
 export interface DurationLimits {
-  readonly least: string;
-  readonly most: string;
+  readonly min: string;
+  readonly max: string;
   /** The value must be a multiple of this, because the protocol or the kernel has no finer resolution. */
   readonly step?: string;
 }
 
 /** Parses a duration into milliseconds. A number without a unit is rejected. */
-export function duration(limits: DurationLimits = { least: '1ms', most: '30d' }): ValueParser<number> {
-  const [min, max, step] = [limits.least, limits.most, limits.step ?? '1ms'].map((item) => parseDuration(item) ?? 0);
+export function duration(limits: DurationLimits = { min: '1ms', max: '30d' }): ValueParser<number> {
+  const [min, max, step] = [limits.min, limits.max, limits.step ?? '1ms'].map((item) => parseDuration(item) ?? 0);
   const stepText = limits.step === undefined ? '' : ` in steps of ${limits.step}`;
-  const expected = `a duration such as 250ms, 1s or 5m, from ${limits.least} to ${limits.most}${stepText}`;
+  const expected = `a duration such as 250ms, 1s or 5m, from ${limits.min} to ${limits.max}${stepText}`;
   return scalar<number>(expected, { type: 'string', pattern: DURATION_PATTERN.source }, (raw) => {
     if (typeof raw.value === 'number') {
       return { because: `has no unit; write ${raw.source}s for seconds or ${raw.source}ms for milliseconds` };

@@ -10,18 +10,18 @@ const AUTO_MARK_COUNT = 0x40000;
  * Returns the mark of each service by name. An automatic mark is a hash of the service name (FNV-1a), incremented on
  * collision, so adding a service does not change the marks of the others.
  */
-export function assignMarks(top: RawTopology): ReadonlyMap<string, number> {
+export function assignMarks(rawTopology: RawTopology): ReadonlyMap<string, number> {
   const marks = new Map<string, number>();
   const taken = new Set<number>();
-  for (const [name, { fwmark }] of top.services) {
+  for (const [name, { fwmark }] of rawTopology.services) {
     if (typeof fwmark !== 'number') continue;
     marks.set(name, fwmark);
     taken.add(fwmark);
   }
-  const automatic = top.services.filter(([, { fwmark }]) => fwmark === 'auto').map(([name]) => name);
+  const automatic = rawTopology.services.filter(([, { fwmark }]) => fwmark === 'auto').map(([name]) => name);
   for (const name of automatic.sort()) {
     let mark = FIRST_AUTO_MARK + (hashName(name) % AUTO_MARK_COUNT);
-    while (taken.has(mark) || isProbeMark(mark, top.ipvs.probe_marks)) {
+    while (taken.has(mark) || isProbeMark(mark, rawTopology.ipvs.probe_marks)) {
       // The loop ends because the range has more marks than there are services.
       mark = mark + 1 < FIRST_AUTO_MARK + AUTO_MARK_COUNT ? mark + 1 : FIRST_AUTO_MARK;
     }

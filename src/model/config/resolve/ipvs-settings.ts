@@ -5,13 +5,13 @@ import type { ConnectionSyncConfig, IpvsConfig } from '../config.ts';
 import { waitsForPersistentClients } from '../drain-policy.ts';
 import type { RawTopology } from '../schema/topology.ts';
 
-export function resolveConnectionSync(top: RawTopology): ConnectionSyncConfig {
-  const [firstInstance] = top.vrrp;
+export function resolveConnectionSync(rawTopology: RawTopology): ConnectionSyncConfig {
+  const [firstInstance] = rawTopology.vrrp;
   return {
-    ...top.sync,
-    interface: top.sync.interface ?? null,
-    id: top.sync.id ?? firstInstance?.[1].vrid ?? 1,
-    group: top.sync.group ?? DEFAULT_SYNC_GROUPS[selectSyncFamily(top)],
+    ...rawTopology.sync,
+    interface: rawTopology.sync.interface ?? null,
+    id: rawTopology.sync.id ?? firstInstance?.[1].vrid ?? 1,
+    group: rawTopology.sync.group ?? DEFAULT_SYNC_GROUPS[selectSyncFamily(rawTopology)],
   };
 }
 
@@ -39,31 +39,31 @@ const SYNC_SOCKET_BYTES = 4 * 1024 * 1024;
  * send reused source ports to a drained realserver. With expire_quiescent_template 0, persistent clients stay on it.
  * The three zero values are the kernel's defaults, set explicitly in case other software has changed them.
  */
-function getDefaultSysctls(top: RawTopology): Readonly<Record<string, string>> {
-  const hasDrOrTun = top.services.some(([, service]) => service.mode !== 'nat');
+function getDefaultSysctls(rawTopology: RawTopology): Readonly<Record<string, string>> {
+  const hasDrOrTun = rawTopology.services.some(([, service]) => service.mode !== 'nat');
   return {
     ...(hasDrOrTun ? { conn_reuse_mode: '3' } : {}),
     expire_quiescent_template: '1',
     expire_nodest_conn: '0',
     backup_only: '0',
     sloppy_tcp: '0',
-    ...(top.sync.enabled ? { sync_sock_size: String(SYNC_SOCKET_BYTES) } : {}),
+    ...(rawTopology.sync.enabled ? { sync_sock_size: String(SYNC_SOCKET_BYTES) } : {}),
   };
 }
 
-export function resolveIpvs(top: RawTopology): IpvsConfig {
-  const { timeouts } = top.ipvs;
-  const wait = top.services.some(([, service]) => waitsForPersistentClients(service));
+export function resolveIpvs(rawTopology: RawTopology): IpvsConfig {
+  const { timeouts } = rawTopology.ipvs;
+  const wait = rawTopology.services.some(([, service]) => waitsForPersistentClients(service));
   return {
     timeoutsMs: { tcp: timeouts.tcp ?? null, tcpFin: timeouts.tcp_fin ?? null, udp: timeouts.udp ?? null },
-    connectionTableBits: top.ipvs.connection_table_bits ?? null,
-    onStart: top.ipvs.on_start,
-    onStop: top.ipvs.on_stop,
-    probeMarks: top.ipvs.probe_marks,
+    connectionTableBits: rawTopology.ipvs.connection_table_bits ?? null,
+    onStart: rawTopology.ipvs.on_start,
+    onStop: rawTopology.ipvs.on_stop,
+    probeMarks: rawTopology.ipvs.probe_marks,
     sysctl: {
-      ...getDefaultSysctls(top),
+      ...getDefaultSysctls(rawTopology),
       ...(wait ? { expire_quiescent_template: '0' } : {}),
-      ...Object.fromEntries(top.ipvs.sysctl),
+      ...Object.fromEntries(rawTopology.ipvs.sysctl),
     },
   };
 }

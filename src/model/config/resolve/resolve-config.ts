@@ -11,26 +11,26 @@ import { resolveInstances, resolveSyncGroups } from './vrrp-instance.ts';
 
 /** Always returns a Config, but it is valid only if no error was reported. */
 export function resolveConfig(context: ResolveContext): Config {
-  const { top, base } = context;
+  const { rawTopology, base } = context;
   return {
-    cluster: top.cluster,
-    ssh: resolveSsh(top.ssh, base),
-    inventory: top.inventory === undefined ? null : resolveFilePath(base, top.inventory),
-    firewall: top.firewall,
+    cluster: rawTopology.cluster,
+    ssh: resolveSsh(rawTopology.ssh, base),
+    inventory: rawTopology.inventory === undefined ? null : resolveFilePath(base, rawTopology.inventory),
+    firewall: rawTopology.firewall,
     directors: resolveDirectors(context),
     realservers: resolveRealservers(context),
-    scripts: resolveScripts(top),
+    scripts: resolveScripts(rawTopology),
     instances: resolveInstances(context),
     syncGroups: resolveSyncGroups(context),
-    sync: resolveConnectionSync(top),
-    ipvs: resolveIpvs(top),
-    alerts: resolveAlerts(top, base),
+    sync: resolveConnectionSync(rawTopology),
+    ipvs: resolveIpvs(rawTopology),
+    alerts: resolveAlerts(rawTopology, base),
     metrics: {
-      port: top.metrics.port ?? null,
-      interface: top.metrics.interface ?? null,
-      textfile: top.metrics.textfile ?? null,
+      port: rawTopology.metrics.port ?? null,
+      interface: rawTopology.metrics.interface ?? null,
+      textfile: rawTopology.metrics.textfile ?? null,
     },
-    dns: Object.fromEntries(top.dns),
+    dns: Object.fromEntries(rawTopology.dns),
     services: resolveServices(context),
   };
 }
@@ -41,8 +41,8 @@ function resolveSsh(raw: RawTopology['ssh'], base: string): SshConfig {
   return Object.fromEntries(Object.entries({ ...raw, identity }).filter(([, value]) => value !== undefined));
 }
 
-function resolveDirectors({ top, base }: ResolveContext): DirectorConfig[] {
-  return top.directors.map(([name, raw]) => ({
+function resolveDirectors({ rawTopology, base }: ResolveContext): DirectorConfig[] {
+  return rawTopology.directors.map(([name, raw]) => ({
     name,
     dips: raw.dip.flatMap(([interfaceName, addresses]) =>
       addresses.map((address) => ({ interface: interfaceName, address })),
@@ -53,20 +53,20 @@ function resolveDirectors({ top, base }: ResolveContext): DirectorConfig[] {
   }));
 }
 
-function resolveRealservers({ top, base }: ResolveContext): RealserverConfig[] {
-  return top.realservers.map(([name, raw]) => ({
+function resolveRealservers({ rawTopology, base }: ResolveContext): RealserverConfig[] {
+  return rawTopology.realservers.map(([name, raw]) => ({
     name,
     rips: raw.rip,
     weight: raw.weight,
     gateway: raw.gateway ?? null,
-    groups: top.groups.filter(([, members]) => members.includes(name)).map(([group]) => group),
+    groups: rawTopology.groups.filter(([, members]) => members.includes(name)).map(([group]) => group),
     ssh: resolveSsh(raw.ssh, base),
     sysctl: Object.fromEntries(raw.sysctl),
   }));
 }
 
-function resolveScripts(top: RawTopology): TrackScriptConfig[] {
-  return top.scripts.map(([name, raw]) => ({
+function resolveScripts(rawTopology: RawTopology): TrackScriptConfig[] {
+  return rawTopology.scripts.map(([name, raw]) => ({
     name,
     run: raw.run,
     intervalMs: raw.interval,
@@ -82,8 +82,8 @@ function resolveScripts(top: RawTopology): TrackScriptConfig[] {
 
 const MAIL_PORTS = { required: 465, starttls: 587, none: 25 } as const;
 
-function resolveAlerts(top: RawTopology, base: string): AlertsConfig {
-  const { smtp, webhook } = top.alerts;
+function resolveAlerts(rawTopology: RawTopology, base: string): AlertsConfig {
+  const { smtp, webhook } = rawTopology.alerts;
   return {
     smtp:
       smtp === undefined

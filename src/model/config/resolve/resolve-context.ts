@@ -3,7 +3,7 @@ import type { RawTopology } from '../schema/topology.ts';
 
 /** The input that all resolvers share. */
 export interface ResolveContext {
-  readonly top: RawTopology;
+  readonly rawTopology: RawTopology;
   /** The folder that relative paths are resolved against. */
   readonly base: string;
   readonly report: ProblemReporter;

@@ -12,7 +12,7 @@ type RawRealserverEntry = NonNullable<RawService['realservers']>[number];
 
 /** Lookup tables that are built once, because a topology may have thousands of services. */
 interface Lookups {
-  readonly top: RawTopology;
+  readonly rawTopology: RawTopology;
   readonly realservers: ReadonlyMap<string, RawTopology['realservers'][number][1]>;
   readonly groups: ReadonlyMap<string, readonly string[]>;
 }
@@ -23,10 +23,14 @@ interface Lookups {
  */
 const DEFAULT_FAIL_OPEN_SHARE = 0.8;
 
-export function resolveServices({ top }: ResolveContext): ServiceConfig[] {
-  const marks = assignMarks(top);
-  const lookups: Lookups = { top, realservers: new Map(top.realservers), groups: new Map(top.groups) };
-  return top.services.map(([name, raw]) => resolveService(name, raw, marks.get(name) ?? null, lookups));
+export function resolveServices({ rawTopology }: ResolveContext): ServiceConfig[] {
+  const marks = assignMarks(rawTopology);
+  const lookups: Lookups = {
+    rawTopology,
+    realservers: new Map(rawTopology.realservers),
+    groups: new Map(rawTopology.groups),
+  };
+  return rawTopology.services.map(([name, raw]) => resolveService(name, raw, marks.get(name) ?? null, lookups));
 }
 
 /**
@@ -63,7 +67,7 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
       onStop: raw.quorum.on_stop,
     },
     failOpenShare: raw.fail_open?.share ?? (raw.sorry === undefined ? DEFAULT_FAIL_OPEN_SHARE : 1),
-    sorry: resolveSorry(raw, lookups.top),
+    sorry: resolveSorry(raw, lookups.rawTopology),
     notify: { up: raw.notify.up ?? null, down: raw.notify.down ?? null, user: raw.notify.user },
     onlyWhenMaster: raw.only_when_master,
   };
@@ -85,9 +89,9 @@ function resolvePersistence(raw: RawService): ServiceConfig['persistence'] {
 }
 
 /** Expands groups into one entry per realserver. A later entry overrides an earlier one, key by key. */
-function expandRealserverEntries(raw: RawService, { top, groups }: Lookups): Map<string, RawRealserverEntry> {
+function expandRealserverEntries(raw: RawService, { rawTopology, groups }: Lookups): Map<string, RawRealserverEntry> {
   const entries = new Map<string, RawRealserverEntry>();
-  for (const entry of listRealserverEntries(raw, top)) {
+  for (const entry of listRealserverEntries(raw, rawTopology)) {
     for (const member of groups.get(entry.name) ?? [entry.name]) {
       const before = entries.get(member);
       entries.set(member, before === undefined ? { ...entry, name: member } : mergeEntries(before, entry));
@@ -96,10 +100,10 @@ function expandRealserverEntries(raw: RawService, { top, groups }: Lookups): Map
   return entries;
 }
 
-function listRealserverEntries(raw: RawService, top: RawTopology): readonly RawRealserverEntry[] {
+function listRealserverEntries(raw: RawService, rawTopology: RawTopology): readonly RawRealserverEntry[] {
   if (raw.realservers !== undefined) return raw.realservers;
   const unset = { port: undefined, weight: undefined, upper_threshold: undefined, lower_threshold: undefined };
-  return top.realservers
+  return rawTopology.realservers
     .filter(([, { rip }]) => rip.some((address) => getFamily(address) === getServiceFamily(raw)))
     .map(([name]) => ({ name, ...unset, checks: [] }));
 }
@@ -120,7 +124,7 @@ function mergeEntries(before: RawRealserverEntry, after: RawRealserverEntry): Ra
 }
 
 function resolveDestinations(raw: RawService, mark: number | null, lookups: Lookups): DestinationConfig[] {
-  const { top, realservers } = lookups;
+  const { rawTopology, realservers } = lookups;
   const markPort = getMarkProbePort(raw, mark);
   return [...expandRealserverEntries(raw, lookups).values()].flatMap((entry) => {
     const realserver = realservers.get(entry.name);
@@ -138,7 +142,7 @@ function resolveDestinations(raw: RawService, mark: number | null, lookups: Look
         upperThreshold: entry.upper_threshold ?? 0,
         lowerThreshold: entry.lower_threshold ?? 0,
         checks: [...raw.checks, ...entry.checks].map((check) =>
-          withDefaultPort(resolveCheck(check, top.check_defaults), entry.port === undefined ? markPort : null),
+          withDefaultPort(resolveCheck(check, rawTopology.check_defaults), entry.port === undefined ? markPort : null),
         ),
       },
     ];
@@ -155,7 +159,7 @@ function withDefaultPort(check: CheckConfig, port: number | null): CheckConfig {
   return port === null || check.target.port !== null ? check : { ...check, target: { ...check.target, port } };
 }
 
-function resolveSorry(raw: RawService, top: RawTopology): SorryConfig | null {
+function resolveSorry(raw: RawService, rawTopology: RawTopology): SorryConfig | null {
   const { sorry } = raw;
   if (sorry === undefined) return null;
   if (sorry === 'local') return { kind: 'local' };
@@ -165,6 +169,6 @@ function resolveSorry(raw: RawService, top: RawTopology): SorryConfig | null {
     port: sorry.port ?? null,
     mode: sorry.mode ?? raw.mode,
     quiesce: sorry.quiesce,
-    checks: sorry.checks.map((check) => resolveCheck(check, top.check_defaults)),
+    checks: sorry.checks.map((check) => resolveCheck(check, rawTopology.check_defaults)),
   };
 }

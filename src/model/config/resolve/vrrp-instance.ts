@@ -17,7 +17,7 @@ const GROUP_V4 = '224.0.0.18' as Address; // RFC 9568 section 5.1.1.2
 const GROUP_V6 = parseAddress('ff02::12') ?? GROUP_V4; // section 5.1.2.2
 
 export function resolveInstances(context: ResolveContext): InstanceConfig[] {
-  return context.top.vrrp.map(([name, raw]) => resolveInstance(name, raw, context));
+  return context.rawTopology.vrrp.map(([name, raw]) => resolveInstance(name, raw, context));
 }
 
 function resolveInstance(name: string, raw: RawInstance, context: ResolveContext): InstanceConfig {
@@ -45,7 +45,7 @@ function resolveInstance(name: string, raw: RawInstance, context: ResolveContext
       transmitFrom: raw.virtual_mac.transmit_from ?? (raw.transport === 'multicast' ? 'virtual' : 'base'),
     },
     garp: resolveGarp(raw),
-    track: resolveTrack(raw, context.top),
+    track: resolveTrack(raw, context.rawTopology),
     startAfter: { linkUpMs: raw.start_after.link_up, verdicts: raw.start_after.verdicts },
     notify: resolveNotify(raw.notify),
     alert: raw.alert,
@@ -108,12 +108,12 @@ function listParticipants(name: string, raw: RawInstance, { report }: ResolveCon
 }
 
 function resolveRouters(name: string, raw: RawInstance, context: ResolveContext): VrrpRouterConfig[] {
-  const { top, report } = context;
+  const { rawTopology, report } = context;
   const seen = new Set<string>();
   const routers = listParticipants(name, raw, context).flatMap(({ director, priority, steps }) => {
     if (seen.has(director)) report(steps, `director '${director}' is listed twice`);
     seen.add(director);
-    const dips = top.directors.find(([other]) => other === director)?.[1].dip;
+    const dips = rawTopology.directors.find(([other]) => other === director)?.[1].dip;
     const router = dips === undefined ? undefined : resolveInterfaceAndSource(dips, name, director, raw, context);
     return router === undefined ? [] : [{ director, priority, ...router }];
   });
@@ -131,10 +131,10 @@ function resolveInterfaceAndSource(
   { report }: ResolveContext,
 ) {
   const [first] = dips;
-  const dip = raw.interface === undefined ? first : dips.find(([one]) => one === raw.interface);
+  const dip = raw.interface === undefined ? first : dips.find(([dipInterface]) => dipInterface === raw.interface);
   if (dip === undefined) {
     if (first === undefined) return undefined;
-    const interfaces = dips.map(([one]) => one);
+    const interfaces = dips.map(([dipInterface]) => dipInterface);
     report(['vrrp', name, 'interface'], `director '${director}' has no \`dip\` on interface ${raw.interface}`, {
       expected: `one of ${interfaces.join(', ')}`,
       suggestion: suggestName(raw.interface ?? '', interfaces),
@@ -170,8 +170,9 @@ function checkSource(
   });
 }
 
-function resolveTrack(raw: RawInstance, top: RawTopology): InstanceConfig['track'] {
-  const scriptWeight = (script: string): number => top.scripts.find(([other]) => other === script)?.[1].weight ?? 0;
+function resolveTrack(raw: RawInstance, rawTopology: RawTopology): InstanceConfig['track'] {
+  const scriptWeight = (script: string): number =>
+    rawTopology.scripts.find(([other]) => other === script)?.[1].weight ?? 0;
   return {
     interfaces: raw.track.interfaces.map((recordOf) => ({ name: recordOf.name, weight: recordOf.weight ?? 0 })),
     scripts: raw.track.scripts.map((script) => ({
@@ -185,8 +186,8 @@ function resolveTrack(raw: RawInstance, top: RawTopology): InstanceConfig['track
 
 const NO_NOTIFY: NotifyConfig = { master: null, backup: null, fault: null, stop: null, any: null, user: 'lvs-script' };
 
-export function resolveSyncGroups({ top }: ResolveContext): SyncGroupConfig[] {
-  return top.sync_groups.map(([name, { members, notify, alert }]) => ({
+export function resolveSyncGroups({ rawTopology }: ResolveContext): SyncGroupConfig[] {
+  return rawTopology.sync_groups.map(([name, { members, notify, alert }]) => ({
     name,
     members,
     notify: notify === undefined ? NO_NOTIFY : resolveNotify(notify),

@@ -4,8 +4,8 @@ import { defaulted, optional, record } from '../parser/combinators.ts';
 import { address, port } from '../parser/network-values.ts';
 import { duration, integer, oneOf } from '../parser/scalars.ts';
 
-const interval = duration({ least: '100ms', most: '1d' });
-const pause = duration({ least: '0s', most: '1d' });
+const interval = duration({ min: '100ms', max: '1d' });
+const pause = duration({ min: '0s', max: '1d' });
 
 const descriptions = {
   interval: 'The time between two health check probes of a realserver.',

@@ -76,7 +76,7 @@ export const sync = record('connection sync settings', {
 });
 
 /** The kernel stores these timeouts in whole seconds. */
-const kernelTimeout = duration({ least: '1s', most: '24d', step: '1s' });
+const kernelTimeout = duration({ min: '1s', max: '24d', step: '1s' });
 const vsSysctl = text('a sysctl under net.ipv4.vs, such as expire_nodest_conn', /^[a-z][a-z0-9_]*$/);
 
 export const ipvs = record('IPVS settings', {
@@ -183,7 +183,7 @@ const smtp = record('mail server settings', {
   user: optional(text('a user', /./), 'no authentication', 'The user name for SMTP authentication.', 'lvs'),
   password: optional(secret, 'none', 'The password for SMTP authentication.', '"${cmd:pass show lvs/smtp}"'),
   timeout: defaulted(
-    duration({ least: '1s', most: '10m' }),
+    duration({ min: '1s', max: '10m' }),
     '30s',
     'The time limit for sending one email.',
     'Some mail servers delay their greeting on purpose.',

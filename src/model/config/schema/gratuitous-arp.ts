@@ -12,7 +12,7 @@ export const garp = record('gratuitous ARP settings', {
     '3',
   ),
   again_after: defaulted(
-    duration({ least: '0s', most: '10m' }),
+    duration({ min: '0s', max: '10m' }),
     '5s',
     'The delay between becoming MASTER and the second round of gratuitous ARP.',
     'Switch ports may not be forwarding yet when the first round is sent.',
@@ -26,7 +26,7 @@ export const garp = record('gratuitous ARP settings', {
     '3',
   ),
   refresh: defaulted(
-    duration({ least: '0s', most: '1d' }),
+    duration({ min: '0s', max: '1d' }),
     '60s',
     'How often the MASTER repeats gratuitous ARP. 0s disables the refresh.',
     'Corrects stale ARP caches after a split brain.',
@@ -49,7 +49,7 @@ export const garp = record('gratuitous ARP settings', {
         '1',
       ),
       after: defaulted(
-        duration({ least: '0s', most: '10m' }),
+        duration({ min: '0s', max: '10m' }),
         '5s',
         'How long the lower-priority MASTER must be silent before the second round of gratuitous ARP is sent.',
         'The same delay as after becoming MASTER.',
@@ -62,7 +62,7 @@ export const garp = record('gratuitous ARP settings', {
     '{ count: 1, after: 1s }',
   ),
   interval: defaulted(
-    duration({ least: '0s', most: '10s' }),
+    duration({ min: '0s', max: '10s' }),
     '0s',
     'The minimum time between two gratuitous ARP packets on one interface, across all VIPs.',
     'A pause is needed only for switches that rate-limit ARP.',

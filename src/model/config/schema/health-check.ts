@@ -78,7 +78,7 @@ const kinds = {
       'false',
     ),
     expires_within: optional(
-      duration({ least: '1h', most: '365d' }),
+      duration({ min: '1h', max: '365d' }),
       'not checked',
       'Fails the check if the TLS certificate expires within this time.',
       '14d',
@@ -171,7 +171,7 @@ function buildUdpCheckParser() {
   return {
     ...hexCheck,
     json: { anyOf: [hexCheck.json, textCheck.json] },
-    below: [...hexCheck.below, ...textCheck.below],
+    children: [...hexCheck.children, ...textCheck.children],
     parse: (raw: Raw, findings: Finding[]) => (isText(raw) ? textCheck : hexCheck).parse(raw, findings),
   };
 }
@@ -239,6 +239,6 @@ function parseBare(raw: Raw, findings: Finding[]): RawCheck | undefined {
 export const check: ValueParser<RawCheck> = {
   expected: EXPECTED,
   json: { anyOf: [{ enum: BARE_KINDS }, ...KINDS.map((kind) => kinds[kind].json)] },
-  below: KINDS.map((kind) => ({ step: '', field: null, shape: kinds[kind] })),
+  children: KINDS.map((kind) => ({ step: '', field: null, parser: kinds[kind] })),
   parse: parseCheck,
 };

@@ -44,7 +44,7 @@ export const fwmark = scalar<number | 'auto'>(
 );
 
 /** The kernel stores the persistence timeout in whole seconds. */
-const persistenceTime = duration({ least: '1s', most: '31d', step: '1s' });
+const persistenceTime = duration({ min: '1s', max: '31d', step: '1s' });
 
 interface RawPersistence {
   readonly timeout: number;

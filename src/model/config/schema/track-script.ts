@@ -16,14 +16,14 @@ export const script = record('a script', {
     '[/usr/bin/pgrep, nginx]',
   ),
   interval: defaulted(
-    duration({ least: '100ms', most: '1h' }),
+    duration({ min: '100ms', max: '1h' }),
     '1s',
     'The time between two runs of the script.',
     'A failure should cause a failover within seconds.',
     '2s',
   ),
   timeout: optional(
-    duration({ least: '10ms', most: '1h' }),
+    duration({ min: '10ms', max: '1h' }),
     'the value of `interval`',
     'The time limit for one run of the script. A run that takes longer is killed and counts as failed.',
     '1s',

@@ -151,7 +151,7 @@ export const service = record('a virtual service', {
         'A failed check should not drop connections that still work. The exceptions: dh has no fallback and would refuse clients at weight 0, and with `drain.persistent: wait` clients would stay on the failed realserver.',
       ),
       after: defaulted(
-        duration({ least: '0s', most: '1d' }),
+        duration({ min: '0s', max: '1d' }),
         '0s',
         'With `action: remove`: how long a failed realserver stays at weight 0 before it is deleted.',
         "The check's retries already provide a delay.",
@@ -163,7 +163,7 @@ export const service = record('a virtual service', {
     '{ action: remove, after: 30s }',
   ),
   slow_start: defaulted(
-    duration({ least: '0s', most: '1d' }),
+    duration({ min: '0s', max: '1d' }),
     '0s',
     "When a realserver starts to serve, raises its weight gradually from 1 to the configured value over this time. An operator's weight override applies immediately.",
     'Most applications can handle full load immediately.',
@@ -172,7 +172,7 @@ export const service = record('a virtual service', {
   drain: defaulted(
     record('{ timeout, persistent }', {
       timeout: defaulted(
-        duration({ least: '0s', most: '7d' }),
+        duration({ min: '0s', max: '7d' }),
         '10m',
         'How long a drain waits for open connections to end.',
         'Long downloads can finish, but abandoned connections do not block maintenance.',

@@ -43,7 +43,7 @@ const hmac = record('{ key, mode }', {
 
 const startAfter = record('{ link_up, verdicts }', {
   link_up: defaulted(
-    duration({ least: '0s', most: '10m' }),
+    duration({ min: '0s', max: '10m' }),
     '2s',
     "How long the interface's link must be up before the instance may become MASTER.",
     'Switch ports do not forward traffic immediately (spanning tree may take 30s).',
@@ -102,7 +102,7 @@ export const instance = record('a VRRP instance', {
     '{ lb1: 110, lb2: 100 }',
   ),
   advert_interval: defaulted(
-    duration({ least: '10ms', most: '255s', step: '10ms' }),
+    duration({ min: '10ms', max: '255s', step: '10ms' }),
     '1s',
     'The time between VRRP advertisements. A BACKUP takes over after three missed advertisements plus a skew time. Version 3 allows 10ms to 40950ms; version 2 allows only whole seconds.',
     'With 1s or more, an agent can restart without causing a failover. With 100ms, a failover takes about 0.4s.',
@@ -135,7 +135,7 @@ export const instance = record('a VRRP instance', {
     'true',
   ),
   preempt_delay: defaulted(
-    duration({ least: '0s', most: '1d' }),
+    duration({ min: '0s', max: '1d' }),
     '0s',
     'How long a director waits before it preempts. The delay starts when it first sees a MASTER with a lower priority, whether that MASTER started first or a tracker lowered its priority.',
     'If preemption is enabled, it is usually wanted immediately.',

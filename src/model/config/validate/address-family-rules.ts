@@ -70,9 +70,9 @@ function checkIpv6TunnelType({ config, report }: RuleContext): void {
 }
 
 export const FAMILY_RULES: readonly Rule[] = [
-  { needs: [], check: checkServiceFamily },
-  { needs: [], check: checkLinkLocalListeners },
-  { needs: [], check: checkLinkLocalRealservers },
-  { needs: [], check: checkGatewayAddresses },
-  { needs: [], check: checkIpv6TunnelType },
+  { requires: [], check: checkServiceFamily },
+  { requires: [], check: checkLinkLocalListeners },
+  { requires: [], check: checkLinkLocalRealservers },
+  { requires: [], check: checkGatewayAddresses },
+  { requires: [], check: checkIpv6TunnelType },
 ];

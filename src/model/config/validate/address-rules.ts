@@ -138,10 +138,10 @@ function checkAdvertisedVips({ config, report }: RuleContext): void {
 }
 
 export const ADDRESS_RULES: readonly Rule[] = [
-  { needs: [], check: checkDuplicateVips },
-  { needs: [], check: checkDuplicateHostAddresses },
-  { needs: ['directors'], followsNames: true, check: checkVipIsNotHostAddress },
-  { needs: ['directors', 'vrrp'], check: checkListenersUseVips },
-  { needs: [], check: checkAdvertisedVips },
-  { needs: [], check: checkIpv6VipSettings },
+  { requires: [], check: checkDuplicateVips },
+  { requires: [], check: checkDuplicateHostAddresses },
+  { requires: ['directors'], requiresValidNames: true, check: checkVipIsNotHostAddress },
+  { requires: ['directors', 'vrrp'], check: checkListenersUseVips },
+  { requires: [], check: checkAdvertisedVips },
+  { requires: [], check: checkIpv6VipSettings },
 ];

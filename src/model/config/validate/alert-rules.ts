@@ -29,7 +29,7 @@ function warnAboutPlaintextSecrets({ config, report }: RuleContext): void {
 }
 
 export const ALERT_RULES: readonly Rule[] = [
-  { needs: [], check: checkSmtpCredentials },
-  { needs: [], check: checkWebhookUrl },
-  { needs: [], check: warnAboutPlaintextSecrets },
+  { requires: [], check: checkSmtpCredentials },
+  { requires: [], check: checkWebhookUrl },
+  { requires: [], check: warnAboutPlaintextSecrets },
 ];

@@ -8,17 +8,17 @@ import { addTrackerWeights, clampPriority, OWNER_PRIORITY } from '../vrrp-priori
 export interface Candidate {
   readonly director: string;
   /** The configured priorities, one for each instance of the sync group. */
-  readonly bases: readonly number[];
+  readonly priorities: readonly number[];
 }
 
 /** The current MASTER and the director that would take over first. */
 export interface Election {
-  readonly keeper: Candidate;
-  readonly rival: Candidate;
+  readonly master: Candidate;
+  readonly challenger: Candidate;
   /** Index of the instance with the largest margin. The group fails over only when this instance would. */
   readonly member: number;
   /** How much priority the MASTER can lose without falling below a healthy challenger. Infinity if it never can. */
-  readonly gap: number;
+  readonly margin: number;
 }
 
 interface Weight {
@@ -40,11 +40,13 @@ export function simulateElection(
   bonus: number,
 ): Election | undefined {
   const elections = challengers.map((challenger) => {
-    const gaps = master.bases.map((base, member) => computeMargin(base, challenger.bases[member] ?? 0, bonus));
-    const gap = Math.max(...gaps);
-    return { keeper: master, rival: challenger, member: gaps.indexOf(gap), gap };
+    const margins = master.priorities.map((base, member) =>
+      computeMargin(base, challenger.priorities[member] ?? 0, bonus),
+    );
+    const margin = Math.max(...margins);
+    return { master, challenger, member: margins.indexOf(margin), margin };
   });
-  return elections.sort((a, b) => a.gap - b.gap)[0];
+  return elections.sort((a, b) => a.margin - b.margin)[0];
 }
 
 /** A tie causes no failover: with equal priorities, the current MASTER stays (RFC 9568 section 6.4.2). */
@@ -54,16 +56,12 @@ function computeMargin(base: number, challengerBase: number, bonus: number): num
 }
 
 /** Whether positive weights push both healthy directors to the limit of 254, so that the configured order is lost. */
-export function isTiedByClamping(
-  { keeper: master, rival: challenger, member }: Election,
-  trackers: readonly Weight[],
-): boolean {
+export function isTiedByClamping({ master, challenger, member }: Election, trackers: readonly Weight[]): boolean {
   const bonus = sumPositiveWeights(trackers);
-  const [masterSum, challengerSum] = [master, challenger].map(({ bases }) => (bases[member] ?? 0) + bonus) as [
-    number,
-    number,
-  ];
-  if (master.bases[member] === OWNER_PRIORITY) return false;
+  const [masterSum, challengerSum] = [master, challenger].map(
+    ({ priorities }) => (priorities[member] ?? 0) + bonus,
+  ) as [number, number];
+  if (master.priorities[member] === OWNER_PRIORITY) return false;
   // Also covers a challenger that reaches exactly 254 while the MASTER is clamped to 254.
   return (
     challengerSum > clampPriority(challengerSum) ||
@@ -79,7 +77,7 @@ export function isTiedByClamping(
 export function findFailoverCombination<T extends Weight>(
   candidate: T,
   others: readonly T[],
-  gap: number,
+  margin: number,
 ): T[] | undefined {
   // Maps each sum to the tracker that first reached it and the previous sum. Only earlier trackers are used, so none
   // counts twice.
@@ -87,11 +85,11 @@ export function findFailoverCombination<T extends Weight>(
   for (const tracker of others) {
     for (const before of [...reachableSums.keys()]) {
       const sum = before + Math.abs(tracker.weight);
-      if (sum <= gap && !reachableSums.has(sum)) reachableSums.set(sum, { before, tracker });
+      if (sum <= margin && !reachableSums.has(sum)) reachableSums.set(sum, { before, tracker });
     }
   }
   const loss = Math.abs(candidate.weight);
-  const sufficientSums = [...reachableSums.keys()].filter((sum) => sum + loss > gap);
+  const sufficientSums = [...reachableSums.keys()].filter((sum) => sum + loss > margin);
   return sufficientSums.length === 0 ? undefined : traceTrackers(Math.min(...sufficientSums), reachableSums);
 }
 

@@ -145,6 +145,6 @@ function formatProbeListener({ endpoint: { address, port } }: InPathProbe): stri
 }
 
 export const IN_PATH_RULES: readonly Rule[] = [
-  { needs: ['realservers', 'groups', 'directors', 'ipvs'], check: checkInPathChecks },
-  { needs: ['realservers', 'groups', 'directors'], check: checkProbeCapacity },
+  { requires: ['realservers', 'groups', 'directors', 'ipvs'], check: checkInPathChecks },
+  { requires: ['realservers', 'groups', 'directors'], check: checkProbeCapacity },
 ];

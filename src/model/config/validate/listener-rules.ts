@@ -83,7 +83,7 @@ function checkListenerFamilies(
 }
 
 export const LISTENER_RULES: readonly Rule[] = [
-  { needs: [], check: checkDuplicateListeners },
-  { needs: ['ipvs'], check: checkServiceMarks },
-  { needs: [], check: checkListenerOptions },
+  { requires: [], check: checkDuplicateListeners },
+  { requires: ['ipvs'], check: checkServiceMarks },
+  { requires: [], check: checkListenerOptions },
 ];

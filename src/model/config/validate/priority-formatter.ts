@@ -20,33 +20,33 @@ export class PriorityFormatter {
 
   /** The challenger and its priority, such as `lb2's priority of 100`. */
   get challenger(): string {
-    const { rival, member } = this.#election;
-    return `${rival.director}'s priority of ${clampPriority((rival.bases[member] ?? 0) + this.#bonus)}${this.#instanceSuffix}`;
+    const { challenger, member } = this.#election;
+    return `${challenger.director}'s priority of ${clampPriority((challenger.priorities[member] ?? 0) + this.#bonus)}${this.#instanceSuffix}`;
   }
 
   /** Formats the effect of failed trackers: `when script x fails on lb1, its priority is 110 − 20 = 90`. */
   formatFailure(trackers: readonly Tracker[]): string {
-    const { keeper, member } = this.#election;
-    const base = keeper.bases[member] ?? 0;
+    const { master, member } = this.#election;
+    const base = master.priorities[member] ?? 0;
     const events =
       trackers.length > MAX_LISTED_TERMS
         ? 'every tracker fails'
-        : trackers.map(({ what, fails }) => `${what} ${fails}`).join(' and ');
+        : trackers.map(({ label, failureVerb }) => `${label} ${failureVerb}`).join(' and ');
     const losses = trackers.map(({ weight }) => Math.abs(weight));
-    const loss = losses.reduce((sum, item) => sum + item, 0);
-    const terms = losses.length > MAX_LISTED_TERMS ? ` − ${loss}` : losses.map((item) => ` − ${item}`).join('');
+    const loss = losses.reduce((sum, amount) => sum + amount, 0);
+    const terms = losses.length > MAX_LISTED_TERMS ? ` − ${loss}` : losses.map((amount) => ` − ${amount}`).join('');
     const result = base === OWNER_PRIORITY ? String(base) : formatClamped(base + this.#bonus - loss);
-    return `when ${events} on ${keeper.director}, its priority is ${this.#formatHealthyPriority(base)}${terms} = ${result}`;
+    return `when ${events} on ${master.director}, its priority is ${this.#formatHealthyPriority(base)}${terms} = ${result}`;
   }
 
   /** Explains that clamping gives both directors the same priority. */
   get tie(): string {
-    const { keeper, rival, member } = this.#election;
-    const [one, other] = [keeper, rival].map(({ director, bases }) => {
-      const base = bases[member] ?? 0;
+    const { master, challenger, member } = this.#election;
+    const [masterText, challengerText] = [master, challenger].map(({ director, priorities }) => {
+      const base = priorities[member] ?? 0;
       return `${director} has priority ${base} + ${this.#bonus} = ${formatClamped(base + this.#bonus)}`;
     });
-    return `while all trackers are up, ${one} and ${other}${this.#instanceSuffix}, so neither is preferred`;
+    return `while all trackers are up, ${masterText} and ${challengerText}${this.#instanceSuffix}, so neither is preferred`;
   }
 
   /** Formats the priority while all trackers are up. */

@@ -10,12 +10,12 @@ import type { Rule, RuleContext } from './rule.ts';
  * service.
  */
 export function findRealserverEntryPath(
-  { top }: RuleContext,
+  { rawTopology }: RuleContext,
   service: string,
   realserver: string,
 ): readonly PathStep[] {
-  const entries = top.services.find(([name]) => name === service)?.[1].realservers ?? [];
-  const groups = new Map(top.groups);
+  const entries = rawTopology.services.find(([name]) => name === service)?.[1].realservers ?? [];
+  const groups = new Map(rawTopology.groups);
   const index = entries.findLastIndex(({ name }) => name === realserver || groups.get(name)?.includes(realserver));
   return index === -1 ? ['services', service] : ['services', service, 'realservers', index];
 }
@@ -95,7 +95,7 @@ interface LocatedCheck {
 
 /** Lists each check of each realserver in the service, with the key path at which it is defined. */
 export function listLocatedChecks(context: RuleContext, { name, realservers }: ServiceConfig): LocatedCheck[] {
-  const serviceCheckCount = context.top.services.find(([service]) => service === name)?.[1].checks.length ?? 0;
+  const serviceCheckCount = context.rawTopology.services.find(([service]) => service === name)?.[1].checks.length ?? 0;
   return realservers.flatMap((destination) =>
     destination.checks.map((check, index) => ({
       check,
@@ -142,6 +142,6 @@ function findCheckProblem(
 }
 
 export const REALSERVER_RULES: readonly Rule[] = [
-  { needs: ['realservers', 'groups'], followsNames: true, check: checkDestinations },
-  { needs: ['realservers', 'groups'], check: checkHealthChecks },
+  { requires: ['realservers', 'groups'], requiresValidNames: true, check: checkDestinations },
+  { requires: ['realservers', 'groups'], check: checkHealthChecks },
 ];

@@ -4,7 +4,7 @@ import type { ProblemReporter } from '../problem-reporter.ts';
 import type { RawTopology } from '../schema/topology.ts';
 
 export interface RuleContext {
-  readonly top: RawTopology;
+  readonly rawTopology: RawTopology;
   readonly config: Config;
   readonly root: Raw;
   readonly report: ProblemReporter;
@@ -12,8 +12,8 @@ export interface RuleContext {
 
 export interface Rule {
   /** Sections that must have no errors for the rule to run. With incomplete input it would report false problems. */
-  readonly needs: readonly string[];
+  readonly requires: readonly string[];
   /** If set, undefined names also count as such errors. */
-  readonly followsNames?: true;
+  readonly requiresValidNames?: true;
   readonly check: (context: RuleContext) => void;
 }

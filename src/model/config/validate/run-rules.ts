@@ -10,7 +10,6 @@ import { NAT_RULES } from './nat-rules.ts';
 import { REALSERVER_RULES } from './realserver-rules.ts';
 import type { Rule, RuleContext } from './rule.ts';
 import { SCHEDULER_RULES } from './scheduler-rules.ts';
-import { SCTP_RULES } from './sctp-rules.ts';
 import { SORRY_AND_QUORUM_RULES } from './sorry-and-quorum-rules.ts';
 import { SYNC_GROUP_RULES } from './sync-group-rules.ts';
 import { TRACKER_RULES } from './tracker-rules.ts';
@@ -28,7 +27,6 @@ const RULES: readonly Rule[] = [
   ...SYNC_GROUP_RULES,
   ...LISTENER_RULES,
   ...FAMILY_RULES,
-  ...SCTP_RULES,
   ...SCHEDULER_RULES,
   ...REALSERVER_RULES,
   ...TUNNEL_RULES,
@@ -45,10 +43,10 @@ export interface EarlierFindings {
 }
 
 export function runValidationRules(context: RuleContext, earlier: EarlierFindings): void {
-  for (const { needs, followsNames, check } of RULES) {
-    const before = followsNames ? [...earlier.values, ...earlier.names] : earlier.values;
+  for (const { requires, requiresValidNames, check } of RULES) {
+    const before = requiresValidNames ? [...earlier.values, ...earlier.names] : earlier.values;
     const invalidPaths = before.flatMap(listInvalidPaths);
-    if (needs.some((section) => invalidPaths.some(([first]) => first === section))) continue;
+    if (requires.some((section) => invalidPaths.some(([first]) => first === section))) continue;
     check({ ...context, report: skipInvalidEntries(context.report, invalidPaths) });
   }
 }

@@ -8,8 +8,8 @@ import type { Rule, RuleContext } from './rule.ts';
 
 const HASH_SCHEDULERS: readonly string[] = ['sh', 'mh', 'dh'];
 
-function checkSchedulerFlags({ top, report }: RuleContext): void {
-  for (const [name, { scheduler }] of top.services) {
+function checkSchedulerFlags({ rawTopology, report }: RuleContext): void {
+  for (const [name, { scheduler }] of rawTopology.services) {
     if (hasFallbackFlag(scheduler.name)) continue;
     const steps = (key: string) => ['services', name, 'scheduler', key];
     const hint = { expected: 'sh or mh' };
@@ -118,10 +118,10 @@ function checkPersistentDrainModes({ config, report }: RuleContext): void {
 }
 
 export const SCHEDULER_RULES: readonly Rule[] = [
-  { needs: [], check: checkSchedulerFlags },
-  { needs: [], check: checkQuiesceWithoutFallback },
-  { needs: [], check: checkQuiesceWithPersistence },
-  { needs: [], check: checkRemovalDelay },
-  { needs: [], check: warnAboutHashWithPersistence },
-  { needs: [], check: checkPersistentDrainModes },
+  { requires: [], check: checkSchedulerFlags },
+  { requires: [], check: checkQuiesceWithoutFallback },
+  { requires: [], check: checkQuiesceWithPersistence },
+  { requires: [], check: checkRemovalDelay },
+  { requires: [], check: warnAboutHashWithPersistence },
+  { requires: [], check: checkPersistentDrainModes },
 ];

@@ -51,7 +51,7 @@ function checkSorryCheckPorts(
 
 function warnAboutUnreachableQuorum({ config, report }: RuleContext): void {
   for (const { name, realservers, quorum } of config.services) {
-    const weight = realservers.reduce((sum, item) => sum + item.weight, 0);
+    const weight = realservers.reduce((sum, realserver) => sum + realserver.weight, 0);
     const needed = quorum.weight + quorum.hysteresis;
     // Another rule reports a service whose realservers all have weight 0.
     if (weight === 0 || weight >= needed) continue;
@@ -62,6 +62,6 @@ function warnAboutUnreachableQuorum({ config, report }: RuleContext): void {
 }
 
 export const SORRY_AND_QUORUM_RULES: readonly Rule[] = [
-  { needs: ['realservers', 'groups'], followsNames: true, check: checkSorryServers },
-  { needs: ['realservers', 'groups'], followsNames: true, check: warnAboutUnreachableQuorum },
+  { requires: ['realservers', 'groups'], requiresValidNames: true, check: checkSorryServers },
+  { requires: ['realservers', 'groups'], requiresValidNames: true, check: warnAboutUnreachableQuorum },
 ];

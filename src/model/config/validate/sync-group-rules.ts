@@ -58,17 +58,17 @@ function checkMemberPreemption(group: string, members: readonly InstanceConfig[]
 function checkMemberWeights(members: readonly InstanceConfig[], config: Config, report: RuleContext['report']): void {
   const seen = new Map<string, { readonly weight: number; readonly instance: string }>();
   for (const instance of members) {
-    for (const { what, weight, steps } of listTrackers(instance, config)) {
-      const before = seen.get(what);
+    for (const { label, weight, steps } of listTrackers(instance, config)) {
+      const before = seen.get(label);
       if (before !== undefined && before.weight !== weight && before.instance !== instance.name) {
-        const message = `${what} has weight ${weight} here but ${before.weight} in instance ${before.instance} of the same sync group`;
+        const message = `${label} has weight ${weight} here but ${before.weight} in instance ${before.instance} of the same sync group`;
         report([...steps, 'weight'], message, { expected: 'the same weight, because it applies to the whole group' });
       }
-      seen.set(what, before ?? { weight, instance: instance.name });
+      seen.set(label, before ?? { weight, instance: instance.name });
     }
   }
 }
 
 export const SYNC_GROUP_RULES: readonly Rule[] = [
-  { needs: ['directors', 'vrrp', 'scripts'], followsNames: true, check: checkSyncGroups },
+  { requires: ['directors', 'vrrp', 'scripts'], requiresValidNames: true, check: checkSyncGroups },
 ];

@@ -12,9 +12,9 @@ export interface Tracker {
   readonly name: string;
   readonly weight: number;
   /** A label for messages, such as `script nginx`. */
-  readonly what: string;
+  readonly label: string;
   /** The verb for going down, such as `fails`. */
-  readonly fails: string;
+  readonly failureVerb: string;
   /** The key path of the tracker. */
   readonly steps: readonly PathStep[];
 }
@@ -27,8 +27,8 @@ export function listTrackers({ name: instance, track }: InstanceConfig, { script
       kind,
       name,
       weight,
-      what: `${SINGULAR[kind]} ${name}`,
-      fails: describeFailure(kind, scripts.find((script) => script.name === name)?.reverse ?? false),
+      label: `${SINGULAR[kind]} ${name}`,
+      failureVerb: describeFailure(kind, scripts.find((script) => script.name === name)?.reverse ?? false),
       steps: ['vrrp', instance, 'track', kind, index],
     }));
   return [
@@ -62,9 +62,9 @@ function checkTrackers({ config, report }: RuleContext): void {
   for (const instance of config.instances) {
     const seen = new Set<string>();
     for (const tracker of listTrackers(instance, config)) {
-      if (seen.has(tracker.what))
-        report(tracker.steps, `${tracker.what} is listed twice, so its weight would count twice`);
-      seen.add(tracker.what);
+      if (seen.has(tracker.label))
+        report(tracker.steps, `${tracker.label} is listed twice, so its weight would count twice`);
+      seen.add(tracker.label);
       const [preferred] = instance.speakers;
       const reason = explainAlwaysDown(tracker, config);
       if (reason !== undefined) {
@@ -74,7 +74,7 @@ function checkTrackers({ config, report }: RuleContext): void {
             : describeLoweredPriority(tracker.weight, preferred?.priority ?? 0);
         report(
           tracker.steps,
-          `${tracker.what} is always down: ${reason}; ${preferred?.director ?? 'every director'} is ${outcome}`,
+          `${tracker.label} is always down: ${reason}; ${preferred?.director ?? 'every director'} is ${outcome}`,
         );
       }
       checkNeverDown(tracker, { config, report });
@@ -90,15 +90,15 @@ function describeLoweredPriority(weight: number, priority: number): string {
 
 /** A realserver without checks is always up, so a service can be unable to lose its quorum. */
 function checkNeverDown(
-  { kind, name, what, steps }: Tracker,
+  { kind, name, label, steps }: Tracker,
   { config, report }: Pick<RuleContext, 'config' | 'report'>,
 ): void {
   const service = kind === 'services' ? config.services.find((candidate) => candidate.name === name) : undefined;
   if (service === undefined) return;
   const unchecked = service.realservers.filter(({ checks }) => checks.length === 0);
-  const weight = unchecked.reduce((sum, item) => sum + item.weight, 0);
+  const weight = unchecked.reduce((sum, realserver) => sum + realserver.weight, 0);
   if (weight < service.quorum.weight) return;
-  const message = `${what} can never be down: its realservers without checks (${unchecked.map((realserver) => realserver.name).join(', ')}) always count as up, and their weight of ${weight} meets the quorum of ${service.quorum.weight}`;
+  const message = `${label} can never be down: its realservers without checks (${unchecked.map((realserver) => realserver.name).join(', ')}) always count as up, and their weight of ${weight} meets the quorum of ${service.quorum.weight}`;
   report(steps, message, { expected: 'health checks for its realservers' });
 }
 
@@ -106,12 +106,12 @@ function checkNeverDown(
  * With `only_when_master`, a director that steps down stops checking the service, so the tracker's state goes stale.
  */
 function warnAboutMasterOnlyService(
-  { kind, name, what, steps }: Tracker,
+  { kind, name, label, steps }: Tracker,
   { config, report }: Pick<RuleContext, 'config' | 'report'>,
 ): void {
   const service = kind === 'services' ? config.services.find((candidate) => candidate.name === name) : undefined;
   if (service?.onlyWhenMaster !== true) return;
-  const message = `${what} is checked only on the MASTER (only_when_master), so on a BACKUP the tracker keeps its last known state`;
+  const message = `${label} is checked only on the MASTER (only_when_master), so on a BACKUP the tracker keeps its last known state`;
   report(steps, message, { severity: 'warning' });
 }
 
@@ -121,17 +121,17 @@ function warnAboutMasterOnlyService(
  */
 function checkTrackedVrrpInterfaces({ config, report }: RuleContext): void {
   for (const instance of config.instances) {
-    for (const { kind, name, weight, what, steps } of listTrackers(instance, config)) {
+    for (const { kind, name, weight, label, steps } of listTrackers(instance, config)) {
       if (kind !== 'interfaces' || weight === 0) continue;
       const fault = 'so it is always tracked: if it goes down, the result is FAULT and the weight has no effect';
       const hint = { expected: 'weight 0, or an interface that the instance does not run on' };
       if (runsOnInterface(instance, name)) {
-        report([...steps, 'weight'], `instance ${instance.name} runs on ${what}, ${fault}`, hint);
+        report([...steps, 'weight'], `instance ${instance.name} runs on ${label}, ${fault}`, hint);
         continue;
       }
       const other = findOtherGroupMembers(config, instance).find((candidate) => runsOnInterface(candidate, name));
       if (other === undefined) continue;
-      const message = `instance ${other.name} of the same sync group runs on ${what}, ${fault}`;
+      const message = `instance ${other.name} of the same sync group runs on ${label}, ${fault}`;
       report([...steps, 'weight'], message, { severity: 'warning' });
     }
   }
@@ -148,9 +148,9 @@ function runsOnInterface({ speakers }: InstanceConfig, name: string): boolean {
  */
 function warnAboutClusterWideFault({ config, report }: RuleContext): void {
   for (const instance of config.instances) {
-    for (const { kind, weight, what, steps } of listTrackers(instance, config)) {
+    for (const { kind, weight, label, steps } of listTrackers(instance, config)) {
       if (kind !== 'services' || weight !== 0) continue;
-      const message = `${what} usually fails on all directors at once; with weight 0 they all go to FAULT, and no director holds ${instance.vips.map(({ address }) => address).join(', ')}`;
+      const message = `${label} usually fails on all directors at once; with weight 0 they all go to FAULT, and no director holds ${instance.vips.map(({ address }) => address).join(', ')}`;
       const hint = 'a non-zero weight, which lowers all priorities equally and keeps a MASTER';
       report(steps, message, { severity: 'warning', expected: hint });
     }
@@ -158,7 +158,7 @@ function warnAboutClusterWideFault({ config, report }: RuleContext): void {
 }
 
 export const TRACKER_RULES: readonly Rule[] = [
-  { needs: ['scripts', 'services', 'realservers', 'groups'], followsNames: true, check: checkTrackers },
-  { needs: ['directors', 'sync_groups'], followsNames: true, check: checkTrackedVrrpInterfaces },
-  { needs: [], followsNames: true, check: warnAboutClusterWideFault },
+  { requires: ['scripts', 'services', 'realservers', 'groups'], requiresValidNames: true, check: checkTrackers },
+  { requires: ['directors', 'sync_groups'], requiresValidNames: true, check: checkTrackedVrrpInterfaces },
+  { requires: [], requiresValidNames: true, check: warnAboutClusterWideFault },
 ];

@@ -24,7 +24,7 @@ interface FailoverUnit {
   /** The sync group name, or null for an ungrouped instance. */
   readonly group: string | null;
   /** The directors, highest priority first. */
-  readonly runners: readonly Candidate[];
+  readonly candidates: readonly Candidate[];
   /** The trackers with a non-zero weight, without duplicates. */
   readonly trackers: readonly Tracker[];
   readonly preempt: boolean;
@@ -49,14 +49,16 @@ function buildFailoverUnit(members: readonly InstanceConfig[], group: string | n
   const trackers = new Map<string, Tracker>();
   for (const tracker of members.flatMap((member) => listTrackers(member, config))) {
     const counts = tracker.weight !== 0 && explainAlwaysDown(tracker, config) === undefined;
-    if (counts && !trackers.has(tracker.what)) trackers.set(tracker.what, tracker);
+    if (counts && !trackers.has(tracker.label)) trackers.set(tracker.label, tracker);
   }
   return {
     members,
     group,
-    runners: (first?.speakers ?? []).map(({ director }) => ({
+    candidates: (first?.speakers ?? []).map(({ director }) => ({
       director,
-      bases: members.map(({ speakers }) => speakers.find((speaker) => speaker.director === director)?.priority ?? 0),
+      priorities: members.map(
+        ({ speakers }) => speakers.find((speaker) => speaker.director === director)?.priority ?? 0,
+      ),
     })),
     trackers: [...trackers.values()],
     preempt: first !== undefined && applySyncGroupSettings(config, first).preempt,
@@ -65,15 +67,15 @@ function buildFailoverUnit(members: readonly InstanceConfig[], group: string | n
 
 function checkTrackerWeights({ config, report }: RuleContext): void {
   for (const unit of listFailoverUnits(config)) {
-    const { runners, trackers, members } = unit;
-    const [preferred] = runners;
+    const { candidates, trackers, members } = unit;
+    const [preferred] = candidates;
     // The priorities of unmanaged peers are unknown. Another rule reports group members with different directors.
     if (preferred === undefined || members.some(hasOnlyUnmanagedPeers) || !haveSameDirectors(members)) continue;
-    if (runners.length === 1) {
-      for (const { what, steps } of trackers) {
+    if (candidates.length === 1) {
+      for (const { label, steps } of trackers) {
         report(
           [...steps, 'weight'],
-          `the weight of ${what} can never cause a failover, because ${preferred.director} is the only director`,
+          `the weight of ${label} can never cause a failover, because ${preferred.director} is the only director`,
           {
             expected: 'a second director, or weight 0 (FAULT on failure)',
           },
@@ -100,9 +102,9 @@ function haveSameDirectors(members: readonly InstanceConfig[]): boolean {
  * before it are down.
  */
 function checkElections(unit: FailoverUnit, report: RuleContext['report']): void {
-  const { runners, trackers } = unit;
+  const { candidates, trackers } = unit;
   const bonus = sumPositiveWeights(trackers);
-  const [preferred, ...others] = runners;
+  const [preferred, ...others] = candidates;
   const election = preferred === undefined ? undefined : simulateElection(preferred, others, bonus);
   const problems = election === undefined ? [] : findWeightProblems(election, unit);
   for (const { tracker, message, expected } of problems) report([...tracker.steps, 'weight'], message, { expected });
@@ -111,7 +113,7 @@ function checkElections(unit: FailoverUnit, report: RuleContext['report']): void
     const next = simulateElection(master, others.slice(index + 1), bonus);
     const [first] = next === undefined ? [] : findWeightProblems(next, unit);
     if (first === undefined) continue;
-    const unavailable = runners.slice(0, index + 1).map(({ director }) => director);
+    const unavailable = candidates.slice(0, index + 1).map(({ director }) => director);
     const message = `without ${unavailable.join(' and ')}: ${first.message}`;
     report([...first.tracker.steps, 'weight'], message, { expected: first.expected, severity: 'warning' });
   }
@@ -143,19 +145,19 @@ function findWeightProblems(election: Election, { trackers, members, group, pree
     ];
   }
   const maxLoss = trackers.reduce((sum, { weight }) => sum + Math.abs(weight), 0);
-  if (trackers.length > 1 && maxLoss <= election.gap && Number.isFinite(election.gap)) {
+  if (trackers.length > 1 && maxLoss <= election.margin && Number.isFinite(election.margin)) {
     const message = `${formatter.formatFailure(trackers)}, which is not below ${formatter.challenger}, so no tracker can cause a failover`;
     return [
       {
         tracker: first,
         message,
-        expected: `weights that add up to at least ±${election.gap + 1}, or ${FAULT_INSTEAD}`,
+        expected: `weights that add up to at least ±${election.margin + 1}, or ${FAULT_INSTEAD}`,
       },
     ];
   }
   return trackers.flatMap((tracker): WeightProblem[] => {
     const others = trackers.filter((other) => other !== tracker);
-    const combination = findFailoverCombination(tracker, others, election.gap);
+    const combination = findFailoverCombination(tracker, others, election.margin);
     if (combination === undefined) {
       const conclusion =
         others.length === 0
@@ -171,11 +173,13 @@ function findWeightProblems(election: Election, { trackers, members, group, pree
 }
 
 /** Suggests a change that would let a single tracker cause a failover. */
-function suggestFix({ keeper: master, rival, member, gap }: Election): string {
-  if (Number.isFinite(gap)) return `a weight of at least ±${gap + 1}, or ${FAULT_INSTEAD}`;
-  return master.bases[member] === OWNER_PRIORITY ? 'a priority below 255' : `a higher priority for ${rival.director}`;
+function suggestFix({ master, challenger, member, margin }: Election): string {
+  if (Number.isFinite(margin)) return `a weight of at least ±${margin + 1}, or ${FAULT_INSTEAD}`;
+  return master.priorities[member] === OWNER_PRIORITY
+    ? 'a priority below 255'
+    : `a higher priority for ${challenger.director}`;
 }
 
 export const TRACKER_WEIGHT_RULES: readonly Rule[] = [
-  { needs: ['directors', 'scripts', 'sync_groups'], followsNames: true, check: checkTrackerWeights },
+  { requires: ['directors', 'scripts', 'sync_groups'], requiresValidNames: true, check: checkTrackerWeights },
 ];

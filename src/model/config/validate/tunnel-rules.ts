@@ -18,5 +18,5 @@ function checkGreChecksums({ config, report }: RuleContext): void {
 }
 
 export const TUNNEL_RULES: readonly Rule[] = [
-  { needs: ['realservers', 'groups'], followsNames: true, check: checkGreChecksums },
+  { requires: ['realservers', 'groups'], requiresValidNames: true, check: checkGreChecksums },
 ];

@@ -84,8 +84,8 @@ function checkTrackedVirtualInterfaces({ config, report }: RuleContext): void {
 }
 
 export const VIRTUAL_MAC_RULES: readonly Rule[] = [
-  { needs: [], check: checkVirtualMacSettings },
-  { needs: ['directors'], followsNames: true, check: checkAddressOwners },
-  { needs: ['directors'], followsNames: true, check: checkInterfaceNameConflicts },
-  { needs: [], check: checkTrackedVirtualInterfaces },
+  { requires: [], check: checkVirtualMacSettings },
+  { requires: ['directors'], requiresValidNames: true, check: checkAddressOwners },
+  { requires: ['directors'], requiresValidNames: true, check: checkInterfaceNameConflicts },
+  { requires: [], check: checkTrackedVirtualInterfaces },
 ];

@@ -143,7 +143,7 @@ function warnAboutPreemption({ config, report }: RuleContext): void {
 }
 
 export const INSTANCE_RULES: readonly Rule[] = [
-  { needs: [], check: checkDuplicateVrids },
-  { needs: [], check: checkInstances },
-  { needs: ['sync'], check: warnAboutPreemption },
+  { requires: [], check: checkDuplicateVrids },
+  { requires: [], check: checkInstances },
+  { requires: ['sync'], check: warnAboutPreemption },
 ];

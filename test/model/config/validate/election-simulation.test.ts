@@ -25,13 +25,13 @@ function isBeaten(
   failing: ReadonlySet<Tracker>,
 ) {
   return challengers.some((challenger) =>
-    master.bases.every((base, member) => {
+    master.priorities.every((base, member) => {
       const mine = computeEffectivePriority(
         base,
         all.map((tracker) => ({ weight: tracker.weight, isDown: failing.has(tracker) })),
       );
       const theirs = computeEffectivePriority(
-        challenger.bases[member] ?? 0,
+        challenger.priorities[member] ?? 0,
         all.map(({ weight }) => ({ weight, isDown: false })),
       );
       return theirs > mine;
@@ -52,25 +52,25 @@ const scenario = fc
   .record({
     weights: fc.array(weight, { minLength: 1, maxLength: 6 }),
     /** The MASTER's priorities, and how far below them each challenger is. */
-    bases: fc.array(fc.integer({ min: 1, max: 255 }), { minLength: 1, maxLength: 2 }),
+    priorities: fc.array(fc.integer({ min: 1, max: 255 }), { minLength: 1, maxLength: 2 }),
     less: fc.array(fc.array(fc.integer({ min: 0, max: 60 }), { minLength: 2, maxLength: 2 }), {
       minLength: 1,
       maxLength: 3,
     }),
   })
-  .map(({ weights, bases, less }) => ({
+  .map(({ weights, priorities, less }) => ({
     trackers: weights.map((item): Tracker => ({ weight: item })),
-    keeper: { director: 'keeper', bases },
+    master: { director: 'master', priorities },
     rivals: less.map((of, index) => ({
-      director: `rival${index}`,
-      bases: bases.map((base, member) => Math.max(1, base - (of[member] ?? 0))),
+      director: `challenger${index}`,
+      priorities: priorities.map((base, member) => Math.max(1, base - (of[member] ?? 0))),
     })),
   }));
 
 describe('the election simulation', () => {
   it('finds a failover combination for a tracker exactly when brute force finds one', () => {
     fc.assert(
-      fc.property(scenario, ({ trackers, keeper: master, rivals: challengers }) => {
+      fc.property(scenario, ({ trackers, master, rivals: challengers }) => {
         const election = simulateElection(master, challengers, sumPositiveWeights(trackers))!;
         fc.pre(!isTiedByClamping(election, trackers));
         for (const tracker of trackers) {
@@ -78,7 +78,7 @@ describe('the election simulation', () => {
           const causesFailover = (set: readonly Tracker[]): boolean =>
             !isBeaten(master, challengers, trackers, new Set(set)) &&
             isBeaten(master, challengers, trackers, new Set([...set, tracker]));
-          const combination = findFailoverCombination(tracker, others, election.gap);
+          const combination = findFailoverCombination(tracker, others, election.margin);
           expect(combination !== undefined).toBe(subsets(others).some(causesFailover));
           if (combination !== undefined) expect(causesFailover(combination)).toBe(true);
         }
@@ -88,15 +88,16 @@ describe('the election simulation', () => {
 
   it('keeps the configured order while all trackers are up, unless clamping causes a tie', () => {
     fc.assert(
-      fc.property(scenario, ({ trackers, keeper: master, rivals: challengers }) => {
+      fc.property(scenario, ({ trackers, master, rivals: challengers }) => {
         const election = simulateElection(master, challengers, sumPositiveWeights(trackers))!;
         const none = new Set<Tracker>();
         expect(isBeaten(master, challengers, trackers, none)).toBe(false);
         const all = trackers.map((tracker) => ({ weight: tracker.weight, isDown: false }));
-        const [mine, theirs] = [master, election.rival].map(({ bases }) =>
-          computeEffectivePriority(bases[election.member] ?? 0, all),
+        const [mine, theirs] = [master, election.challenger].map(({ priorities }) =>
+          computeEffectivePriority(priorities[election.member] ?? 0, all),
         );
-        const isEqual = mine === theirs && master.bases[election.member] !== election.rival.bases[election.member];
+        const isEqual =
+          mine === theirs && master.priorities[election.member] !== election.challenger.priorities[election.member];
         if (isEqual) expect(isTiedByClamping(election, trackers)).toBe(true);
       }),
     );
@@ -105,8 +106,8 @@ describe('the election simulation', () => {
   it('detects a tie when the challenger reaches exactly 254 and the MASTER is clamped to it', () => {
     const trackers = [40, 37, 68, 108].map((item): Tracker => ({ weight: item }));
     const election = simulateElection(
-      { director: 'keeper', bases: [2] },
-      [{ director: 'rival', bases: [1] }],
+      { director: 'master', priorities: [2] },
+      [{ director: 'challenger', priorities: [1] }],
       sumPositiveWeights(trackers),
     )!;
     expect(isTiedByClamping(election, trackers)).toBe(true);
@@ -114,9 +115,9 @@ describe('the election simulation', () => {
 
   it('handles hundreds of trackers quickly', () => {
     const trackers = Array.from({ length: 400 }, (_, index): Tracker => ({ weight: -1 - (index % 7) }));
-    const bases = [254];
-    const election = simulateElection({ director: 'a', bases }, [{ director: 'b', bases: [1 + 1] }], 0)!;
-    const combination = findFailoverCombination(trackers[0]!, trackers.slice(1), election.gap);
-    expect(combination?.reduce((sum, tracker) => sum - tracker.weight, 0)).toBe(election.gap);
+    const priorities = [254];
+    const election = simulateElection({ director: 'a', priorities }, [{ director: 'b', priorities: [1 + 1] }], 0)!;
+    const combination = findFailoverCombination(trackers[0]!, trackers.slice(1), election.margin);
+    expect(combination?.reduce((sum, tracker) => sum - tracker.weight, 0)).toBe(election.margin);
   });
 });

@@ -31,7 +31,11 @@ export function buildCheckerBlock(
   unsupported: UnsupportedSettings,
 ): readonly ConfNode[] {
   const { path } = context;
-  unsupported.addIf(check.target.via === 'vip', path, "via: vip is not supported; keepalived probes the realserver's own address");
+  unsupported.addIf(
+    check.target.via === 'vip',
+    path,
+    "via: vip is not supported; keepalived probes the realserver's own address",
+  );
   unsupported.addIf(
     check.timing.rise > DEFAULT_RISE,
     path,
@@ -49,14 +53,22 @@ export function buildCheckerBlock(
     case 'https':
       reportHttpOptions(check, path, unsupported);
       unsupported.addIf(check.verify, path, 'verify is not supported; keepalived does not verify certificates');
-      unsupported.addIf(check.expiresWithinMs !== null, path, 'expires_within is not supported; keepalived does not check certificates');
+      unsupported.addIf(
+        check.expiresWithinMs !== null,
+        path,
+        'expires_within is not supported; keepalived does not check certificates',
+      );
       return [['SSL_GET', [['url', buildUrlLines(check)], ...includeIf(check.sni !== null, 'enable_sni'), ...lines]]];
     case 'smtp':
       return [
         ['SMTP_CHECK', [...includeIf(check.helo !== null, `helo_name ${quoteWord(check.helo ?? '')}`), ...lines]],
       ];
     case 'dns':
-      unsupported.addIf(check.expect !== null, path, 'expect is not supported; keepalived does not check the content of DNS responses');
+      unsupported.addIf(
+        check.expect !== null,
+        path,
+        'expect is not supported; keepalived does not check the content of DNS responses',
+      );
       return [['DNS_CHECK', [`type ${check.type}`, `name ${quoteWord(check.name)}`, ...lines]]];
     case 'udp':
       return [
@@ -65,7 +77,10 @@ export function buildCheckerBlock(
     case 'script':
       return buildMiscCheckBlock(check, path, unsupported);
     case 'file':
-      unsupported.add(path, `the file check of ${check.path} is not exported; keepalived's FILE_CHECK reads a number from the file instead of testing that it exists`);
+      unsupported.add(
+        path,
+        `the file check of ${check.path} is not exported; keepalived's FILE_CHECK reads a number from the file instead of testing that it exists`,
+      );
       return [];
   }
 }
@@ -119,6 +134,10 @@ function reportHttpOptions(
   unsupported: UnsupportedSettings,
 ): void {
   unsupported.addIf(method !== 'GET', path, `method: ${method} is not supported; keepalived always uses GET`);
-  unsupported.addIf(Object.keys(headers).length > 0, path, 'headers is not supported; keepalived sends no custom headers');
+  unsupported.addIf(
+    Object.keys(headers).length > 0,
+    path,
+    'headers is not supported; keepalived sends no custom headers',
+  );
   unsupported.addIf(sha256 !== null, path, 'sha256 is not supported; keepalived supports only MD5 digests');
 }

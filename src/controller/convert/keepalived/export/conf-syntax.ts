@@ -25,7 +25,7 @@ export function quoteWord(text: string): string {
  */
 export function quoteCommand(argv: readonly string[]): string | undefined {
   if (argv.some((candidate) => /['"\\\n]/.test(candidate) || candidate === '')) return undefined;
-  return `"${argv.map((item) => (/\s/.test(item) ? `'${item}'` : item)).join(' ')}"`;
+  return `"${argv.map((argument) => (/\s/.test(argument) ? `'${argument}'` : argument)).join(' ')}"`;
 }
 
 /** Formats milliseconds as seconds, the unit that keepalived uses. */

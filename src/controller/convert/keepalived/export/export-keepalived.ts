@@ -10,6 +10,7 @@ import { buildInstanceBlock, buildScriptBlock, buildSyncGroupBlock } from './vrr
 
 export interface ExportResult {
   readonly files: readonly { readonly director: string; readonly text: string }[];
+  /** The settings that could not be exported. */
   readonly untold: readonly UnsupportedSetting[];
 }
 
@@ -87,10 +88,22 @@ function reportClusterSettings(
   secrets: string,
   unsupported: UnsupportedSettings,
 ): void {
-  unsupported.addIf(alerts.smtp !== null, 'alerts.smtp', 'not exported; add smtp_server and notification_email to keepalived.conf yourself');
-  unsupported.addIf(alerts.webhook !== null, 'alerts.webhook', 'keepalived does not support webhooks; call the webhook from a notify command');
+  unsupported.addIf(
+    alerts.smtp !== null,
+    'alerts.smtp',
+    'not exported; add smtp_server and notification_email to keepalived.conf yourself',
+  );
+  unsupported.addIf(
+    alerts.webhook !== null,
+    'alerts.webhook',
+    'keepalived does not support webhooks; call the webhook from a notify command',
+  );
   for (const { name, vips } of directors)
-    unsupported.addIf(vips.length > 0, `directors.${name}.vips`, "static VIPs are not exported; add them to the host's network configuration");
+    unsupported.addIf(
+      vips.length > 0,
+      `directors.${name}.vips`,
+      "static VIPs are not exported; add them to the host's network configuration",
+    );
   if (secrets === 'shown') return;
   for (const { name, authentication } of instances)
     unsupported.addIf(

@@ -32,7 +32,11 @@ export class UnsupportedSettings {
   formatCommand(keyword: string, argv: Argv | null, user: string | null, path: string): string[] {
     if (argv === null) return [];
     const text = quoteCommand(argv);
-    if (text === undefined) this.add(path, 'the command is not exported, because keepalived cannot express an argument that is empty or contains a quote, backslash or line break');
+    if (text === undefined)
+      this.add(
+        path,
+        'the command is not exported, because keepalived cannot express an argument that is empty or contains a quote, backslash or line break',
+      );
     return text === undefined ? [] : [[keyword, text, user].filter((part) => part !== null).join(' ')];
   }
 }

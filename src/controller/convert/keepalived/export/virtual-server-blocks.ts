@@ -142,9 +142,21 @@ function buildRealServerBlock(
 function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedSettings): void {
   const { name, slowStartMs, onFail, sorry, onlyWhenMaster, drain } = service;
   const path = `services.${name}`;
-  unsupported.addIf(slowStartMs > 0, `${path}.slow_start`, 'not supported; keepalived gives a realserver its full weight immediately');
-  unsupported.addIf(onFail.afterMs > 0, `${path}.on_fail.after`, 'not supported; keepalived handles a failed realserver without a delay');
-  unsupported.addIf(onlyWhenMaster, `${path}.only_when_master`, 'not exported; the closest keepalived option is ha_suspend, which depends on whether the VIP is present');
+  unsupported.addIf(
+    slowStartMs > 0,
+    `${path}.slow_start`,
+    'not supported; keepalived gives a realserver its full weight immediately',
+  );
+  unsupported.addIf(
+    onFail.afterMs > 0,
+    `${path}.on_fail.after`,
+    'not supported; keepalived handles a failed realserver without a delay',
+  );
+  unsupported.addIf(
+    onlyWhenMaster,
+    `${path}.only_when_master`,
+    'not exported; the closest keepalived option is ha_suspend, which depends on whether the VIP is present',
+  );
   unsupported.addIf(
     drain.persistent === 'wait',
     `${path}.drain`,

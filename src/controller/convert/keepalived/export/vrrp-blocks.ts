@@ -143,7 +143,8 @@ function formatVip({ address, prefixLength, interface: interfaceName, label, sco
   ].join(' ');
 }
 
-const TRACK_FILE_REASON = "not exported; keepalived's track_file reads a number from the file instead of testing that it exists";
+const TRACK_FILE_REASON =
+  "not exported; keepalived's track_file reads a number from the file instead of testing that it exists";
 
 function usesPlainChecksum({ version, family, checksum }: InstanceConfig): boolean {
   return version === 3 && family === 4 && checksum === 'plain';
@@ -162,8 +163,16 @@ function reportInstanceSettings(instance: InstanceConfig, unsupported: Unsupport
     `${path}.hmac`,
     'not exported, so advertisements will be unsigned; keepalived supports auth_hmac from version 2.4.2',
   );
-  unsupported.addIf(authentication !== null && version === 3, `${path}.authentication`, 'VRRP version 3 does not support password authentication');
-  unsupported.addIf(garp.count !== garp.again, `${path}.garp.again`, 'keepalived uses the same packet count for both rounds, so `count` applies to both');
+  unsupported.addIf(
+    authentication !== null && version === 3,
+    `${path}.authentication`,
+    'VRRP version 3 does not support password authentication',
+  );
+  unsupported.addIf(
+    garp.count !== garp.again,
+    `${path}.garp.again`,
+    'keepalived uses the same packet count for both rounds, so `count` applies to both',
+  );
   unsupported.addIf(track.services.length > 0, `${path}.track.services`, 'keepalived cannot track services');
   unsupported.addIf(track.files.length > 0, `${path}.track.files`, TRACK_FILE_REASON);
 }

@@ -1,15 +1,17 @@
 /**
  * Converts `auth_hmac { key 1 hex:…; active_key 1; mode enforce }` of a `vrrp_instance` (keepalived 2.4.2 and later).
  */
+
 import type { InstanceConfig } from '../../../../model/config/vrrp-instance.ts';
+import type { Origin } from '../../topology-draft.ts';
 import { formatStatement, getBlockStatements } from './block-reader.ts';
-import type { At, ImportNotes } from './import-notes.ts';
+import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 
 type Mode = NonNullable<InstanceConfig['hmac']>['mode'];
 
 export interface HmacSettings {
-  readonly at: At;
+  readonly at: Origin;
   /** The active key in topology syntax: `1 hex:…`. */
   readonly text: string;
   readonly mode: Mode;

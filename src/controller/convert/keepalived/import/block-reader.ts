@@ -2,13 +2,10 @@
  * Reads keepalived.conf blocks by calling one handler per keyword. Every statement without a handler produces a note.
  */
 import { type Address, parseAddress } from '../../../../model/address.ts';
-import { type Draft, type Entry, entry, values } from '../../topology-draft.ts';
-import type { At, ImportNote, ImportNotes } from './import-notes.ts';
+import { type Draft, type Entry, entry, type Origin, values } from '../../topology-draft.ts';
+import type { ImportNote, ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 import { splitCommand } from './tokenizer.ts';
-
-export type Part = Entry;
-export type Tree = Draft;
 
 /** Maps a keyword to the function that converts its statement. */
 export type KeywordHandlers = Readonly<Record<string, (statement: Statement) => void>>;
@@ -85,13 +82,22 @@ export function escapeSecretSyntax(text: string): string {
 /**
  * Parses a command into an argument list. Adds a note and returns undefined unless the program has an absolute path.
  */
-export function parseCommand(statement: Statement, notes: ImportNotes, index = 1): Tree | undefined {
+export function parseCommand(statement: Statement, notes: ImportNotes, index = 1): Draft | undefined {
   const words = splitCommand(statement.words[index] ?? '');
   if (words[0]?.startsWith('/')) return values(words.map(escapeSecretSyntax), statement.at);
-  notes.add('lost', statement.at, formatStatement(statement), 'the command must start with the absolute path of a program');
+  notes.add(
+    'lost',
+    statement.at,
+    formatStatement(statement),
+    'the command must start with the absolute path of a program',
+  );
   return undefined;
 }
 
-export function optionalEntry(key: string, draft: Tree | string | number | boolean | undefined, at: At): Part | null {
+export function optionalEntry(
+  key: string,
+  draft: Draft | string | number | boolean | undefined,
+  at: Origin,
+): Entry | null {
   return draft === undefined ? null : entry(key, draft, at);
 }

@@ -1,6 +1,6 @@
 /** Converts the checkers of a keepalived `real_server` into topology health checks. */
 import { parseAddress } from '../../../../model/address.ts';
-import { entry, map, values } from '../../topology-draft.ts';
+import { type Draft, type Entry, entry, map, type Origin, values } from '../../topology-draft.ts';
 import {
   escapeSecretSyntax,
   formatDuration,
@@ -8,25 +8,23 @@ import {
   getBlockStatements,
   isOn,
   type KeywordHandlers,
-  type Part,
   parseAddressArgument,
   parseCommand,
   parseInteger,
   parseSecondsAsMs,
   readBlock,
-  type Tree,
 } from './block-reader.ts';
-import type { At, ImportNotes } from './import-notes.ts';
+import type { ImportNotes } from './import-notes.ts';
 import { SKIPPED_IN_CHECKER, SKIPPED_IN_URL } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 
 /** The timing entries of a check, by topology key. */
-export type Timing = Readonly<Record<string, Part>>;
+export type Timing = Readonly<Record<string, Entry>>;
 
 /** What a check inherits from its real_server. */
 export interface InheritedCheckSettings {
   readonly timing: Timing;
-  readonly virtualhost: Part | null;
+  readonly virtualhost: Entry | null;
   /** The port that keepalived's checker connects to by default. */
   readonly port: number | null;
   /** The port that lvsctl's check would use by default. */
@@ -38,7 +36,7 @@ export interface InheritedCheckSettings {
  * `state`.
  */
 export function createTimingHandlers(state: { timing: Timing }, notes: ImportNotes): KeywordHandlers {
-  const put = (at: At, key: string, value: string | number | undefined): void => {
+  const put = (at: Origin, key: string, value: string | number | undefined): void => {
     if (value !== undefined) state.timing = { ...state.timing, [key]: entry(key, value, at) };
   };
   const time = (key: string) => (statement: Statement) => {
@@ -59,13 +57,13 @@ export function createTimingHandlers(state: { timing: Timing }, notes: ImportNot
 
 interface CheckerState {
   timing: Timing;
-  virtualhost: Part | null;
+  virtualhost: Entry | null;
   port: number | null;
-  connect: Part | null;
-  readonly from: Part[];
-  readonly more: Part[];
+  connect: Entry | null;
+  readonly from: Entry[];
+  readonly more: Entry[];
   /** The value of the key that names the kind of check, such as the command of `script`. */
-  argument: Tree | null;
+  argument: Draft | null;
   sni: boolean;
   readonly urls: Statement[];
 }
@@ -82,7 +80,7 @@ export const CHECKERS = [
 ] as const;
 
 /** Converts one checker. HTTP_GET and SSL_GET produce one check per `url`. */
-export function parseChecker(statement: Statement, inherited: InheritedCheckSettings, notes: ImportNotes): Tree[] {
+export function parseChecker(statement: Statement, inherited: InheritedCheckSettings, notes: ImportNotes): Draft[] {
   const keyword = statement.words[0] ?? '';
   const state: CheckerState = {
     timing: inherited.timing,
@@ -175,11 +173,11 @@ function createKindHandlers(keyword: string, state: CheckerState, notes: ImportN
   return keyword === 'SSL_GET' ? { ...handlersByKind['HTTP_GET'], ...ssl } : (handlersByKind[keyword] ?? {});
 }
 
-function parseVirtualHost(statement: Statement, state: { virtualhost: Part | null }): void {
+function parseVirtualHost(statement: Statement, state: { virtualhost: Entry | null }): void {
   state.virtualhost = entry('host', escapeSecretSyntax(statement.words[1] ?? ''), statement.at);
 }
 
-type CheckEntries = readonly (Part | null)[];
+type CheckEntries = readonly (Entry | null)[];
 
 /** Builds the kind-specific entries of each resulting check. */
 function buildKindEntries(
@@ -204,7 +202,9 @@ function buildKindEntries(
       'lost',
       at,
       formatStatement(statement),
-      keyword === 'UDP_CHECK' ? 'the check has no payload, and lvsctl does not send a random one' : 'the check has no usable misc_path',
+      keyword === 'UDP_CHECK'
+        ? 'the check has no payload, and lvsctl does not send a random one'
+        : 'the check has no usable misc_path',
     );
     return [];
   }
@@ -221,15 +221,15 @@ function buildUrlEntries(
   if (state.urls.length === 0) notes.add('lost', at, formatStatement(statement), 'the check has no url block');
   const kind = keyword === 'SSL_GET' ? 'https' : 'http';
   return state.urls.map((url) => {
-    const found = new Map<string, Part>();
+    const found = new Map<string, Entry>();
     const host = { virtualhost: state.virtualhost };
     const handlers: KeywordHandlers = {
-      path: (item) => void found.set('path', entry(kind, escapeSecretSyntax(item.words[1] ?? '/'), item.at)),
-      digest: (item) => void found.set('digest', entry('md5', item.words[1] ?? '', item.at)),
-      status_code: (item) =>
-        void found.set('status', entry('status', values(item.words.slice(1).map(parseStatus), item.at), item.at)),
-      regex: (item) => void found.set('regex', entry('body', escapeSecretSyntax(item.words[1] ?? ''), item.at)),
-      virtualhost: (item) => parseVirtualHost(item, host),
+      path: (line) => void found.set('path', entry(kind, escapeSecretSyntax(line.words[1] ?? '/'), line.at)),
+      digest: (line) => void found.set('digest', entry('md5', line.words[1] ?? '', line.at)),
+      status_code: (line) =>
+        void found.set('status', entry('status', values(line.words.slice(1).map(parseStatus), line.at), line.at)),
+      regex: (line) => void found.set('regex', entry('body', escapeSecretSyntax(line.words[1] ?? ''), line.at)),
+      virtualhost: (line) => parseVirtualHost(line, host),
     };
     readBlock(getBlockStatements(url), handlers, SKIPPED_IN_URL, notes);
     const path = found.get('path') ?? entry(kind, '/', url.at);
@@ -252,7 +252,7 @@ function buildTargetAndTiming(
   state: CheckerState,
   inherited: InheritedCheckSettings,
   keyword: string,
-  at: At,
+  at: Origin,
 ): CheckEntries {
   const hasPort = keyword !== 'PING_CHECK' && keyword !== 'MISC_CHECK' && state.port !== inherited.ownPort;
   const port = hasPort && state.port !== null ? entry('port', state.port, at) : null;

@@ -3,9 +3,8 @@
  * for VRRP.
  */
 import type { Address } from '../../../../model/address.ts';
-import { type Entry, entry, map, values } from '../../topology-draft.ts';
-import type { Tree } from './block-reader.ts';
-import type { At, ImportNotes } from './import-notes.ts';
+import { type Draft, type Entry, entry, map, type Origin, values } from '../../topology-draft.ts';
+import type { ImportNotes } from './import-notes.ts';
 import type { ImportedDirector, VirtualRouter } from './merge-directors.ts';
 import type { KeepalivedInstance } from './vrrp-instance-block.ts';
 
@@ -25,7 +24,7 @@ export function buildDirectorsSection(
   routers: readonly VirtualRouter[],
   given: readonly DirectorAddress[],
   notes: ImportNotes,
-): Tree {
+): Draft {
   const placeholders = { count: 10 };
   return map(
     ...directors.map(({ name }) => {
@@ -65,7 +64,7 @@ function addPlaceholderAddress(
 }
 
 /** @param at the origin of the director's first instance, where problems with this director are reported */
-function buildDirectorEntry(name: string, dips: ReadonlyMap<string, ReadonlySet<string>>, at: At | null): Entry {
+function buildDirectorEntry(name: string, dips: ReadonlyMap<string, ReadonlySet<string>>, at: Origin | null): Entry {
   const addresses = [...dips.values()].flatMap((all) => [...all]);
   const hasPlaceholder = addresses.some(
     (address) => address.startsWith(PLACEHOLDER) || address.startsWith(PLACEHOLDER_V6),

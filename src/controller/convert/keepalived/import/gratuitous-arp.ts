@@ -1,11 +1,11 @@
 /** Converts the gratuitous ARP keywords: `garp_*` in `vrrp_instance` and `vrrp_garp_*` in `global_defs`. */
-import { entry, map } from '../../topology-draft.ts';
-import { formatDuration, type KeywordHandlers, type Part, parseInteger, parseSecondsAsMs } from './block-reader.ts';
-import type { At, ImportNotes } from './import-notes.ts';
+import { type Entry, entry, map, type Origin } from '../../topology-draft.ts';
+import { formatDuration, type KeywordHandlers, parseInteger, parseSecondsAsMs } from './block-reader.ts';
+import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 
 /** The entries by topology key. keepalived has a single setting for both `count` and `again`. */
-export type GarpSettings = Readonly<Record<string, Part>>;
+export type GarpSettings = Readonly<Record<string, Entry>>;
 
 export function createGarpHandlers(
   prefix: 'garp_' | 'vrrp_garp_',
@@ -13,7 +13,7 @@ export function createGarpHandlers(
   set: (settings: GarpSettings) => void,
   notes: ImportNotes,
 ): KeywordHandlers {
-  const put = (at: At, ...pairs: (readonly [key: string, value: string | number])[]): void =>
+  const put = (at: Origin, ...pairs: (readonly [key: string, value: string | number])[]): void =>
     set({ ...current(), ...Object.fromEntries(pairs.map(([key, value]) => [key, entry(key, value, at)])) });
   const time = (key: string) => (statement: Statement) => {
     const ms = parseSecondsAsMs(statement, notes);
@@ -36,7 +36,7 @@ export function createGarpHandlers(
   };
 }
 
-export function buildGarpEntry(settings: GarpSettings): Part[] {
+export function buildGarpEntry(settings: GarpSettings): Entry[] {
   const directKeys = ['count', 'again_after', 'again', 'refresh', 'refresh_count', 'interval'];
   const parts = directKeys.flatMap((key) => settings[key] ?? []);
   const lower = [

@@ -9,8 +9,7 @@ import type { Config } from '../../../../model/config/config.ts';
 import { loadTopology } from '../../../../model/config/load-topology.ts';
 import type { Problem } from '../../../../model/config/problem.ts';
 import { formatYaml } from '../../format-yaml.ts';
-import { entry, findItemsOnPath, type Item, map, removeItems } from '../../topology-draft.ts';
-import type { Part, Tree } from './block-reader.ts';
+import { type Draft, type Entry, entry, findItemsOnPath, type Item, map, removeItems } from '../../topology-draft.ts';
 import { buildDirectorsSection, type DirectorAddress } from './directors-section.ts';
 import { type ImportNote, ImportNotes } from './import-notes.ts';
 import { parseKeepalivedConfig } from './keepalived-config.ts';
@@ -69,7 +68,7 @@ function parseDirectorFiles({ files, include }: ImportRequest, notes: ImportNote
   });
 }
 
-function buildDraft(directors: readonly ImportedDirector[], request: ImportRequest, notes: ImportNotes): Tree {
+function buildDraft(directors: readonly ImportedDirector[], request: ImportRequest, notes: ImportNotes): Draft {
   const { names: given, cluster, secrets = 'reference' } = request;
   const routers = mergeVirtualRouters(directors);
   const names = assignRealserverNames(directors, given);
@@ -101,7 +100,7 @@ function buildDraft(directors: readonly ImportedDirector[], request: ImportReque
  * A fwmark service cannot be imported: lvsctl creates the marking rules itself, and keepalived.conf does not say which
  * packets to mark.
  */
-function reportIfFwmarkService({ key, draft, at }: Part, notes: ImportNotes): boolean {
+function reportIfFwmarkService({ key, draft, at }: Entry, notes: ImportNotes): boolean {
   const hasFwmark = draft.kind === 'map' && draft.entries.some((candidate) => candidate.key === 'fwmark');
   if (hasFwmark && at !== null)
     notes.add(
@@ -122,7 +121,7 @@ function buildRealserversSection(
   names: RealserverNames,
   given: RealserverNames,
   via: ReadonlyMap<Address, Address>,
-): Tree {
+): Draft {
   return map(
     ...[...names].map(([address, name]) => {
       const gateway = via.get(address);
@@ -137,8 +136,8 @@ function buildRealserversSection(
 }
 
 /** Merges the `sync` and `ipvs` sections. The first file that defines a section wins. */
-function mergeGlobalSections(directors: readonly ImportedDirector[], notes: ImportNotes): Part[] {
-  const found = new Map<string, Part>();
+function mergeGlobalSections(directors: readonly ImportedDirector[], notes: ImportNotes): Entry[] {
+  const found = new Map<string, Entry>();
   for (const part of directors.flatMap(({ keepalived }) => keepalived.sections)) {
     const before = found.get(part.key);
     if (before === undefined) found.set(part.key, part);
@@ -157,8 +156,8 @@ function omitOrigin(key: string, value: unknown): unknown {
   return key === 'at' ? undefined : value;
 }
 
-function mergeScripts(directors: readonly ImportedDirector[], notes: ImportNotes): Part[] {
-  const found = new Map<string, Part>();
+function mergeScripts(directors: readonly ImportedDirector[], notes: ImportNotes): Entry[] {
+  const found = new Map<string, Entry>();
   for (const script of directors.flatMap(({ keepalived }) => keepalived.scripts)) {
     const before = found.get(script.key);
     if (before === undefined) found.set(script.key, script);
@@ -177,7 +176,7 @@ function mergeScripts(directors: readonly ImportedDirector[], notes: ImportNotes
 }
 
 /** Removes services without `realservers`, because an omitted list would mean all realservers. */
-function removeEmptyServices(draft: Tree, notes: ImportNotes): Tree {
+function removeEmptyServices(draft: Draft, notes: ImportNotes): Draft {
   const services = draft.kind === 'map' ? draft.entries.find(({ key }) => key === 'services')?.draft : undefined;
   if (services?.kind !== 'map') return draft;
   const empty = services.entries.filter(
@@ -193,7 +192,7 @@ const NO_REALSERVERS_REASON = 'none of its realservers could be imported';
 /** Removing one item can cause a new error, but every pass removes something, so the loop ends. */
 const MAX_PASSES = 100;
 
-function pruneUntilValid(first: Tree, notes: ImportNotes): ImportResult['topology'] {
+function pruneUntilValid(first: Draft, notes: ImportNotes): ImportResult['topology'] {
   let draft = first;
   for (let pass = 0; pass < MAX_PASSES; pass++) {
     const text = `${HEADER}${formatYaml(draft)}`;
@@ -217,7 +216,7 @@ function pruneUntilValid(first: Tree, notes: ImportNotes): ImportResult['topolog
  * Selects the item to remove for a problem: the rejected value, or the smallest enclosing item that can be removed
  * safely.
  */
-function findItemToRemove(problem: Problem, draft: Tree, notes: ImportNotes): Item | undefined {
+function findItemToRemove(problem: Problem, draft: Draft, notes: ImportNotes): Item | undefined {
   const parts = findItemsOnPath(draft, problem.path);
   const unitPath = getRemovalPath(problem.path);
   const part = findItemsOnPath(draft, unitPath).at(-1) ?? parts.at(-1);

@@ -4,10 +4,8 @@
  */
 import type { Origin } from '../../topology-draft.ts';
 
-export type At = Origin;
-
 export interface ImportNote {
-  readonly at: At;
+  readonly at: Origin;
   /**
    * `wrong`: a fatal error. `lost`: not imported, so behaviour changes. `decide`: needs the user's decision.
    * `harmless`: not imported, with no effect.
@@ -31,7 +29,7 @@ export class ImportNotes {
     return [...unique.values()].sort((a, b) => fileIndex(a) - fileIndex(b) || a.at.line - b.at.line);
   }
 
-  add(kind: ImportNote['kind'], at: At, what: string, why: string): void {
+  add(kind: ImportNote['kind'], at: Origin, what: string, why: string): void {
     this.#all.push({
       kind,
       at,
@@ -43,7 +41,7 @@ export class ImportNotes {
 
 const MAX_QUOTE_LENGTH = 80;
 
-export function formatOrigin({ file, line }: At): string {
+export function formatOrigin({ file, line }: Origin): string {
   return `${file}:${line}`;
 }
 

@@ -1,14 +1,12 @@
 /** Converts the statements of one keepalived.conf into topology entries, and adds notes for everything else. */
-import { entry, map } from '../../topology-draft.ts';
+import { type Draft, type Entry, entry, map } from '../../topology-draft.ts';
 import {
   formatDuration,
   getBlockStatements,
   type KeywordHandlers,
-  type Part,
   parseAddressArgument,
   parseInteger,
   readBlock,
-  type Tree,
 } from './block-reader.ts';
 import { createGarpHandlers, type GarpSettings } from './gratuitous-arp.ts';
 import type { ImportNotes } from './import-notes.ts';
@@ -24,10 +22,10 @@ export interface KeepalivedConfig {
   readonly routerId: string | null;
   readonly instances: readonly KeepalivedInstance[];
   /** The sync groups. Members are the instance names used in this file. */
-  readonly groups: readonly { readonly name: string; readonly members: readonly string[]; readonly part: Part }[];
-  readonly scripts: readonly Part[];
+  readonly groups: readonly { readonly name: string; readonly members: readonly string[]; readonly part: Entry }[];
+  readonly scripts: readonly Entry[];
   /** The `sync` and `ipvs` sections. */
-  readonly sections: readonly Part[];
+  readonly sections: readonly Entry[];
   readonly services: readonly KeepalivedService[];
 }
 
@@ -35,9 +33,9 @@ interface Globals {
   routerId: string | null;
   version: 2 | 3;
   garp: GarpSettings;
-  user: Part | null;
-  readonly group: { 4: Part | null; 6: Part | null };
-  readonly sections: Part[];
+  user: Entry | null;
+  readonly group: { 4: Entry | null; 6: Entry | null };
+  readonly sections: Entry[];
 }
 
 export function parseKeepalivedConfig(statements: readonly Statement[], notes: ImportNotes): KeepalivedConfig {
@@ -96,7 +94,7 @@ function createGlobalHandlers(globals: Globals, notes: ImportNotes): KeywordHand
     vrrp_mcast_group4: multicast(4),
     vrrp_mcast_group6: multicast(6),
     script_user: (statement) => {
-      const holder: { user: Part | null } = { user: null };
+      const holder: { user: Entry | null } = { user: null };
       parseUser(statement, 1, holder, notes);
       globals.user = holder.user;
     },
@@ -117,7 +115,7 @@ function createGlobalHandlers(globals: Globals, notes: ImportNotes): KeywordHand
  * Converts `lvs_sync_daemon INTERFACE [[inst] INSTANCE] [id N] …`. As in lvsctl, the ID defaults to the VRID of the
  * instance.
  */
-function parseSyncDaemon({ words, at }: Statement, notes: ImportNotes): Part {
+function parseSyncDaemon({ words, at }: Statement, notes: ImportNotes): Entry {
   const keys: Readonly<Record<string, 'number' | 'text'>> = {
     id: 'number',
     maxlen: 'number',
@@ -125,7 +123,7 @@ function parseSyncDaemon({ words, at }: Statement, notes: ImportNotes): Part {
     ttl: 'number',
     group: 'text',
   };
-  const parts: Part[] = [entry('interface', words[1] ?? '', at)];
+  const parts: Entry[] = [entry('interface', words[1] ?? '', at)];
   for (let index = 2; index < words.length; index++) {
     const word = words[index] ?? '';
     const kind = keys[word];
@@ -137,14 +135,20 @@ function parseSyncDaemon({ words, at }: Statement, notes: ImportNotes): Part {
   return entry('sync', map(...parts), at);
 }
 
-function parseTimeouts({ words, at }: Statement, notes: ImportNotes): Part[] {
+function parseTimeouts({ words, at }: Statement, notes: ImportNotes): Entry[] {
   const keys: Readonly<Record<string, string>> = { tcp: 'tcp', tcpfin: 'tcp_fin', udp: 'udp' };
-  const parts: Part[] = [];
+  const parts: Entry[] = [];
   for (let index = 1; index < words.length; index += 2) {
     const [key, seconds = ''] = [keys[words[index] ?? ''], words[index + 1]];
     if (key !== undefined && /^\d{1,7}$/.test(seconds))
       parts.push(entry(key, formatDuration(Number(seconds) * 1000), at));
-    else notes.add('lost', at, words.slice(index, index + 2).join(' '), 'expected tcp, tcpfin or udp, followed by a number of seconds');
+    else
+      notes.add(
+        'lost',
+        at,
+        words.slice(index, index + 2).join(' '),
+        'expected tcp, tcpfin or udp, followed by a number of seconds',
+      );
   }
   return parts.length === 0 ? [] : [entry('ipvs', map(entry('timeouts', map(...parts), at)), at)];
 }
@@ -154,12 +158,12 @@ function parseSyncGroup(statement: Statement, notes: ImportNotes): KeepalivedCon
   const members: string[] = [];
   const handlers: KeywordHandlers = {
     // A line may list one or several members.
-    group: (item) => void members.push(...getBlockStatements(item).flatMap(({ words }) => words)),
+    group: (line) => void members.push(...getBlockStatements(line).flatMap(({ words }) => words)),
     ...createNotifyHandlers(notified, notes),
   };
   readBlock(getBlockStatements(statement), handlers, SKIPPED_IN_SYNC_GROUP, notes);
   const { at, words } = statement;
-  const list: Tree = { kind: 'list', items: members.map((name) => ({ draft: { kind: 'value', value: name }, at })) };
+  const list: Draft = { kind: 'list', items: members.map((name) => ({ draft: { kind: 'value', value: name }, at })) };
   const name = words[1] ?? '';
   return { name, members, part: entry(name, map(entry('members', list, at), ...buildNotifyEntry(notified)), at) };
 }

@@ -1,7 +1,6 @@
 /** Merges the keepalived.conf files of several directors into one cluster, and reports where they conflict. */
 import type { Address } from '../../../../model/address.ts';
 import { areDraftsEqual, type Draft, type Entry, entry, map, value } from '../../topology-draft.ts';
-import type { Part, Tree } from './block-reader.ts';
 import { formatOrigin, type ImportNotes } from './import-notes.ts';
 import type { KeepalivedConfig } from './keepalived-config.ts';
 import type { KeepalivedInstance } from './vrrp-instance-block.ts';
@@ -78,7 +77,7 @@ export function findHighestPrioritySide({ sides }: VirtualRouter): VirtualRouter
 }
 
 /** Merges the entries of several files by key. The first file wins, and each difference is reported. */
-export function mergeEntries(sides: readonly (readonly Part[])[], what: string, notes: ImportNotes): Part[] {
+export function mergeEntries(sides: readonly (readonly Entry[])[], what: string, notes: ImportNotes): Entry[] {
   const [first = [], ...others] = sides;
   for (const other of others) {
     for (const mine of first) {
@@ -92,10 +91,15 @@ export function mergeEntries(sides: readonly (readonly Part[])[], what: string, 
   return [...first];
 }
 
-function reportDifference(item: Part, other: Part | undefined, what: string, notes: ImportNotes): void {
-  if (item.at === null) return;
+function reportDifference(current: Entry, other: Entry | undefined, what: string, notes: ImportNotes): void {
+  if (current.at === null) return;
   const where = other?.at ? `differs from ${formatOrigin(other.at)}` : 'missing from the other file';
-  notes.add('decide', item.at, `${item.key} of ${what}`, `${where}; the topology uses one value for both directors`);
+  notes.add(
+    'decide',
+    current.at,
+    `${current.key} of ${what}`,
+    `${where}; the topology uses one value for both directors`,
+  );
 }
 
 /** Address → name of the realserver. */
@@ -141,7 +145,12 @@ export function mergeServices(
     if (first === undefined) return [];
     const name = claimUniqueName(first.name, 'service', taken);
     if (directors.length > 1 && copies.length === 1)
-      notes.add('decide', first.at, `virtual_server (${name})`, 'missing from the other file; the topology puts it on both directors');
+      notes.add(
+        'decide',
+        first.at,
+        `virtual_server (${name})`,
+        'missing from the other file; the topology puts it on both directors',
+      );
     const entriesPerFile = copies.map((service) => {
       const realservers = buildRealserverList(service, names);
       return service.destinations.length === 0
@@ -150,15 +159,15 @@ export function mergeServices(
     });
     const parts = mergeEntries(entriesPerFile, name, notes);
     const order = ['mode', 'tunnel', 'scheduler', 'one_packet', 'persistence', 'realservers'];
-    const rank = ({ key }: Part): number => (order.indexOf(key) + order.length + 1) % (order.length + 1);
+    const rank = ({ key }: Entry): number => (order.indexOf(key) + order.length + 1) % (order.length + 1);
     const mark = first.mark === null ? null : entry('fwmark', first.mark, first.at);
     return [entry(name, map(buildListenEntry(first), mark, ...parts.sort((a, b) => rank(a) - rank(b))), first.at)];
   });
 }
 
-function buildListenEntry({ listen, at }: KeepalivedConfig['services'][number]): Part {
+function buildListenEntry({ listen, at }: KeepalivedConfig['services'][number]): Entry {
   const [only, ...more] = listen;
-  const list: Tree = { kind: 'list', items: listen.map((item) => ({ draft: value(item), at })) };
+  const list: Draft = { kind: 'list', items: listen.map((listener) => ({ draft: value(listener), at })) };
   return entry('listen', more.length === 0 && only !== undefined ? only : list, at);
 }
 
@@ -167,7 +176,7 @@ function buildRealserverList({ destinations }: KeepalivedConfig['services'][numb
     kind: 'list',
     items: destinations.map(({ at, address, parts, checks }) => {
       const name = names.get(address) ?? address;
-      const list: Tree = { kind: 'list', items: checks.map((draft) => ({ draft, at })) };
+      const list: Draft = { kind: 'list', items: checks.map((draft) => ({ draft, at })) };
       const more = [...parts, ...(checks.length > 0 ? [entry('checks', list, at)] : [])];
       return { at, draft: more.length === 0 ? value(name) : map(entry('name', name, at), ...more) };
     }),

@@ -1,6 +1,7 @@
 /** Guesses which VIP each NAT realserver uses as its gateway, because keepalived.conf does not contain this. */
+
 import { type Address, commonPrefixLength, getFamily, isLinkLocal, parseAddress } from '../../../../model/address.ts';
-import type { Tree } from './block-reader.ts';
+import type { Draft } from '../../topology-draft.ts';
 import type { ImportedDirector, VirtualRouter } from './merge-directors.ts';
 
 /** A gateway must share at least this many leading bits with the realserver; wider subnets are rare. */
@@ -32,7 +33,7 @@ export function guessNatGateways(
   return found;
 }
 
-function extractAddresses(list: Tree): Address[] {
+function extractAddresses(list: Draft): Address[] {
   const items = list.kind === 'list' ? list.items : [];
   return items.flatMap(({ draft }) => {
     const own = draft.kind === 'map' ? draft.entries.find(({ key }) => key === 'address')?.draft : draft;

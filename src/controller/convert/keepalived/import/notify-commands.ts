@@ -1,12 +1,12 @@
 /** Converts the `notify*` commands of VRRP instances and sync groups. */
-import { entry, map } from '../../topology-draft.ts';
-import { type KeywordHandlers, type Part, parseCommand } from './block-reader.ts';
+import { type Entry, entry, map } from '../../topology-draft.ts';
+import { type KeywordHandlers, parseCommand } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 
 export interface NotifyState {
-  readonly commands: Map<string, Part>;
-  user: Part | null;
+  readonly commands: Map<string, Entry>;
+  user: Entry | null;
 }
 
 const KEYS: Readonly<Record<string, string>> = {
@@ -32,16 +32,27 @@ export function createNotifyHandlers(notifyState: NotifyState, notes: ImportNote
 }
 
 /** lvsctl runs all commands of one `notify` section as the same user, so the first user in the file wins. */
-export function parseUser(statement: Statement, index: number, into: { user: Part | null }, notes: ImportNotes): void {
+export function parseUser(statement: Statement, index: number, into: { user: Entry | null }, notes: ImportNotes): void {
   const [name, group] = statement.words.slice(index);
   if (name === undefined) return;
   into.user ??= entry('user', name, statement.at);
   if (into.user.draft.kind === 'value' && into.user.draft.value !== name)
-    notes.add('lost', statement.at, `user ${name}`, 'all commands of one `notify` section run as the same user; the first user is used');
-  if (group !== undefined) notes.add('lost', statement.at, `group ${group}`, 'a group cannot be set; commands run with the groups of their user');
+    notes.add(
+      'lost',
+      statement.at,
+      `user ${name}`,
+      'all commands of one `notify` section run as the same user; the first user is used',
+    );
+  if (group !== undefined)
+    notes.add(
+      'lost',
+      statement.at,
+      `group ${group}`,
+      'a group cannot be set; commands run with the groups of their user',
+    );
 }
 
-export function buildNotifyEntry({ commands, user }: NotifyState): Part[] {
+export function buildNotifyEntry({ commands, user }: NotifyState): Entry[] {
   const parts = [...commands.values(), ...(user === null ? [] : [user])];
   return commands.size === 0 ? [] : [entry('notify', map(...parts), parts[0]?.at ?? null)];
 }

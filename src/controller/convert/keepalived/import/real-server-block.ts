@@ -1,6 +1,6 @@
 /** Converts a `real_server … { … }` block of a virtual_server. */
 import { type Address, parseAddress } from '../../../../model/address.ts';
-import { areDraftsEqual, entry, map } from '../../topology-draft.ts';
+import { areDraftsEqual, type Draft, type Entry, entry, map, type Origin } from '../../topology-draft.ts';
 import {
   escapeSecretSyntax,
   formatStatement,
@@ -8,32 +8,30 @@ import {
   isOn,
   type KeywordHandlers,
   optionalEntry,
-  type Part,
   parseCommand,
   parseInteger,
   readBlock,
-  type Tree,
 } from './block-reader.ts';
 import { CHECKERS, createTimingHandlers, parseChecker, type Timing } from './checker-block.ts';
-import type { At, ImportNotes } from './import-notes.ts';
+import type { ImportNotes } from './import-notes.ts';
 import { parseUser } from './notify-commands.ts';
 import { SKIPPED_IN_REAL_SERVER } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 
 export interface KeepalivedDestination {
-  readonly at: At;
+  readonly at: Origin;
   readonly address: Address;
   /** The port, weight and thresholds of the realserver in this service. */
-  readonly parts: readonly Part[];
-  readonly checks: readonly Tree[];
+  readonly parts: readonly Entry[];
+  readonly checks: readonly Draft[];
 }
 
 /** The state of the enclosing virtual_server. A real_server inherits from it and may add to it. */
 export interface ParentServiceState {
-  readonly parts: Map<string, Part>;
-  readonly notified: { up: Part | null; down: Part | null; user: Part | null };
+  readonly parts: Map<string, Entry>;
+  readonly notified: { up: Entry | null; down: Entry | null; user: Entry | null };
   readonly timing: Timing;
-  readonly virtualhost: Part | null;
+  readonly virtualhost: Entry | null;
   readonly mode: string;
 }
 
@@ -52,7 +50,7 @@ export function parseRealServer(
   const serverPort = words[2] === undefined ? null : (parseInteger(server, notes, 2) ?? null);
   // DR and TUN cannot change the port (keepalived's ipvs_cmd).
   const translatesPort = service.mode === 'nat' && serverPort !== null && serverPort !== servicePort;
-  const parts: Part[] = translatesPort ? [entry('port', serverPort, at)] : [];
+  const parts: Entry[] = translatesPort ? [entry('port', serverPort, at)] : [];
   const inherited = { timing: service.timing, virtualhost: service.virtualhost };
   const checkers: Statement[] = [];
   const number = (key: string) => (statement: Statement) => {

@@ -3,13 +3,14 @@
  * (keepalived.conf(5)). Like keepalived, it removes quotes and comments, resolves escapes and expands `include`.
  * Preprocessor features (definitions, conditions, sequences) are reported as errors.
  */
-import { type At, ImportNotes } from './import-notes.ts';
+import type { Origin } from '../../topology-draft.ts';
+import { ImportNotes } from './import-notes.ts';
 import { type TokenizedLine, tokenizeLine } from './tokenizer.ts';
 
 export interface Statement {
   /** Never empty. */
   readonly words: readonly string[];
-  readonly at: At;
+  readonly at: Origin;
   /** null if the statement has no block. */
   readonly block: readonly Statement[] | null;
 }
@@ -30,7 +31,7 @@ const LINE_CONTINUATION = /\\[ \t\r]*$/;
 interface OpenBlock {
   readonly statements: Statement[];
   /** The origin of the statement that opened the block; null for the top level. */
-  readonly at: At | null;
+  readonly at: Origin | null;
 }
 
 /** Never throws. Syntax errors become notes of kind `wrong`. */
@@ -60,7 +61,8 @@ class StatementParser {
     for (let index = 0; index < lines.length; index++) {
       const at = { file: name, line: index + 1 };
       if (++this.#lineCount > MAX_LINES) {
-        if (this.#lineCount === MAX_LINES + 1) this.#notes.add('wrong', at, 'this line', 'the configuration has too many lines');
+        if (this.#lineCount === MAX_LINES + 1)
+          this.#notes.add('wrong', at, 'this line', 'the configuration has too many lines');
         return;
       }
       const pieces = [lines[index] ?? ''];
@@ -77,7 +79,7 @@ class StatementParser {
     return this.#openBlocks[0]?.statements ?? [];
   }
 
-  #parseLine(text: string, at: At, depth: number): void {
+  #parseLine(text: string, at: Origin, depth: number): void {
     const unsupported = findUnsupportedSyntax(text.trim());
     if (unsupported !== undefined) {
       this.#notes.add('wrong', at, text.trim(), unsupported);
@@ -88,7 +90,7 @@ class StatementParser {
     else this.#addTokens(line, at, depth);
   }
 
-  #addTokens(line: TokenizedLine, at: At, depth: number): void {
+  #addTokens(line: TokenizedLine, at: Origin, depth: number): void {
     for (const part of line) {
       if (part === '{') this.#openBlock(at);
       else if (part === '}') this.#closeBlock(at);
@@ -102,11 +104,13 @@ class StatementParser {
   }
 
   /** Opens the block of the preceding statement, which may be on the previous line. */
-  #openBlock(at: At): void {
+  #openBlock(at: Origin): void {
     const owner = this.#statements.pop();
     if (owner === undefined || owner.block !== null || this.#openBlocks.length > MAX_BLOCK_DEPTH) {
       const reason =
-        this.#openBlocks.length > MAX_BLOCK_DEPTH ? 'blocks are nested too deeply' : 'the opening brace has no keyword before it';
+        this.#openBlocks.length > MAX_BLOCK_DEPTH
+          ? 'blocks are nested too deeply'
+          : 'the opening brace has no keyword before it';
       this.#notes.add('wrong', at, '{', reason);
       if (owner !== undefined) this.#statements.push(owner);
       this.#openBlocks.push({ statements: [], at: null });
@@ -117,12 +121,12 @@ class StatementParser {
     this.#openBlocks.push({ statements, at: owner.at });
   }
 
-  #closeBlock(at: At): void {
+  #closeBlock(at: Origin): void {
     if (this.#openBlocks.length > 1) this.#openBlocks.pop();
     else this.#notes.add('wrong', at, '}', 'the closing brace has no matching opening brace');
   }
 
-  #readIncludedFiles(pattern: string, at: At, depth: number): void {
+  #readIncludedFiles(pattern: string, at: Origin, depth: number): void {
     const files = depth < MAX_INCLUDE_DEPTH ? this.#include(pattern, at.file) : 'includes are nested too deeply';
     if (typeof files === 'string') this.#notes.add('wrong', at, `include ${pattern}`, files);
     else for (const file of files) this.read(file, depth + 1);

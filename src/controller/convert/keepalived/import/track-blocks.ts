@@ -1,12 +1,11 @@
 /** Converts `track_interface`, `track_script` and `vrrp_script` blocks. */
-import { entry, map, value } from '../../topology-draft.ts';
+import { type Draft, type Entry, entry, map, value } from '../../topology-draft.ts';
 import {
   formatDuration,
   formatStatement,
   getBlockStatements,
   type KeywordHandlers,
   optionalEntry,
-  type Part,
   parseCommand,
   parseInteger,
   parseSecondsAsMs,
@@ -18,7 +17,7 @@ import { parseUser } from './notify-commands.ts';
 import type { Statement } from './statement-parser.ts';
 
 /** @param into collects the items for each key of `track`; they become list items, so their own keys are ignored */
-export function createTrackHandlers(into: Map<string, Part[]>, notes: ImportNotes): KeywordHandlers {
+export function createTrackHandlers(into: Map<string, Entry[]>, notes: ImportNotes): KeywordHandlers {
   const take = (kind: string) => (statement: Statement) => {
     for (const line of getBlockStatements(statement)) {
       const item = parseTrackedItem(line, notes);
@@ -28,7 +27,7 @@ export function createTrackHandlers(into: Map<string, Part[]>, notes: ImportNote
   return { track_interface: take('interfaces'), track_script: take('scripts') };
 }
 
-function parseTrackedItem(line: Statement, notes: ImportNotes): Part {
+function parseTrackedItem(line: Statement, notes: ImportNotes): Entry {
   const [name = '', ...rest] = line.words;
   const weight = rest[0] === 'weight' ? parseInteger(line, notes, 2) : undefined;
   for (const word of rest.slice(weight === undefined ? 0 : 2))
@@ -36,32 +35,31 @@ function parseTrackedItem(line: Statement, notes: ImportNotes): Part {
       notes.add('lost', line.at, formatStatement(line), `the option ${word} is not supported by lvsctl`);
   const draft =
     weight === undefined ? value(name) : map(entry('name', name, line.at), entry('weight', weight, line.at));
-  return entry(name, draft as Part['draft'], line.at);
+  return entry(name, draft, line.at);
 }
 
 /** Converts `vrrp_script NAME { … }` into an entry of `scripts`. */
-export function parseVrrpScript(statement: Statement, user: Part | null, notes: ImportNotes): Part {
-  const parts = new Map<string, Part | null>();
-  const holder: { user: Part | null } = { user: null };
-  const put =
-    (key: string, read: (item: Statement) => Part['draft'] | string | number | undefined) => (item: Statement) => {
-      parts.set(key, optionalEntry(key, read(item), item.at));
-    };
-  const time = (item: Statement): string | undefined => {
-    const ms = parseSecondsAsMs(item, notes);
+export function parseVrrpScript(statement: Statement, user: Entry | null, notes: ImportNotes): Entry {
+  const parts = new Map<string, Entry | null>();
+  const holder: { user: Entry | null } = { user: null };
+  const put = (key: string, read: (line: Statement) => Draft | string | number | undefined) => (line: Statement) => {
+    parts.set(key, optionalEntry(key, read(line), line.at));
+  };
+  const time = (line: Statement): string | undefined => {
+    const ms = parseSecondsAsMs(line, notes);
     return ms === undefined ? undefined : formatDuration(ms);
   };
   const handlers: KeywordHandlers = {
-    script: put('run', (item) => parseCommand(item, notes)),
+    script: put('run', (line) => parseCommand(line, notes)),
     interval: put('interval', time),
     timeout: put('timeout', time),
-    weight: (item) => {
-      parts.set('weight', optionalEntry('weight', parseInteger(item, notes), item.at));
-      if (/^reverse$/.test(item.words[2] ?? '')) parts.set('reverse', entry('reverse', true, item.at));
+    weight: (line) => {
+      parts.set('weight', optionalEntry('weight', parseInteger(line, notes), line.at));
+      if (/^reverse$/.test(line.words[2] ?? '')) parts.set('reverse', entry('reverse', true, line.at));
     },
-    rise: put('rise', (item) => parseInteger(item, notes)),
-    fall: put('fall', (item) => parseInteger(item, notes)),
-    user: (item) => parseUser(item, 1, holder, notes),
+    rise: put('rise', (line) => parseInteger(line, notes)),
+    fall: put('fall', (line) => parseInteger(line, notes)),
+    user: (line) => parseUser(line, 1, holder, notes),
     init_fail: put('start', () => 'down'),
   };
   readBlock(getBlockStatements(statement), handlers, SKIPPED_IN_SCRIPT, notes);

@@ -1,12 +1,12 @@
 /** Converts one line of a `virtual_ipaddress` block. */
 import { type Address, getHostPrefix, parseAddress } from '../../../../model/address.ts';
-import { entry, map } from '../../topology-draft.ts';
-import { escapeSecretSyntax, formatStatement, type Part, type Tree } from './block-reader.ts';
+import { type Draft, type Entry, entry, map } from '../../topology-draft.ts';
+import { escapeSecretSyntax, formatStatement } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 
 /** Parses `ADDRESS[/BITS] [brd …] [dev …] [scope …] [label …]`. */
-export function parseVip(line: Statement, notes: ImportNotes): { draft: Tree; address: Address } | undefined {
+export function parseVip(line: Statement, notes: ImportNotes): { draft: Draft; address: Address } | undefined {
   const [addressText = '', ...rest] = line.words;
   const [host = '', bits] = addressText.split('/');
   const address = parseAddress(host);
@@ -15,12 +15,13 @@ export function parseVip(line: Statement, notes: ImportNotes): { draft: Tree; ad
     return undefined;
   }
   const text = bits === undefined || Number(bits) === getHostPrefix(address) ? address : `${address}/${Number(bits)}`;
-  const settings: Part[] = [];
+  const settings: Entry[] = [];
   for (let index = 0; index < rest.length; index++) {
     const word = rest[index] ?? '';
     const key = VIP_KEYS[word];
     if (key !== undefined) settings.push(entry(key, escapeSecretSyntax(rest[++index] ?? ''), line.at));
-    else if (word !== 'no_track') notes.add('lost', line.at, formatStatement(line), `the option ${word} is not supported by lvsctl`);
+    else if (word !== 'no_track')
+      notes.add('lost', line.at, formatStatement(line), `the option ${word} is not supported by lvsctl`);
   }
   if (settings.length === 0) return { address, draft: { kind: 'value', value: text } };
   return { address, draft: map(entry('address', text, line.at), ...settings) };

@@ -1,6 +1,6 @@
 /** Converts a `virtual_server … { … }` block (keepalived.conf(5), "LVS configuration"). */
 import { getFamily } from '../../../../model/address.ts';
-import { areDraftsEqual, entry, map, values } from '../../topology-draft.ts';
+import { areDraftsEqual, type Draft, type Entry, entry, map, type Origin, values } from '../../topology-draft.ts';
 import { chooseServiceName } from '../service-name.ts';
 import {
   escapeSecretSyntax,
@@ -8,41 +8,39 @@ import {
   getBlockStatements,
   type KeywordHandlers,
   optionalEntry,
-  type Part,
   parseCommand,
   parseInteger,
   readBlock,
-  type Tree,
 } from './block-reader.ts';
 import { createTimingHandlers, type Timing } from './checker-block.ts';
-import type { At, ImportNotes } from './import-notes.ts';
+import type { ImportNotes } from './import-notes.ts';
 import { type KeepalivedListener, resolveListeners } from './listeners.ts';
 import { type KeepalivedDestination, parseRealServer } from './real-server-block.ts';
 import { SKIPPED_IN_VIRTUAL_SERVER } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 
 export interface KeepalivedService {
-  readonly at: At;
+  readonly at: Origin;
   /** A descriptive name, derived from the virtual_server_group or the port. */
   readonly name: string;
   /** The listeners in topology syntax. Empty for a firewall mark service. */
   readonly listen: readonly string[];
   readonly mark: number | null;
-  readonly parts: readonly Part[];
+  readonly parts: readonly Entry[];
   readonly destinations: readonly KeepalivedDestination[];
 }
 
 interface ServiceState {
-  readonly parts: Map<string, Part>;
-  readonly quorum: Map<string, Part>;
-  readonly notified: { up: Part | null; down: Part | null; user: Part | null };
+  readonly parts: Map<string, Entry>;
+  readonly quorum: Map<string, Entry>;
+  readonly notified: { up: Entry | null; down: Entry | null; user: Entry | null };
   readonly servers: Statement[];
   readonly flags: Set<string>;
   timing: Timing;
-  virtualhost: Part | null;
+  virtualhost: Entry | null;
   protocol: string;
   mode: string;
-  sorry: Part[];
+  sorry: Entry[];
 }
 
 export function parseVirtualServer(
@@ -87,7 +85,7 @@ function formatListen({ address, port }: KeepalivedListener, protocol: string): 
 function buildServiceContents(
   state: ServiceState,
   port: number | null,
-  at: At,
+  at: Origin,
   notes: ImportNotes,
 ): Pick<KeepalivedService, 'parts' | 'destinations'> {
   const destinations = state.servers.flatMap((server) => parseRealServer(server, state, port, notes) ?? []);
@@ -109,19 +107,19 @@ function buildServiceContents(
   };
 }
 
-function toDraftList(drafts: readonly Tree[], at: At): Tree {
+function toDraftList(drafts: readonly Draft[], at: Origin): Draft {
   return { kind: 'list', items: drafts.map((draft) => ({ draft, at })) };
 }
 
 /** Returns the checks if all realservers have the same ones. Returns null if they differ or there are none. */
-function findSharedChecks(destinations: readonly KeepalivedDestination[]): readonly Tree[] | null {
+function findSharedChecks(destinations: readonly KeepalivedDestination[]): readonly Draft[] | null {
   const [first] = destinations;
   if (first === undefined || first.checks.length === 0) return null;
-  const list = (destination: KeepalivedDestination): Tree => toDraftList(destination.checks, destination.at);
+  const list = (destination: KeepalivedDestination): Draft => toDraftList(destination.checks, destination.at);
   return destinations.every((destination) => areDraftsEqual(list(destination), list(first))) ? first.checks : null;
 }
 
-function getEntryWithFlags(key: string, state: ServiceState): Part[] {
+function getEntryWithFlags(key: string, state: ServiceState): Entry[] {
   const found = state.parts.get(key);
   if (found === undefined || key !== 'scheduler' || state.flags.size === 0) return found === undefined ? [] : [found];
   const flags = state.flags.has('port') ? entry('flags', values(['port'], found.at), found.at) : null;
@@ -129,7 +127,7 @@ function getEntryWithFlags(key: string, state: ServiceState): Part[] {
   return [{ ...found, draft: map(entry('name', found.draft, found.at), flags, fallback) }];
 }
 
-function buildSorryEntry(parts: readonly Part[]): Part {
+function buildSorryEntry(parts: readonly Entry[]): Entry {
   const [address] = parts;
   const at = address?.at ?? null;
   const isLocal = address?.draft.kind === 'value' && /^(127\.|::1$)/.test(String(address.draft.value));
@@ -137,7 +135,7 @@ function buildSorryEntry(parts: readonly Part[]): Part {
 }
 
 function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandlers {
-  const put = (key: string, draft: Tree | string | number | boolean | undefined, at: At): void => {
+  const put = (key: string, draft: Draft | string | number | boolean | undefined, at: Origin): void => {
     if (draft !== undefined) state.parts.set(key, entry(key, draft, at));
   };
   const method = (statement: Statement): void => {
@@ -148,7 +146,7 @@ function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandler
     if (tunnel !== null) put('tunnel', tunnel, statement.at);
   };
   const quorum =
-    (key: string, parse: (statement: Statement) => Tree | number | undefined) => (statement: Statement) => {
+    (key: string, parse: (statement: Statement) => Draft | number | undefined) => (statement: Statement) => {
       const found = optionalEntry(key, parse(statement), statement.at);
       if (found !== null) state.quorum.set(key, found);
     };
@@ -195,7 +193,7 @@ function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandler
 }
 
 /** Parses `type gue port 6080 nocsum`. keepalived uses no checksum by default (the flags in ipvs_cmd are 0). */
-function parseTunnel(words: readonly string[], at: At, notes: ImportNotes): Tree | null {
+function parseTunnel(words: readonly string[], at: Origin, notes: ImportNotes): Draft | null {
   if (words[0] !== 'type') return null;
   const [, type = ''] = words;
   const port = words[words.indexOf('port') + 1];
@@ -210,12 +208,12 @@ function parseTunnel(words: readonly string[], at: At, notes: ImportNotes): Tree
 /** A netmask without a timeout enables persistence with keepalived's default timeout (check_parser.c). */
 function parsePersistence(
   state: ServiceState,
-  at: At,
+  at: Origin,
   found: { seconds?: number; mask?: string },
   notes: ImportNotes,
 ): void {
   const before = state.parts.get('persistence')?.draft;
-  const old = (key: string): Part | null =>
+  const old = (key: string): Entry | null =>
     (before?.kind === 'map' ? before.entries.find((candidate) => candidate.key === key) : undefined) ?? null;
   const { seconds, mask } = found;
   if (seconds !== undefined && !Number.isSafeInteger(seconds)) {

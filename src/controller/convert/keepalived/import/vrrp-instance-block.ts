@@ -1,21 +1,19 @@
 /** Converts a `vrrp_instance NAME { … }` block (keepalived.conf(5), "VRRP instance(s)"). */
 import { type Address, type Family, getFamily } from '../../../../model/address.ts';
-import { entry, type Item, map } from '../../topology-draft.ts';
+import { type Draft, type Entry, entry, type Item, map, type Origin } from '../../topology-draft.ts';
 import { type HmacSettings, parseAuthHmac } from './auth-hmac-block.ts';
 import {
   formatDuration,
   formatStatement,
   getBlockStatements,
   isOn,
-  type Part,
   parseAddressArgument,
   parseInteger,
   parseSecondsAsMs,
   readBlock,
-  type Tree,
 } from './block-reader.ts';
 import { buildGarpEntry, createGarpHandlers, type GarpSettings } from './gratuitous-arp.ts';
-import type { At, ImportNotes } from './import-notes.ts';
+import type { ImportNotes } from './import-notes.ts';
 import { buildNotifyEntry, createNotifyHandlers, type NotifyState } from './notify-commands.ts';
 import { SKIPPED_IN_INSTANCE } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
@@ -24,7 +22,7 @@ import { parseVip } from './virtual-ipaddress.ts';
 
 export interface KeepalivedInstance {
   readonly name: string;
-  readonly at: At;
+  readonly at: Origin;
   readonly vrid: number;
   readonly family: Family;
   readonly interface: string | null;
@@ -33,41 +31,41 @@ export interface KeepalivedInstance {
   readonly source: Address | null;
   readonly peers: readonly Address[];
   /** Version 2 only. */
-  readonly pass: { readonly at: At; readonly text: string } | null;
+  readonly pass: { readonly at: Origin; readonly text: string } | null;
   readonly signing: HmacSettings | null;
   /** The topology entries that must be the same on all directors. */
-  readonly shared: readonly Part[];
+  readonly shared: readonly Entry[];
 }
 
 /** The defaults that `global_defs` sets for all instances. */
 export interface InstanceDefaults {
   readonly version: 2 | 3;
-  readonly group: { readonly 4: Part | null; readonly 6: Part | null };
+  readonly group: { readonly 4: Entry | null; readonly 6: Entry | null };
   readonly garp: GarpSettings;
 }
 
 interface InstanceState {
-  readonly vips: { readonly at: At; readonly draft: Tree; readonly address: Address }[];
-  readonly excluded: { readonly at: At; readonly draft: Tree }[];
+  readonly vips: { readonly at: Origin; readonly draft: Draft; readonly address: Address }[];
+  readonly excluded: { readonly at: Origin; readonly draft: Draft }[];
   readonly peers: Address[];
-  readonly tracked: Map<string, Part[]>;
+  readonly tracked: Map<string, Entry[]>;
   readonly notified: NotifyState;
   garp: GarpSettings;
   interface?: string;
   vrid?: number;
   priority?: number;
   isMaster?: boolean;
-  version?: { readonly at: At; readonly number: 2 | 3 };
-  interval?: { readonly at: At; readonly ms: number };
+  version?: { readonly at: Origin; readonly number: 2 | 3 };
+  interval?: { readonly at: Origin; readonly ms: number };
   source?: Address;
   isUnicast?: boolean;
-  group?: Part | null;
-  pass?: { readonly at: At; readonly text: string };
-  nopreempt?: At;
-  delay?: { readonly at: At; readonly ms: number };
-  isPlain?: At;
-  vmac?: At;
-  isSentFromBase?: At;
+  group?: Entry | null;
+  pass?: { readonly at: Origin; readonly text: string };
+  nopreempt?: Origin;
+  delay?: { readonly at: Origin; readonly ms: number };
+  isPlain?: Origin;
+  vmac?: Origin;
+  isSentFromBase?: Origin;
   signing?: HmacSettings;
 }
 
@@ -126,32 +124,32 @@ export function parseInstance(
   };
 }
 
-function includeIf(condition: boolean, part: Part): Part[] {
+function includeIf(condition: boolean, part: Entry): Entry[] {
   return condition ? [part] : [];
 }
 
-function buildVipEntries({ vips, excluded }: InstanceState): Part[] {
+function buildVipEntries({ vips, excluded }: InstanceState): Entry[] {
   return [
     entry('vips', list(vips), vips[0]?.at),
     ...includeIf(excluded.length > 0, entry('extra_vips', list(excluded), excluded[0]?.at)),
   ];
 }
 
-function buildIntervalEntry({ interval }: InstanceState): Part[] {
+function buildIntervalEntry({ interval }: InstanceState): Entry[] {
   return interval === undefined ? [] : [entry('advert_interval', formatDuration(interval.ms), interval.at)];
 }
 
-function buildVirtualMacEntry({ vmac, isSentFromBase }: InstanceState): Part[] {
+function buildVirtualMacEntry({ vmac, isSentFromBase }: InstanceState): Entry[] {
   if (vmac === undefined) return [];
   const base = isSentFromBase === undefined ? null : entry('transmit_from', 'base', isSentFromBase);
   return [entry('virtual_mac', map(entry('enabled', true, vmac), base), vmac)];
 }
 
-function buildChecksumEntry({ isPlain }: InstanceState): Part[] {
+function buildChecksumEntry({ isPlain }: InstanceState): Entry[] {
   return isPlain === undefined ? [] : [entry('checksum', 'plain', isPlain)];
 }
 
-function buildMulticastEntries(state: InstanceState, defaultGroup: Part | null, at: At): Part[] {
+function buildMulticastEntries(state: InstanceState, defaultGroup: Entry | null, at: Origin): Entry[] {
   const group = state.group ?? defaultGroup;
   return [entry('transport', 'multicast', at), ...(group === null ? [] : [group])];
 }
@@ -159,7 +157,12 @@ function buildMulticastEntries(state: InstanceState, defaultGroup: Part | null, 
 function resolveVersion(state: InstanceState, family: Family, defaults: InstanceDefaults, notes: ImportNotes): 2 | 3 {
   const version = family === 6 ? 3 : (state.version?.number ?? defaults.version);
   if (state.pass !== undefined && version === 3)
-    notes.add('harmless', state.pass.at, 'authentication', 'VRRP version 3 has no password authentication, so keepalived ignores it too');
+    notes.add(
+      'harmless',
+      state.pass.at,
+      'authentication',
+      'VRRP version 3 has no password authentication, so keepalived ignores it too',
+    );
   return version;
 }
 
@@ -168,11 +171,11 @@ function resolvePriority({ priority, isMaster }: InstanceState): number {
   return priority ?? (isMaster ? 255 : 100);
 }
 
-function list(items: readonly Item[]): Tree {
+function list(items: readonly Item[]): Draft {
   return { kind: 'list', items };
 }
 
-function buildTrackEntry({ tracked }: InstanceState): Part[] {
+function buildTrackEntry({ tracked }: InstanceState): Entry[] {
   const kinds = [...tracked].map(([kind, items]) => entry(kind, list(items), items[0]?.at ?? null));
   return kinds.length === 0 ? [] : [entry('track', map(...kinds), kinds[0]?.at ?? null)];
 }
@@ -181,7 +184,7 @@ function buildTrackEntry({ tracked }: InstanceState): Part[] {
  * In keepalived, `state MASTER` overrides nopreempt and preempt_delay (vrrp.c). The address owner always preempts and
  * needs no entry.
  */
-function buildPreemptEntries(state: InstanceState, at: At): Part[] {
+function buildPreemptEntries(state: InstanceState, at: Origin): Entry[] {
   const { nopreempt, isMaster, delay } = state;
   if (resolvePriority(state) === 255 || (nopreempt !== undefined && !isMaster)) return [];
   const waits = delay !== undefined && !isMaster && delay.ms > 0;
@@ -198,7 +201,7 @@ function createHandlers(state: InstanceState, notes: ImportNotes) {
   const set = <Key extends keyof InstanceState>(key: Key, value: InstanceState[Key] | undefined): void => {
     if (value !== undefined) state[key] = value;
   };
-  const forEachVip = (make: (address: Tree, of: Address, at: At) => void) => (statement: Statement) => {
+  const forEachVip = (make: (address: Draft, of: Address, at: Origin) => void) => (statement: Statement) => {
     for (const line of getBlockStatements(statement)) {
       const vip = parseVip(line, notes);
       if (vip !== undefined) make(vip.draft, vip.address, line.at);
@@ -270,7 +273,12 @@ function parseAuthentication(statement: Statement, state: InstanceState, notes: 
   }
   const { at } = statement;
   if (kind !== 'PASS') {
-    notes.add('lost', at, `auth_type ${kind}`, 'lvsctl supports only auth_type PASS; change it on both directors first');
+    notes.add(
+      'lost',
+      at,
+      `auth_type ${kind}`,
+      'lvsctl supports only auth_type PASS; change it on both directors first',
+    );
   } else if (pass !== undefined) {
     // keepalived truncates the password to 8 bytes with a warning (vrrp_parser.c).
     state.pass = { at, text: new TextDecoder().decode(new TextEncoder().encode(pass).subarray(0, 8)) };

@@ -1,8 +1,8 @@
 /** Builds the `vrrp` and `sync_groups` sections. */
 import type { Address } from '../../../../model/address.ts';
-import { type Entry, entry, map, values } from '../../topology-draft.ts';
-import { escapeSecretSyntax, type Part, type Tree } from './block-reader.ts';
-import { type At, formatOrigin, type ImportNotes } from './import-notes.ts';
+import { type Draft, type Entry, entry, map, type Origin, values } from '../../topology-draft.ts';
+import { escapeSecretSyntax } from './block-reader.ts';
+import { formatOrigin, type ImportNotes } from './import-notes.ts';
 import {
   claimUniqueName,
   findHighestPrioritySide,
@@ -15,7 +15,7 @@ export function buildVrrpSection(
   routers: readonly VirtualRouter[],
   secrets: 'reference' | 'text',
   notes: ImportNotes,
-): Tree {
+): Draft {
   return map(...routers.map((router) => buildInstanceEntry(router, routers, secrets, notes)));
 }
 
@@ -55,7 +55,7 @@ const PEERS_COMMENT =
   'DECIDE: these VRRP peers are not directors in this topology. To manage them, import their keepalived.conf too.';
 
 /** Omits `interface` if it equals the default: each director's first `dip`, which comes from its first instance. */
-function buildInterfaceEntry({ sides }: VirtualRouter, routers: readonly VirtualRouter[]): Part[] {
+function buildInterfaceEntry({ sides }: VirtualRouter, routers: readonly VirtualRouter[]): Entry[] {
   const [first] = sides;
   const interfaceName = first?.instance.interface;
   if (first === undefined || interfaceName == null) return [];
@@ -81,7 +81,7 @@ function buildAuthenticationEntry(
   { name, sides }: VirtualRouter,
   secrets: 'reference' | 'text',
   notes: ImportNotes,
-): Part[] {
+): Entry[] {
   const found = sides.flatMap(({ instance }) => instance.pass ?? []);
   const [first] = found;
   if (first === undefined) return [];
@@ -96,7 +96,7 @@ function buildAuthenticationEntry(
   return [entry('authentication', map(entry('pass', pass, first.at)), first.at, comment)];
 }
 
-function buildHmacEntry({ name, sides }: VirtualRouter, secrets: 'reference' | 'text', notes: ImportNotes): Part[] {
+function buildHmacEntry({ name, sides }: VirtualRouter, secrets: 'reference' | 'text', notes: ImportNotes): Entry[] {
   const found = sides.flatMap(({ instance }) => instance.signing ?? []);
   const [first] = found;
   if (first === undefined) return [];
@@ -115,7 +115,7 @@ function buildHmacEntry({ name, sides }: VirtualRouter, secrets: 'reference' | '
 }
 
 interface Secret {
-  readonly at: At;
+  readonly at: Origin;
   readonly text: string;
 }
 
@@ -138,7 +138,12 @@ function formatSecret(
   notes: ImportNotes,
 ): string {
   if (secrets === 'text') return escapeSecretSyntax(text);
-  notes.add('decide', at, what, `the secret is not copied into the topology; set the environment variable ${variable} to it, or use another \${env:…}, \${file:…} or \${cmd:…} reference`);
+  notes.add(
+    'decide',
+    at,
+    what,
+    `the secret is not copied into the topology; set the environment variable ${variable} to it, or use another \${env:…}, \${file:…} or \${cmd:…} reference`,
+  );
   return `\${env:${variable}}`;
 }
 
@@ -151,10 +156,10 @@ export function buildSyncGroupsSection(
   directors: readonly ImportedDirector[],
   routers: readonly VirtualRouter[],
   notes: ImportNotes,
-): Part[] {
+): Entry[] {
   const found = new Map<
     string,
-    { readonly name: string; readonly members: readonly string[]; readonly part: Part }[]
+    { readonly name: string; readonly members: readonly string[]; readonly part: Entry }[]
   >();
   for (const { name: director, keepalived } of directors) {
     for (const group of keepalived.groups) {
