@@ -7,7 +7,7 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { availableParallelism, tmpdir } from 'node:os';
 import { basename, join, relative } from 'node:path';
 import { execa } from 'execa';
-import { rowsOf } from './lab/lab-order.ts';
+import { groupIntoRows } from './lab/lab-order.ts';
 import { addSummaries, EMPTY_SUMMARY, formatCounts, formatLists, type Summary, summarizeRun } from './summary.ts';
 
 const isSoak = process.argv.includes('--soak');
@@ -53,7 +53,7 @@ async function runProgram(program: string, ...args: string[]): Promise<Summary> 
 /** Runs each row of lab files in a fresh lab, with up to `labCount` labs at a time. */
 async function runLabRows(): Promise<Summary> {
   const files = (await readdir('test/lab')).filter((file) => file.endsWith('.test.ts'));
-  const rows = rowsOf(files.map((file) => basename(file, '.test.ts'))).values();
+  const rows = groupIntoRows(files.map((file) => basename(file, '.test.ts'))).values();
   const summaries: Summary[] = [];
   const runRemainingRows = async (lab: string) => {
     for (const row of rows) {

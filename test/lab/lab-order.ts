@@ -1,15 +1,11 @@
 /**
- * The order of the lab's test files: always the same, so that a run can be repeated, and so that files that share a state
- * follow each other (each apply that finds another topology first waits until the former one's connections are forgotten).
- * A file that is not here comes last. The other kinds keep vitest's own order.
+ * The fixed order of the lab's test files. It makes runs repeatable and keeps files that share a topology together, because an
+ * apply of another topology first waits for the old connections to expire. An unlisted file runs last.
  */
 import { basename } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/**
- * Each row begins on machines as they come and needs nothing of another row: `npm run test:soak` gives every row a lab of its own,
- * several at a time. The longest rows stand first.
- */
+/** Each row starts on fresh machines and is independent of the others. The soak boots a lab per row, longest rows first. */
 const ROWS: readonly (readonly string[])[] = [
   ['maintain'],
   ['trust'],
@@ -20,6 +16,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['pinned', 'virtual-mac', 'upgrade'],
   ['ansible'],
   ['handover'],
+  ['operations'],
   ['via-vip'],
   ['tunnels', 'connection-table'],
   ['ipv6'],
@@ -31,25 +28,15 @@ const ROWS: readonly (readonly string[])[] = [
   ['udp'],
 ];
 
-/** One case of every kind, for `npm test`. The others apply further topologies, send the agent again or reboot machines. */
-const ALWAYS = [
-  'machines',
-  'faults',
-  'kernel-ipvs',
-  'agent',
-  'reconcile',
-  'drain',
-  'schedulers',
-  'failover',
-  'hostile',
-];
+/** The files that `npm test` has time for. All others run in the soak. */
+const ALWAYS = ['machines', 'faults', 'kernel-ipvs', 'agent', 'reconcile', 'drain', 'failover', 'operations'];
 
 const LAB_ORDER = ROWS.flat();
 
 export const SOAK_ONLY: readonly string[] = LAB_ORDER.filter((name) => !ALWAYS.includes(name));
 
-/** The rows of these test files, by their names without `.test.ts`; a file that stands in none is a row by itself. */
-export function rowsOf(names: readonly string[]): string[][] {
+/** Groups test files, named without `.test.ts`, into rows. An unlisted file gets its own row. */
+export function groupIntoRows(names: readonly string[]): string[][] {
   const known = ROWS.map((row) => row.filter((name) => names.includes(name)));
   const others = names.filter((name) => !LAB_ORDER.includes(name)).map((name) => [name]);
   return [...known, ...others].filter((row) => row.length > 0);
@@ -58,7 +45,10 @@ export function rowsOf(names: readonly string[]): string[][] {
 export class LabOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
-    return [...sorted.filter((file) => !isLab(file)), ...sorted.filter(isLab).sort((a, b) => placeOf(a) - placeOf(b))];
+    return [
+      ...sorted.filter((file) => !isLab(file)),
+      ...sorted.filter(isLab).sort((a, b) => getPosition(a) - getPosition(b)),
+    ];
   }
 }
 
@@ -66,7 +56,7 @@ function isLab({ project }: TestSpecification): boolean {
   return project.name === 'lab';
 }
 
-function placeOf({ moduleId }: TestSpecification): number {
-  const place = LAB_ORDER.indexOf(basename(moduleId, '.test.ts'));
-  return place < 0 ? LAB_ORDER.length : place;
+function getPosition({ moduleId }: TestSpecification): number {
+  const position = LAB_ORDER.indexOf(basename(moduleId, '.test.ts'));
+  return position < 0 ? LAB_ORDER.length : position;
 }

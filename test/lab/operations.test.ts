@@ -1,0 +1,121 @@
+/**
+ * One short case of each everyday operation, in the order of a cluster's life: upgrade from release 0.1.0, NAT, hand-over and
+ * maintenance. Each step also checks that its JSON output still has the fields of 0.1.0. The soak has the long versions.
+ */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { statusDocument } from '../../src/model/status/status-document.ts';
+import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
+import { listJsonFields, readFixture, readFixtureLines, readJsonFixture } from '../compatibility/released.ts';
+import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
+import { ask, holders, lvsctl, sh } from './cluster.ts';
+import { eventually, labForTests } from './lab-for-tests.ts';
+
+const lab = labForTests({ fresh: true });
+const DR_VIP = '10.77.1.100';
+const DR_URL = `http://${DR_VIP}/`;
+const NAT_URL = 'http://10.77.1.101:8080/';
+const REQUEST_TIMEOUT_MS = 5_000;
+
+let folder = '';
+let topologyFile = '';
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'lvsctl-operations-'));
+  topologyFile = join(folder, 'topology.yaml');
+  // without persistence and with a short FIN timeout, a drained realserver is empty within seconds
+  const text = readFixture('topology.yaml').replace('    persistence: 10m\n', '');
+  await writeFile(topologyFile, `${text}ipvs: { timeouts: { tcp_fin: 3s } }\n`);
+  const released = await buildReleasedLvsctl();
+  const options = ['-t', topologyFile, '-i', lab().place.inventory];
+  await execa(released, ['apply', '--yes', ...options]);
+  await execa(released, ['drain', 'web1', '--service', 'tunnelled', '--reason', 'set by 0.1.0', ...options]);
+}, 600_000);
+
+afterAll(() => rm(folder, { recursive: true, force: true }));
+
+/** Runs a command with --json, and requires the exit code and every field that 0.1.0 printed in `fixture`. */
+async function runJson(args: string[], fixture: string, exitCodes = [0]) {
+  const { exitCode, stdout, stderr } = await lvsctl(lab(), [...args, '-t', topologyFile, '--json']);
+  expect(exitCodes, stdout + stderr).toContain(exitCode);
+  const document = JSON.parse(stdout);
+  expect(listJsonFields(document)).toEqual(expect.arrayContaining(listJsonFields(readJsonFixture(`cli/${fixture}`))));
+  return document;
+}
+
+async function readStates() {
+  const { stdout } = await lvsctl(lab(), ['status', topologyFile, '--json']);
+  return statusDocument.parse(JSON.parse(stdout)).directors.map(({ state }) => state!);
+}
+
+/** Runs `work` under steady DR traffic, and requires that no request fails. */
+async function withoutFailedRequests(work: () => Promise<unknown>) {
+  const traffic = startRequests(lab(), DR_URL, { timeoutMs: REQUEST_TIMEOUT_MS, intervalMs: 50, freshSource: true });
+  try {
+    await traffic.until(({ succeeded }) => succeeded > 20, 30_000);
+    await work();
+    const doneMs = Date.now();
+    await traffic.until(({ lastSuccessMs }) => lastSuccessMs > doneMs + 1_000, 30_000);
+  } finally {
+    expect.soft((await traffic.stop()).causes).toEqual({});
+  }
+}
+
+it('upgrades a cluster of release 0.1.0 under load, and keeps its roles and its drain', async () => {
+  const before = await readStates();
+  expect(before.map(({ version }) => version)).toEqual(['0.1.0', '0.1.0']);
+  await runJson(['plan'], 'plan.json', [2]);
+  await withoutFailedRequests(() => runJson(['apply', '--yes'], 'apply.json'));
+  for (const [index, { version, overrides, vrrp }] of (await readStates()).entries()) {
+    expect(version).not.toBe('0.1.0');
+    expect(overrides).toMatchObject([{ realserver: 'web1', service: 'tunnelled', weight: 0, reason: 'set by 0.1.0' }]);
+    expect(vrrp.instances.map(({ state }) => state)).toEqual(before[index]!.vrrp.instances.map(({ state }) => state));
+  }
+  expect(await ask(lab(), 'http://10.77.1.102/', 6, REQUEST_TIMEOUT_MS)).toEqual({ web2: 6 });
+  await runJson(['undrain', 'web1', '--service', 'tunnelled'], 'undrain.json');
+  expect((await lvsctl(lab(), ['plan', topologyFile])).exitCode).toBe(0);
+});
+
+it('hands the MASTER role over without losing a request or a connection in DR', async () => {
+  const held = startHeld(lab(), DR_URL, { connections: 20, freshSource: true });
+  try {
+    await held.until(({ held: open }) => open.length === 20, 30_000);
+    await withoutFailedRequests(() => runJson(['failover', '--to', 'lb2', '--yes'], 'failover.json'));
+  } finally {
+    expect.soft((await held.stop()).cutConnections).toBe(0);
+  }
+  expect(await holders(lab(), DR_VIP)).toEqual(['lb2']);
+});
+
+it("serves through NAT, with the realserver's gateway on the new MASTER", async () => {
+  expect(await holders(lab(), '10.77.2.1')).toEqual(['lb2']);
+  expect(await ask(lab(), NAT_URL, 10, REQUEST_TIMEOUT_MS)).toEqual({ web3: 10 });
+});
+
+it('maintains a realserver under load and returns it to service', async () => {
+  const args = ['maintain', 'web2', '--run', 'systemctl restart nginx && touch /run/maintained'];
+  await withoutFailedRequests(() => runJson(args, 'maintain.json'));
+  expect(await sh(lab(), 'web2', 'ls /run/maintained')).toContain('/run/maintained');
+  await eventually(
+    () => ask(lab(), DR_URL, 6, REQUEST_TIMEOUT_MS),
+    (counts) => counts['web1'] === 2 && counts['web2'] === 4,
+    30_000,
+  );
+});
+
+it('keeps the JSON fields of the remaining commands', async () => {
+  await runJson(['validate'], 'validate.json');
+  await runJson(['drain', 'web2', '--service', 'tunnelled'], 'drain.json');
+  await runJson(['doctor'], 'doctor.json', [0, 2]);
+  await runJson(['migrate', 'lb1', '--check'], 'migrate.json');
+  await runJson(['destroy', '--check'], 'destroy.json', [0, 2]);
+
+  const playbook = join(folder, 'play.yaml');
+  await writeFile(playbook, '- hosts: web1\n  gather_facts: false\n  tasks:\n    - command: "true"\n');
+  const { stdout } = await lvsctl(lab(), ['play', playbook, '-t', topologyFile, '--json']);
+  const listFields = (lines: string[]) => listJsonFields(lines.map((line) => JSON.parse(line)));
+  expect(listFields(stdout.split('\n'))).toEqual(expect.arrayContaining(listFields(readFixtureLines('cli/play.json'))));
+});
