@@ -1,8 +1,8 @@
 /** Sends the same request to all directors and polls their states. A director that fails is recorded and dropped. */
 import type { AgentState } from '../../model/status/agent-state.ts';
 import type { DirectorAgent } from './director-agent.ts';
-import type { PollClock } from './failover/failover.ts';
 import { HostError, type HostFailure, toHostFailure } from './failure.ts';
+import type { PollClock } from './poll-clock.ts';
 
 /** How long an agent may be unresponsive before it is dropped. An agent restart takes much less. */
 const AGENT_TIMEOUT_MS = 30_000;

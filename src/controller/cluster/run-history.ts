@@ -6,7 +6,7 @@ import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from '
 import { readdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import type { RunEvent } from './apply/run.ts';
+import type { RunEvent } from './run-event.ts';
 
 const MAX_HISTORY_FILES = 200;
 /** File names are limited to 255 bytes. */

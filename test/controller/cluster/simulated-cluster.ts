@@ -1,9 +1,9 @@
 /** A cluster of four simulated hosts that is read, planned and applied in the same way as by the commands. */
 
 import { applyHosts } from '../../../src/controller/cluster/apply/apply.ts';
-import { chooseExchangeKey } from '../../../src/controller/cluster/apply/distribute-exchange-key.ts';
 import type { HostRun, Run } from '../../../src/controller/cluster/apply/run.ts';
 import { buildReadSteps, type HostSnapshot, parseHostFacts } from '../../../src/controller/cluster/hosts.ts';
+import { chooseExchangeKey } from '../../../src/controller/cluster/plan/exchange-key.ts';
 import { findPins } from '../../../src/controller/cluster/plan/incompatible-vrrp.ts';
 import { type ClusterContext, chooseGeneration, planHosts } from '../../../src/controller/cluster/plan/plan.ts';
 import { serializeConfigForHash } from '../../../src/controller/host/desired/agent-config.ts';

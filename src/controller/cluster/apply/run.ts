@@ -16,15 +16,9 @@ import { createHostFailure, type HostFailure, toHostFailure } from '../failure.t
 import { buildLogSteps } from '../host-log.ts';
 import { buildReadSteps, parseHostFacts, type Target } from '../hosts.ts';
 import { buildHostContext, type ClusterContext } from '../plan/plan.ts';
+import type { RunEvent } from '../run-event.ts';
 
-export type RunEvent =
-  /** A new stage starts. */
-  | { readonly type: 'stage'; readonly name: string }
-  | { readonly type: 'doing'; readonly host: string; readonly what: string }
-  /** One step of the host's current activity has finished. */
-  | { readonly type: 'step'; readonly host: string; readonly what: string; readonly step: string }
-  | { readonly type: 'changed'; readonly host: string; readonly what: string; readonly changes: readonly Change[] }
-  | { readonly type: 'failed'; readonly host: string; readonly message: string; readonly hints: readonly string[] };
+export type { RunEvent };
 
 /** The mutable state of one host during a run. */
 export interface HostRun {

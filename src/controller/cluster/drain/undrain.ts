@@ -2,7 +2,7 @@
 import { countConnections } from '../../../model/status/drain.ts';
 import { DirectorBroadcast, type DirectorFailure } from '../broadcast.ts';
 import type { DirectorAgent } from '../director-agent.ts';
-import { type PollClock, SYSTEM_POLL_CLOCK } from '../failover/failover.ts';
+import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import type { DrainTarget } from './drain-plan.ts';
 
 export interface UndrainOptions {

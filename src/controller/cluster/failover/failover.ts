@@ -3,7 +3,7 @@
  * polls both directors. It ends the old MASTER's lame-duck period once all connections are synced to the successor. If
  * lvsctl is killed, the agents complete the hand-over by themselves.
  */
-import { setTimeout as pause } from 'node:timers/promises';
+
 import type { Address } from '../../../model/address.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import { NEW_HAND_OVER, updateHandOverProgress } from '../../../model/status/hand-over-progress.ts';
@@ -14,7 +14,10 @@ import {
 } from '../../host/facts/established-connections.ts';
 import type { DirectorAgent } from '../director-agent.ts';
 import { HostError } from '../failure.ts';
+import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import type { FailoverMove } from './failover-plan.ts';
+
+export { SYSTEM_POLL_CLOCK };
 
 /**
  * Applies only when the old MASTER reports no hand-over in progress. During a hand-over, the MASTER's own deadline
@@ -49,14 +52,6 @@ export interface HandOverOptions {
   /** @default the system clock */
   readonly time?: PollClock;
 }
-
-export interface PollClock {
-  /** Monotonic time in ms. */
-  now(): number;
-  pause(ms: number): Promise<void>;
-}
-
-export const SYSTEM_POLL_CLOCK: PollClock = { now: () => performance.now(), pause: (ms) => pause(ms) };
 
 export type HandOverResult =
   /**

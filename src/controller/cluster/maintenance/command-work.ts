@@ -1,6 +1,7 @@
 /** The interface for work on a drained host, and its implementation for a shell command, which may reboot the host. */
-import type { PollClock } from '../failover/failover.ts';
+
 import { HostError, type HostFailure, toHostFailure } from '../failure.ts';
+import type { PollClock } from '../poll-clock.ts';
 import {
   type CommandState,
   type CommandStatus,

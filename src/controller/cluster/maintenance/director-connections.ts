@@ -7,10 +7,10 @@ import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { Connect } from '../../transport/ssh/connection.ts';
 import { createDirectorAgent, type DirectorAgent } from '../director-agent.ts';
-import type { PollClock } from '../failover/failover.ts';
 import { FatalHostError, HostError } from '../failure.ts';
 import type { Target } from '../hosts.ts';
 import { acquireLock, type Lock, type LockHolder, type LockOptions } from '../lock.ts';
+import type { PollClock } from '../poll-clock.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../poll-directors.ts';
 
 export interface DirectorConnections {

@@ -5,8 +5,8 @@ import { buildDrainBodies, type DrainTarget, findPersistentServices, getDrainTim
 import { formatMaintenanceReason, getDrainOwnership } from '../drain/ownership.ts';
 import { formatRemaining } from '../drain/progress.ts';
 import { undrain } from '../drain/undrain.ts';
-import type { PollClock } from '../failover/failover.ts';
 import { FatalHostError } from '../failure.ts';
+import type { PollClock } from '../poll-clock.ts';
 import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
 
 export interface MaintenanceDrainOptions {

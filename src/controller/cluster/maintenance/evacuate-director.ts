@@ -2,10 +2,12 @@
  * Prepares a director for maintenance by moving its MASTER roles to other directors, and checks afterwards that it can
  * take them again.
  */
+
 import type { Config } from '../../../model/config/config.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
-import { formatConnectionCount, handOver, type PollClock } from '../failover/failover.ts';
+import { formatConnectionCount, handOver } from '../failover/failover.ts';
 import { FailoverRefusedError, findTakeoverBlocker, planFailover } from '../failover/failover-plan.ts';
+import type { PollClock } from '../poll-clock.ts';
 import { type DirectorConnections, fetchAllViews } from './director-connections.ts';
 
 /** How long to wait for connections to be synced to the successor. */

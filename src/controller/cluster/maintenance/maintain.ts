@@ -5,8 +5,8 @@
  */
 import type { Config } from '../../../model/config/config.ts';
 import { findMaintenanceDrains } from '../drain/ownership.ts';
-import type { PollClock } from '../failover/failover.ts';
 import { createHostFailure, type HostFailure, toHostFailure } from '../failure.ts';
+import type { PollClock } from '../poll-clock.ts';
 import { type BatchSize, getBatchSize } from './batch-size.ts';
 import { chooseNextBatch, listDrainTargets, type MaintainedHost, sortForMaintenance } from './batches.ts';
 import type { MaintenanceWork, WorkResult } from './command-work.ts';

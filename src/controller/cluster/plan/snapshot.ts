@@ -9,8 +9,8 @@ import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { buildDesiredHosts } from '../../host/desired/build-hosts.ts';
 import { buildMixedConfig } from '../../host/desired/mixed-cluster.ts';
 import { isKeepalivedRunning } from '../../host/operations/keepalived-service.ts';
-import { chooseExchangeKey } from '../apply/distribute-exchange-key.ts';
 import type { HostSnapshot } from '../hosts.ts';
+import { chooseExchangeKey } from './exchange-key.ts';
 import { findPins } from './incompatible-vrrp.ts';
 import { type ClusterContext, chooseGeneration } from './plan.ts';
 

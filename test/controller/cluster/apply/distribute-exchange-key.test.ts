@@ -1,7 +1,7 @@
 /** Tests that the peer sync key is generated once, copied to directors that lack it, and never shown. */
 import { describe, expect, it, vi } from 'vitest';
-import { chooseExchangeKey } from '../../../../src/controller/cluster/apply/distribute-exchange-key.ts';
 import type { HostSnapshot } from '../../../../src/controller/cluster/hosts.ts';
+import { chooseExchangeKey } from '../../../../src/controller/cluster/plan/exchange-key.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
 import { parseKeyFile } from '../../../../src/model/config/peer-sync.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
