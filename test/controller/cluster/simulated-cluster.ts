@@ -6,6 +6,7 @@ import { buildReadSteps, type HostSnapshot, parseHostFacts } from '../../../src/
 import { chooseExchangeKey } from '../../../src/controller/cluster/plan/exchange-key.ts';
 import { findPins } from '../../../src/controller/cluster/plan/incompatible-vrrp.ts';
 import { type ClusterContext, chooseGeneration, planHosts } from '../../../src/controller/cluster/plan/plan.ts';
+import type { ReleaseBuilder } from '../../../src/controller/cluster/release/release.ts';
 import { serializeConfigForHash } from '../../../src/controller/host/desired/agent-config.ts';
 import { buildDesiredHosts } from '../../../src/controller/host/desired/build-hosts.ts';
 import type { Config } from '../../../src/model/config/config.ts';
@@ -13,6 +14,12 @@ import { digest } from '../host/operations/host-facts-fixture.ts';
 import { createTarget, SimulatedHost } from './simulated-host.ts';
 
 const RELEASE_NAMES = { hash: 'bb', node: '22', vrrpParts: 'b0' };
+
+/** Replaces the real builder, which needs the output of `npm run build`. */
+export const fakeReleaseBuilder: ReleaseBuilder = {
+  build: async (architecture) => ({ architecture, ...RELEASE_NAMES, manifest: '', files: [] }),
+  pack: async () => ({ path: '/dev/null', size: 0 }),
+};
 
 /** Checks the invariant that a realserver never answers ARP for a VIP on lo or tunl0. */
 function assertNoArpForVips(host: SimulatedHost): void {
@@ -73,7 +80,7 @@ export class SimulatedCluster {
   async apply(config: Config, options: Partial<Pick<Run, 'stopping' | 'emit' | 'absent'>> = {}) {
     const { stopping = () => false, emit = () => {}, absent = [] } = options;
     const { hosts, shared } = await this.runs(config, absent);
-    const run: Run = { hosts, absent, shared, emit, stopping };
+    const run: Run = { hosts, absent, shared, emit, stopping, releaseBuilder: fakeReleaseBuilder };
     return { ended: await applyHosts(run), hosts };
   }
 

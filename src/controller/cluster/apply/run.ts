@@ -16,6 +16,7 @@ import { createHostFailure, type HostFailure, toHostFailure } from '../failure.t
 import { buildLogSteps } from '../host-log.ts';
 import { buildReadSteps, parseHostFacts, type Target } from '../hosts.ts';
 import { buildHostContext, type ClusterContext } from '../plan/plan.ts';
+import type { ReleaseBuilder } from '../release/release.ts';
 import type { RunEvent } from '../run-event.ts';
 
 export type { RunEvent };
@@ -44,6 +45,8 @@ export interface Run {
   readonly mask?: (text: string) => string;
   /** Opens an additional connection, to verify that a host is still reachable. */
   readonly connect?: Connect;
+  /** @default builds the release from the output of `npm run build` */
+  readonly releaseBuilder?: ReleaseBuilder;
   /** Aborts the run immediately. */
   readonly signal?: AbortSignal;
   /** Returns true once no new work may start. */

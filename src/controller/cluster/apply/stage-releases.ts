@@ -12,7 +12,7 @@ import { AGENT_QUERY } from '../../host/operations/facts-query.ts';
 import { runCommand as command } from '../../host/operations/operation.ts';
 import { extractErrorCause, suggestRemedy } from '../../transport/shell/error-cause.ts';
 import { HostError, toHostFailure } from '../failure.ts';
-import { type Archive, buildRelease, packRelease, type Release } from '../release/release.ts';
+import { type Archive, buildRelease, packRelease, type Release, type ReleaseBuilder } from '../release/release.ts';
 import { failHost, type HostRun, type Run, reportActivity } from './run.ts';
 
 /** Disk space for the unpacked release plus its archive. */
@@ -23,23 +23,24 @@ const REQUIRED_SPACE_KIB = { all: 220_000, 'all but node': 20_000 };
  * host.
  */
 export async function stageReleases(run: Run, directors: readonly HostRun[]): Promise<boolean> {
+  const builder = run.releaseBuilder ?? { build: buildRelease, pack: packRelease };
   const packing = new Map<string, Promise<Archive>>();
   const pack = (release: Release, withNode: boolean) => {
     const key = `${release.hash} ${withNode}`;
-    const archive = packing.get(key) ?? packRelease(release, withNode);
+    const archive = packing.get(key) ?? builder.pack(release, withNode);
     packing.set(key, archive);
     return archive;
   };
-  const results = await Promise.all(directors.map((host) => stageRelease(run, host, pack)));
+  const results = await Promise.all(directors.map((host) => stageRelease(run, host, { ...builder, pack })));
   return results.every((done) => done);
 }
 
-async function stageRelease(run: Run, host: HostRun, pack: typeof packRelease): Promise<boolean> {
+async function stageRelease(run: Run, host: HostRun, { build, pack }: ReleaseBuilder): Promise<boolean> {
   const { agent, system } = host.facts;
   const { wanted } = host.target;
   if (agent === null || system.architecture === null) return true;
   try {
-    const release = await buildRelease(system.architecture);
+    const release = await build(system.architecture);
     const parts = findMissingReleaseParts(agent, release.hash, release.node);
     if (parts === 'nothing') return true;
     reportActivity(run, host, 'uploading the agent');

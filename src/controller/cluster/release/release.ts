@@ -179,6 +179,12 @@ export async function packRelease(release: Release, withNode: boolean): Promise<
   return { path, size: (await stat(path)).size };
 }
 
+/** The functions that produce a release, so that a caller can supply its own. */
+export interface ReleaseBuilder {
+  readonly build: (architecture: Architecture) => Promise<Release>;
+  readonly pack: (release: Release, withNode: boolean) => Promise<Archive>;
+}
+
 async function toTarEntry({ name, path, text, mode, sha256 }: ReleaseFile): Promise<TarEntry> {
   const content = path === null ? new TextEncoder().encode(text) : await readFile(path);
   if (hashBytes(content) !== sha256)

@@ -1,17 +1,8 @@
 /** Tests apply against simulated hosts: the commands, their order, and invariants that must hold after each command. */
 import fc from 'fast-check';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';
-
-const RELEASE = vi.hoisted(() => ({ hash: 'bb', node: '22', vrrpParts: 'b0' }));
-
-// The release is mocked, because building one requires `npm run build`.
-vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (original) => ({
-  ...(await original()),
-  buildRelease: async () => ({ architecture: 'x64' as const, ...RELEASE, manifest: '', files: [] }),
-  packRelease: async () => ({ path: '/dev/null', size: 0 }),
-}));
 
 const NAMES = ['dr', 'nat', 'tun', 'fwmark', 'dual-master'] as const;
 

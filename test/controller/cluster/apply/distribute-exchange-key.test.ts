@@ -1,5 +1,5 @@
 /** Tests that the peer sync key is generated once, copied to directors that lack it, and never shown. */
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { HostSnapshot } from '../../../../src/controller/cluster/hosts.ts';
 import { chooseExchangeKey } from '../../../../src/controller/cluster/plan/exchange-key.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
@@ -7,14 +7,6 @@ import { parseKeyFile } from '../../../../src/model/config/peer-sync.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { digest, freshFacts, runningAgent } from '../../host/operations/host-facts-fixture.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';
-
-// Building a release requires `npm run build`.
-vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (original) => ({
-  ...(await original()),
-  buildRelease: async () =>
-    ({ architecture: 'x64', hash: 'bb', node: '22', vrrpParts: 'b0', manifest: '', files: [] }) as const,
-  packRelease: async () => ({ path: '/dev/null', size: 0 }),
-}));
 
 const [lb1] = buildDesiredHosts(loadExampleTopology('dr'));
 const PATH = '/var/lib/lvs-agent/exchange.key';

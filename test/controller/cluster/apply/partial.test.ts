@@ -1,5 +1,5 @@
 /** Tests applies in which a director is unavailable. */
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import {
   findAbsentDirectors,
   isApplyBlocked,
@@ -8,14 +8,6 @@ import {
 import type { HostPlan } from '../../../../src/controller/cluster/plan/plan.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';
-
-// Building a release requires `npm run build`.
-vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (original) => ({
-  ...(await original()),
-  buildRelease: async () =>
-    ({ architecture: 'x64', hash: 'bb', node: '22', vrrpParts: 'b0', manifest: '', files: [] }) as const,
-  packRelease: async () => ({ path: '/dev/null', size: 0 }),
-}));
 
 type Kind = NonNullable<HostPlan['failure']>['kind'];
 const plan = (host: string, kind: Kind | null = null, problems: string[] = []): HostPlan => ({

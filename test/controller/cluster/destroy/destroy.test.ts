@@ -1,18 +1,10 @@
 /**
  * Tests destroy against simulated hosts: what remains, the order of removal, and invariants that must hold throughout.
  */
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { destroyHosts, planDestroy } from '../../../../src/controller/cluster/destroy/destroy.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';
-
-const RELEASE = vi.hoisted(() => ({ hash: 'bb', node: '22', vrrpParts: 'b0' }));
-
-vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (original) => ({
-  ...(await original()),
-  buildRelease: async () => ({ architecture: 'x64' as const, ...RELEASE, manifest: '', files: [] }),
-  packRelease: async () => ({ path: '/dev/null', size: 0 }),
-}));
 
 async function destroy(cluster: SimulatedCluster, name: string, only?: readonly string[]) {
   const config = loadExampleTopology(name);

@@ -8,14 +8,6 @@ import { buildClusterSnapshot, findKeepalivedDirectors } from '../../../../src/c
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { MigrationPair, type Name } from './migration-pair.ts';
 
-// Building a release requires `npm run build`.
-vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (original) => ({
-  ...(await original()),
-  buildRelease: async () =>
-    ({ architecture: 'x64', hash: 'bb', node: '22', vrrpParts: 'b0', manifest: '', files: [] }) as const,
-  packRelease: async () => ({ path: '/dev/null', size: 0 }),
-}));
-
 // The hand-over waits on real timers and has its own tests.
 vi.mock(import('../../../../src/controller/cluster/failover/failover.ts'), async (original) => ({
   ...(await original()),

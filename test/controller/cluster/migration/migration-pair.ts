@@ -15,7 +15,7 @@ import { listMixedConfigs } from '../../../../src/controller/host/desired/mixed-
 import type { Config } from '../../../../src/model/config/config.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { digest } from '../../host/operations/host-facts-fixture.ts';
-import { SimulatedCluster } from '../simulated-cluster.ts';
+import { fakeReleaseBuilder, SimulatedCluster } from '../simulated-cluster.ts';
 
 const VIP = '10.77.1.100/32 dev eth1';
 const NAMES = ['lb1', 'lb2'] as const;
@@ -82,7 +82,14 @@ export class MigrationPair {
       });
     }
     const host = hosts.find(({ target }) => target.wanted.host === director)!;
-    const run = { hosts, shared, absent: [], emit: () => {}, stopping: () => false };
+    const run = {
+      hosts,
+      shared,
+      absent: [],
+      emit: () => {},
+      stopping: () => false,
+      releaseBuilder: fakeReleaseBuilder,
+    };
     const others = hosts.filter((candidate) => candidate !== host);
     const ended = await migrate({ config: this.config, keepalived, migration, run, host, others, waitMs: 0 });
     return left <= 0 ? 'cut' : ended;

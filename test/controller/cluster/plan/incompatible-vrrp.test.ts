@@ -1,5 +1,5 @@
 /** Tests incompatible VRRP changes, for which every BACKUP is held until all directors are updated. */
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { findPins } from '../../../../src/controller/cluster/plan/incompatible-vrrp.ts';
 import { planHosts } from '../../../../src/controller/cluster/plan/plan.ts';
 import { formatPlan } from '../../../../src/controller/commands/plan/render.ts';
@@ -8,14 +8,6 @@ import type { Config } from '../../../../src/model/config/config.ts';
 import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';
-
-// Building a release requires `npm run build`.
-vi.mock(import('../../../../src/controller/cluster/release/release.ts'), async (original) => ({
-  ...(await original()),
-  buildRelease: async () =>
-    ({ architecture: 'x64', hash: 'bb', node: '22', vrrpParts: 'b0', manifest: '', files: [] }) as const,
-  packRelease: async () => ({ path: '/dev/null', size: 0 }),
-}));
 
 const changed = (change: Partial<InstanceConfig>, name: 'dr' | 'dual-master' = 'dr'): Config => ({
   ...loadExampleTopology(name),
