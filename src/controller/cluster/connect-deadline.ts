@@ -47,7 +47,7 @@ async function close(connection: Connection): Promise<void> {
 }
 
 class ConnectDeadlineError extends Error {
-  override name = 'TooLate';
+  override name = 'ConnectDeadlineError';
   /** The exit code for an unreachable host. */
   readonly code = 4;
 

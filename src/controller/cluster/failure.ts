@@ -30,7 +30,7 @@ export class FatalHostError extends Error {
 
   constructor({ kind, message, hints }: HostFailure) {
     super(message);
-    this.name = 'FailedHost';
+    this.name = 'FatalHostError';
     this.code = EXIT_CODES[kind];
     this.hints = hints;
   }

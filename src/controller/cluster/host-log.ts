@@ -27,6 +27,6 @@ function buildLogScript(lines: readonly string[]): string {
 }
 
 function toSingleLine(text: string): string {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what it is about
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: the purpose is to replace control characters
   return text.replaceAll(/[\u0000-\u001f\u007f]+/g, ' ');
 }

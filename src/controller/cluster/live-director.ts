@@ -26,7 +26,8 @@ export interface LiveOptions {
 /** Added to the update interval. An agent that sends nothing for longer is considered unreachable. */
 const STREAM_TIMEOUT_MS = 5_000;
 const CONNECT_TIMEOUT_MS = 8_000;
-const RETRY_MS = { first: 500, most: 5_000 } as const;
+const MIN_RETRY_MS = 500;
+const MAX_RETRY_MS = 5_000;
 
 export class LiveDirector {
   readonly name: string;
@@ -39,7 +40,7 @@ export class LiveDirector {
   #streaming = new AbortController();
   /** Sequence number of the last delivered event. */
   #seq = 0;
-  #retryMs: number = RETRY_MS.first;
+  #retryMs = MIN_RETRY_MS;
 
   constructor(target: Target, connect: Connect, options: LiveOptions) {
     this.name = target.wanted.host;
@@ -54,6 +55,7 @@ export class LiveDirector {
     return this.#connection;
   }
 
+  /** Changes the update interval, which restarts the stream. */
   pace(everyMs: number): void {
     if (everyMs === this.#everyMs) return;
     this.#everyMs = everyMs;
@@ -74,7 +76,7 @@ export class LiveDirector {
         if (!signal.aborted) await this.#reportStreamFailure(error);
       }
       await pause(this.#retryMs, undefined, { signal }).catch(() => undefined);
-      this.#retryMs = Math.min(RETRY_MS.most, this.#retryMs * 2);
+      this.#retryMs = Math.min(MAX_RETRY_MS, this.#retryMs * 2);
     }
   }
 
@@ -98,14 +100,14 @@ export class LiveDirector {
       const { signal } = this.#streaming;
       const everyMs = this.#everyMs;
       const watchdog = setTimeout(
-        () => this.#streaming.abort(new Error('silence')),
+        () => this.#streaming.abort(new Error('the state stream timed out')),
         everyMs + STREAM_TIMEOUT_MS + CONNECT_TIMEOUT_MS,
       );
       void this.#streamEvents(client, signal);
       try {
         for await (const state of watchState(client, { everyMs, signal })) {
           watchdog.refresh();
-          this.#retryMs = RETRY_MS.first;
+          this.#retryMs = MIN_RETRY_MS;
           this.#options.onUpdate({ type: 'state', director: this.name, state });
         }
       } finally {

@@ -7,10 +7,10 @@
 const IDLE_TIMEOUT_MS = 30_000;
 
 /**
- * `born PID` sets `at` to the process start time, field 22 of /proc/PID/stat (proc(5)). A shell's name has no spaces
- * that would shift the fields.
+ * `start_time PID` sets `at` to the process start time, field 22 of /proc/PID/stat (proc(5)). A shell's name has no
+ * spaces that would shift the fields.
  */
-const START_TIME_FUNCTION = `born() {
+const START_TIME_FUNCTION = `start_time() {
   at=
   [ -r "/proc/$1/stat" ] && read -r v <"/proc/$1/stat" || return 0
   set -- $v
@@ -18,21 +18,21 @@ const START_TIME_FUNCTION = `born() {
 }`;
 
 /**
- * `deaf PID` prints the ancestor processes that hold the shell's SSH connection, if that connection is dead. The kernel
- * would detect this only after two hours (TCP keepalive). ss(8) gives the milliseconds since the last data and the last
- * ACK.
+ * `dead_connection_pids PID` prints the ancestor processes that hold the shell's SSH connection, if that connection is
+ * dead. The kernel would detect this only after two hours (TCP keepalive). ss(8) gives the milliseconds since the last
+ * data and the last ACK.
  */
-const DEAD_CONNECTION_FUNCTION = `deaf() {
-  above=
+const DEAD_CONNECTION_FUNCTION = `dead_connection_pids() {
+  ancestors=
   p=$1
   while [ "$p" -gt 1 ] 2>/dev/null && [ -r "/proc/$p/stat" ] && read -r v <"/proc/$p/stat"; do
-    above="$above $p"
+    ancestors="$ancestors $p"
     set -- $v
     p=\${4:-0}
   done
   ss -Htnpi 2>/dev/null | {
-    gone= living= mine=
-    long() {
+    gone= alive= mine=
+    is_idle() {
       t=\${v##*"$1:"}
       t=\${t%% *}
       case $t in *e+*) return 0 ;; '' | *[!0-9]*) return 1 ;; esac
@@ -42,16 +42,16 @@ const DEAD_CONNECTION_FUNCTION = `deaf() {
       case $v in
         ESTAB*)
           mine=
-          for p in $above; do case $v in *"pid=$p,"*) mine="$mine $p" ;; esac; done ;;
+          for p in $ancestors; do case $v in *"pid=$p,"*) mine="$mine $p" ;; esac; done ;;
       esac
       case $v in *cwnd:*) ;; *) continue ;; esac
       [ -n "$mine" ] || continue
       case $v in
-        *lastrcv:*lastack:*) if long lastrcv && long lastack; then gone="$gone$mine"; else living=1; fi ;;
-        *) living=1 ;;
+        *lastrcv:*lastack:*) if is_idle lastrcv && is_idle lastack; then gone="$gone$mine"; else alive=1; fi ;;
+        *) alive=1 ;;
       esac
     done
-    [ -n "$living" ] || echo "$gone"
+    [ -n "$alive" ] || echo "$gone"
   }
 }`;
 
@@ -64,9 +64,9 @@ export function buildSweepScript(folder: string): string {
 ${DEAD_CONNECTION_FUNCTION}
 if [ -r ${folder}/shell ]; then
   read -r pid since <${folder}/shell
-  born "$pid"
+  start_time "$pid"
   if [ "$at" = "$since" ]; then
-    gone=$(deaf "$pid")
+    gone=$(dead_connection_pids "$pid")
     [ -z "$gone" ] || { kill -9 $gone "$pid" 2>/dev/null; at=; }
   fi
   if [ "$at" != "$since" ] && mkdir "${folder}/after-$pid" && read -r v <${folder}/shell && [ "$v" = "$pid $since" ]; then
@@ -81,7 +81,7 @@ fi`;
  */
 export function buildAcquireScript(folder: string, line: string): string {
   return `${buildSweepScript(folder)}
-born $$
+start_time $$
 own=$at
 if mkdir ${folder} 2>/dev/null; then
   printf '%s\\n' '${line}' >${folder}/holder
@@ -106,10 +106,10 @@ if [ -d ${folder} ]; then
   is=gone
   if [ -r ${folder}/shell ]; then
     read -r pid since <${folder}/shell
-    born "$pid"
+    start_time "$pid"
     if [ "$at" = "$since" ]; then
       is=lives
-      [ -z "$(deaf "$pid")" ] || is=deaf
+      [ -z "$(dead_connection_pids "$pid")" ] || is=deaf
     fi
   fi
   echo "$is"
@@ -123,7 +123,7 @@ export function buildBreakScript(folder: string): string {
   return `${START_TIME_FUNCTION}
 if [ -r ${folder}/shell ]; then
   read -r pid since <${folder}/shell
-  born "$pid"
+  start_time "$pid"
   [ "$at" != "$since" ] || kill -9 "$pid" 2>/dev/null
 fi
 rm -rf ${folder}`;

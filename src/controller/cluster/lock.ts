@@ -150,8 +150,8 @@ export async function breakLock(connection: Connection): Promise<void> {
 
 /** Removes stale locks that the facts revealed. Errors are ignored, since acquiring a lock also removes a stale one. */
 export async function removeStaleLocks(snapshots: readonly HostSnapshot[]): Promise<void> {
-  const locked = snapshots.flatMap((reading) =>
-    'facts' in reading && reading.facts.isLocked ? [reading.connection] : [],
+  const locked = snapshots.flatMap((snapshot) =>
+    'facts' in snapshot && snapshot.facts.isLocked ? [snapshot.connection] : [],
   );
   await Promise.all(locked.map((connection) => unlock(connection, buildSweepScript(FOLDER))));
 }

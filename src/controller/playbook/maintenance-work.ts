@@ -60,12 +60,12 @@ export function createPlaybookWork(
   };
 }
 
-function createEventReporter({ doing, said }: WorkContext): (event: PlayEvent) => void {
+function createEventReporter({ doing, onOutput }: WorkContext): (event: PlayEvent) => void {
   return (event) => {
     if (event.type === 'doing') doing(event.host, event.what);
     if (event.type !== 'result') return;
     doing(event.host, event.task);
-    said(event.host, `${event.task}: ${event.status}`);
+    onOutput(event.host, `${event.task}: ${event.status}`);
   };
 }
 

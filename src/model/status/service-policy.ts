@@ -2,7 +2,9 @@
  * Formats alarms and notes about quorum, sorry servers, fail-open and slow start, which explain the weights in the IPVS
  * table.
  */
+
 import type { AgentState, PolicyState } from './agent-state.ts';
+import { formatUtcTime } from './drain.ts';
 
 /** Returns one alarm for each problem of the service. */
 export function formatPolicyAlarms({ name, quorum, sorry, failOpen }: PolicyState): string[] {
@@ -11,13 +13,13 @@ export function formatPolicyAlarms({ name, quorum, sorry, failOpen }: PolicyStat
     const { alive, needed, since } = quorum;
     const weights = `the weight of its healthy realservers is ${alive}, but ${needed} is required`;
     alarms.push(
-      `service ${name} lost its quorum at ${formatTime(since)} UTC: ${weights}${SORRY_SERVER_SUFFIXES[sorry ?? 'none']}`,
+      `service ${name} lost its quorum at ${formatUtcTime(since)} UTC: ${weights}${SORRY_SERVER_SUFFIXES[sorry ?? 'none']}`,
     );
   } else if (sorry === 'down') alarms.push(`the sorry server of service ${name} is down`);
   if (failOpen !== null) {
     const failing = failOpen.realservers.join(', ');
     alarms.push(
-      `service ${name}: ${failing} are FAILING their checks, but traffic is still sent to them because too many failed at once (fail_open since ${formatTime(failOpen.since)} UTC)`,
+      `service ${name}: ${failing} are FAILING their checks, but traffic is still sent to them because too many failed at once (fail_open since ${formatUtcTime(failOpen.since)} UTC)`,
     );
   }
   return alarms;
@@ -41,11 +43,6 @@ export function formatPolicyNotes({ policies = [], waiting = [] }: AgentState): 
 function formatSlowStartNotes({ name, rising }: PolicyState): string[] {
   return rising.map(
     ({ realserver, weight, until }) =>
-      `${realserver} is in slow start for service ${name} and reaches weight ${weight} at ${formatTime(until)} UTC`,
+      `${realserver} is in slow start for service ${name} and reaches weight ${weight} at ${formatUtcTime(until)} UTC`,
   );
-}
-
-/** Formats the time in UTC. */
-function formatTime(epochMs: number): string {
-  return new Date(epochMs).toISOString().slice(0, 19).replace('T', ' ');
 }

@@ -112,11 +112,14 @@ export function collectClusterAlarms(views: readonly DirectorView[]): string[] {
   );
   const names = [...new Set(views.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []))];
   const instances = names.flatMap((name) => findMasterAlarm(name, views));
-  // A director that runs keepalived sends no peer messages, so suppress the alarms about that.
-  const silences = views.flatMap(({ director, foreign }) => (foreign ? [`: ${director} was not heard from `] : []));
+  // A director that runs keepalived sends no peer messages, so suppress the alarms about that. Alarms have no
+  // code, and agents of all releases use this wording.
+  const expectedAlarms = views.flatMap(({ director, foreign }) =>
+    foreign ? [`: ${director} was not heard from `] : [],
+  );
   const own = views
     .flatMap(({ director, state }) => (state ? collectDirectorAlarms(director, state) : []))
-    .filter((alarm) => !silences.some((silence) => alarm.includes(silence)));
+    .filter((alarm) => !expectedAlarms.some((text) => alarm.includes(text)));
   return [...unresponsive, ...instances, ...own];
 }
 

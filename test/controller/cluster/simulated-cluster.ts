@@ -64,16 +64,16 @@ export class SimulatedCluster {
     };
     const present = buildDesiredHosts(config).filter(({ host }) => !absent.includes(host));
     const hosts = present.map(async (wanted): Promise<HostRun> => {
-      const model = this.host(wanted.host);
-      const [connection, target] = [model.connection(), createTarget(model, wanted)];
+      const simulated = this.host(wanted.host);
+      const [connection, target] = [simulated.connection(), createTarget(simulated, wanted)];
       const facts = parseHostFacts(target, await connection.runScript(buildReadSteps(wanted, 'bb')));
       return { target, connection, facts, ok: 0, changed: 0, failure: null, activity: '' };
     });
     const read = await Promise.all(hosts);
     const { length } = config.directors;
     const generation = chooseGeneration(read, shared.configHash, length, ++this.seconds);
-    const readings = read.map(toSnapshot);
-    const pins = findPins([...readings, ...absent.map((name) => toUnreachableSnapshot(this.host(name), config))]);
+    const snapshots = read.map(toSnapshot);
+    const pins = findPins([...snapshots, ...absent.map((name) => toUnreachableSnapshot(this.host(name), config))]);
     return { hosts: read, shared: { ...shared, generation, exchange: chooseExchangeKey(read, length), pins } };
   }
 

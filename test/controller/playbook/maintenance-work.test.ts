@@ -40,7 +40,7 @@ const context: WorkContext = {
   timeoutMs: 60_000,
   signal: new AbortController().signal,
   doing: () => {},
-  said: (name, line) => output.push(`${name}| ${line}`),
+  onOutput: (name, line) => output.push(`${name}| ${line}`),
   time: { now: () => performance.now(), pause: async () => {} },
 };
 

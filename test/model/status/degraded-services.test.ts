@@ -4,13 +4,13 @@ import { formatDegradedServiceAlarms } from '../../../src/model/status/degraded-
 
 /** Builds two checks for each realserver. In `verdicts`, `+` is up, `-` is down and `?` is unknown. */
 function checks(service: string, verdicts: string): CheckState[] {
-  const words = { '+': 'up', '-': 'down', '?': 'unknown' } as const;
+  const verdictsBySign = { '+': 'up', '-': 'down', '?': 'unknown' } as const;
   return [...verdicts].flatMap((sign, index) => {
-    const one = { service, realserver: `web${index}`, since: 0, lastError: null, latencyMs: null };
-    const verdict = words[sign as keyof typeof words];
+    const base = { service, realserver: `web${index}`, since: 0, lastError: null, latencyMs: null };
+    const verdict = verdictsBySign[sign as keyof typeof verdictsBySign];
     return [
-      { ...one, check: 'ping', verdict: 'up' },
-      { ...one, check: 'http', verdict },
+      { ...base, check: 'ping', verdict: 'up' },
+      { ...base, check: 'http', verdict },
     ];
   });
 }
@@ -22,6 +22,6 @@ it.each([
   ['+--', ['only 1 of 3 realservers of service http are healthy']],
   ['++---', ['only 2 of 5 realservers of service http are healthy']],
   ['---', []],
-])('%s', (verdicts, alarms) => {
+])('raises an alarm only if some but fewer than half are healthy: %s', (verdicts, alarms) => {
   expect(formatDegradedServiceAlarms([...checks('http', verdicts), ...checks('dns', '++')])).toEqual(alarms);
 });

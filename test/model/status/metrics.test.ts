@@ -43,7 +43,7 @@ const service = (more: Partial<AgentState['ipvs']['services'][number]>): AgentSt
   destinations: [destination('web1', '10.77.1.21'), destination(null, '2001:db8::9')],
   ...more,
 });
-const whole = agentState({
+const fullState = agentState({
   vrrp: {
     alive: true,
     latenessMs: { last: 0.25, worst: 8013 },
@@ -79,7 +79,7 @@ const whole = agentState({
 });
 
 describe('metrics', () => {
-  const families = parseExposition(formatMetrics(whole));
+  const families = parseExposition(formatMetrics(fullState));
   const value = (name: string, labels: Record<string, string> = {}): number | undefined =>
     [...(families.get(name)?.series.values() ?? [])].find((candidate) =>
       Object.entries(labels).every(([label, text]) => candidate.labels[label] === text),
@@ -141,7 +141,7 @@ describe('metrics', () => {
       fc.property(text, text, text, (name, realserver, reason) => {
         const odd = agentState({
           cluster: name,
-          vrrp: { ...whole.vrrp, instances: [instanceState({ name, dropped: { [reason]: 1 } })] },
+          vrrp: { ...fullState.vrrp, instances: [instanceState({ name, dropped: { [reason]: 1 } })] },
           checks: [check(realserver, 'up', { check: name }), check(realserver, 'up', { check: name })],
         });
         const parsed = parseExposition(formatMetrics(odd));
@@ -152,12 +152,12 @@ describe('metrics', () => {
 });
 
 describe('the text format', () => {
-  const of = (value: number): string =>
+  const format = (value: number): string =>
     formatExposition([{ name: 'a', type: 'gauge', help: 'back\\slash\nand line', samples: [{ labels: {}, value }] }]);
 
   it('formats numbers and escapes help text', () => {
-    expect(of(1.5e-7)).toBe('# HELP a back\\\\slash\\nand line\n# TYPE a gauge\na 1.5e-7\n');
-    expect([of(Number.POSITIVE_INFINITY), of(Number.NEGATIVE_INFINITY), of(Number.NaN)].map((text) => text.split('\n').at(-2))).toEqual(['a +Inf', 'a -Inf', 'a NaN']); // biome-ignore format: short
+    expect(format(1.5e-7)).toBe('# HELP a back\\\\slash\\nand line\n# TYPE a gauge\na 1.5e-7\n');
+    expect([format(Number.POSITIVE_INFINITY), format(Number.NEGATIVE_INFINITY), format(Number.NaN)].map((text) => text.split('\n').at(-2))).toEqual(['a +Inf', 'a -Inf', 'a NaN']); // biome-ignore format: short
     expect(formatExposition([{ name: 'a', type: 'gauge', help: 'x', samples: [] }])).toBe('');
   });
 

@@ -133,7 +133,7 @@ describe('a hand-over', () => {
 describe('a director that still runs keepalived', () => {
   const foreign = { program: 'keepalived' as const, addresses: ['10.77.1.12'] };
   const unmanaged = { director: 'lb2', state: null, silence: null, foreign };
-  const hearing = (agoMs: number, priority = 100) => {
+  const receivingView = (agoMs: number, priority = 100) => {
     const at = Date.now();
     const lastAdvert = { source: '10.77.1.12', priority, at: at - agoMs };
     const instances = [instanceState({ state: 'BACKUP', lastAdvert, advertIntervalMs: 1_000 })];
@@ -141,7 +141,7 @@ describe('a director that still runs keepalived', () => {
   };
 
   it('is shown as MASTER without alarms while an agent receives its advertisements', () => {
-    const views = [hearing(900), unmanaged];
+    const views = [receivingView(900), unmanaged];
     expect(buildVrrpRows(views)[2]).toEqual([
       'public',
       '51',
@@ -156,7 +156,7 @@ describe('a director that still runs keepalived', () => {
   });
 
   it('raises no alarm about missing peer messages', () => {
-    const { state, ...lb1 } = hearing(900);
+    const { state, ...lb1 } = receivingView(900);
     const alarms = ['lb2 was not heard from for 522 s', 'lb3 was not heard from for 9 s'];
     expect(collectClusterAlarms([{ ...lb1, state: { ...state, alarms } }, unmanaged])).toEqual([
       'lb1: lb3 was not heard from for 9 s',
@@ -164,8 +164,8 @@ describe('a director that still runs keepalived', () => {
   });
 
   it.each([
-    ['if its last advertisement is old', hearing(6_000)],
-    ['after a priority-0 advertisement', hearing(900, 0)],
+    ['if its last advertisement is old', receivingView(6_000)],
+    ['after a priority-0 advertisement', receivingView(900, 0)],
   ])('is not shown as MASTER %s', (_title, view) => {
     expect(buildVrrpRows([view, unmanaged])[2]?.[3]).toBe('no adverts');
     expect(collectClusterAlarms([view, unmanaged])).toEqual(['public has no MASTER among the reachable directors']);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { formatConflictAlarms } from '../../../src/model/status/vrrp-conflicts.ts';
 import { instanceState } from '../../controller/host/facts/agent-state-fixture.ts';
 
-const stranger = { source: '10.77.1.99', isKnown: false, version: 3, priority: 200, addresses: ['10.77.1.200'], since: 1, at: 2 } as const; // biome-ignore format: short
+const router = { source: '10.77.1.99', isKnown: false, version: 3, priority: 200, addresses: ['10.77.1.200'], since: 1, at: 2 } as const; // biome-ignore format: short
 const owner = { address: '10.77.1.100', interface: 'eth1', mac: '02:00:00:00:00:99' };
 
 describe('conflict alarms', () => {
@@ -13,15 +13,15 @@ describe('conflict alarms', () => {
 
   it.each([
     [
-      stranger,
+      router,
       'an unknown router uses VRID 51 on eth1, which belongs to public: 10.77.1.99 advertises 10.77.1.200 (version 3, priority 200)',
     ],
     [
-      { ...stranger, addresses: ['a', 'b', 'c', 'd', 'e', 'f'] },
+      { ...router, addresses: ['a', 'b', 'c', 'd', 'e', 'f'] },
       'an unknown router uses VRID 51 on eth1, which belongs to public: 10.77.1.99 advertises a b c d and 2 more (version 3, priority 200)',
     ],
     [
-      { ...stranger, isKnown: true, version: 2 as const },
+      { ...router, isKnown: true, version: 2 as const },
       'the settings of VRID 51 on eth1 differ between routers: 10.77.1.99 advertises 10.77.1.200 (version 2, priority 200); this director runs public as version 3 with 10.77.1.100',
     ],
   ])('name the router that uses our VRID and its addresses', (item, alarm) => {

@@ -41,7 +41,7 @@ export async function waitUntilReady(run: Run, host: HostRun): Promise<boolean> 
   for (;;) {
     const pinned = run.shared.pins.map(({ instance }) => instance);
     const state = checkReadiness(wanted, host.facts.agent, buildHostContext(host.facts, run.shared), pinned);
-    if (state.settled) return true;
+    if (state.ready) return true;
     if (run.signal?.aborted)
       return failHost(run, host, {
         ...createHostFailure(wanted.host, `interrupted before the director was ready: ${state.why}`),

@@ -6,9 +6,9 @@ import type { AgentFacts } from '../../host/facts/agent-status.ts';
 import type { OperationContext } from '../../host/operations/operation.ts';
 
 export type Readiness =
-  | { readonly settled: true }
+  | { readonly ready: true }
   /** `final` means that waiting longer will not help. `hints` suggest a fix. */
-  | { readonly settled: false; readonly why: string; readonly final: boolean; readonly hints?: readonly string[] };
+  | { readonly ready: false; readonly why: string; readonly final: boolean; readonly hints?: readonly string[] };
 
 /** @param pinned - held instances, which receive no advertisements until their MASTER is updated too */
 export function checkReadiness(
@@ -23,7 +23,7 @@ export function checkReadiness(
   const { config, ipvs } = state;
   if (config.error !== null && config.hash !== configHash) {
     return {
-      settled: false,
+      ready: false,
       why: `the agent rolled back to its last good configuration: ${config.error}`,
       final: true,
     };
@@ -36,7 +36,7 @@ export function checkReadiness(
   const old = findOutdatedVrrpRelease(state, agent, context);
   if (old !== null) return notReady(`the VRRP process still runs release ${old.slice(0, 12)}`);
   const vrrp = checkVrrpReadiness(wanted, state, pinned);
-  return vrrp.settled ? checkFirstResults(state) : vrrp;
+  return vrrp.ready ? checkFirstResults(state) : vrrp;
 }
 
 /** Returns the release of the running VRRP process if its files differ from the wanted release, otherwise null. */
@@ -57,7 +57,7 @@ const FIRST_RESULT_TIMEOUT_MS = 10_000;
 
 function checkFirstResults({ checks, at }: AgentState): Readiness {
   const pending = checks.find(({ verdict, since }) => verdict === 'unknown' && at - since < FIRST_RESULT_TIMEOUT_MS);
-  return pending === undefined ? { settled: true } : notReady(`check ${pending.check} has no result yet`);
+  return pending === undefined ? { ready: true } : notReady(`check ${pending.check} has no result yet`);
 }
 
 /** The director probes again every few seconds, so a temporary address conflict has ended by this time. */
@@ -72,7 +72,7 @@ const ADDRESS_CONFLICT_HINT =
 function checkAddressConflict({ name, state, cause, since, owners = [] }: InstanceState, at: number): Readiness | null {
   if (state !== 'FAULT' || owners.length === 0) return null;
   const why = `VRRP instance ${name} is in FAULT: ${cause}`;
-  return { settled: false, why, final: at - since >= ADDRESS_CONFLICT_TIMEOUT_MS, hints: [ADDRESS_CONFLICT_HINT] };
+  return { ready: false, why, final: at - since >= ADDRESS_CONFLICT_TIMEOUT_MS, hints: [ADDRESS_CONFLICT_HINT] };
 }
 
 function checkVrrpReadiness(wanted: DesiredHost, { vrrp, at }: AgentState, pinned: readonly string[]): Readiness {
@@ -88,9 +88,9 @@ function checkVrrpReadiness(wanted: DesiredHost, { vrrp, at }: AgentState, pinne
       return notReady(`VRRP instance ${name} receives no advertisements from a MASTER${gate}`);
     }
   }
-  return { settled: true };
+  return { ready: true };
 }
 
 function notReady(why: string): Readiness {
-  return { settled: false, why, final: false };
+  return { ready: false, why, final: false };
 }

@@ -94,7 +94,7 @@ async function prepareUploadFolder(
           command('chmod', '0755', AGENT_PATHS.root, AGENT_PATHS.releases),
         ],
       },
-      { name: 'room', text: `df -Pk ${AGENT_PATHS.root}` },
+      { name: 'disk space', text: `df -Pk ${AGENT_PATHS.root}` },
     ],
     signal ? { signal } : {},
   );

@@ -13,7 +13,11 @@ export function diagnoseDns({ config, names }: ClusterEvidence): Finding[] {
     const seen = typeof found === 'string' ? found : `on this machine it resolves to ${found.join(', ')}`;
     return [
       {
-        ...({ step: 'dns', severity: 'problem', host: null, service: null, seen } as const),
+        step: 'dns',
+        severity: 'problem',
+        host: null,
+        service: null,
+        seen,
         what: `${name} does not resolve to ${missing.join(', ')}`,
         mend: ['lvsctl export dns   # prints the records that the zone needs'],
       },
@@ -68,7 +72,10 @@ function diagnoseMissingVips(instance: string, master: string, directors: readon
   return vips
     .filter((vip) => !assigned.includes(vip))
     .map((vip) => ({
-      ...({ step: 'owner', severity: 'problem', host: master, service: null } as const),
+      step: 'owner',
+      severity: 'problem',
+      host: master,
+      service: null,
       what: `${master} is MASTER of ${instance} but does not have the VIP ${vip}`,
       seen: 'ip address show',
       mend: [`ssh ${master} systemctl restart lvs-vrrp`],
@@ -93,7 +100,10 @@ export function diagnoseArp(evidence: ClusterEvidence): Finding[] {
         return [];
       return [
         {
-          ...({ step: 'arp', severity: 'problem', host: responder ?? null, service: null } as const),
+          step: 'arp',
+          severity: 'problem',
+          host: responder ?? null,
+          service: null,
           what: `${responder ?? 'a host outside the topology'} answers ARP for ${vip}, which belongs to ${owners.join(', ')}`,
           seen: `${host} resolved the VIP to ${mac}`,
           mend:

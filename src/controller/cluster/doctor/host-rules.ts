@@ -48,7 +48,10 @@ function diagnoseDrift({ host, wanted, read }: HostEvidence): Finding[] {
       .map(({ sign, what, why }) => `${CHANGE_LABELS[sign]} ${what} (${why})`);
     const more = difference.changes.length > 3 ? ` and ${difference.changes.length - 3} more` : '';
     return {
-      ...({ step: isRealserver ? 'realserver' : 'host', severity: 'problem', host, service: null } as const),
+      step: isRealserver ? 'realserver' : 'host',
+      severity: 'problem',
+      host,
+      service: null,
       what: `${host} differs from the topology: ${first.join(', ')}${more}`,
       seen: `${difference.name}, also shown by lvsctl plan`,
       mend: isClientVisible
@@ -108,7 +111,10 @@ function diagnoseHashTableSize(host: string, { facts }: NonNullable<HostEvidence
   if (bits === null || entries < 8 * 2 ** bits) return [];
   return [
     {
-      ...({ step: 'host', severity: 'remark', host, service: null } as const),
+      step: 'host',
+      severity: 'remark',
+      host,
+      service: null,
       what: `the IPVS connection hash table on ${host} is too small: ${entries} entries in ${2 ** bits} buckets`,
       seen: 'conn_tab_bits and the IPVS connection counters',
       mend: ['increase ipvs.connection_table_bits, apply, and reboot the directors one at a time'],
@@ -135,7 +141,10 @@ function diagnoseMtu(hosts: readonly HostEvidence[]): Finding[] {
     if (small === undefined) return [];
     return [
       {
-        ...({ step: 'host', severity: 'problem', host: small.host, service: null } as const),
+        step: 'host',
+        severity: 'problem',
+        host: small.host,
+        service: null,
         what: `${small.host} has a smaller MTU than other hosts on ${small.network}`,
         seen: `the MTU of ${small.device} is ${small.mtu}, but other hosts use ${largestMtu}`,
         mend: [`ssh ${small.host} ip link set ${small.device} mtu ${largestMtu}`],

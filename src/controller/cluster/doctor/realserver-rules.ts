@@ -41,7 +41,10 @@ function describeFailedCheck(
   seenBy: readonly string[],
 ): Finding {
   return {
-    ...({ step: 'checks', severity: 'problem', host: realserver, service } as const),
+    step: 'checks',
+    severity: 'problem',
+    host: realserver,
+    service,
     what: `${realserver} fails its check for service ${service}: ${lastError ?? 'no error details'}`,
     seen: `${check}, checked by ${[...new Set(seenBy)].join(', ')}`,
     mend: [`lvsctl events --realserver ${realserver}`],
@@ -62,7 +65,10 @@ function diagnoseDrain(
   if (override === undefined) return [];
   return [
     {
-      ...({ step: 'checks', severity: 'remark', host: realserver, service } as const),
+      step: 'checks',
+      severity: 'remark',
+      host: realserver,
+      service,
       what: `${realserver} is drained and gets no new connections`,
       seen: `drained by ${override.owner}${override.reason === null ? '' : `: ${override.reason}`}`,
       mend: [`lvsctl undrain ${realserver}`],
@@ -105,7 +111,10 @@ function diagnoseListeningSocket(
       const where = elsewhere.map(({ address }) => address).join(', ');
       return [
         {
-          ...({ step: 'realserver', severity: 'problem', host, service: service.name } as const),
+          step: 'realserver',
+          severity: 'problem',
+          host,
+          service: service.name,
           what: `nothing is listening on ${at} port ${port} on ${host}`,
           seen: where === '' ? `no socket is bound to ${protocol} port ${port}` : `the port is bound only to ${where}`,
           mend: [`ssh ${host} systemctl --failed   # start the program that serves ${service.name}`],
@@ -131,7 +140,10 @@ export function diagnoseReversePathFilter({ hosts }: ClusterEvidence): Finding[]
       return [];
     return [
       {
-        ...({ step: 'realserver', severity: 'problem', host, service: null } as const),
+        step: 'realserver',
+        severity: 'problem',
+        host,
+        service: null,
         what: `${host} drops client requests because they arrive on ${on} but replies would leave through ${defaultDevice}`,
         seen: `rp_filter is 1 (strict) on ${on}, and the default route uses ${defaultDevice}`,
         mend: [`ssh ${host} sysctl -w net.ipv4.conf.${on}.rp_filter=2   # also set it in realservers.${host}.sysctl`],
@@ -147,7 +159,10 @@ export function diagnoseListenerProbes({ answers }: ClusterEvidence): Finding[] 
       ? []
       : [
           {
-            ...({ step: 'answer', severity: 'remark', host: null, service } as const),
+            step: 'answer',
+            severity: 'remark',
+            host: null,
+            service,
             what: `cannot connect to ${listener} from this machine`,
             seen: error,
             mend: [`test from a client, since this machine may have no route to the VIP: curl -v http://${listener}/`],

@@ -2,7 +2,10 @@
  * Plans a drain: resolves names to realservers and services, checks drain policy, and builds the agent requests. Pure.
  */
 import type { Config } from '../../../model/config/config.ts';
-import { findDrainObjections as objectionsTo, waitsForPersistentClients } from '../../../model/config/drain-policy.ts';
+import {
+  findDrainObjections as findServiceObjections,
+  waitsForPersistentClients,
+} from '../../../model/config/drain-policy.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
@@ -25,7 +28,7 @@ export interface DrainTarget {
 
 /** Thrown when a requested realserver, group or service does not exist. */
 export class UnknownNamesError extends Error {
-  override name = 'UnknownNames';
+  override name = 'UnknownNamesError';
   readonly hints: readonly string[];
 
   constructor(problems: readonly string[], hints: readonly string[]) {
@@ -43,7 +46,7 @@ export function resolveDrainTargets(config: Config, { names, services }: DrainRe
   const unknownServices = (services ?? []).filter((service) => !known.includes(service));
   const matches = names.map((name) => ({ name, realservers: matchRealservers(config, name) }));
   const problems = [
-    ...unknownServices.map((stranger) => `unknown service ${stranger}${formatSuggestion(stranger, known)}`),
+    ...unknownServices.map((service) => `unknown service ${service}${formatSuggestion(service, known)}`),
     ...matches.flatMap(({ name, realservers }) => (realservers.length === 0 ? describeUnknownName(config, name) : [])),
   ];
   if (problems.length > 0)
@@ -72,9 +75,13 @@ function matchRealservers({ realservers }: Config, name: string): string[] {
       .replaceAll(/[.+^${}()|[\]\\]/g, '\\$&')
       .replaceAll('*', '.*')
       .replaceAll('?', '.');
-    return realservers.filter((each) => new RegExp(`^${pattern}$`).test(each.name)).map((each) => each.name);
+    return realservers
+      .filter((realserver) => new RegExp(`^${pattern}$`).test(realserver.name))
+      .map((realserver) => realserver.name);
   }
-  return realservers.filter((each) => each.name === name || each.groups.includes(name)).map((each) => each.name);
+  return realservers
+    .filter((realserver) => realserver.name === name || realserver.groups.includes(name))
+    .map((realserver) => realserver.name);
 }
 
 function findServices(config: Config, realserver: string, services: DrainRequest['services']): string[] {
@@ -126,7 +133,7 @@ export function findDrainObjections(
           .map(({ realserver }) => realserver)
           .filter((realserver) => findActiveDrain(state, realserver, service.name) === undefined),
       );
-      for (const found of objectionsTo(service, leaving, findServingRealservers(state, service.name)))
+      for (const found of findServiceObjections(service, leaving, findServingRealservers(state, service.name)))
         at.set(found, [...(at.get(found) ?? []), state.director]);
     }
   }
@@ -232,8 +239,8 @@ export function classifyUndrainTargets(
       .filter((candidate) => candidate.realserver === realserver)
       .filter((candidate) => isWhole || candidate.service === null || services.includes(candidate.service));
   const whole = targets.filter(
-    (subject) => !subject.isWhole && findOverrides(subject).some(({ service }) => service === null),
+    (target) => !target.isWhole && findOverrides(target).some(({ service }) => service === null),
   );
-  const idle = targets.filter((subject) => findOverrides(subject).length === 0);
-  return { drained: targets.filter((subject) => !whole.includes(subject) && !idle.includes(subject)), idle, whole };
+  const idle = targets.filter((target) => findOverrides(target).length === 0);
+  return { drained: targets.filter((target) => !whole.includes(target) && !idle.includes(target)), idle, whole };
 }

@@ -35,7 +35,7 @@ export interface FailoverPlan {
 
 /** Thrown when a failover is not possible. */
 export class FailoverRefusedError extends Error {
-  override name = 'Unmovable';
+  override name = 'FailoverRefusedError';
   readonly hints: readonly string[];
   /** True if the arguments are wrong, false if the state of the cluster prevents the failover. */
   readonly isUsage: boolean;
@@ -101,7 +101,7 @@ function validateNames({ instances, directors }: Config, { instance, to }: Failo
 function groupInstances({ instances, syncGroups }: Config): InstanceGroup[] {
   const groups = syncGroups.map(({ members }) => instances.filter(({ name }) => members.includes(name)));
   return instances.flatMap((instance) => {
-    const group = groups.find((group) => group.includes(instance)) ?? [instance];
+    const group = groups.find((members) => members.includes(instance)) ?? [instance];
     return group[0] === instance ? [group] : [];
   });
 }
@@ -162,14 +162,14 @@ function findMaster(group: InstanceGroup, states: ReadonlyMap<string, AgentState
         "they do not receive each other's advertisements; check the network between them",
       ]);
   }
-  const [one, ...more] = new Set(masters.flat());
-  if (one === undefined || more.length > 0) {
+  const [master, ...more] = new Set(masters.flat());
+  if (master === undefined || more.length > 0) {
     const names = group.map(({ name }) => name).join(' and ');
     throw new FailoverRefusedError(`${names} are in one sync group but currently have different MASTERs`, [
       'try again in a moment',
     ]);
   }
-  return one;
+  return master;
 }
 
 /**

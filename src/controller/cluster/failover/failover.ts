@@ -46,7 +46,7 @@ export interface HandOverOptions {
    */
   readonly waitMs: number;
   /** Called to confirm a NAT hand-over that would lose this many connections. */
-  readonly mayLose: (formatConnectionCount: number) => Promise<boolean>;
+  readonly mayLose: (connections: number) => Promise<boolean>;
   readonly doing: (director: string, what: string) => void;
   readonly stopping: () => boolean;
   /** @default the system clock */
@@ -93,10 +93,10 @@ async function waitForConnectionSync({
   const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
   const deadline = time.now() + SYNC_TIMEOUT_MS;
   for (;;) {
-    const [onOldMaster, known] = await listConnectionsOnBoth(old, successor, move.translated);
+    const [onOldMaster, onSuccessor] = await listConnectionsOnBoth(old, successor, move.translated);
     // Truncated lists cannot be compared, so assume that every connection would be lost.
-    const isWhole = onOldMaster.isWhole && known.isWhole;
-    const count = findUnsyncedConnections(isWhole ? known : NO_CONNECTIONS, onOldMaster, []).length;
+    const isWhole = onOldMaster.isWhole && onSuccessor.isWhole;
+    const count = findUnsyncedConnections(isWhole ? onSuccessor : NO_CONNECTIONS, onOldMaster, []).length;
     if (count === 0 || time.now() > deadline) return count;
     doing(move.to, `waiting for ${formatConnectionCount(count)} to sync from ${move.from}`);
     await time.pause(SYNC_POLL_MS);
@@ -131,15 +131,15 @@ async function transferRole(options: HandOverOptions): Promise<TransferResult> {
   doing(move.from, `handing ${move.instances.join(' and ')} over to ${move.to}`);
   await old.post('/v1/yield', { instance: first });
   const startMs = time.now();
-  let watched = NEW_HAND_OVER;
+  let progress = NEW_HAND_OVER;
   for (;;) {
     const [before, after] = await Promise.all([old.state(), successor.state()]);
     const elapsedMs = time.now() - startMs;
     if (move.instances.every((name) => getRole(after, name) === 'MASTER'))
       return { outcome: 'taken', seconds: Math.round(elapsedMs / 10) / 100 };
     const instance = findInstance(before, first);
-    if (instance !== undefined) watched = updateHandOverProgress(watched, instance, elapsedMs);
-    if (watched.outcome === 'kept')
+    if (instance !== undefined) progress = updateHandOverProgress(progress, instance, elapsedMs);
+    if (progress.outcome === 'kept')
       return toFailedResult(
         `${move.from} is still MASTER of ${first}: ${instance?.cause}; ${describeSuccessorState(after, first)}`,
       );
@@ -164,12 +164,12 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<numb
   const deadline = time.now() + waitMs;
   let unknown: readonly string[] | undefined;
   for (;;) {
-    const [onOldMaster, known] =
+    const [onOldMaster, onSuccessor] =
       move.relayed.length === 0
         ? [NO_CONNECTIONS, NO_CONNECTIONS]
         : await listConnectionsOnBoth(old, successor, move.relayed);
-    if (!onOldMaster.isWhole || !known.isWhole) return null;
-    unknown = intersectWithPrevious(findUnsyncedConnections(known, onOldMaster, oldAddresses), unknown);
+    if (!onOldMaster.isWhole || !onSuccessor.isWhole) return null;
+    unknown = intersectWithPrevious(findUnsyncedConnections(onSuccessor, onOldMaster, oldAddresses), unknown);
     const left = unknown.length;
     if (left === 0) await endRelay(options);
     if (left === 0 || time.now() > deadline || stopping()) return left;
@@ -187,8 +187,8 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<numb
  */
 function intersectWithPrevious(now: readonly string[], before: readonly string[] | undefined): readonly string[] {
   if (before === undefined) return now;
-  const known = new Set(before);
-  return now.filter((candidate) => known.has(candidate));
+  const previous = new Set(before);
+  return now.filter((candidate) => previous.has(candidate));
 }
 
 const NO_CONNECTIONS: EstablishedConnections = { connections: new Map(), isWhole: true };

@@ -34,7 +34,7 @@ export interface WorkContext {
   readonly timeoutMs: number;
   readonly doing: (host: string, what: string) => void;
   /** Receives the hosts' output, line by line. */
-  readonly said: (host: string, line: string) => void;
+  readonly onOutput: (host: string, line: string) => void;
   /** Aborts waiting for the work. */
   readonly signal: AbortSignal;
   readonly time: PollClock;
@@ -80,11 +80,11 @@ const ABANDONED: WorkResult = {
 /** Waits until the command has exited and the host is up, across any number of reboots. */
 async function waitForCommand(
   session: HostSession,
-  { time, doing, said, signal, timeoutMs }: WorkContext,
+  { time, doing, onOutput, signal, timeoutMs }: WorkContext,
   deadline: number,
 ): Promise<WorkResult> {
   const { host } = session;
-  const lineBuffer = new LineBuffer((text) => said(host, text));
+  const lineBuffer = new LineBuffer((text) => onOutput(host, text));
   let position = 0;
   let bootId: string | undefined;
   for (;;) {

@@ -12,9 +12,9 @@ export const WORK_FOLDER = '/var/lib/lvsctl/maintenance';
  * the process has exited.
  */
 const ALIVE_FUNCTION = `alive() {
-  [ -r "$d/process" ] && read -r pid born <"$d/process" && [ -r "/proc/$pid/stat" ] && read -r v <"/proc/$pid/stat" || return 1
+  [ -r "$d/process" ] && read -r pid started <"$d/process" && [ -r "/proc/$pid/stat" ] && read -r v <"/proc/$pid/stat" || return 1
   set -- $v
-  [ "\${22:-}" = "$born" ] && [ "$3" != Z ]
+  [ "\${22:-}" = "$started" ] && [ "$3" != Z ]
 }`;
 
 /**
@@ -110,9 +110,9 @@ export interface CommandStatus {
 }
 
 /** Parses the output of POLL_SCRIPT. */
-export function parseCommandStatus(printed: string): CommandStatus | null {
+export function parseCommandStatus(text: string): CommandStatus | null {
   const [, bootId = '', status = '', runs, going, position, output = ''] =
-    /^(\S+) (-|\d+) (runs|ended) (up|down) (\d+)\n([\s\S]*)$/.exec(printed) ?? [];
+    /^(\S+) (-|\d+) (runs|ended) (up|down) (\d+)\n([\s\S]*)$/.exec(text) ?? [];
   if (bootId === '') return null;
   return {
     bootId,

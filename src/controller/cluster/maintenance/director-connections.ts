@@ -105,7 +105,7 @@ export class SshDirectorConnections implements DirectorConnections {
       broken.map(({ target }) => target),
       (host) => this.#connect(host, { connectTimeoutMs: 5_000 }),
     );
-    this.#polled = this.#polled.map((watched) => reopened.find(({ target }) => target === watched.target) ?? watched);
+    this.#polled = this.#polled.map((polled) => reopened.find(({ target }) => target === polled.target) ?? polled);
     for (const { connection } of reopened) if (connection !== null) void this.#relock(connection);
   }
 

@@ -148,17 +148,17 @@ async function runBatch(
     await undrainAfterMaintenance(run.crew, run.time, listDrainTargets(hosts));
     return { hosts: [], stop };
   }
-  const ends = await run.work.perform(
+  const results = await run.work.perform(
     hosts.map(({ name }) => name),
     {
       timeoutMs: run.timeoutMs ?? DEFAULT_WORK_TIMEOUT_MS,
       signal: run.signal,
       time: run.time,
       doing: run.tell.doing,
-      said: run.tell.said,
+      onOutput: run.tell.said,
     },
   );
-  const after = await Promise.all(hosts.map((host) => returnToService(run, host, ends.get(host.name))));
+  const after = await Promise.all(hosts.map((host) => returnToService(run, host, results.get(host.name))));
   const seconds = Math.round((run.time.now() - startMs) / 1000);
   return { hosts: after.map((maintained) => ({ ...maintained, seconds })), stop: null };
 }
@@ -199,7 +199,7 @@ async function takeOutOfService(run: MaintenanceOptions, hosts: readonly Maintai
 async function returnToService(
   run: MaintenanceOptions,
   host: MaintainedHost,
-  end: WorkResult | undefined,
+  workResult: WorkResult | undefined,
 ): Promise<HostMaintenanceResult> {
   const { name } = host;
   const result = (outcome: HostMaintenanceResult['outcome'], failure: HostFailure | null): HostMaintenanceResult => {
@@ -207,13 +207,13 @@ async function returnToService(
     run.tell.done(name, summary, outcome === 'done' ? 'changed' : 'bad');
     return { host: name, outcome, failure, seconds: 0 };
   };
-  if (end === undefined || end.outcome === 'left')
+  if (workResult === undefined || workResult.outcome === 'left')
     return result('left', {
-      ...createHostFailure(name, end?.note ?? 'the result of the work is unknown'),
+      ...createHostFailure(name, workResult?.note ?? 'the result of the work is unknown'),
       kind: 'interrupted',
     });
-  if (end.outcome === 'failed') return result('failed', end.failure);
-  if (end.note !== null) run.tell.doing(name, end.note);
+  if (workResult.outcome === 'failed') return result('failed', workResult.failure);
+  if (workResult.note !== null) run.tell.doing(name, workResult.note);
   try {
     const why = await waitUntilHealthy(run, host);
     if (why !== null) return result('unhealthy', createHostFailure(name, `not healthy after maintenance: ${why}`));

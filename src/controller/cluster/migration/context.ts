@@ -75,12 +75,12 @@ export function holdsAll({ config, migration }: MigrationContext, host: HostRun)
  * @returns false on timeout, abort or a host failure
  */
 export async function waitForAddresses(
-  work: MigrationContext,
+  context: MigrationContext,
   hosts: readonly HostRun[],
   condition: () => boolean,
 ): Promise<boolean> {
-  const { run } = work;
-  const deadline = Date.now() + (work.waitMs ?? getTakeoverTimeoutMs(work.config));
+  const { run } = context;
+  const deadline = Date.now() + (context.waitMs ?? getTakeoverTimeoutMs(context.config));
   for (;;) {
     for (const host of hosts) if (!(await refreshAddresses(run, host))) return false;
     if (condition()) return true;

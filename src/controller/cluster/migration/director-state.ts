@@ -7,6 +7,7 @@ import { KEEPALIVED_UNIT, readKeepalivedRecord } from '../../host/operations/kee
 
 export interface DirectorMigrationState {
   readonly director: string;
+  /** The daemon that runs VRRP on this director. */
   readonly speaks: 'keepalived' | 'agent' | 'both' | 'nobody';
   /** The instances whose VIPs it has. */
   readonly holds: readonly string[];

@@ -18,36 +18,36 @@ import {
   waitForFirstCheckResults,
 } from './switch-daemons.ts';
 
-type Stage = readonly [name: string, work: () => Promise<boolean>];
+type Stage = readonly [name: string, run: () => Promise<boolean>];
 
 export async function migrate(initial: MigrationContext): Promise<RunOutcome> {
-  const work = initial.migration.back ? initial : await addExchangeKey(initial);
-  if (work === null) return 'failed';
-  for (const [name, stage] of work.migration.back ? buildRollbackStages(work) : buildMigrationStages(work)) {
-    if (work.run.stopping()) return 'stopped';
-    work.run.emit({ type: 'stage', name });
-    if (!(await stage())) return work.run.stopping() ? 'stopped' : 'failed';
+  const context = initial.migration.back ? initial : await addExchangeKey(initial);
+  if (context === null) return 'failed';
+  for (const [name, stage] of context.migration.back ? buildRollbackStages(context) : buildMigrationStages(context)) {
+    if (context.run.stopping()) return 'stopped';
+    context.run.emit({ type: 'stage', name });
+    if (!(await stage())) return context.run.stopping() ? 'stopped' : 'failed';
   }
   return 'done';
 }
 
 /** A new agent needs the peer sync key that the directors share. */
-async function addExchangeKey(work: MigrationContext): Promise<MigrationContext | null> {
-  const agents = work.others.filter(({ facts }) => facts.units[AGENT_UNIT]?.active);
-  const run = await withExchangeKey(work.run, [work.host, ...agents]);
-  return run === null ? null : { ...work, run };
+async function addExchangeKey(context: MigrationContext): Promise<MigrationContext | null> {
+  const agents = context.others.filter(({ facts }) => facts.units[AGENT_UNIT]?.active);
+  const run = await withExchangeKey(context.run, [context.host, ...agents]);
+  return run === null ? null : { ...context, run };
 }
 
-function buildMigrationStages(work: MigrationContext): Stage[] {
-  const { run, host, migration } = work;
+function buildMigrationStages(context: MigrationContext): Stage[] {
+  const { run, host, migration } = context;
   const raises = migration.way === 'raise';
   // The successor's temporary configuration is one generation ahead, and the final configuration of both is two ahead.
   const [raised, last] = [advanceGeneration(run, 1), raises ? advanceGeneration(run, 2) : run];
-  const rest = { ...work, run: last };
+  const rest = { ...context, run: last };
   return [
     ['release', () => stageReleases(run, [host])],
     ['files', () => installAgentFiles(rest)],
-    ...(raises ? [['takeover', () => preemptKeepalived(work, raised, last)] satisfies Stage] : []),
+    ...(raises ? [['takeover', () => preemptKeepalived(context, raised, last)] satisfies Stage] : []),
     ['keepalived stops', () => stopKeepalived(rest)],
     ['agent starts', () => startAgent(rest)],
     ['verdicts', () => waitForFirstCheckResults(rest)],
@@ -56,12 +56,12 @@ function buildMigrationStages(work: MigrationContext): Stage[] {
   ];
 }
 
-function buildRollbackStages(work: MigrationContext): Stage[] {
-  const stepsDown = work.migration.way === 'yield';
+function buildRollbackStages(context: MigrationContext): Stage[] {
+  const stepsDown = context.migration.way === 'yield';
   return [
-    ...(stepsDown ? [['yield', () => stepDown(work)] satisfies Stage] : []),
-    ['keepalived starts', () => restoreKeepalived(work)],
-    ['others', () => updateOtherDirectors(work)],
-    ['owners', () => verifySingleMaster(work)],
+    ...(stepsDown ? [['yield', () => stepDown(context)] satisfies Stage] : []),
+    ['keepalived starts', () => restoreKeepalived(context)],
+    ['others', () => updateOtherDirectors(context)],
+    ['owners', () => verifySingleMaster(context)],
   ];
 }

@@ -27,24 +27,26 @@ import { withRaisedPriority } from './raise-priority.ts';
  * @param raisedRun - the run with the generation for the raised priority
  * @param finalRun - the run with the generation for the normal priority
  */
-export async function preemptKeepalived(work: MigrationContext, raisedRun: Run, finalRun: Run): Promise<boolean> {
-  const { config, run, host } = work;
-  const successor = findSuccessor(work);
+export async function preemptKeepalived(context: MigrationContext, raisedRun: Run, finalRun: Run): Promise<boolean> {
+  const { config, run, host } = context;
+  const successor = findSuccessor(context);
   if (successor === undefined) return true;
   const name = getHostName(successor);
-  reportActivity(run, successor, `taking over ${formatMovingInstances(work)}`);
+  reportActivity(run, successor, `taking over ${formatMovingInstances(context)}`);
   if (
     !(await runSteps(run, successor, [
-      buildConfigStep(withRaisedPriority(buildMixedConfig(config, work.keepalived), name), name, raisedRun),
+      buildConfigStep(withRaisedPriority(buildMixedConfig(config, context.keepalived), name), name, raisedRun),
     ]))
   )
     return false;
-  if (await waitForAddresses(work, [successor, host], () => holdsAll(work, successor) && !holdsAny(work, host))) {
-    run.emit({ type: 'changed', host: name, what: `became MASTER of ${formatMovingInstances(work)}`, changes: [] });
+  if (
+    await waitForAddresses(context, [successor, host], () => holdsAll(context, successor) && !holdsAny(context, host))
+  ) {
+    run.emit({ type: 'changed', host: name, what: `became MASTER of ${formatMovingInstances(context)}`, changes: [] });
     return true;
   }
   await applyDirector(finalRun, successor);
-  const failure = `did not take over ${formatMovingInstances(work)}; keepalived keeps running on ${getHostName(host)}.`;
+  const failure = `did not take over ${formatMovingInstances(context)}; keepalived keeps running on ${getHostName(host)}.`;
   return failHost(
     run,
     successor,
@@ -53,16 +55,18 @@ export async function preemptKeepalived(work: MigrationContext, raisedRun: Run, 
 }
 
 /** Makes this director's agent step down. The successor takes the VIPs before the agent releases them. */
-export async function stepDown(work: MigrationContext): Promise<boolean> {
-  const { migration, run, host } = work;
-  const successor = findSuccessor(work);
+export async function stepDown(context: MigrationContext): Promise<boolean> {
+  const { migration, run, host } = context;
+  const successor = findSuccessor(context);
   const isAgent = successor?.facts.units[AGENT_UNIT]?.active ?? false;
   const hasSteppedDown =
-    successor !== undefined && isAgent ? await handOverToAgent(work, successor) : await stepDownToKeepalived(work);
+    successor !== undefined && isAgent
+      ? await handOverToAgent(context, successor)
+      : await stepDownToKeepalived(context);
   if (!hasSteppedDown) return false;
-  const isTaken = (): boolean => !holdsAny(work, host) && (successor === undefined || holdsAll(work, successor));
-  if (await waitForAddresses(work, successor === undefined ? [host] : [host, successor], isTaken)) return true;
-  const failure = `no director took over ${formatMovingInstances(work)}, so lvs-agent keeps running on this host.`;
+  const isTaken = (): boolean => !holdsAny(context, host) && (successor === undefined || holdsAll(context, successor));
+  if (await waitForAddresses(context, successor === undefined ? [host] : [host, successor], isTaken)) return true;
+  const failure = `no director took over ${formatMovingInstances(context)}, so lvs-agent keeps running on this host.`;
   return failHost(run, host, createHostFailure(getHostName(host), failure, [formatJournalHint(migration.taker)]));
 }
 
@@ -89,8 +93,8 @@ function isMaster({ facts }: HostRun, instance: string): boolean {
  * Checks that exactly one director has each instance's VIPs. None is accepted if an unread or unmanaged peer might have
  * them.
  */
-export async function verifySingleMaster(work: MigrationContext): Promise<boolean> {
-  const { config, run, host, others } = work;
+export async function verifySingleMaster(context: MigrationContext): Promise<boolean> {
+  const { config, run, host, others } = context;
   const all = [host, ...others];
   const owners = (instance: string): string[] =>
     all.flatMap((hostRun) =>
@@ -101,7 +105,7 @@ export async function verifySingleMaster(work: MigrationContext): Promise<boolea
   const isRight = (count: number): boolean => count === 1 || (count === 0 && mayBeHeldElsewhere);
   const findInvalidInstance = () =>
     config.instances.map(({ name }) => name).find((name) => !isRight(owners(name).length));
-  if (await waitForAddresses(work, all, () => findInvalidInstance() === undefined)) return true;
+  if (await waitForAddresses(context, all, () => findInvalidInstance() === undefined)) return true;
   const instance = findInvalidInstance() ?? '';
   const holders = owners(instance);
   const failure =

@@ -52,7 +52,7 @@ export interface MigrationPlan {
 
 export function planMigration(request: MigrationRequest): MigrationPlan {
   const { director, back, sides } = request;
-  const own = sides.find((side) => side.director === director);
+  const own = sides.find((state) => state.director === director);
   const moving = own?.holds ?? [];
   const successor = own === undefined || moving.length === 0 ? null : chooseSuccessor(request, moving);
   const strategy = chooseStrategy(request, own, successor, moving);
@@ -77,7 +77,7 @@ function isDone(
 ): boolean {
   if (back ? speaks !== 'keepalived' || wasKeepalived : speaks !== 'agent') return false;
   // All agents must also have the final configuration.
-  return sides.every((side) => side.speaks !== 'agent' || side.configHash === configHash);
+  return sides.every((state) => state.speaks !== 'agent' || state.configHash === configHash);
 }
 
 /** Prefers a director that runs an agent, since lvsctl can control it, and then the highest priority. */
@@ -92,12 +92,12 @@ function chooseSuccessor(
       0,
     );
   const candidates = sides.filter(
-    (side) =>
-      side.director !== director &&
-      (side.speaks === 'agent' || side.speaks === 'keepalived') &&
-      instances.every(({ speakers }) => speakers.some((speaker) => speaker.director === side.director)),
+    (state) =>
+      state.director !== director &&
+      (state.speaks === 'agent' || state.speaks === 'keepalived') &&
+      instances.every(({ speakers }) => speakers.some((speaker) => speaker.director === state.director)),
   );
-  const rank = (side: DirectorMigrationState): number => (side.speaks === 'agent' ? 1_000_000 : 0) + priority(side);
+  const rank = (state: DirectorMigrationState): number => (state.speaks === 'agent' ? 1_000_000 : 0) + priority(state);
   return [...candidates].sort((a, b) => rank(b) - rank(a))[0] ?? null;
 }
 
@@ -125,10 +125,10 @@ function listRefusals(
 ): string[] {
   const { director, back, partial, sides, unread, isOnTheWay } = request;
   if (own === undefined) return [];
-  const others = sides.filter((side) => side.director !== director);
+  const others = sides.filter((state) => state.director !== director);
   const stale = others.filter(
-    (side) =>
-      !back && side.speaks === 'agent' && side.configHash !== null && !isOnTheWay(side.director, side.configHash),
+    (state) =>
+      !back && state.speaks === 'agent' && state.configHash !== null && !isOnTheWay(state.director, state.configHash),
   );
   return [
     ...(back && !own.wasKeepalived && own.speaks !== 'keepalived'
@@ -140,8 +140,8 @@ function listRefusals(
         ]
       : []),
     ...stale.map(
-      (side) =>
-        `${side.director}: the agent runs a different topology; run lvsctl apply --limit ${side.director} first.`,
+      (state) =>
+        `${state.director}: the agent runs a different topology; run lvsctl apply --limit ${state.director} first.`,
     ),
     ...(unread.length > 0 && !partial
       ? [`cannot read ${unread.join(' and ')}; use --partial to continue anyway.`]
@@ -163,7 +163,7 @@ function listWarnings(
   const { back, director, sides } = request;
   if (strategy === 'stop' && !back) {
     const other = successor === null ? 'the other director' : successor.director;
-    const first = sides.some((side) => side.director === other && side.speaks === 'keepalived');
+    const first = sides.some((state) => state.director === other && state.speaks === 'keepalived');
     return [
       `${formatVips(request, moving)}: unreachable for about ${formatSkewTime(request, successor, moving)} after keepalived stops, until ${other} takes over; connections that were not synced are lost${first ? `; migrate ${other} first to avoid this outage` : ''}.`,
     ];
@@ -187,7 +187,7 @@ function describeSteps(
 ): string[] {
   const { back, director, sides } = request;
   const names = moving.join(' and ');
-  const own = sides.find((side) => side.director === director);
+  const own = sides.find((state) => state.director === director);
   const raised = `${successor?.director}: take over ${names} while ${director} is still serving (temporary priority ${TAKEOVER_PRIORITY})`;
   const transferSteps: Readonly<Record<MigrationStrategy, readonly string[]>> = {
     none: [],

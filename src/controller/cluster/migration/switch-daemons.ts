@@ -44,17 +44,17 @@ export async function installAgentFiles({ run, host }: MigrationContext): Promis
 }
 
 /** Stops keepalived, and restarts it if the successor does not take over the VIPs. */
-export async function stopKeepalived(work: MigrationContext): Promise<boolean> {
-  const { migration, run, host } = work;
+export async function stopKeepalived(context: MigrationContext): Promise<boolean> {
+  const { migration, run, host } = context;
   const { enabled = false } = host.facts.units[KEEPALIVED_UNIT] ?? {};
   if (!isKeepalivedRunning(host.facts) && !enabled) return true;
   reportActivity(run, host, 'stopping keepalived');
   const commands = buildStopKeepalivedCommands(host.facts, run.shared.digest);
   if (!(await runSteps(run, host, [{ name: 'keepalived', commands }]))) return false;
   host.changed += 1;
-  const successor = findSuccessor(work);
+  const successor = findSuccessor(context);
   if (migration.way !== 'stop' || successor === undefined) return true;
-  if (await waitForAddresses(work, [successor], () => holdsAny(work, successor))) return true;
+  if (await waitForAddresses(context, [successor], () => holdsAny(context, successor))) return true;
   reportActivity(run, host, 'restarting keepalived');
   await runSteps(run, host, [{ name: 'keepalived', commands: buildStartKeepalivedCommands(host.facts) }]);
   const failure = `${migration.taker} did not take over, so keepalived was restarted on this host.`;

@@ -17,18 +17,18 @@ interface ClockSample {
 /**
  * Returns one message for each host with too much skew. Each director is compared with those before it in the topology.
  */
-export function findClockSkewProblems(readings: readonly HostSnapshot[]): ReadonlyMap<string, string> {
-  const samples = readings.flatMap(toClockSample);
+export function findClockSkewProblems(snapshots: readonly HostSnapshot[]): ReadonlyMap<string, string> {
+  const samples = snapshots.flatMap(toClockSample);
   const problems = new Map<string, string>();
-  for (const [index, one] of samples.entries()) {
+  for (const [index, sample] of samples.entries()) {
     for (const other of samples.slice(0, index)) {
-      const shared = [...one.windows].filter(([name]) => other.windows.has(name));
+      const shared = [...sample.windows].filter(([name]) => other.windows.has(name));
       const [name, windowMs] = shared.sort(([, a], [, b]) => a - b)[0] ?? [];
-      const skewMs = Math.max(one.minOffsetMs - other.maxOffsetMs, other.minOffsetMs - one.maxOffsetMs);
-      if (windowMs === undefined || skewMs <= windowMs / 2 || problems.has(one.host)) continue;
-      const direction = one.minOffsetMs > other.maxOffsetMs ? 'ahead of' : 'behind';
+      const skewMs = Math.max(sample.minOffsetMs - other.maxOffsetMs, other.minOffsetMs - sample.maxOffsetMs);
+      if (windowMs === undefined || skewMs <= windowMs / 2 || problems.has(sample.host)) continue;
+      const direction = sample.minOffsetMs > other.maxOffsetMs ? 'ahead of' : 'behind';
       problems.set(
-        one.host,
+        sample.host,
         `its clock is at least ${Math.round(skewMs / 100) / 10} s ${direction} that of ${other.host}, and signed advertisements of ${name} are rejected beyond a difference of ${windowMs / 1000} s; synchronise both clocks (timedatectl set-ntp true, or chronyc makestep) and apply again.`,
       );
     }
@@ -36,9 +36,9 @@ export function findClockSkewProblems(readings: readonly HostSnapshot[]): Readon
   return problems;
 }
 
-function toClockSample(reading: HostSnapshot): ClockSample[] {
-  if (!('facts' in reading) || reading.queriedMs === undefined) return [];
-  const { target, facts, queriedMs } = reading;
+function toClockSample(snapshot: HostSnapshot): ClockSample[] {
+  if (!('facts' in snapshot) || snapshot.queriedMs === undefined) return [];
+  const { target, facts, queriedMs } = snapshot;
   const windows = (target.wanted.director?.instances ?? []).flatMap(({ name, hmacWindowMs }) =>
     hmacWindowMs === null ? [] : [[name, hmacWindowMs] as const],
   );

@@ -43,9 +43,9 @@ function flattenSettings(value: unknown, path: string): string[] {
   if (typeof value !== 'object' || value === null) return [`${path}: ${JSON.stringify(value)}`];
   const entries = Object.entries(value);
   if (entries.length === 0) return [`${path}: ${JSON.stringify(value)}`];
-  return entries.flatMap(([key, one]) => {
-    const name = Array.isArray(value) ? getEntryName(one, key) : key;
-    return flattenSettings(one, path === '' ? name : `${path}.${name}`);
+  return entries.flatMap(([key, entry]) => {
+    const name = Array.isArray(value) ? getEntryName(entry, key) : key;
+    return flattenSettings(entry, path === '' ? name : `${path}.${name}`);
   });
 }
 

@@ -11,8 +11,8 @@ export type ExchangeKey = ClusterContext['exchange'];
  * @param directors - the number of directors in the topology, including those that were not read
  */
 export function chooseExchangeKey(snapshots: readonly HostSnapshot[], directors: number): ExchangeKey {
-  const read = snapshots.flatMap((reading) =>
-    'facts' in reading && reading.facts.agent !== null ? [reading.facts.agent] : [],
+  const read = snapshots.flatMap((snapshot) =>
+    'facts' in snapshot && snapshot.facts.agent !== null ? [snapshot.facts.agent] : [],
   );
   const ids = read.flatMap(({ exchangeKey }) => exchangeKey ?? []);
   const count = (id: string): number => ids.filter((candidate) => candidate === id).length;

@@ -29,8 +29,8 @@ export function findPins(
   const wanted = snapshots.flatMap(({ target }) => target.wanted.director?.instances ?? []);
   const instances = [...new Map(wanted.map((item) => [item.name, item])).values()];
   return instances.flatMap((instance): Pin[] => {
-    const running = snapshots.flatMap((reading) =>
-      'facts' in reading ? getRunningParameters(reading.facts, instance) : [],
+    const running = snapshots.flatMap((snapshot) =>
+      'facts' in snapshot ? getRunningParameters(snapshot.facts, instance) : [],
     );
     const keepalivedDirectors = unmanaged(instance.name);
     const keepalivedConflicts = running.flatMap((before) => findKeepalivedConflicts(before, instance.speech));

@@ -25,7 +25,7 @@ export type SnapshotInputs = Pick<ClusterContext, 'digest' | 'releases'> & { rea
 
 /** Returns the states of all directors whose agent responded. */
 export function collectAgentStates(readings: readonly HostSnapshot[]): AgentState[] {
-  return readings.flatMap((reading) => ('facts' in reading ? (reading.facts.agent?.state ?? []) : []));
+  return readings.flatMap((snapshot) => ('facts' in snapshot ? (snapshot.facts.agent?.state ?? []) : []));
 }
 
 /**
@@ -43,8 +43,8 @@ export function findKeepalivedDirectors({ directors, instances }: Config, readin
     }
     const isLeftOut = running.some(({ name: instance, speech }) => {
       const own = instances.find((config) => config.name === instance);
-      const takesPart = own?.speakers.some(({ director }) => director === name) ?? false;
-      return takesPart && speech != null && !Object.hasOwn(speech.speakers, name);
+      const isMember = own?.speakers.some(({ director }) => director === name) ?? false;
+      return isMember && speech != null && !Object.hasOwn(speech.speakers, name);
     });
     return isLeftOut ? [name] : [];
   });

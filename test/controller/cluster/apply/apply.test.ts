@@ -59,8 +59,8 @@ describe('apply', { timeout: 60_000 }, () => {
     await cluster.apply(loadExampleTopology('dr'));
     cluster.log.length = 0;
     await cluster.apply(loadExampleTopology('nat'));
-    const first = (words: string) => cluster.log.findIndex((line) => line.includes(words));
-    const last = (words: string) => cluster.log.findLastIndex((line) => line.includes(words));
+    const first = (pattern: string) => cluster.log.findIndex((line) => line.includes(pattern));
+    const last = (pattern: string) => cluster.log.findLastIndex((line) => line.includes(pattern));
     expect(first('web1: return route')).toBeGreaterThan(last('lb1:'));
     expect(first('web1: return route')).toBeGreaterThan(last('lb2:'));
     expect(first('web1: former VIPs')).toBeGreaterThan(last('web1: return route'));
@@ -75,8 +75,8 @@ describe('apply', { timeout: 60_000 }, () => {
     cluster.log.length = 0;
     expect((await cluster.apply(loadExampleTopology('dr'))).ended).toBe('done');
     expect(forwards()).toEqual(['0', '0']);
-    const [former, agents] = [/^lb.: former sysctls/, /^lb.: agent/].map((words) =>
-      cluster.log.flatMap((line, at) => (words.test(line) ? [at] : [])),
+    const [former, agents] = [/^lb.: former sysctls/, /^lb.: agent/].map((pattern) =>
+      cluster.log.flatMap((line, at) => (pattern.test(line) ? [at] : [])),
     );
     expect(former).toHaveLength(2);
     expect(Math.min(...former!)).toBeGreaterThan(Math.max(...agents!));

@@ -15,7 +15,7 @@ function directorWithKey(key: string | null): HostSnapshot {
   const target = { wanted: lb1!, connection: {} as never };
   return { target, connection: {} as never, facts: freshFacts({ agent: runningAgent({ exchangeKey: key }) }) };
 }
-const lost: HostSnapshot = {
+const unreachable: HostSnapshot = {
   target: { wanted: lb1!, connection: {} as never },
   failure: { host: 'lb2', kind: 'unreachable', message: 'lb2: no route', hints: [] },
 };
@@ -30,13 +30,13 @@ describe('chooseExchangeKey', () => {
       [directorWithKey('k1'), directorWithKey('k2'), directorWithKey('k2')],
       { id: 'k2', file: null },
     ],
-    ['the key of the only readable director', [lost, directorWithKey('k2')], { id: 'k2', file: null }],
-  ])('chooses %s', (_title, readings, expected) => {
-    expect(chooseExchangeKey(readings, readings.length)).toEqual(expected);
+    ['the key of the only readable director', [unreachable, directorWithKey('k2')], { id: 'k2', file: null }],
+  ])('chooses %s', (_title, snapshots, expected) => {
+    expect(chooseExchangeKey(snapshots, snapshots.length)).toEqual(expected);
   });
 
   it('generates no key while a director is unread, since it may have one', () => {
-    expect(chooseExchangeKey([directorWithKey(null), lost], 2)).toBeNull();
+    expect(chooseExchangeKey([directorWithKey(null), unreachable], 2)).toBeNull();
     expect(chooseExchangeKey([directorWithKey(null)], 2)).toBeNull();
   });
 });

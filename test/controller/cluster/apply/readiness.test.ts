@@ -27,7 +27,7 @@ describe('a director is ready', () => {
     ['once a check has had no result for 10 s', unknownFor(10_000)],
     ['in FAULT, since waiting would not help', vrrp({ state: 'FAULT' })],
   ])('%s', (_title, state) => {
-    expect(check(state)).toEqual({ settled: true });
+    expect(check(state)).toEqual({ ready: true });
   });
 
   it.each<[string, AgentState | null]>([
@@ -47,7 +47,7 @@ describe('a director is ready', () => {
       vrrp({ state: 'BACKUP', waitingFor: 'the first check results' }),
     ],
   ])('not yet: %s', (why, state) => {
-    expect(check(state)).toMatchObject({ settled: false, final: false, why: expect.stringContaining(why) });
+    expect(check(state)).toMatchObject({ ready: false, final: false, why: expect.stringContaining(why) });
   });
 
   const owners = [{ address: '10.77.1.100', interface: 'eth1', mac: '02:00:00:00:00:99' }];
@@ -57,13 +57,13 @@ describe('a director is ready', () => {
   it('not while another host uses the VIP, which becomes final after 10 s', () => {
     const why = `VRRP instance public is in FAULT: ${cause}`;
     const hints = [expect.stringContaining('remove the address from the host with that MAC')];
-    expect(check(inUse(9_999))).toEqual({ settled: false, final: false, why, hints });
-    expect(check(inUse(10_000))).toEqual({ settled: false, final: true, why, hints });
+    expect(check(inUse(9_999))).toEqual({ ready: false, final: false, why, hints });
+    expect(check(inUse(10_000))).toEqual({ ready: false, final: true, why, hints });
   });
 
   it('never after the agent has rolled back to its last good configuration', () => {
     const state = agentState({ config: { hash: 'old', generation: 2, error: 'generation 3 was rolled back: x' } });
-    expect(check(state)).toEqual({ settled: false, final: true, why: expect.stringContaining('rolled back: x') });
+    expect(check(state)).toEqual({ ready: false, final: true, why: expect.stringContaining('rolled back: x') });
   });
 
   it('without IPVS and VRRP if the topology configures neither', () => {
@@ -72,6 +72,6 @@ describe('a director is ready', () => {
       vrrp: { ...agentState().vrrp, alive: false, instances: [] },
       ipvs: { ...agentState().ipvs, inSync: false },
     });
-    expect(check(state, wanted)).toEqual({ settled: true });
+    expect(check(state, wanted)).toEqual({ ready: true });
   });
 });

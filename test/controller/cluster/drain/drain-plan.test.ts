@@ -120,12 +120,12 @@ describe('findDrainWarnings', () => {
   it('warns if conn_reuse_mode lets reused source ports reach a drained realserver', () => {
     expect(findDrainWarnings(config, targets('web1'))).toEqual([]);
     const sysctl = { ...config.ipvs.sysctl, conn_reuse_mode: '0' };
-    const careless = { ...config, ipvs: { ...config.ipvs, sysctl } };
-    expect(findDrainWarnings(careless, targets('web1'))).toEqual([
+    const withReuse = { ...config, ipvs: { ...config.ipvs, sysctl } };
+    expect(findDrainWarnings(withReuse, targets('web1'))).toEqual([
       expect.stringMatching(/conn_reuse_mode to 0: .*clients of http /),
     ]);
-    const kernelsOwn = { ...config.ipvs, sysctl: { ...sysctl, conn_reuse_mode: '1' } };
-    expect(findDrainWarnings({ ...config, ipvs: kernelsOwn }, targets('web1'))).toEqual([]);
+    const withDefault = { ...config.ipvs, sysctl: { ...sysctl, conn_reuse_mode: '1' } };
+    expect(findDrainWarnings({ ...config, ipvs: withDefault }, targets('web1'))).toEqual([]);
   });
 });
 

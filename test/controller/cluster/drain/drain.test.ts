@@ -54,9 +54,14 @@ class FakeAgent implements DirectorAgent {
 
 const WEB1: DrainTarget = { realserver: 'web1', services: ['http'], isWhole: true };
 const WEB2: DrainTarget = { ...WEB1, realserver: 'web2' };
-const order = (...realservers: string[]): DrainBody => ({ realservers, services: null, reason: 'disk', until: null });
+const drainBody = (...realservers: string[]): DrainBody => ({
+  realservers,
+  services: null,
+  reason: 'disk',
+  until: null,
+});
 const agentDown = (name: string) => new HostError(name, "cannot read the agent's state: it is not running");
-const lost = (name: string) => Object.assign(new Error(`${name}: the connection broke`), { code: 4 });
+const connectionLost = (name: string) => Object.assign(new Error(`${name}: the connection broke`), { code: 4 });
 
 function cluster() {
   const [lb1, lb2] = [new FakeAgent('lb1'), new FakeAgent('lb2')];
@@ -69,22 +74,22 @@ function cluster() {
       for (const [atMs, act] of events.filter(([atMs]) => atMs > nowMs - ms && atMs <= nowMs)) if (atMs > 0) act();
     },
   };
-  const said: string[] = [];
+  const progress: string[] = [];
   const run = (more: Partial<DrainOptions> = {}) =>
     drain({
       subjects: [WEB1],
-      orders: [order('web1')],
+      orders: [drainBody('web1')],
       owner: 'ann@ops',
       persistent: new Set(),
       waitMs: 60_000,
       directors: new Map([lb1, lb2].map((agent) => [agent.name, agent])),
-      doing: (realserver, what) => said.push(`${realserver}: ${what}`),
+      doing: (realserver, what) => progress.push(`${realserver}: ${what}`),
       stopping: () => false,
       time,
       ...more,
     });
   const at = (seconds: number, act: () => void) => events.push([seconds * 1000, act]);
-  return { lb1, lb2, run, at, said, time, directors: new Map([lb1, lb2].map((agent) => [agent.name, agent])) };
+  return { lb1, lb2, run, at, progress, time, directors: new Map([lb1, lb2].map((agent) => [agent.name, agent])) };
 }
 
 describe('drain without waiting', () => {
@@ -131,7 +136,7 @@ describe('drain without waiting', () => {
 
 describe('drain with waiting', () => {
   it('completes when no director has a connection entry in any state', async () => {
-    const { lb1, lb2, run, at, said } = cluster();
+    const { lb1, lb2, run, at, progress } = cluster();
     lb1.counts = { web1: { active: 1 } };
     lb2.counts = { web1: { inactive: 1 } };
     at(3, () => {
@@ -144,8 +149,8 @@ describe('drain with waiting', () => {
       lb1.counts = { web1: {} };
     });
     expect((await run()).realservers).toMatchObject([{ outcome: 'empty', seconds: 9 }]);
-    expect(said[0]).toBe('web1: 1 active on lb1; 1 inactive on lb2');
-    expect(said.at(-1)).toBe('web1: 1 inactive on lb1; none on lb2');
+    expect(progress[0]).toBe('web1: 1 active on lb1; 1 inactive on lb2');
+    expect(progress.at(-1)).toBe('web1: 1 inactive on lb1; none on lb2');
   });
 
   it('completes separately for each realserver', async () => {
@@ -154,7 +159,7 @@ describe('drain with waiting', () => {
     at(4, () => {
       lb1.counts = { web1: {}, web2: {} };
     });
-    const { realservers } = await run({ subjects: [WEB1, WEB2], orders: [order('web1', 'web2')] });
+    const { realservers } = await run({ subjects: [WEB1, WEB2], orders: [drainBody('web1', 'web2')] });
     expect(realservers).toMatchObject([
       { realserver: 'web2', outcome: 'empty', seconds: 0 },
       { realserver: 'web1', outcome: 'empty', seconds: 4 },
@@ -202,11 +207,11 @@ describe('drain with waiting', () => {
   });
 
   it('keeps waiting while an agent restarts', async () => {
-    const { lb1, run, said } = cluster();
+    const { lb1, run, progress } = cluster();
     lb1.errors = Array.from({ length: 4 }, () => agentDown('lb1'));
     const { realservers, failures } = await run();
     expect({ realservers, failures }).toMatchObject({ realservers: [{ outcome: 'empty', seconds: 4 }], failures: [] });
-    expect(said[0]).toBe('web1: none on lb2; lb1 is not responding');
+    expect(progress[0]).toBe('web1: none on lb2; lb1 is not responding');
   });
 
   it('drops and reports an agent that stays unresponsive', async () => {
@@ -221,7 +226,7 @@ describe('drain with waiting', () => {
     const { lb1, lb2, run, at } = cluster();
     lb2.counts = { web1: { active: 1 } };
     at(2, () => {
-      lb1.errors = [lost('lb1')];
+      lb1.errors = [connectionLost('lb1')];
     });
     at(8, () => {
       lb2.counts = { web1: {} };
@@ -237,7 +242,7 @@ describe('drain with waiting', () => {
     let stopped = false;
     at(2, () => {
       stopped = true;
-      for (const agent of [lb1, lb2]) agent.errors = [lost(agent.name)];
+      for (const agent of [lb1, lb2]) agent.errors = [connectionLost(agent.name)];
     });
     expect((await run({ stopping: () => stopped })).realservers).toMatchObject([{ outcome: 'interrupted' }]);
   });
@@ -246,7 +251,7 @@ describe('drain with waiting', () => {
     const { lb1, run, at } = cluster();
     lb1.counts = { web1: { weight: 1 } };
     at(6, () => {
-      lb1.errors = [lost('lb1')];
+      lb1.errors = [connectionLost('lb1')];
     });
     const { failures } = await run();
     expect(failures).toMatchObject([
@@ -258,7 +263,7 @@ describe('drain with waiting', () => {
     const { lb1, lb2, run, at } = cluster();
     lb1.counts = { web1: { active: 1 } };
     at(2, () => {
-      for (const agent of [lb1, lb2]) agent.errors = [lost(agent.name)];
+      for (const agent of [lb1, lb2]) agent.errors = [connectionLost(agent.name)];
     });
     const { realservers, failures } = await run();
     expect(realservers).toMatchObject([{ outcome: 'unknown' }]);

@@ -204,7 +204,7 @@ describe('migration is refused for', () => {
     expect(await pair.plan('lb1', false, true)).toMatchObject({ way: 'alone', refusals: [] });
   });
 
-  it('a pair whose agent runs another topology', async () => {
+  it('a pair whose agent runs a different topology', async () => {
     const pair = new MigrationPair();
     await pair.migrate('lb2');
     const other = new MigrationPair('lb1', { ...loadExampleTopology('dr'), cluster: 'other' });

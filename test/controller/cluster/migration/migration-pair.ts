@@ -101,10 +101,10 @@ export class MigrationPair {
     const read = runs.map(({ target, connection, facts }) => ({ target, connection, facts }));
     const keepalived = findKeepalivedDirectors(this.config, read);
     const after = keepalived.filter((name) => name !== director);
-    const { digest: hashOf, releases } = before;
+    const { releases } = before;
     const nowSeconds = this.cluster.seconds;
     const { readings, shared } = buildClusterSnapshot(this.config, back ? [...after, director] : after, read, {
-      digest: hashOf,
+      digest: before.digest,
       releases,
       nowSeconds,
     });

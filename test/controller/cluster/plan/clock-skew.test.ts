@@ -6,7 +6,7 @@ import { freshFacts } from '../../host/operations/host-facts-fixture.ts';
 
 const NOW = 1_795_000_000_000;
 
-interface Read {
+interface HostClock {
   readonly host: string;
   /** Offset of the host's clock from the local one, in ms. */
   readonly ahead: number | null;
@@ -15,13 +15,13 @@ interface Read {
   readonly windows?: Readonly<Record<string, number | null>>;
 }
 
-function reading({ host, ahead, took = 100, windows = { public: 5_000 } }: Read): HostSnapshot {
+function buildSnapshot({ host, ahead, took = 100, windows = { public: 5_000 } }: HostClock): HostSnapshot {
   const instances = Object.entries(windows).map(([name, hmacWindowMs]) => ({ name, hmacWindowMs }));
   const target = { wanted: { host, director: { instances } } as unknown as DesiredHost, connection: {} as never };
   const clock = ahead === null ? null : Math.floor((NOW + ahead + took / 2) / 1000) * 1000;
   return { target, connection: {} as never, facts: freshFacts({ clock }), queriedMs: { from: NOW, until: NOW + took } };
 }
-const problems = (...all: readonly Read[]) => [...findClockSkewProblems(all.map(reading))];
+const problems = (...all: readonly HostClock[]) => [...findClockSkewProblems(all.map(buildSnapshot))];
 
 describe('clock skew between directors that use HMAC', () => {
   it('is accepted if it is small', () => {

@@ -58,14 +58,14 @@ describe('plan', () => {
   it('reports a problem if a director of the instance is left out', async () => {
     const cluster = await running();
     const { hosts, shared } = await cluster.runs(multicast);
-    const readings = hosts
+    const snapshots = hosts
       .filter(({ target }) => target.wanted.host !== 'lb1')
       .map(({ target, connection, facts }) => ({ target, connection, facts }));
-    const pins = findPins(readings);
+    const pins = findPins(snapshots);
     expect(pins).toEqual([
       { instance: 'public', why: ['transport unicast → multicast'], leftOut: ['lb1'], unmanaged: [] },
     ]);
-    const [plan] = planHosts(readings, { ...shared, pins });
+    const [plan] = planHosts(snapshots, { ...shared, pins });
     expect(plan?.problems).toContainEqual(
       expect.stringMatching(
         /^the change to VRRP public .* but this run leaves out lb1; keep all of them in the topology/,

@@ -24,7 +24,7 @@ function read(wanted: typeof lb1, facts: HostFacts): HostSnapshot {
 
 const at = (generation: number, hash: string) =>
   read(lb1, freshFacts({ agent: runningAgent({ state: agentState({ config: { hash, generation, error: null } }) }) }));
-const lost: Extract<HostSnapshot, { failure: unknown }> = {
+const unreachable: Extract<HostSnapshot, { failure: unknown }> = {
   target: { wanted: lb2!, connection: {} as never },
   failure: { host: 'lb2', kind: 'unreachable', message: 'lb2: no route', hints: [] },
 };
@@ -48,21 +48,25 @@ describe('planHosts', () => {
   });
 
   it('plans nothing for a host that could not be read', () => {
-    expect(planHosts([lost], SHARED)[0]).toMatchObject({ host: 'lb2', changes: [], failure: { kind: 'unreachable' } });
+    expect(planHosts([unreachable], SHARED)[0]).toMatchObject({
+      host: 'lb2',
+      changes: [],
+      failure: { kind: 'unreachable' },
+    });
   });
 
   it('reports a problem only if an unread realserver would get new traffic', () => {
-    const away: HostSnapshot = {
+    const unreadRealserver: HostSnapshot = {
       target: { wanted: web1!, connection: {} as never },
-      failure: { ...lost.failure, host: 'web1' },
+      failure: { ...unreachable.failure, host: 'web1' },
     };
-    const [, plan] = planHosts([read(lb1, freshFacts()), away], SHARED);
+    const [, plan] = planHosts([read(lb1, freshFacts()), unreadRealserver], SHARED);
     expect(plan).toMatchObject({
       host: 'web1',
       failure: { kind: 'unreachable' },
       problems: [expect.stringMatching(/traffic for http,/)],
     });
-    expect(planHosts([away], SHARED)[0]?.problems).toEqual([]);
+    expect(planHosts([unreadRealserver], SHARED)[0]?.problems).toEqual([]);
   });
 
   it('reports a problem if there is no release for the architecture', () => {
@@ -74,20 +78,20 @@ describe('planHosts', () => {
 describe('the configuration generation', () => {
   const NOW = 1_795_000_000;
   it.each<[string, readonly HostSnapshot[], number]>([
-    ['1 on a new cluster', [read(lb1, freshFacts()), lost], 1],
+    ['1 on a new cluster', [read(lb1, freshFacts()), unreachable], 1],
     ['one more than the newest on any director', [at(4, 'old'), at(7, 'older')], 8],
     ['reused if the newest generation is this configuration', [at(9, 'f00d'), at(4, 'other')], 9],
     ['incremented if a different configuration is newer', [at(4, 'f00d'), at(9, 'other')], 10],
     ['unchanged if the configuration is unchanged', [at(5, 'f00d'), at(5, 'f00d')], 5],
-  ])('is %s', (_title, readings, expected) => {
-    expect(chooseGeneration(readings, 'f00d', readings.length - 1, NOW)).toBe(expected);
+  ])('is %s', (_title, snapshots, expected) => {
+    expect(chooseGeneration(snapshots, 'f00d', snapshots.length - 1, NOW)).toBe(expected);
   });
 
   it("is the Unix time if a director's generation is unknown", () => {
-    expect(chooseGeneration([at(4, 'old'), lost], 'f00d', 2, NOW)).toBe(NOW);
+    expect(chooseGeneration([at(4, 'old'), unreachable], 'f00d', 2, NOW)).toBe(NOW);
     expect(chooseGeneration([at(NOW + 5, 'old')], 'f00d', 2, NOW)).toBe(NOW + 6);
-    const mute = read(lb2, freshFacts({ agent: runningAgent({ state: null }) }));
-    expect(chooseGeneration([at(4, 'old'), mute], 'f00d', 2, NOW)).toBe(NOW);
-    expect(chooseGeneration([at(4, 'f00d'), lost], 'f00d', 2, NOW)).toBe(4);
+    const unresponsive = read(lb2, freshFacts({ agent: runningAgent({ state: null }) }));
+    expect(chooseGeneration([at(4, 'old'), unresponsive], 'f00d', 2, NOW)).toBe(NOW);
+    expect(chooseGeneration([at(4, 'f00d'), unreachable], 'f00d', 2, NOW)).toBe(4);
   });
 });

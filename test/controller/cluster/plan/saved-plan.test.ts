@@ -71,8 +71,8 @@ describe('a saved plan', () => {
       'web1: new change: ~ sysctl a = 1 (is 0)',
     ],
     [plan({ steps: [] }), 'web1: the same changes now need different commands, because lvsctl or the host has changed'],
-  ])('describes how the plan has changed', (now, words) => {
-    expect(describePlanDrift(SAVED.hosts, toSavedHosts([now], digest))).toEqual([words]);
+  ])('describes how the plan has changed', (now, expected) => {
+    expect(describePlanDrift(SAVED.hosts, toSavedHosts([now], digest))).toEqual([expected]);
   });
 
   it('reports added and removed hosts', () => {
