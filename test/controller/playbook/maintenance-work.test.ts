@@ -64,7 +64,7 @@ describe('a playbook as maintenance work', () => {
     expect(ends.get('web1')).toEqual({ outcome: 'done', note: null });
     expect(ends.get('web2')).toMatchObject({
       outcome: 'failed',
-      failure: { message: 'web2: upgrade: it ended with 1' },
+      failure: { message: 'web2: upgrade: the command exited with code 1' },
     });
   });
 });

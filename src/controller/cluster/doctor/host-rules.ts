@@ -13,8 +13,8 @@ export function diagnoseHosts({ hosts }: ClusterEvidence): Finding[] {
 }
 
 /**
- * Converts plan problems and warnings to findings. Their format is `problem; fix`, optionally followed by lines of
- * commands.
+ * Converts plan problems and warnings to findings. The first sentence or clause is the problem and the rest is the fix.
+ * Any further lines are commands.
  */
 function diagnosePlanProblems({ host, wanted, plan }: HostEvidence): Finding[] {
   const step = wanted.director === null ? 'realserver' : 'host';
@@ -27,9 +27,8 @@ function diagnosePlanProblems({ host, wanted, plan }: HostEvidence): Finding[] {
     (severity: Finding['severity']) =>
     (text: string): Finding => {
       const [sentence = '', ...commands] = text.split('\n').map((line) => line.trim());
-      const [what = '', ...rest] = sentence.split('; ');
-      const mend =
-        commands.length > 0 ? commands.map((command) => `ssh ${host} ${command}`) : [rest.join('; ')].filter(Boolean);
+      const [, what = sentence, fix = ''] = /^(.*?)(?:; |\. (?=[A-Z]|lvsctl ))(.*)$/.exec(sentence) ?? [];
+      const mend = commands.length > 0 ? commands.map((command) => `ssh ${host} ${command}`) : [fix].filter(Boolean);
       return { step, severity, host, service: null, what: `${host}: ${what}`, seen: 'also shown by lvsctl plan', mend };
     };
   return [...plan.problems.map(toFinding('problem')), ...plan.warnings.map(toFinding('remark'))];
@@ -62,7 +61,7 @@ function diagnoseDrift({ host, wanted, read }: HostEvidence): Finding[] {
 }
 
 const CHANGE_LABELS = {
-  '+': 'missing',
+  '+': 'needs',
   '~': 'needs',
   '-': 'should not have',
   '!': 'needs a disruptive change of',

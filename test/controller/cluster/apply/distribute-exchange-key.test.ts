@@ -60,7 +60,7 @@ describe('apply', () => {
     await cluster.apply(loadExampleTopology('dr'));
     const [one] = keys(cluster);
     cluster.host('lb1').files.delete(PATH);
-    expect(await cluster.pendingChanges(loadExampleTopology('dr'))).toEqual(['lb1: exchange key']);
+    expect(await cluster.pendingChanges(loadExampleTopology('dr'))).toEqual(['lb1: peer sync key']);
     await cluster.apply(loadExampleTopology('dr'));
     expect(keys(cluster)).toEqual([one, one]);
     const otherCluster = new SimulatedCluster();

@@ -135,7 +135,7 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
   [
     'a VIP that is not on lo',
     { web1: { facts: without('10.77.1.100') } },
-    /^realserver: web1 differs from the topology: missing VIP 10\.77\.1\.100\/32 on lo \(not there\) → ssh web1 ip addr add 10\.77\.1\.100\/32 dev lo/,
+    /^realserver: web1 differs from the topology: needs VIP 10\.77\.1\.100\/32 on lo \(missing\) → ssh web1 ip addr add 10\.77\.1\.100\/32 dev lo/,
   ],
   [
     'arp_ignore 0',
@@ -147,7 +147,7 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
         }),
       },
     },
-    /^realserver: web2 .* needs sysctl net\.ipv4\.conf\.all\.arp_ignore = 1 \(is 0; nobody else .*\) → ssh web2 sysctl -q -w net\.ipv4\.conf\.all\.arp_ignore=1$/,
+    /^realserver: web2 .* needs sysctl net\.ipv4\.conf\.all\.arp_ignore = 1 \(currently 0; do not answer ARP .*\) → ssh web2 sysctl -q -w net\.ipv4\.conf\.all\.arp_ignore=1$/,
   ],
   [
     'a stopped server',
@@ -157,7 +157,7 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
   [
     'a firewall',
     { web1: { facts: (hostFacts) => ({ ...hostFacts, firewall: { filters: [DROPS] } }) } },
-    /^realserver: web1: its firewall \(iptables-legacy, chain INPUT\) drops what it needs → ssh web1 iptables-legacy -I INPUT -p tcp --dport 80 -j ACCEPT$/,
+    /^realserver: web1: the firewall \(iptables-legacy, chain INPUT\) blocks required traffic → ssh web1 iptables-legacy -I INPUT -p tcp --dport 80 -j ACCEPT$/,
   ],
   [
     'an external change to the IPVS table',
@@ -241,6 +241,17 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
   ],
 ])('reports only %s', (_what, changes, expected) => {
   expect(found(changes)).toEqual([expect.stringMatching(expected)]);
+});
+
+it.each([
+  ['the clock is wrong; set it; then apply', 'set it; then apply'],
+  ['the clock is wrong. Set it; then apply.', 'Set it; then apply.'],
+])('splits the plan problem "%s" into the problem and its fix', (problem, fix) => {
+  const evidence = buildEvidence();
+  const hosts = evidence.hosts.map((host) =>
+    host.host === 'lb1' ? { ...host, plan: { ...host.plan, problems: [problem] } } : host,
+  );
+  expect(diagnose({ ...evidence, hosts }, null)).toMatchObject([{ what: 'lb1: the clock is wrong', mend: [fix] }]);
 });
 
 it('checks that DNS names resolve to their VIPs', () => {

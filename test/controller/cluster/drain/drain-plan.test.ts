@@ -87,8 +87,8 @@ describe('findDrainObjections', () => {
   it('reports each service that would lose quorum, with its weights', () => {
     expect(findDrainObjections(config, [lb1, { ...lb1, director: 'lb2' }], targets('web1'))).toEqual([]);
     expect(findDrainObjections(config, [lb1, { ...lb1, director: 'lb2' }], targets('web2', 'db1'))).toEqual([
-      'https would keep weight 0 of 2, and its quorum is 1',
-      'db would keep weight 0 of 1, and its quorum is 1',
+      'service https would lose its quorum: the total weight would drop from 2 to 0, but the quorum is 1',
+      'service db would lose its quorum: the total weight would drop from 1 to 0, but the quorum is 1',
     ]);
     expect(
       findDrainObjections(config, [lb1], resolveDrainTargets(config, { names: ['web2'], services: ['http'] })),
@@ -98,7 +98,7 @@ describe('findDrainObjections', () => {
   it('names the director if only one would lose quorum', () => {
     const lb2 = buildDrainState('lb2', { http: { web1: {}, web2: { weight: 0 } }, https: {}, db: {} });
     expect(findDrainObjections(config, [lb1, lb2], targets('web1'))).toEqual([
-      'on lb2: http would keep weight 0 of 1, and its quorum is 1',
+      'on lb2: service http would lose its quorum: the total weight would drop from 1 to 0, but the quorum is 1',
     ]);
   });
 
@@ -111,7 +111,7 @@ describe('findDrainObjections', () => {
     const again = buildDrainState('lb2', { http: { web1: { weight: 0 }, web2: {} } }, { overrides: [drained] });
     expect(findDrainObjections(hashed, [again], targets('web1'))).toEqual([]);
     expect(findDrainObjections(hashed, [lb1, again], targets('web1'))).toEqual([
-      expect.stringMatching(/^on lb1: http is scheduled by dh/),
+      expect.stringMatching(/^on lb1: service http uses the dh scheduler/),
     ]);
   });
 });

@@ -50,7 +50,9 @@ describe('maintenance of realservers', () => {
     const { stop, notBegun } = await cluster.maintain(['web1']);
     expect(stop).toMatchObject({
       kind: 'policy',
-      why: expect.stringMatching(/^no host can be taken out of service: http would keep weight 0/),
+      why: expect.stringMatching(
+        /^no host can be taken out of service: service http would lose its quorum: the total weight would drop from 1 to 0/,
+      ),
     });
     expect([notBegun, cluster.out(), cluster.log]).toEqual([['web1'], [], []]);
   });

@@ -135,7 +135,7 @@ describe('apply', () => {
     await cluster.apply(multicast);
     cluster.host('lb2').holds = [{ instance: 'public', owner: 'lvsctl apply', reason: null, since: 1, until: 2 }];
     cluster.host('lb2').state!.holds = cluster.host('lb2').holds;
-    expect(await cluster.pendingChanges(multicast)).toEqual(['lb2: hold of public']);
+    expect(await cluster.pendingChanges(multicast)).toEqual(['lb2: hold on VRRP instance public']);
     expect((await cluster.apply(multicast)).ended).toBe('done');
     expect(held(cluster)).toEqual([[], []]);
   });

@@ -33,7 +33,7 @@ describe('planHosts', () => {
   it('has no changes for a host in the desired state, and gives the reasons', () => {
     const [plan] = planHosts([read(web1, convergedFacts(web1!))], SHARED);
     expect(plan).toMatchObject({ host: 'web1', role: 'realserver', changes: [], problems: [], failure: null });
-    expect(plan?.reasons['VIPs']).toBe('every VIP is there');
+    expect(plan?.reasons['VIPs']).toBe('all VIPs are present');
   });
 
   it('warns about a director in FAULT', () => {
@@ -42,7 +42,7 @@ describe('planHosts', () => {
     const warnings = (more: object) =>
       planHosts([read(lb1, freshFacts({ agent: runningAgent({ state: state(more) }) }))], SHARED)[0]?.warnings;
     expect(warnings({ state: 'FAULT', cause: 'interface eth1 is down' })).toContain(
-      'VRRP public is in FAULT here (interface eth1 is down), so this director cannot serve it; see lvsctl status.',
+      'VRRP instance public is in FAULT state (interface eth1 is down), so this director cannot become its MASTER. Run lvsctl status for details.',
     );
     expect(warnings({ state: 'BACKUP' })).toEqual([]);
   });
