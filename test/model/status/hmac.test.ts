@@ -33,7 +33,7 @@ describe('HMAC descriptions', () => {
       vrrp: { alive: true, latenessMs: { last: 0, worst: 0 }, instances: [instanceState({ hmac })] },
     });
     expect(buildVrrpRows([{ director: 'lb1', state, silence: null }])[1]?.at(-1)).toBe(
-      'nobody else advertises; hmac enforce, key 9',
+      `${instanceState().cause}; hmac enforce, key 9`,
     );
   });
 

@@ -87,7 +87,7 @@ TCP  10.77.1.100:80 wrr
       vrrp: { ...agentState().vrrp, instances: [instanceState({ priority: 30, trackers })] },
     });
     expect(buildVrrpRows([{ director: 'lb1', state, silence: null }])[1]?.at(-1)).toBe(
-      'nobody else advertises; script nginx is down (weight −20); file /run/hold exists (weight −60); script turned is up (weight +5)',
+      `${instanceState().cause}; script nginx is down (weight −20); file /run/hold exists (weight −60); script turned is up (weight +5)`,
     );
   });
 

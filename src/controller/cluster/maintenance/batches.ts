@@ -9,7 +9,7 @@ import { type BatchSize, getBatchSize } from './batch-size.ts';
 export interface MaintainedHost {
   readonly name: string;
   /** The drain target, or null if the host is not a realserver. */
-  readonly subject: DrainTarget | null;
+  readonly drainTarget: DrainTarget | null;
   readonly isDirector: boolean;
 }
 
@@ -34,7 +34,7 @@ export function selectMaintenanceHosts(
   const targets = realservers.length === 0 ? [] : resolveDrainTargets(config, { names: realservers, services });
   const found = matched.hosts.map((name) => ({
     name,
-    subject: targets.find(({ realserver }) => realserver === name) ?? null,
+    drainTarget: targets.find(({ realserver }) => realserver === name) ?? null,
     isDirector: directors.includes(name),
   }));
   return found.toSorted((a, b) => Number(a.isDirector) - Number(b.isDirector));
@@ -104,7 +104,7 @@ export function previewBatches(
 }
 
 export function listDrainTargets(hosts: readonly MaintainedHost[]): DrainTarget[] {
-  return hosts.flatMap(({ subject }) => subject ?? []);
+  return hosts.flatMap(({ drainTarget }) => drainTarget ?? []);
 }
 
 /** Puts hosts that an earlier run left drained first, and the MASTER last, so that its role moves only once. */

@@ -11,7 +11,7 @@ import { type DirectorConnections, fetchAllStates } from './director-connections
 
 export interface MaintenanceDrainOptions {
   readonly config: Config;
-  readonly crew: DirectorConnections;
+  readonly connections: DirectorConnections;
   readonly owner: string;
   /** Describes the work. It becomes part of the drain reason. */
   readonly what: string;
@@ -27,12 +27,12 @@ export async function drainForMaintenance(
   options: MaintenanceDrainOptions,
   subjects: readonly DrainTarget[],
 ): Promise<string | null> {
-  const { config, crew, time, what } = options;
+  const { config, connections, time, what } = options;
   if (subjects.length === 0) return null;
   const waitMs = options.timeoutMs ?? getDrainTimeout(config, subjects);
   const deadline = time.now() + waitMs;
   for (;;) {
-    const states = await fetchAllStates(crew, time);
+    const states = await fetchAllStates(connections, time);
     const own = subjects.flatMap((target) => {
       const { others } = getDrainOwnership(states, target.realserver);
       if (others.length === 0) return target;
@@ -43,7 +43,7 @@ export async function drainForMaintenance(
     });
     const { realservers, failures } = await drain({
       subjects,
-      directors: crew.agents(),
+      directors: connections.agents(),
       owner: options.owner,
       persistent: findPersistentServices(config),
       orders: buildDrainBodies(states, own, { reason: formatMaintenanceReason(what), forMs: null }),
@@ -73,17 +73,17 @@ function describeIncompleteDrain({ realserver, outcome, left }: RealserverDrainR
  * @returns a note for each realserver that remains drained by another owner
  */
 export async function undrainAfterMaintenance(
-  crew: DirectorConnections,
+  connections: DirectorConnections,
   time: PollClock,
   subjects: readonly DrainTarget[],
 ): Promise<string[]> {
-  const states = await fetchAllStates(crew, time);
+  const states = await fetchAllStates(connections, time);
   const notes: string[] = [];
   for (const target of subjects) {
     const { ours, others } = getDrainOwnership(states, target.realserver);
     if (others.length > 0) notes.push(`${target.realserver} stays drained because ${others[0]?.owner} also drained it`);
     if (ours !== null && ours.length === 0) continue;
-    const { failures } = await undrain({ subjects: [target], services: ours, directors: crew.agents(), time });
+    const { failures } = await undrain({ subjects: [target], services: ours, directors: connections.agents(), time });
     const [failure] = failures;
     if (failure !== undefined) throw new FatalHostError(failure);
   }

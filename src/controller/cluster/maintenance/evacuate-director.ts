@@ -15,7 +15,7 @@ const CONNECTION_SYNC_TIMEOUT_MS = 120_000;
 
 export interface EvacuationOptions {
   readonly config: Config;
-  readonly crew: DirectorConnections;
+  readonly connections: DirectorConnections;
   readonly director: string;
   readonly doing: (host: string, what: string) => void;
   readonly stopping: () => boolean;
@@ -26,11 +26,11 @@ export interface EvacuationOptions {
 export async function evacuateDirector(
   options: EvacuationOptions,
 ): Promise<{ why: string; hints: readonly string[] } | null> {
-  const { config, crew, director, time } = options;
+  const { config, connections, director, time } = options;
   if (config.directors.length === 1)
     return { why: `${director} is the only director, so maintenance would cause an outage`, hints: [] };
   for (;;) {
-    const views = await fetchAllViews(crew, time);
+    const views = await fetchAllViews(connections, time);
     const role = listMasterInstances(views, director)[0];
     if (role === undefined) return findInstanceWithoutMaster(config, views, director);
     try {
@@ -39,7 +39,7 @@ export async function evacuateDirector(
         const oldAddresses = config.directors.find(({ name }) => name === move.from)?.dips ?? [];
         const result = await handOver({
           move,
-          directors: crew.agents(),
+          directors: connections.agents(),
           time,
           doing: options.doing,
           stopping: options.stopping,

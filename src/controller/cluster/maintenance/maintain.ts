@@ -182,7 +182,7 @@ async function waitForNextBatch(run: MaintenanceOptions, waiting: readonly Maint
 /** Drains the hosts and moves their MASTER roles away. Returns null once they carry no traffic. */
 async function takeOutOfService(run: MaintenanceOptions, hosts: readonly MaintainedHost[]): Promise<StopReason | null> {
   const { config, crew, owner, timeoutMs, tell, stopping, time } = run;
-  const context = { config, crew, doing: tell.doing, stopping, time };
+  const context = { config, connections: crew, doing: tell.doing, stopping, time };
   const drainProblem = await drainForMaintenance(
     { ...context, owner, timeoutMs, what: run.work.what },
     listDrainTargets(hosts),
@@ -235,7 +235,7 @@ async function waitUntilHealthy(run: MaintenanceOptions, host: MaintainedHost): 
       const { director, state, silence } = view;
       if (state === null) return `${director} is not responding: ${silence}`;
       backAt.set(director, backAt.get(director) ?? state.at);
-      return host.subject && findHealthProblem(config, state, host.subject, backAt.get(director) ?? state.at);
+      return host.drainTarget && findHealthProblem(config, state, host.drainTarget, backAt.get(director) ?? state.at);
     });
     const directorProblem = host.isDirector ? findDirectorProblem(config, views, host.name) : null;
     const why = directorProblem ?? problems.find((candidate) => candidate !== null) ?? null;
