@@ -36,7 +36,7 @@ export interface MaintenanceOptions {
   readonly time: PollClock;
 }
 
-/** The subset of the progress display that maintenance uses. `said` receives a line of a host's output. */
+/** Receives the progress of a maintenance run and the output of its hosts, line by line. */
 export interface MaintenanceReporter {
   doing(host: string, what: string): void;
   done(host: string, what: string, finish: 'good' | 'changed' | 'bad' | 'attention'): void;
