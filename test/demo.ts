@@ -7,9 +7,9 @@ import { execa } from 'execa';
 import { attempt } from '../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../vm-lab/faults.ts';
 import { type Lab, openLab } from '../vm-lab/lab.ts';
-import { placeOf } from '../vm-lab/place.ts';
+import { placeOf } from '../vm-lab/lab-paths.ts';
+import { down } from '../vm-lab/lifecycle.ts';
 import { startRequests } from '../vm-lab/traffic.ts';
-import { down } from '../vm-lab/up.ts';
 
 const ROOT = resolve(import.meta.dirname, '..');
 const LAB = 'demo';

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { SEARCH_PATH } from './host-packages.ts';
 import type { Lab } from './lab.ts';
+import type { Place } from './lab-paths.ts';
 import type { Host, Machine } from './layout.ts';
 import { insideClient } from './namespace.ts';
-import type { Place } from './place.ts';
 
 /** What to start on this machine so that `command` runs on the host; `options` are further ones for ssh. */
 export function argvFor(lab: Lab, host: Host, command: readonly string[], options: readonly string[] = []): string[] {

@@ -6,7 +6,7 @@ import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { LabError } from './lab-error.ts';
-import type { Steps } from './steps.ts';
+import type { Steps } from './progress.ts';
 
 /** A program's name, or the path of a file → the package that brings it. */
 export type Needs = Readonly<Record<string, string>>;

@@ -3,14 +3,14 @@ import { createHash } from 'node:crypto';
 import { access, mkdir, mkdtemp, readdir, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
+import { inTurn } from './file-lock.ts';
 import { SEARCH_PATH } from './host-packages.ts';
 import { CUSTOMIZE, IMAGE_FILES, IMAGE_PACKAGES } from './image-files.ts';
 import { LabError } from './lab-error.ts';
-import { cacheFolder, labsFolder, placeOf } from './place.ts';
+import { cacheFolder, labsFolder, placeOf } from './lab-paths.ts';
+import { readRecord } from './lab-record.ts';
 import { checkIdRanges } from './prerequisites.ts';
-import { readRecord } from './record.ts';
-import type { Steps } from './steps.ts';
-import { inTurn } from './turn.ts';
+import type { Steps } from './progress.ts';
 
 const SUITE = 'bookworm';
 /** Sparse: room for a few releases of the agent on a director. */

@@ -7,8 +7,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { script } from './exec.ts';
 import type { Lab } from './lab.ts';
+import type { Place } from './lab-paths.ts';
 import { interfaceOf, type Machine, NETWORKS, type Network } from './layout.ts';
-import type { Place } from './place.ts';
 
 export interface Impairment {
   readonly machine: Machine;

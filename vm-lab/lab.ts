@@ -1,9 +1,9 @@
 /** A lab that is up: what every other function here takes. */
 import { LabError } from './lab-error.ts';
+import { type Place, placeOf } from './lab-paths.ts';
+import { readRecord } from './lab-record.ts';
 import type { Profile } from './layout.ts';
 import { findNamespace, type Namespace } from './namespace.ts';
-import { type Place, placeOf } from './place.ts';
-import { readRecord } from './record.ts';
 
 export interface Lab {
   readonly place: Place;

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { READY_WORD } from './image-files.ts';
 import { LabError } from './lab-error.ts';
+import { machineFolder, type Place } from './lab-paths.ts';
 import { type Machine, macOf, memoryOf, mtuOf, NETWORKS } from './layout.ts';
 import { type Namespace, processesOf, runInLab, signal } from './namespace.ts';
 import { cableOf } from './network.ts';
-import { machineFolder, type Place } from './place.ts';
 import { deepenReceiveQueues } from './receive-queues.ts';
 
 /** Half a minute on an idle machine; ten times as long where other labs run, too. */

@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { SEARCH_PATH } from './host-packages.ts';
 import { LabError } from './lab-error.ts';
-import type { Place } from './place.ts';
+import type { Place } from './lab-paths.ts';
 
 /** Reaps what is left to it, as process 1 must. The tmpfs on /run holds the machines' memory and the name `fabric`. */
 const KEEPER = `set -eu

@@ -6,9 +6,9 @@
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
+import { machineFolder, type Place } from './lab-paths.ts';
 import { addressOf, isDirector, MACHINES, type Machine } from './layout.ts';
 import { insideClient, type Namespace } from './namespace.ts';
-import { machineFolder, type Place } from './place.ts';
 
 export const LOGIN_USER = 'ops';
 

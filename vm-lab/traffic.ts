@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import type { Lab } from './lab.ts';
 import { LabError } from './lab-error.ts';
 import { CLIENT_SOURCES, CLIENT_SOURCES6 } from './layout.ts';
-import type { HeldPlan, HeldReport } from './load/held.ts';
+import type { HeldPlan, HeldReport } from './load/held-connections.ts';
 import type { RequestsPlan, RequestsReport } from './load/requests.ts';
 import type { VisitGroup, VisitsReport } from './load/visits.ts';
 import { insideClient } from './namespace.ts';

@@ -8,7 +8,7 @@ import { collectRates } from '../../src/model/status/rates.ts';
 import { attempt } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
-import { ask, holders, lvsctl, sh, topology } from './cluster.ts';
+import { ask, holders, lvsctl, sh, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();

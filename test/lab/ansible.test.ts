@@ -10,8 +10,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
 import { addressOf } from '../../vm-lab/layout.ts';
 import { LOGIN_USER } from '../../vm-lab/ssh.ts';
-import { startBuilt } from '../scenarios/running.ts';
-import { sh } from './cluster.ts';
+import { startBuilt } from '../scenarios/lvsctl-process.ts';
+import { sh } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();

@@ -9,9 +9,9 @@ import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { script } from '../../vm-lab/exec.ts';
 import { cut, heal } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
-import { apply, ask, holders, lvsctl, type Ran, topology } from './cluster.ts';
+import { apply, ask, holders, lvsctl, type Ran, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
-import { startLvsctl } from './running.ts';
+import { startLvsctl } from './lvsctl-process.ts';
 
 const lab = labForTests();
 const URL = 'http://10.77.1.100/';

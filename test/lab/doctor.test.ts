@@ -4,7 +4,7 @@ import { buildDocumentSchema } from '../../src/model/status/json-schema.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { findSchemaErrors } from '../model/config/json-schema-validator.ts';
 import { parseExposition } from '../model/status/prometheus-parser.ts';
-import { apply, lvsctl, sh, topology } from './cluster.ts';
+import { apply, lvsctl, sh, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();

@@ -10,7 +10,7 @@ import { agentState } from '../../src/model/status/agent-state.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
-import { holders, lvsctl, type Ran, sh, topology } from './cluster.ts';
+import { holders, lvsctl, type Ran, sh, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();

@@ -7,7 +7,7 @@ import { attempt } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
-import { apply, arpAnswers, holders, lvsctl, sh, topology } from './cluster.ts';
+import { apply, arpAnswers, holders, lvsctl, sh, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 /** Fresh: connections of clients that other tests have killed would be waited for. */

@@ -9,7 +9,7 @@ import { afterAll, expect, it } from 'vitest';
 import { script } from '../../vm-lab/exec.ts';
 import { reboot } from '../../vm-lab/faults.ts';
 import { isMachine } from '../../vm-lab/layout.ts';
-import { apply, ask, holders, lvsctl, type Ran, sh, topology } from './cluster.ts';
+import { apply, ask, holders, lvsctl, type Ran, sh, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ profile: 'hostile' });

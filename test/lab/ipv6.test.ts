@@ -10,7 +10,7 @@ import { attempt, run } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn, reboot } from '../../vm-lab/faults.ts';
 import { address6Of, type Machine, macOf } from '../../vm-lab/layout.ts';
 import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
-import { apply, ask, holders, lvsctl, sh, topology } from './cluster.ts';
+import { apply, ask, holders, lvsctl, sh, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 /** Fresh: other topologies hold other addresses, and their connections would be waited for. */

@@ -2,10 +2,10 @@
 import { afterEach, beforeAll } from 'vitest';
 import { heal, powerOn } from '../../vm-lab/faults.ts';
 import { type Lab, openLab } from '../../vm-lab/lab.ts';
+import { placeOf } from '../../vm-lab/lab-paths.ts';
+import { readRecord } from '../../vm-lab/lab-record.ts';
 import { MACHINES, type Profile } from '../../vm-lab/layout.ts';
-import { placeOf } from '../../vm-lab/place.ts';
-import { readRecord } from '../../vm-lab/record.ts';
-import { down, up } from '../../vm-lab/up.ts';
+import { down, up } from '../../vm-lab/lifecycle.ts';
 
 /** Two runs side by side need a lab each: LVSCTL_TEST_LAB names another. */
 export const TEST_LAB = process.env['LVSCTL_TEST_LAB'] ?? 'test';

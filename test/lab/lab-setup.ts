@@ -4,8 +4,8 @@
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { placeOf } from '../../vm-lab/place.ts';
-import { down } from '../../vm-lab/up.ts';
+import { placeOf } from '../../vm-lab/lab-paths.ts';
+import { down } from '../../vm-lab/lifecycle.ts';
 import { TEST_LAB } from './lab-for-tests.ts';
 
 const GUARD = fileURLToPath(new URL('./lab-guard.ts', import.meta.url));

@@ -5,9 +5,9 @@ import { resolve } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { run } from '../../vm-lab/exec.ts';
 import { openLab } from '../../vm-lab/lab.ts';
+import { placeOf } from '../../vm-lab/lab-paths.ts';
+import { down, up } from '../../vm-lab/lifecycle.ts';
 import { findNamespace, processesOf } from '../../vm-lab/namespace.ts';
-import { placeOf } from '../../vm-lab/place.ts';
-import { down, up } from '../../vm-lab/up.ts';
 import { eventually, labForTests, TEST_LAB } from './lab-for-tests.ts';
 
 const first = labForTests();

@@ -10,9 +10,9 @@ import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
-import { holders, lvsctl, sh, topology } from './cluster.ts';
+import { holders, lvsctl, sh, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
-import { startLvsctl } from './running.ts';
+import { startLvsctl } from './lvsctl-process.ts';
 
 /** Fresh: connections of clients that other tests have killed would be waited for. */
 const lab = labForTests({ fresh: true });

@@ -9,9 +9,9 @@ import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { script } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
-import { holders, lvsctl, type Ran, sh } from './cluster.ts';
+import { holders, lvsctl, type Ran, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
-import { startLvsctl } from './running.ts';
+import { startLvsctl } from './lvsctl-process.ts';
 
 /** The MASTER's turn and the way back take three minutes more: the quick run ends with a pair of one keepalived and one agent. */
 const IS_WHOLE = inject('soak');

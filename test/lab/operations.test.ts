@@ -11,7 +11,7 @@ import { statusDocument } from '../../src/model/status/status-document.ts';
 import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
 import { listJsonFields, readFixture, readFixtureLines, readJsonFixture } from '../compatibility/released.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
-import { ask, holders, lvsctl, sh } from './cluster.ts';
+import { ask, holders, lvsctl, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true });

@@ -11,10 +11,10 @@ import { type AgentState, agentState, type InstanceState } from '../../src/model
 import { cut, heal } from '../../vm-lab/faults.ts';
 import { type Machine, macOf } from '../../vm-lab/layout.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
-import { apply, holders, lvsctl, type Ran, sh, topology } from './cluster.ts';
+import { apply, holders, lvsctl, type Ran, sh, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
-import { lookOn } from './onlookers.ts';
-import { startLvsctl } from './running.ts';
+import { startLvsctl } from './lvsctl-process.ts';
+import { lookOn } from './vip-monitor.ts';
 
 const lab = labForTests();
 const VIP = '10.77.1.100';

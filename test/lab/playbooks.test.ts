@@ -5,9 +5,9 @@ import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
-import { ask, holders, lvsctl, sh, topology } from './cluster.ts';
+import { ask, holders, lvsctl, sh, topology } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
-import { startLvsctl } from './running.ts';
+import { startLvsctl } from './lvsctl-process.ts';
 
 /** Fresh: web3 must be as it comes. */
 const lab = labForTests({ fresh: true });

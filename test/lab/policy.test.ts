@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startHeld } from '../../vm-lab/traffic.ts';
-import { ask, holders, lvsctl, sh, topology } from './cluster.ts';
+import { ask, holders, lvsctl, sh, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 /** Fresh: a realserver makes way for the sorry server only when the connections of other tests are forgotten. */

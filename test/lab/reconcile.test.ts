@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { startHeld } from '../../vm-lab/traffic.ts';
-import { holders, lvsctl, type Ran, sh, topology } from './cluster.ts';
+import { holders, lvsctl, type Ran, sh, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();

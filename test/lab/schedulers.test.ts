@@ -14,7 +14,7 @@ import { mh } from '../reference-schedulers/maglev.ts';
 import { fo, ovf } from '../reference-schedulers/priority.ts';
 import { rr, wrr } from '../reference-schedulers/round-robin.ts';
 import { type Algorithm, type Packet, type Server, simulate } from '../reference-schedulers/scheduler.ts';
-import { holders, lvsctl, sh } from './cluster.ts';
+import { holders, lvsctl, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 import {
   addClients,
@@ -25,7 +25,7 @@ import {
   readTable,
   removeClients,
   type Table,
-} from './scheduling.ts';
+} from './scheduler-setup.ts';
 
 const lab = labForTests();
 const TOPOLOGY = resolve(import.meta.dirname, 'schedulers.yaml');

@@ -1,9 +1,9 @@
 /** Connection sync over a crash: what the other director knows when the MASTER loses its power without a word. */
 import { beforeAll, expect, inject, it } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
-import type { HeldConnection } from '../../vm-lab/load/grip.ts';
+import type { HeldConnection } from '../../vm-lab/load/connection-handle.ts';
 import { startHeld } from '../../vm-lab/traffic.ts';
-import { apply, holders, lvsctl, topology } from './cluster.ts';
+import { apply, holders, lvsctl, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 /** Fresh: connections of clients that other tests have killed would be waited for. */

@@ -8,7 +8,7 @@ import type { Machine } from '../../vm-lab/layout.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { Terminal } from '../scenarios/terminal.ts';
 import { IDLE_RUN, idlePlaybook, TOUR } from '../scenarios/top-tour.ts';
-import { apply, holders, lvsctl, sh, topology } from './cluster.ts';
+import { apply, holders, lvsctl, sh, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();

@@ -8,7 +8,7 @@ import { dirname } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
 import { attempt, run } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
-import { apply, ask, holders, lvsctl, rebootAll, topology } from './cluster.ts';
+import { apply, ask, holders, lvsctl, rebootAll, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 interface Case {

@@ -11,10 +11,10 @@ import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { attempt, run, script } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
-import { apply, ask, lvsctl, topology } from './cluster.ts';
+import { apply, ask, lvsctl, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
-import { lookOn } from './onlookers.ts';
-import { startLvsctl } from './running.ts';
+import { startLvsctl } from './lvsctl-process.ts';
+import { lookOn } from './vip-monitor.ts';
 
 const lab = labForTests({ fresh: true });
 const HOSTS = ['lb1', 'lb2', 'web1', 'web2'] as const satisfies readonly Machine[];

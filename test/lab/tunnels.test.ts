@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { reboot } from '../../vm-lab/faults.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
-import { apply, ask, lvsctl, sh, topology } from './cluster.ts';
+import { apply, ask, lvsctl, sh, topology } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true });

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
 import { addressOf } from '../../vm-lab/layout.ts';
 import { startVisits } from '../../vm-lab/traffic.ts';
-import { lvsctl, sh, topology } from './cluster.ts';
+import { lvsctl, sh, topology } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
-import { answerUdp } from './scheduling.ts';
+import { answerUdp } from './scheduler-setup.ts';
 
 const lab = labForTests({ fresh: true });
 const PORT = 9000;

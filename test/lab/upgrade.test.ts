@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
-import { apply, sh, topology, vrrpPid } from './cluster.ts';
+import { apply, sh, topology, vrrpPid } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
-import { holders, lvsctl, sh } from './cluster.ts';
+import { holders, lvsctl, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 /** Fresh: each apply would wait until what other tests connected to is forgotten. */

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { script } from '../../vm-lab/exec.ts';
 import { powerOff } from '../../vm-lab/faults.ts';
 import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
-import { apply, arpAnswers, ask, holders, lvsctl, sh, topology, vrrpPid } from './cluster.ts';
+import { apply, arpAnswers, ask, holders, lvsctl, sh, topology, vrrpPid } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const VIP = '10.77.1.100';

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { until } from './vrrp/until.ts';
+import { until } from './vrrp/wait-until.ts';
 
 const AGENT = resolve(import.meta.dirname, '../../src/agent.ts');
 const VIP = '10.9.0.100';

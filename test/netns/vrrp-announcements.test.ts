@@ -5,8 +5,8 @@ import { configuration, GARP, instance, instance6, vip } from '../agent/vrrp/pro
 import { VrrpAgent } from './vrrp/agent.ts';
 import type { SeenAnnouncement } from './vrrp/frames.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { until } from './vrrp/until.ts';
-import type { Witness } from './vrrp/witness.ts';
+import type { Witness } from './vrrp/packet-capture.ts';
+import { until } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
 let witness: Witness;

@@ -6,8 +6,8 @@ import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { address, configuration, instance, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { until } from './vrrp/until.ts';
-import type { Witness } from './vrrp/witness.ts';
+import type { Witness } from './vrrp/packet-capture.ts';
+import { until } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
 let witness: Witness;

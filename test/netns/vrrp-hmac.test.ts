@@ -10,8 +10,8 @@ import { address, configuration, instance, instance6 } from '../agent/vrrp/proto
 import { VrrpAgent } from './vrrp/agent.ts';
 import type { SeenAdvert } from './vrrp/frames.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { until } from './vrrp/until.ts';
-import type { Witness } from './vrrp/witness.ts';
+import type { Witness } from './vrrp/packet-capture.ts';
+import { until } from './vrrp/wait-until.ts';
 
 const [A, B, VIP] = ['10.9.0.1', '10.9.0.2', '10.9.0.100'];
 const INTERVAL = 250;

@@ -3,7 +3,7 @@
  * namespaces of its own, for they mostly wait.
  */
 import { describe, expect, inject, it } from 'vitest';
-import { ABSENT, AXES, CELLS, nameOf, sampleOf } from './interop/cells.ts';
+import { ABSENT, AXES, CELLS, nameOf, sampleOf } from './interop/matrix.ts';
 import { plainChecksum, run } from './interop/scenarios.ts';
 
 describe('the cells', () => {

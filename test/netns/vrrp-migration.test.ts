@@ -12,8 +12,8 @@ import { buildMixedConfig } from '../../src/controller/host/desired/mixed-cluste
 import type { Config } from '../../src/model/config/config.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { until } from './vrrp/until.ts';
-import type { Witness } from './vrrp/witness.ts';
+import type { Witness } from './vrrp/packet-capture.ts';
+import { until } from './vrrp/wait-until.ts';
 
 const CASE = resolve(import.meta.dirname, '../controller/convert/keepalived/cases/pair');
 const ADDRESS = { lb1: '10.77.1.11', lb2: '10.77.1.12' } as const;

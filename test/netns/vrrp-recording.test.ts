@@ -5,7 +5,7 @@ import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.
 import { firstDifference, type Recording, readRecording } from '../agent/vrrp/protocol/replay-recording.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { until } from './vrrp/until.ts';
+import { until } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
 beforeEach(() => {

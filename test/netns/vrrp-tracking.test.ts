@@ -11,7 +11,7 @@ import { loadTopology } from '../../src/model/config/load-topology.ts';
 import { type AgentState, agentState } from '../../src/model/status/agent-state.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { until } from './vrrp/until.ts';
+import { until } from './vrrp/wait-until.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const VIP = '10.9.0.100';

@@ -9,7 +9,7 @@ import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, it } from 'vitest';
 import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
-import { lvsctlIn } from './lvsctl.ts';
+import { lvsctlIn } from './lvsctl-runner.ts';
 import { type OverlayHost, startOverlayHost } from './overlay-host.ts';
 
 const CASES = resolve(import.meta.dirname, 'ansible');

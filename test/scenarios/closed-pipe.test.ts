@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
-import { ROOT } from './lvsctl.ts';
+import { ROOT } from './lvsctl-runner.ts';
 
 it.each(['--help', 'apply --help', 'validate --help', 'schema'])('%s ends in silence', async (words) => {
   const program = `"$1" "$2" ${words} | true`;

@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { acquireLock } from '../../src/controller/cluster/lock.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
-import { lvsctlIn, ROOT } from './lvsctl.ts';
+import { lvsctlIn, ROOT } from './lvsctl-runner.ts';
 
 let sshd: Sshd;
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-codes-'));

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
-import { lvsctlIn, ROOT } from './lvsctl.ts';
+import { lvsctlIn, ROOT } from './lvsctl-runner.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'lvsctl-'));
 afterAll(() => rmSync(FOLDER, { recursive: true }));

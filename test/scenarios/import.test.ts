@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { lvsctlIn, ROOT } from './lvsctl.ts';
+import { lvsctlIn, ROOT } from './lvsctl-runner.ts';
 
 const CASES = resolve(ROOT, 'test/controller/convert/keepalived/cases');
 const FOLDER = mkdtempSync(join(tmpdir(), 'lvsctl-'));

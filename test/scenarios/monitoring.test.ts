@@ -8,7 +8,7 @@ import { parse, stringify } from 'yaml';
 import { formatClusterMetrics, formatMetrics } from '../../src/model/status/metrics.ts';
 import { agentState } from '../controller/host/facts/agent-state-fixture.ts';
 import { createAgentState } from '../controller/tui/cluster-fixture.ts';
-import { ROOT } from './lvsctl.ts';
+import { ROOT } from './lvsctl-runner.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-monitoring-'));
 afterAll(() => rmSync(folder, { recursive: true }));

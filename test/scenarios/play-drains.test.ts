@@ -8,8 +8,8 @@ import { buildNative } from '../../bin/build-native.ts';
 import { acquireLock } from '../../src/controller/cluster/lock.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
-import { ROOT } from './lvsctl.ts';
-import { startBuilt } from './running.ts';
+import { startBuilt } from './lvsctl-process.ts';
+import { ROOT } from './lvsctl-runner.ts';
 import { Director, filesFor } from './ssh-director.ts';
 
 /** The port of the exchange is fixed, and another run of this test may be on this machine. */

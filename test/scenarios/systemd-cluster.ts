@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { Connection } from '../../src/controller/transport/ssh/connection.ts';
+import { type Running, startBuilt } from './lvsctl-process.ts';
 import type { OverlayHost } from './overlay-host.ts';
-import { type Running, startBuilt } from './running.ts';
+import { type Way, wayTo } from './ssh-proxy.ts';
 import { startSystemdHost } from './systemd-host.ts';
-import { type Way, wayTo } from './way.ts';
 
 const ADDRESSES = { lb1: '10.77.1.11', lb2: '10.77.1.12', web1: '10.77.1.21', web2: '10.77.1.22' } as const;
 

@@ -7,7 +7,7 @@ import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { instanceReport } from '../agent/instance-report-fixture.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
-import { ROOT } from './lvsctl.ts';
+import { ROOT } from './lvsctl-runner.ts';
 import { Director, filesFor } from './ssh-director.ts';
 import { Terminal } from './terminal.ts';
 import { IDLE_RUN, idlePlaybook, TOUR, type Tour } from './top-tour.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { lvsctlIn, ROOT } from './lvsctl.ts';
+import { lvsctlIn, ROOT } from './lvsctl-runner.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'lvsctl-'));
 afterAll(() => rmSync(FOLDER, { recursive: true }));

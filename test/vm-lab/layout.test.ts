@@ -2,11 +2,11 @@ import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { placeOf } from '../../vm-lab/lab-paths.ts';
 import { address6Of, addressOf, HOSTS, MACHINES, NETWORKS } from '../../vm-lab/layout.ts';
-import { parseDurationMs, parsePercent } from '../../vm-lab/measure.ts';
 import { networkScript, portOf } from '../../vm-lab/network.ts';
-import { placeOf } from '../../vm-lab/place.ts';
-import { seedFiles } from '../../vm-lab/seed.ts';
+import { parseDurationMs, parsePercent } from '../../vm-lab/parse-units.ts';
+import { seedFiles } from '../../vm-lab/seed-disk.ts';
 import { inventory } from '../../vm-lab/ssh.ts';
 
 const COMMITTED = resolve(import.meta.dirname, '../../inventory/lab.yaml');

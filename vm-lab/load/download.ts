@@ -1,8 +1,8 @@
 /** A download that lasts: only its bytes are counted. */
 import type { Socket } from 'node:net';
-import { requestText } from './answer.ts';
-import type { Grip, HeldConnection } from './grip.ts';
-import { nowMs } from './now.ts';
+import { nowMs } from './clock.ts';
+import type { Grip, HeldConnection } from './connection-handle.ts';
+import { requestText } from './http.ts';
 import { type Cause, causeOf, dial, type Target } from './target.ts';
 
 export interface DownloadPlan {

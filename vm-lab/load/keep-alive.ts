@@ -1,8 +1,8 @@
 /** A connection that is held open and asks now and then. */
 import type { Socket } from 'node:net';
-import { readAnswer, requestText } from './answer.ts';
-import type { Grip, HeldConnection } from './grip.ts';
-import { nowMs } from './now.ts';
+import { nowMs } from './clock.ts';
+import type { Grip, HeldConnection } from './connection-handle.ts';
+import { readAnswer, requestText } from './http.ts';
 import { type Cause, causeOf, dial, type Target } from './target.ts';
 
 export interface KeepAlivePlan {

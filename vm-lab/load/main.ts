@@ -3,7 +3,7 @@
  * JSON lines on stdout, the last one the report. Ends when the plan does, when its stdin does, or on SIGTERM; and by
  * itself when something hangs.
  */
-import { type HeldPlan, runHeld } from './held.ts';
+import { type HeldPlan, runHeld } from './held-connections.ts';
 import { type RequestsPlan, runRequests } from './requests.ts';
 import { runVisits, type VisitsPlan } from './visits.ts';
 

@@ -3,8 +3,8 @@
  * service that stops is seen at the next tick, and a slow answer delays nobody.
  */
 import type { Socket } from 'node:net';
-import { readAnswer, requestText } from './answer.ts';
-import { nowMs } from './now.ts';
+import { nowMs } from './clock.ts';
+import { readAnswer, requestText } from './http.ts';
 import { longestOutage } from './outage.ts';
 import { pause } from './pause.ts';
 import { close, count, countLate, emptyTally, type Gap, type Outcome, type Tally } from './tally.ts';

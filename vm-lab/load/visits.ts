@@ -4,7 +4,7 @@
  */
 import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
 import type { Socket } from 'node:net';
-import { readAnswer, requestText } from './answer.ts';
+import { readAnswer, requestText } from './http.ts';
 import { type Cause, causeOf, dial } from './target.ts';
 
 export interface VisitGroup {

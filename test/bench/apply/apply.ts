@@ -7,9 +7,9 @@ import { execa } from 'execa';
 import { run, script } from '../../../vm-lab/exec.ts';
 import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
 import { type Lab, openLab } from '../../../vm-lab/lab.ts';
+import { placeOf } from '../../../vm-lab/lab-paths.ts';
 import { MACHINES } from '../../../vm-lab/layout.ts';
-import { placeOf } from '../../../vm-lab/place.ts';
-import { down, up } from '../../../vm-lab/up.ts';
+import { down, up } from '../../../vm-lab/lifecycle.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 const ROUNDS = 5;

@@ -7,11 +7,11 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LatenessWatch } from '../director/lateness.ts';
 import { end, filesIn, start, startSupervisor, startVrrp, until, usageOf } from '../director/processes.ts';
+import { LatenessWatch } from '../director/timer-lag.ts';
 import { DIP, storedConfig } from '../director/topology.ts';
-import { type CheckRound, KINDS, type Kind, PEERS, type Peer } from './figures.ts';
 import { keepalivedText } from './keepalived.ts';
+import { type CheckRound, KINDS, type Kind, PEERS, type Peer } from './results.ts';
 
 const [rounds = 1, checks = 1, seconds = 1] = process.argv.slice(2).map(Number);
 const SERVICES = 5;

@@ -1,6 +1,6 @@
 /** The keepalived.conf that asks what the topology asks: the same realservers, as often, by the same kind of check. */
 import { portOf, ripOf } from '../director/topology.ts';
-import type { Kind } from './figures.ts';
+import type { Kind } from './results.ts';
 
 export function keepalivedText(kind: Kind, services: number, realservers: number): string {
   const lines = (count: number, line: (index: number) => string) =>

@@ -14,10 +14,10 @@ import { systemClock } from '../../../src/agent/kernel/clock.ts';
 import { openProbeSockets } from '../../../src/agent/kernel/probe-sockets.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
-import { LatenessWatch } from '../director/lateness.ts';
 import { end, filesIn, start, startVrrp } from '../director/processes.ts';
+import { LatenessWatch } from '../director/timer-lag.ts';
 import { DIP, storedConfig } from '../director/topology.ts';
-import type { RateRound } from './figures.ts';
+import type { RateRound } from './results.ts';
 
 const [wanted = 1, seconds = 1] = process.argv.slice(2).map(Number);
 const WARMUP_MS = 5_000;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { CheckRound, RateRound } from './figures.ts';
 import { keepalivedText } from './keepalived.ts';
+import type { CheckRound, RateRound } from './results.ts';
 import { goalsOf, ratioOf, rowsOf } from './summary.ts';
 import { tableText } from './table.ts';
 

@@ -1,7 +1,8 @@
 /** From rounds to processor time a check, ratios and goals. */
-import { figure, median } from '../figures.ts';
+
 import type { Goal } from '../goal.ts';
-import { type CheckRound, KINDS, type Kind, PEERS, type Peer, type RateRound } from './figures.ts';
+import { figure, median } from '../statistics.ts';
+import { type CheckRound, KINDS, type Kind, PEERS, type Peer, type RateRound } from './results.ts';
 
 /** Of the checks that are wanted; the rest is the warmup's spread and the counter's own connection. */
 const HELD = 0.99;

@@ -1,7 +1,7 @@
 /** The figures as a table. */
 import { aligned } from '../failover/table.ts';
-import { figure } from '../figures.ts';
-import { KINDS } from './figures.ts';
+import { figure } from '../statistics.ts';
+import { KINDS } from './results.ts';
 import { type CheckRow, ratioOf } from './summary.ts';
 
 const HEADS = ['check', 'peer', 'rounds', 'checks/s', 'processor a check', 'memory', 'VRRP loop late: median', 'worst'];

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { latenessOf } from './lateness.ts';
 import { usageOf } from './processes.ts';
+import { latenessOf } from './timer-lag.ts';
 import { ripOf, storedConfig } from './topology.ts';
 
 describe('the director of the benchmarks', () => {

@@ -1,16 +1,16 @@
 /** The faults, each done to the MASTER under load; each returns when it is over and has been watched for a while. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cut, heal, powerOff, stall } from '../../../vm-lab/faults.ts';
-import { nowMs } from '../../../vm-lab/load/now.ts';
+import { nowMs } from '../../../vm-lab/load/clock.ts';
 import { kernelOf } from '../../../vm-lab/machine.ts';
 import { signal } from '../../../vm-lab/namespace.ts';
 import { afterAdvertisement } from './advertisement.ts';
 import { awayMs } from './cluster.ts';
 import { otherThan } from './directors.ts';
-import type { HolderWatch } from './holders.ts';
 import type { Load } from './load.ts';
 import type { Peer, Stage } from './peer.ts';
 import type { Director, FaultName } from './plan.ts';
+import type { HolderWatch } from './vip-monitor.ts';
 
 export interface Scene {
   readonly stage: Stage;

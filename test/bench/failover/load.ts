@@ -6,7 +6,7 @@
 import type { Lab } from '../../../vm-lab/lab.ts';
 import { startHeld, startRequests } from '../../../vm-lab/traffic.ts';
 import { URL_OF_NOBODY, URL_OF_SERVICE } from './cluster.ts';
-import { type Lost, lostOf } from './sample.ts';
+import { type Lost, lostOf } from './lost-connections.ts';
 
 const EARLY = 25;
 export const DOWNLOADS = 10;

@@ -1,6 +1,6 @@
 /** The command line: `-- failover --only crash,cut --mode dr --advert 100ms --rate 500 --runs 5`. */
 import { parseArgs } from 'node:util';
-import { parseDurationMs } from '../../../vm-lab/measure.ts';
+import { parseDurationMs } from '../../../vm-lab/parse-units.ts';
 import { type BenchPlan, FAULTS, FULL, MODES, PEERS, QUICK } from './plan.ts';
 
 export const USAGE = `npm run bench -- failover [--full] [--only FAULT,…] [--peer PEER,…] [--mode MODE,…] [--advert 1s,100ms]

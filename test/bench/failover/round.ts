@@ -4,10 +4,10 @@ import { runInLab } from '../../../vm-lab/namespace.ts';
 import { VIP } from './cluster.ts';
 import { otherThan, settled } from './directors.ts';
 import { FAULTS_DONE } from './faults.ts';
-import { watchHolders } from './holders.ts';
 import { type Measured, startLoad } from './load.ts';
 import type { Peer, Stage } from './peer.ts';
 import type { FaultName, PeerName, Setting } from './plan.ts';
+import { watchHolders } from './vip-monitor.ts';
 
 export interface Round extends Setting {
   readonly peer: PeerName;

@@ -1,8 +1,8 @@
 /** From rounds to rows, and what the rows say of the goals: figures of both peers from one run, and their ratio. */
 
-import { median } from '../figures.ts';
 import type { Goal } from '../goal.ts';
-import type { Busy } from './busy.ts';
+import { median } from '../statistics.ts';
+import type { Busy } from './cpu-stress.ts';
 import { type FaultName, type Mode, masterDownMs, type PeerName } from './plan.ts';
 import type { Round } from './round.ts';
 

@@ -1,5 +1,5 @@
 /** Rows, rounds and goals as text. */
-import type { Busy } from './busy.ts';
+import type { Busy } from './cpu-stress.ts';
 import type { Round } from './round.ts';
 import type { Row } from './summary.ts';
 

@@ -6,9 +6,9 @@
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
-import { figure, median } from '../figures.ts';
 import { goalText } from '../goal.ts';
 import { optionsOrExit } from '../options.ts';
+import { figure, median } from '../statistics.ts';
 import { Fleet } from './hosts.ts';
 import { type Cost, costOf } from './measure.ts';
 

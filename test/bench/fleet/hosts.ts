@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { OverlayHost } from '../../scenarios/overlay-host.ts';
+import { entryOf } from '../../scenarios/ssh-proxy.ts';
 import { startSystemdHost } from '../../scenarios/systemd-host.ts';
-import { entryOf } from '../../scenarios/way.ts';
 
 /** Starting one takes two dozen programs. */
 const AT_ONCE = 4;

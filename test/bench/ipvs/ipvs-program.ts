@@ -12,10 +12,10 @@ import { TableReconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
 import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
-import { LatenessWatch } from '../director/lateness.ts';
 import { end, filesIn, startSupervisor, startVrrp, until, usageOf } from '../director/processes.ts';
+import { LatenessWatch } from '../director/timer-lag.ts';
 import { DIP, storedConfig } from '../director/topology.ts';
-import type { BigService, IpvsRound, Served, Taken } from './figures.ts';
+import type { BigService, IpvsRound, Served, Taken } from './results.ts';
 
 const [rounds = 1, services = 1, realservers = 1, big = 1, seconds = 1] = process.argv.slice(2).map(Number);
 /** Comparisons with nothing to change in a round: one alone is shorter than the kernel's tick. */

@@ -5,11 +5,11 @@
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
-import { UNTOLD } from '../../../vm-lab/steps.ts';
+import { UNTOLD } from '../../../vm-lab/progress.ts';
 import { runInUml } from '../../lab/uml/boot.ts';
 import { goalText } from '../goal.ts';
 import { optionsOrExit } from '../options.ts';
-import type { IpvsFigures } from './figures.ts';
+import type { IpvsFigures } from './results.ts';
 import { goalsOf, summaryOf } from './summary.ts';
 import { tablesText } from './table.ts';
 

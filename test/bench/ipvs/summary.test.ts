@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { IpvsFigures, IpvsRound, Served } from './figures.ts';
+import type { IpvsFigures, IpvsRound, Served } from './results.ts';
 import { goalsOf, summaryOf } from './summary.ts';
 import { tablesText } from './table.ts';
 

@@ -1,7 +1,8 @@
 /** From rounds to medians, ratios and goals. */
-import { figure, median } from '../figures.ts';
+
 import type { Goal } from '../goal.ts';
-import type { BigService, IpvsFigures, IpvsRound, Served, Taken } from './figures.ts';
+import { figure, median } from '../statistics.ts';
+import type { BigService, IpvsFigures, IpvsRound, Served, Taken } from './results.ts';
 
 /** Times as fast as `ipvsadm -R`. */
 const FASTER = 10;

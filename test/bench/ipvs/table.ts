@@ -1,8 +1,8 @@
 /** The figures as tables. */
-import type { Lateness } from '../director/lateness.ts';
+import type { Lateness } from '../director/timer-lag.ts';
 import { aligned } from '../failover/table.ts';
-import { figure } from '../figures.ts';
-import type { BigService, IpvsFigures, Served, Taken } from './figures.ts';
+import { figure } from '../statistics.ts';
+import type { BigService, IpvsFigures, Served, Taken } from './results.ts';
 import { summaryOf } from './summary.ts';
 
 const ms = (value: number): string => `${figure(value)} ms`;

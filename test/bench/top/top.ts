@@ -7,9 +7,9 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { end, until, usageOf } from '../director/processes.ts';
 import { topologyText } from '../director/topology.ts';
-import { figure, median } from '../figures.ts';
 import { type Goal, goalText } from '../goal.ts';
 import { optionsOrExit } from '../options.ts';
+import { figure, median } from '../statistics.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 const DEFAULTS = { services: 1_000, realservers: 10, busy: 10, seconds: 20, keys: 40 } as const;

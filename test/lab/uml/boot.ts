@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { image } from '../../../vm-lab/image.ts';
-import { UNTOLD } from '../../../vm-lab/steps.ts';
+import { UNTOLD } from '../../../vm-lab/progress.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 

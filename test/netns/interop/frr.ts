@@ -1,8 +1,8 @@
 import { type ChildProcess, execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '../vrrp/until.ts';
-import { type MakeSpeaker, ownAddress, type SpeakerConf } from './speaker.ts';
+import { until } from '../vrrp/wait-until.ts';
+import { type MakeSpeaker, ownAddress, type SpeakerConf } from './router.ts';
 
 /** The macvlan that FRR wants, with the virtual MAC and the virtual addresses; FRR lets its carrier go while it is no MASTER. */
 const MACVLAN = 'vrrp';

@@ -1,8 +1,8 @@
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '../vrrp/until.ts';
-import { type MakeSpeaker, ownAddress, type SpeakerConf, sourceOf } from './speaker.ts';
+import { until } from '../vrrp/wait-until.ts';
+import { type MakeSpeaker, ownAddress, type SpeakerConf, sourceOf } from './router.ts';
 
 export const keepalived: MakeSpeaker = (lan, host, conf) => {
   const file = (name: string): string => join(lan.dir, `${host}-${name}`);

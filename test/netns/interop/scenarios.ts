@@ -3,9 +3,9 @@
  * right by the RFC; what it does is asserted all the same, so that a release that does better is noticed.
  */
 import { expect } from 'vitest';
-import { until } from '../vrrp/until.ts';
-import type { Cell } from './cells.ts';
-import { announced, owned, silent, speaksOn } from './checks.ts';
+import { until } from '../vrrp/wait-until.ts';
+import { announced, owned, silent, speaksOn } from './assertions.ts';
+import type { Cell } from './matrix.ts';
 import {
   type Casting,
   downOf,
@@ -16,7 +16,7 @@ import {
   secondJoins,
   skewOf,
   vipsOf,
-} from './stage.ts';
+} from './router-pair.ts';
 
 /**
  * Version 3 over IPv4 as RFC 9568 section 5.2.8 has it. keepalived 2.2.7 and FRR 8.4 go by RFC 5798, and discard it: the form that

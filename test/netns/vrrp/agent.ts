@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import type { FromVrrp, InstanceReport, ToVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import type { Config } from '../../../src/model/config/config.ts';
 import type { VrrpLan } from './lan.ts';
-import { until } from './until.ts';
+import { until } from './wait-until.ts';
 
 const PROCESS = resolve(import.meta.dirname, '../../../src/vrrp-process.ts');
 const TWIN = resolve(import.meta.dirname, '../../../dist/native', process.arch, 'twin');

@@ -6,7 +6,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { VRRP_AND_ANNOUNCEMENTS, Witness } from './witness.ts';
+import { VRRP_AND_ANNOUNCEMENTS, Witness } from './packet-capture.ts';
 
 /** Where the bridges are. */
 const LAN = 'lan';

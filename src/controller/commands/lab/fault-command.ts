@@ -5,7 +5,7 @@ import { cut, delay, heal, loss, powerOff, powerOn, reboot, stall } from '../../
 import { type Lab, openLab } from '../../../../vm-lab/lab.ts';
 import { LabError } from '../../../../vm-lab/lab-error.ts';
 import { hostOf, machineOf, networkOf } from '../../../../vm-lab/layout.ts';
-import { parseDurationMs, parsePercent } from '../../../../vm-lab/measure.ts';
+import { parseDurationMs, parsePercent } from '../../../../vm-lab/parse-units.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { createOutput } from '../../output/output.ts';
 

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { readRuns } from '../../src/controller/output/run-log.ts';
 import { getLatestHostActivity } from '../../src/controller/tui/data/run-progress.ts';
 import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
-import { ROOT } from './lvsctl.ts';
+import { ROOT } from './lvsctl-runner.ts';
 import { Terminal } from './terminal.ts';
 
 const PATIENCE = { timeout: 60_000 };

@@ -1,7 +1,7 @@
 /** migrate as a whole program, as far as it goes without a host. */
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { lvsctlIn, ROOT } from './lvsctl.ts';
+import { lvsctlIn, ROOT } from './lvsctl-runner.ts';
 
 const DR = resolve(ROOT, 'inventory/topologies/dr.yaml');
 

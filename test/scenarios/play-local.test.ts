@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { lvsctlIn } from './lvsctl.ts';
+import { lvsctlIn } from './lvsctl-runner.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-here-'));
 afterAll(() => rmSync(folder, { recursive: true }));

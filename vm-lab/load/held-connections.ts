@@ -2,10 +2,11 @@
  * Connections that are held: keep-alive connections that ask now and then, and downloads that last. What a failover
  * must not cut; the idle ones are those that it cuts first.
  */
+
+import { nowMs } from './clock.ts';
+import type { Grip, HeldConnection } from './connection-handle.ts';
 import { Download, type DownloadPlan } from './download.ts';
-import type { Grip, HeldConnection } from './grip.ts';
 import { KeepAlive, type KeepAlivePlan } from './keep-alive.ts';
-import { nowMs } from './now.ts';
 import { pause } from './pause.ts';
 
 /** The target's path is what the keep-alive connections ask for. */

@@ -4,9 +4,9 @@ import { script } from '../../../vm-lab/exec.ts';
 import { startRequests } from '../../../vm-lab/traffic.ts';
 import { URL_OF_SERVICE, VIP } from './cluster.ts';
 import { settled } from './directors.ts';
-import { watchHolders } from './holders.ts';
 import type { Peer, Stage } from './peer.ts';
 import type { PeerName } from './plan.ts';
+import { watchHolders } from './vip-monitor.ts';
 
 const LOOPS = ['bench-busy-1', 'bench-busy-2', 'bench-busy-3'];
 /** At 1 s advertisements nobody would notice. */

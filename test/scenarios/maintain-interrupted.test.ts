@@ -12,10 +12,10 @@ import { afterAll, beforeAll, beforeEach, describe, expect, inject, it } from 'v
 import { buildNative } from '../../bin/build-native.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
+import { type Running, startBuilt } from './lvsctl-process.ts';
 import { type OverlayHost, startOverlayHost } from './overlay-host.ts';
-import { type Running, startBuilt } from './running.ts';
 import { Director } from './ssh-director.ts';
-import { type Way, wayTo } from './way.ts';
+import { type Way, wayTo } from './ssh-proxy.ts';
 
 const HTTP = 'tcp 10.77.1.100:80';
 const WEB1 = '127.0.0.21:80';

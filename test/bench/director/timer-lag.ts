@@ -5,7 +5,7 @@
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FromVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
-import { median } from '../figures.ts';
+import { median } from '../statistics.ts';
 
 const LOOK_MS = 50;
 

@@ -1,5 +1,5 @@
 /** What is measured of checks. */
-import type { Lateness } from '../director/lateness.ts';
+import type { Lateness } from '../director/timer-lag.ts';
 
 export const KINDS = ['tcp', 'http'] as const;
 export type Kind = (typeof KINDS)[number];

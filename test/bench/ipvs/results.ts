@@ -1,5 +1,5 @@
 /** What is measured inside the virtual machine. */
-import type { Lateness } from '../director/lateness.ts';
+import type { Lateness } from '../director/timer-lag.ts';
 
 /** Of this process: wall time, and processor time with what the kernel does in its name. */
 export interface Taken {

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
 import type { CheckConfig } from '../../src/model/config/virtual-service.ts';
 import { buildCheck } from '../agent/checks/probes/probe-builders.ts';
-import { ask, ProbedServer } from './probed-server.ts';
+import { ask, ProbedServer } from './check-target-server.ts';
 
 beforeAll(() => buildNative(), 60_000);
 

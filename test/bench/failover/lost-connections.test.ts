@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { HeldConnection } from '../../../vm-lab/load/grip.ts';
-import { lostOf } from './sample.ts';
+import type { HeldConnection } from '../../../vm-lab/load/connection-handle.ts';
+import { lostOf } from './lost-connections.ts';
 
 const BROKEN_MS = 100_000;
 const cut = { cause: 'reset', atMs: BROKEN_MS };

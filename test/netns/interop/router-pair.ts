@@ -1,13 +1,13 @@
 /** A segment with us and a peer on it, one of them MASTER, and a witness at the peer's side. */
 import { masterDownMs, skewMs } from '../../../src/agent/vrrp/protocol/timer-intervals.ts';
 import { VrrpLan } from '../vrrp/lan.ts';
-import type { Witness } from '../vrrp/witness.ts';
-import type { Cell } from './cells.ts';
-import { checkWhatWasSent } from './checks.ts';
+import type { Witness } from '../vrrp/packet-capture.ts';
+import { checkWhatWasSent } from './assertions.ts';
 import { frr } from './frr.ts';
 import { keepalived } from './keepalived.ts';
-import { ours } from './ours.ts';
-import { ownAddress, type Speaker, type SpeakerConf } from './speaker.ts';
+import { ours } from './lvs-vrrp.ts';
+import type { Cell } from './matrix.ts';
+import { ownAddress, type Speaker, type SpeakerConf } from './router.ts';
 
 /** What a machine that others share may take longer than a quiet one. */
 export const PATIENCE_MS = 2000;

@@ -4,16 +4,16 @@ import { dirname } from 'node:path';
 import { ensureHostPackages } from './host-packages.ts';
 import { image } from './image.ts';
 import { LabError } from './lab-error.ts';
+import { machineFolder, type Place } from './lab-paths.ts';
+import { readRecord, writeRecord } from './lab-record.ts';
 import { MACHINES, type Machine, type Profile } from './layout.ts';
 import { isPoweredOn, powerOn, waitUntilBooted } from './machine.ts';
 import { closeNamespace, findNamespace, type Namespace, openNamespace, runInLab } from './namespace.ts';
 import { networkScript } from './network.ts';
-import { machineFolder, type Place } from './place.ts';
 import { checkPrerequisites } from './prerequisites.ts';
-import { readRecord, writeRecord } from './record.ts';
-import { writeSeed } from './seed.ts';
+import { type Steps, UNTOLD } from './progress.ts';
+import { writeSeed } from './seed-disk.ts';
 import { makeKeys, writeSshFiles } from './ssh.ts';
-import { type Steps, UNTOLD } from './steps.ts';
 
 export interface UpOptions {
   readonly profile: Profile;

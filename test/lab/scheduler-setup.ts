@@ -2,7 +2,7 @@
 import type { Lab } from '../../vm-lab/lab.ts';
 import { addressOf, type Machine } from '../../vm-lab/layout.ts';
 import type { Packet, Server } from '../reference-schedulers/scheduler.ts';
-import { sh } from './cluster.ts';
+import { sh } from './cluster-commands.ts';
 
 const WEBS = ['web1', 'web2', 'web3'] as const;
 /** Where the clients live: behind the client's address on the front network. */

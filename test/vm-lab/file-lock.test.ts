@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { inTurn } from '../../vm-lab/turn.ts';
+import { inTurn } from '../../vm-lab/file-lock.ts';
 
 let folder = '';
 beforeAll(async () => {
@@ -34,7 +34,7 @@ describe('inTurn', () => {
   });
 
   test('lets the next one in when the holder is killed', async () => {
-    const module = new URL('../../vm-lab/turn.ts', import.meta.url).href;
+    const module = new URL('../../vm-lab/file-lock.ts', import.meta.url).href;
     const script = `const { inTurn } = await import(process.argv[1]);
       await inTurn(process.argv[2], () => { console.log('in'); return new Promise(() => setInterval(() => {}, 1000)); });`;
     const holder = execFile(process.execPath, ['--input-type=module', '-e', script, module, join(folder, 'c')]);

@@ -2,8 +2,8 @@
 import { readdir, readFile } from 'node:fs/promises';
 import type { Lab } from '../../vm-lab/lab.ts';
 import { addressOf, type Machine } from '../../vm-lab/layout.ts';
-import { type Running, startBuilt } from '../scenarios/running.ts';
-import { allowing } from './cluster.ts';
+import { type Running, startBuilt } from '../scenarios/lvsctl-process.ts';
+import { allowing } from './cluster-commands.ts';
 
 interface LabRunning extends Running {
   /** Ends the program that carries the connection to a machine, as a router that forgets it would. */

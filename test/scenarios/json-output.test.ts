@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { afterAll, describe, expect, it } from 'vitest';
 import { CATALOGUE } from '../../src/controller/commands/catalogue.ts';
-import { lvsctlIn, ROOT } from './lvsctl.ts';
+import { lvsctlIn, ROOT } from './lvsctl-runner.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'lvsctl-json-'));
 afterAll(() => rmSync(FOLDER, { recursive: true }));

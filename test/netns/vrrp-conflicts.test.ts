@@ -7,8 +7,8 @@ import { configuration, instance, instance6 } from '../agent/vrrp/protocol/confi
 import { keepalived } from './interop/keepalived.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { until } from './vrrp/until.ts';
-import type { Witness } from './vrrp/witness.ts';
+import type { Witness } from './vrrp/packet-capture.ts';
+import { until } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
 let witness: Witness;

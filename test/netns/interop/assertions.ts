@@ -1,7 +1,7 @@
 /** What is asserted of a stage, each waited for where it takes its time. */
 import { expect } from 'vitest';
-import { until } from '../vrrp/until.ts';
-import type { Part, Stage } from './stage.ts';
+import { until } from '../vrrp/wait-until.ts';
+import type { Part, Stage } from './router-pair.ts';
 
 /** Every advertisement of both was what its sender was configured for, as the other's side received it. */
 export function checkWhatWasSent({ witness, first, second }: Stage): void {

@@ -1,7 +1,7 @@
 /** tcpdump on one interface of a segment: what was sent, by nobody's log. */
 import type { ChildProcess } from 'node:child_process';
 import { advertIn, announcementIn, type SeenAdvert, type SeenAnnouncement } from './frames.ts';
-import { until } from './until.ts';
+import { until } from './wait-until.ts';
 
 /** pcap-savefile(5): a header of the file, then one before each frame. */
 const FILE_HEADER = 24;

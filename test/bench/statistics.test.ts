@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { figure, median } from './figures.ts';
+import { figure, median } from './statistics.ts';
 
 describe('figures', () => {
   it.each([

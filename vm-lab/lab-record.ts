@@ -1,7 +1,7 @@
 /** What a lab that is up tells later commands: a small file, written when every machine had answered. */
 import { readFile, rename, writeFile } from 'node:fs/promises';
+import type { Place } from './lab-paths.ts';
 import { isProfile, type Profile } from './layout.ts';
-import type { Place } from './place.ts';
 
 export interface LabRecord {
   readonly profile: Profile;

@@ -10,7 +10,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { acquireLock } from '../../src/controller/cluster/lock.ts';
 import { HEADER_MARK, MANAGED_PATHS } from '../../src/controller/host/desired/managed-file.ts';
-import { ROOT } from './lvsctl.ts';
+import { ROOT } from './lvsctl-runner.ts';
 import { type Name, SystemdCluster } from './systemd-cluster.ts';
 import { Terminal } from './terminal.ts';
 

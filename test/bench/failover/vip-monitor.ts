@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { argvFor } from '../../../vm-lab/exec.ts';
 import type { Lab } from '../../../vm-lab/lab.ts';
-import { nowMs } from '../../../vm-lab/load/now.ts';
+import { nowMs } from '../../../vm-lab/load/clock.ts';
 import { parseAddressChange } from './address-change.ts';
 import type { Director } from './plan.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readAnswer, requestText } from '../../vm-lab/load/answer.ts';
+import { readAnswer, requestText } from '../../vm-lab/load/http.ts';
 
 /** As nginx 1.22 sends it. */
 const ANSWER = 'HTTP/1.1 200 OK\r\nServer: nginx/1.22.1\r\nContent-Length: 5\r\nX-Host: web1\r\n\r\nweb1\n';

@@ -1,8 +1,8 @@
 import type { Config } from '../../../src/model/config/config.ts';
 import { address, configuration, instance, vip } from '../../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from '../vrrp/agent.ts';
-import { until } from '../vrrp/until.ts';
-import { type MakeSpeaker, ownAddress, type SpeakerConf, sourceOf } from './speaker.ts';
+import { until } from '../vrrp/wait-until.ts';
+import { type MakeSpeaker, ownAddress, type SpeakerConf, sourceOf } from './router.ts';
 
 export const ours: MakeSpeaker = (lan, host, conf) => {
   const agent = new VrrpAgent(lan, host, configOf(host, conf));

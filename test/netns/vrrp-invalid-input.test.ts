@@ -4,8 +4,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { address, configuration, instance, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { until } from './vrrp/until.ts';
-import type { Witness } from './vrrp/witness.ts';
+import type { Witness } from './vrrp/packet-capture.ts';
+import { until } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
 let witness: Witness;

@@ -1,5 +1,5 @@
 /** Which of the held connections count: what was open when the fault began, half of it opened in the last second. */
-import type { HeldConnection } from '../../../vm-lab/load/grip.ts';
+import type { HeldConnection } from '../../../vm-lab/load/connection-handle.ts';
 
 /** As many of the late ones as there are early ones. */
 const LATE = 25;
